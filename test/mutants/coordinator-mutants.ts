@@ -1,4 +1,4 @@
-// Bugs of the group and transaction coordinators that the differential tester must find.
+// Mutants of the group and transaction coordinators that the differential tester must detect.
 
 import type { Mutant } from './mutant.ts'
 
@@ -19,7 +19,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 253,
-    title: 'ConsumerGroupDescribe describes a group with topics that the caller may not describe',
+    title: 'ConsumerGroupDescribe returns a group whose topics the caller is not authorized to describe',
     ...found,
     edits: [
       {

@@ -1,8 +1,8 @@
-// Mutants that the differential tester must find in the APIs for versions, authentication, topics and settings.
+// Mutants of the version, authentication, topic and configuration APIs that the differential tester must detect.
 
 import type { Mutant } from './mutant.ts'
 
-/** More than the corpus has conversations. */
+/** Larger than the number of conversations in the corpus, so that every conversation is run. */
 const budget = 200
 
 export const DIFFERENTIAL_MUTANTS: readonly Mutant[] = [

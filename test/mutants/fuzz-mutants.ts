@@ -1,11 +1,11 @@
-// Bugs that `make fuzz` must find. Weir has had each of them.
+// Mutants that the fuzzer (`make fuzz`) must detect.
 
 import type { Mutant } from './mutant.ts'
 
 export const FUZZ_MUTANTS: readonly Mutant[] = [
   {
     id: 300,
-    title: 'a reflection request that cannot be decoded is not caught',
+    title: 'the decoding error of a malformed reflection request is not caught',
     breaks: 'no internal error',
     tool: 'fuzz',
     budget: 20,
@@ -19,7 +19,7 @@ export const FUZZ_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 301,
-    title: 'the client id of a group member may be too long to store',
+    title: 'the length of a group member\'s client id is not validated before it is stored',
     breaks: 'no internal error',
     tool: 'fuzz',
     budget: 40,
@@ -46,7 +46,7 @@ export const FUZZ_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 303,
-    title: 'an error message quotes a name of any length',
+    title: 'an error message quotes a name without truncating it',
     breaks: 'no internal error',
     tool: 'fuzz',
     budget: 20,

@@ -1,6 +1,6 @@
-// A mutant is a bug that a test tool must find: a small patch of production code, planted in a copy of the build.
+// Defines a mutant: a deliberate bug that a test tool must detect, written as a small patch of the production code.
 
-/** `find` occurs exactly once in `file`. Whitespace is ignored. */
+/** A text replacement. `find` must occur exactly once in `file`, ignoring whitespace. */
 export interface Edit {
   readonly file: string
   readonly find: string
@@ -10,15 +10,15 @@ export interface Edit {
 export interface Mutant {
   readonly id: number
   readonly title: string
-  /** Invariants that it breaks, as numbered in test/sim/INVARIANTS.md, or the rule in a few words. */
+  /** The invariants that the mutant violates, as ids from test/sim/INVARIANTS.md or as a short description. */
   readonly breaks: string
-  /** The tool that must kill it: a simulator, `make differential` or `make fuzz`. */
+  /** The tool that must detect ("kill") the mutant: a simulator, `make differential` or `make fuzz`. */
   readonly tool: 'cluster' | 'swarm' | 'raft' | 'differential' | 'fuzz'
-  /** Number of seeds within which it should be killed. */
+  /** The number of seeds within which the mutant must be killed. */
   readonly budget: number
   readonly edits: readonly Edit[]
-  /** What differs here from the usual form of this bug. */
+  /** Background on the bug, such as how the patch differs from its textbook form. */
   readonly note?: string
-  /** Why users cannot notice any difference, so that it need not be killed. */
+  /** The reason why the mutant has no observable effect. If set, the mutant is allowed to survive. */
   readonly equivalent?: string
 }

@@ -1,4 +1,4 @@
-// Every mutant fits the current sources. One of them is planted and must be killed.
+// Tests that every mutant applies to the current sources, and that one sample mutant is killed.
 
 import { expect } from 'chai'
 
@@ -13,13 +13,13 @@ describe('mutants', () => {
     })
   }
 
-  it('refuses an edit that does not match exactly once', () => {
+  it('rejects an edit that does not match exactly once', () => {
     const edit = { file: 'controller/raft/log.ts', find: 'no such line', replace: '' }
-    expect(() => patched([edit])).to.throw('0 places')
-    expect(() => patched([{ ...edit, find: 'return' }])).to.throw('not one')
+    expect(() => patched([edit])).to.throw('found 0')
+    expect(() => patched([{ ...edit, find: 'return' }])).to.throw('expected exactly one match')
   })
 
-  it('a planted mutant is killed; the same seeds pass without it', async () => {
+  it('kills a mutant with seeds that pass on the unmodified build', async () => {
     const mutant = MUTANTS.find(({ id }) => id === 4)!
     const result = await runMutant(mutant, plant(mutant), 20)
     expect(result.killedAfter).to.be.within(1, 20)

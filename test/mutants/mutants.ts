@@ -1,4 +1,4 @@
-// All mutants. Those of Raft, replication, groups and transactions are defined here.
+// Lists all mutants, and defines the mutants of Raft, replication, consumer groups and transactions.
 
 import { COORDINATOR_MUTANTS } from './coordinator-mutants.ts'
 import { DIFFERENTIAL_MUTANTS } from './differential-mutants.ts'
@@ -12,7 +12,7 @@ const REPLICA = 'broker/replica'
 const SIMULATOR_MUTANTS: readonly Mutant[] = [
   {
     id: 1,
-    title: 'a vote is told before it is on disk',
+    title: 'a vote is sent before it is persisted',
     breaks: 'R2',
     tool: 'raft',
     budget: 10,
@@ -40,7 +40,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 3,
-    title: 'an entry of an older term is committed by counting',
+    title: 'an entry of an older term is committed by counting replicas',
     breaks: 'R8, R5',
     tool: 'raft',
     budget: 500,
@@ -54,7 +54,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 4,
-    title: 'a follower acknowledges entries before they are on disk',
+    title: 'a follower acknowledges entries before they are persisted',
     breaks: 'R2',
     tool: 'raft',
     budget: 10,
@@ -68,7 +68,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 5,
-    title: 'a leader counts its own entries before they are on disk',
+    title: 'a leader counts its own entries toward the quorum before they are persisted',
     breaks: 'R2',
     tool: 'raft',
     budget: 100,
@@ -82,7 +82,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 6,
-    title: 'every append cuts the log behind its last entry',
+    title: 'every append truncates the log after the last appended entry',
     breaks: 'R4, R5',
     tool: 'raft',
     budget: 20,
@@ -98,13 +98,13 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 7,
-    title: "a follower takes the leader's commit beyond what is proven to match",
+    title: 'a follower advances its commit index past the last entry known to match the leader',
     breaks: 'R5',
     tool: 'raft',
     budget: 100,
     note:
-      'an append alone cannot do it here: the first one that a log takes in a term carries the entry where the two ' +
-      'part, and cuts what is behind it; so the heartbeats are not clipped either',
+      'heartbeats are patched too, because the first append that a follower accepts in a term contains the first ' +
+      'conflicting entry and truncates the rest of the log, so appends alone cannot trigger the bug',
     edits: [
       {
         file: `${RAFT}/follower.ts`,
@@ -125,7 +125,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 8,
-    title: 'a voter compares the length of logs and not their last terms',
+    title: 'a voter compares log lengths and ignores the last terms',
     breaks: 'R4',
     tool: 'raft',
     budget: 50,
@@ -139,11 +139,11 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 9,
-    title: 'a repeated answer counts as another vote',
+    title: 'a duplicate vote response counts as another vote',
     breaks: 'R1',
     tool: 'raft',
     budget: 50,
-    note: 'needs five voters: with three, one repeated answer is a majority only together with the own vote',
+    note: 'requires five voters: with three, the first response and the candidate\'s own vote are already a majority',
     edits: [
       {
         file: `${RAFT}/candidate.ts`,
@@ -154,7 +154,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 10,
-    title: 'the log is dropped before the snapshot that replaces it is on disk',
+    title: 'the log is deleted before the snapshot that replaces it is persisted',
     breaks: 'R10',
     tool: 'raft',
     budget: 200,
@@ -175,7 +175,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 11,
-    title: 'a snapshot leaves out which producer ids are given away',
+    title: 'a snapshot omits the next producer id',
     breaks: 'M4, M9',
     tool: 'cluster',
     budget: 20,
@@ -189,7 +189,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 12,
-    title: 'metadata is read without asking a quorum',
+    title: 'a metadata read does not confirm leadership with a quorum',
     breaks: 'R12',
     tool: 'raft',
     budget: 300,
@@ -203,7 +203,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 13,
-    title: 'the high watermark does not wait for members that are being let in',
+    title: 'the high watermark does not wait for replicas that are joining the ISR',
     breaks: 'P6',
     tool: 'cluster',
     budget: 500,
@@ -217,7 +217,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 14,
-    title: 'a new follower cuts its log at its high watermark',
+    title: 'a new follower truncates its log to its high watermark',
     breaks: 'P1, P4, P7',
     tool: 'cluster',
     budget: 100,
@@ -238,7 +238,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 15,
-    title: 'truncation ends after one round',
+    title: 'follower truncation stops after one round',
     breaks: 'P4, P5',
     tool: 'cluster',
     budget: 1000,
@@ -257,7 +257,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 16,
-    title: "a follower may join the ISR below the start of the leader's epoch",
+    title: 'a follower may join the ISR before it reaches the start offset of the leader epoch',
     breaks: 'P8, P7',
     tool: 'cluster',
     budget: 500,
@@ -271,7 +271,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 17,
-    title: 'a fetch of an old leader epoch is served and counted',
+    title: 'a fetch with a stale leader epoch is served and counted as an acknowledgment',
     breaks: 'P9, P4',
     tool: 'cluster',
     budget: 300,
@@ -290,7 +290,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 18,
-    title: 'the high watermark moves although the ISR is too small',
+    title: 'the high watermark advances while the ISR is smaller than min.insync.replicas',
     breaks: 'P6, P12',
     tool: 'cluster',
     budget: 50,
@@ -320,7 +320,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 20,
-    title: 'records are missing below the recovery point, without a word',
+    title: 'recovery does not report missing records below the recovery point',
     breaks: 'P14, P1',
     tool: 'cluster',
     budget: 100,
@@ -334,7 +334,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 21,
-    title: 'a metadata delta with a gap before it is applied',
+    title: 'a metadata delta is applied despite an offset gap',
     breaks: 'M2, M4',
     tool: 'cluster',
     budget: 20,
@@ -348,7 +348,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 22,
-    title: "acks=all is answered after the leader's own append",
+    title: 'a produce request with acks=all is acknowledged before replication',
     breaks: 'P1',
     tool: 'cluster',
     budget: 20,
@@ -362,7 +362,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 23,
-    title: 'an offset commit of a former generation is accepted',
+    title: 'an offset commit with a stale generation is accepted',
     breaks: 'G2, G3',
     tool: 'cluster',
     budget: 200,
@@ -376,7 +376,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 24,
-    title: 'only the last batch of a producer is known when it comes again',
+    title: 'duplicate detection covers only the last batch of a producer',
     breaks: 'I3, I1',
     tool: 'cluster',
     budget: 50,
@@ -384,7 +384,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 25,
-    title: 'compaction drops deletions at once',
+    title: 'compaction removes tombstones immediately',
     breaks: 'K2',
     tool: 'cluster',
     budget: 100,
@@ -398,7 +398,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 26,
-    title: 'compaction goes beyond the high watermark',
+    title: 'compaction cleans records above the high watermark',
     breaks: 'K3, K1',
     tool: 'cluster',
     budget: 50,
@@ -412,7 +412,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 27,
-    title: 'a compacted segment takes the place of others before it is on disk',
+    title: 'a compacted segment replaces the original segments before it is synced',
     breaks: 'K1, P14',
     tool: 'cluster',
     budget: 100,
@@ -426,7 +426,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 28,
-    title: 'records get into a partition that the transaction does not know of',
+    title: 'transactional records are appended to a partition that was not added to the transaction',
     breaks: 'T10',
     tool: 'cluster',
     budget: 50,
@@ -440,7 +440,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 29,
-    title: 'offsets that are committed in a transaction count before its end',
+    title: 'transactional offset commits take effect before the transaction commits',
     breaks: 'T7',
     tool: 'cluster',
     budget: 50,
@@ -454,7 +454,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 30,
-    title: 'readers of committed records are not held back by open transactions',
+    title: 'read_committed consumers read past open transactions',
     breaks: 'T2, T3',
     tool: 'cluster',
     budget: 50,
@@ -468,7 +468,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 31,
-    title: 'a late end of the transaction before ends the open one',
+    title: 'a delayed EndTxn of the previous transaction completes the current one',
     breaks: 'T6',
     tool: 'cluster',
     budget: 50,
@@ -482,7 +482,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 32,
-    title: 'a replica that missed tombstones continues from where it was',
+    title: 'a replica that missed tombstones resumes from its old offset',
     breaks: 'K4',
     tool: 'cluster',
     budget: 200,

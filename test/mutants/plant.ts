@@ -1,4 +1,4 @@
-// Plants a mutant: copies the build as hard links and compiles the patched sources into the copy.
+// Applies a mutant: copies the build with hard links, and compiles the patched sources into the copy.
 
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -7,20 +7,20 @@ import { transformSync } from '@swc/core'
 
 import type { Edit, Mutant } from './mutant.ts'
 
-/** Matches `code` however the formatter has wrapped it. */
+/** Returns a pattern that matches `code` regardless of whitespace and line breaks. */
 function ignoringWhitespace(code: string): RegExp {
   const tokens = code.match(/\w+|\S/g) ?? []
   return new RegExp(tokens.map((token) => token.replace(/\W/, '\\$&')).join('\\s*'), 'g')
 }
 
-/** The content of each patched file. Throws when an edit does not match exactly once. */
+/** Returns the patched content of each file. Throws if an edit does not match exactly once. */
 export function patched(edits: readonly Edit[], root = '.'): ReadonlyMap<string, string> {
   const sources = new Map<string, string>()
   for (const { file, find, replace } of edits) {
     const source = sources.get(file) ?? readFileSync(join(root, file), 'utf8')
     const pattern = ignoringWhitespace(find)
     const places = source.match(pattern)?.length ?? 0
-    if (places !== 1) throw new Error(`${file} has ${places} places like this, not one:\n${find}`)
+    if (places !== 1) throw new Error(`expected exactly one match in ${file}, found ${places}:\n${find}`)
     sources.set(
       file,
       source.replace(pattern, () => replace)
@@ -29,7 +29,7 @@ export function patched(edits: readonly Edit[], root = '.'): ReadonlyMap<string,
   return sources
 }
 
-/** Compiles TypeScript as the project's build does. Throws when the source cannot be parsed. */
+/** Compiles TypeScript with the same settings as the build. Throws on a syntax error. */
 export function compiled(source: string, file: string): string {
   const { code } = transformSync(source, {
     filename: file,
@@ -39,7 +39,7 @@ export function compiled(source: string, file: string): string {
   return code.replaceAll(/(from\s*|import\s*\(?)(["'][.][^"']*)[.]ts(["'])/g, '$1$2.js$3')
 }
 
-/** Plants a mutant in a copy of the build, and returns the root of the copy. */
+/** Applies a mutant to a copy of the build, and returns the root directory of the copy. */
 export function plant(mutant: Mutant): string {
   const tree = `.cache/mutants/${mutant.id}`
   rmSync(tree, { recursive: true, force: true })
@@ -49,13 +49,13 @@ export function plant(mutant: Mutant): string {
   for (const [file, source] of patched(mutant.edits)) {
     const target = join(tree, 'dist', file.replace(/[.]ts$/, '.js'))
     mkdirSync(dirname(target), { recursive: true })
-    // Writing through a hard link would change the project's own build.
+    // Remove the file first, because writing through the hard link would modify the original build.
     rmSync(target, { force: true })
     writeFileSync(target, compiled(source, file))
   }
-  // The fuzzer starts nodes as processes, which run the bundles.
+  // The fuzzer runs nodes as child processes from the bundles, so the bundles must be rebuilt.
   if (mutant.tool === 'fuzz') execFileSync(process.execPath, ['dist/src/tools/bundle/main.js'], { cwd: tree })
-  // A build that cannot even be loaded would count as killed by every seed.
+  // Verify that the patched build loads. Otherwise every seed would fail and the mutant would count as killed.
   const entries = ['broker/server.js', 'controller/server.js', 'src/client/index.js']
   execFileSync(
     process.execPath,

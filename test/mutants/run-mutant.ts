@@ -1,4 +1,4 @@
-// Runs seeds against one planted mutant on all cores, until one fails or all have passed.
+// Runs seeds against one mutant on all cores, until a seed fails or all seeds have passed.
 
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -8,10 +8,10 @@ import { WorkerPool } from '../support/worker-pool.ts'
 import type { Failure } from '../sim/run-seed.ts'
 import type { Mutant } from './mutant.ts'
 
-/** A seed that takes longer in real time hangs, which kills a mutant too, ms. */
+/** The wall-clock timeout of a seed. A seed that times out also kills the mutant. */
 const SEED_LIMIT_MS = 600_000
 
-/** The worker program of each tool, below dist/test. It answers a `MutantTask` with a `MutantOutcome`. */
+/** The worker script of each tool, relative to dist/test. It receives a `MutantTask` and returns a `MutantOutcome`. */
 const WORKERS: Readonly<Record<Mutant['tool'], string>> = {
   cluster: 'sim/worker/main.js',
   swarm: 'sim/worker/main.js',
@@ -20,7 +20,7 @@ const WORKERS: Readonly<Record<Mutant['tool'], string>> = {
   fuzz: 'fuzz/worker/main.js'
 }
 
-/** The worker is started from the build under `tree`, so what it imports has the mutant. */
+/** One seed for a worker to run. The worker is started from the build in `tree`, so it imports the mutated code. */
 export interface MutantTask {
   readonly simulator: Mutant['tool']
   readonly tree: string
@@ -32,7 +32,7 @@ export interface MutantOutcome {
 
 export interface MutantResult {
   readonly mutant: Mutant
-  /** Number of seeds until it was killed, that one included; undefined: it survived. */
+  /** The first seed that killed the mutant, or undefined if the mutant survived. */
   readonly killedAfter: number | undefined
   readonly seeds: number
   readonly checker: string
@@ -40,7 +40,7 @@ export interface MutantResult {
   readonly seconds: number
 }
 
-/** Runs seeds 1 to `seeds` in the build under `tree`. A seed that also fails without the mutant does not count. */
+/** Runs seeds 1 to `seeds` against the build in `tree`. Skips seeds that also fail without the mutant. */
 export async function runMutant(mutant: Mutant, tree: string, seeds: number): Promise<MutantResult> {
   let seconds = 0
   for (let first = 1; ; ) {
@@ -50,7 +50,7 @@ export async function runMutant(mutant: Mutant, tree: string, seeds: number): Pr
     if (seed === undefined || (await runSeeds(mutant, '.', seed, seed)).killedAfter === undefined) {
       return { ...result, seconds }
     }
-    process.stderr.write(`${mutant.tool} seed ${seed} fails without mutant ${mutant.id}, too: skipped\n`)
+    process.stderr.write(`skipping ${mutant.tool} seed ${seed}: it also fails without mutant ${mutant.id}\n`)
     first = seed + 1
   }
 }
@@ -67,7 +67,7 @@ async function runSeeds(mutant: Mutant, tree: string, first: number, seeds: numb
       next: () => (killer !== undefined || next > seeds ? undefined : { simulator: mutant.tool, tree, seed: next++ }),
       onOutcome: ({ seed }, answer) => {
         const failure = 'lost' in answer ? { checker: answer.lost, message: answer.why } : answer.result.failure
-        // Seeds that began earlier may fail later; the lowest one counts.
+        // Seeds finish out of order, so keep the lowest failing seed.
         if (failure !== undefined && seed < (killer?.seed ?? Infinity)) killer = { seed, failure }
       }
     })

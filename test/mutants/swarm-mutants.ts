@@ -1,4 +1,4 @@
-// Bugs that show only where features meet, or only while a fault lasts. Swarm seeds must find them.
+// Mutants that swarm seeds must detect. They take effect only when features are combined or during a long fault.
 
 import type { Mutant } from './mutant.ts'
 
@@ -46,7 +46,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 103,
-    title: 'a re-created topic inherits the committed offsets of its namesake',
+    title: 'a re-created topic inherits the committed offsets of the deleted topic',
     breaks: 'W4',
     tool: 'swarm',
     budget: 200,
@@ -93,7 +93,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 106,
-    title: 'health is good while a hung disk stalls a partition',
+    title: 'the cluster reports healthy while a hung disk stalls a partition',
     breaks: 'L8',
     tool: 'swarm',
     budget: 300,
@@ -107,7 +107,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 107,
-    title: 'a replica that was away past delete.retention.ms is not rebuilt',
+    title: 'a replica that was offline for longer than delete.retention.ms is not rebuilt',
     breaks: 'K4, W3',
     tool: 'swarm',
     budget: 200,

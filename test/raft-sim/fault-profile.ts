@@ -1,21 +1,21 @@
-// How many faults of each kind one history of the Raft simulator has.
+// Defines the fault rates of one run of the Raft simulator.
 
 import type { SeededRandom } from '../../src/base/seeded-random.ts'
 
-/** Drawn for each seed, so that each kind of fault is frequent in some histories and missing in others. */
+/** Chosen randomly for each seed, so that each kind of fault is frequent in some runs and absent from others. */
 export interface FaultProfile {
   readonly voters: number
-  /** Messages in flight; more push others out. */
+  /** The maximum number of messages in flight. At the limit, each new message evicts a random one. */
   readonly wireMax: number
-  /** Percent of deliveries. */
+  /** `loss`, `duplicates` and `reorders` are percentages of message deliveries. */
   readonly loss: number
   readonly duplicates: number
   readonly reorders: number
-  /** Percent of the messages sent that take long. */
+  /** The percentage of sent messages that are delayed. */
   readonly delays: number
-  /** Percent of votes and acknowledgements after which the store that gave them is emptied at once. */
+  /** The percentage of votes and acknowledgments after which the sender's store is immediately wiped. */
   readonly wipesAfterPromise: number
-  /** In 1 000 steps, this one and those below. */
+  /** The rates from `crashes` to `leaderIsolations` are occurrences per 1,000 steps. */
   readonly crashes: number
   readonly partitions: number
   readonly wipes: number
@@ -23,11 +23,11 @@ export interface FaultProfile {
   readonly transfers: number
   readonly linkReports: number
   readonly leaderIsolations: number
-  /** Percent of steps in which an I/O operation of a node completes; low = slow disks. */
+  /** The percentage of steps in which a node completes an I/O operation. A low value simulates slow disks. */
   readonly io: number
-  /** Percent of steps in which a node's timer ticks. */
+  /** The percentage of steps in which a node's timer ticks. */
   readonly ticks: number
-  /** Percent of steps with proposals. */
+  /** The percentage of steps in which a leader receives proposals. */
   readonly proposals: number
 }
 

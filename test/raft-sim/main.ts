@@ -1,5 +1,5 @@
-// The command line of the bare Raft simulator: RUNS seeds from FROM on, on all cores, or SEED alone, with its trace
-// when it fails. STEPS says how long each history is.
+// The entry point of `make sim-raft`. Runs RUNS seeds starting at FROM on all cores, or runs the single seed SEED and
+// prints its trace if it fails. STEPS sets the number of steps per run.
 
 import { runSeedBatch } from '../sim/seed-batch.ts'
 import { runSeed } from '../sim/run-seed.ts'

@@ -1,5 +1,5 @@
-// Checks Raft's invariants (R1 to R14 of test/sim/INVARIANTS.md) over all nodes: after each event, at each write, each
-// message sent and each entry applied. It sees what no node sees: every disk, and what earlier processes promised.
+// Checks the Raft invariants (R1 to R14 in test/sim/INVARIANTS.md) after each event, write, sent message and applied
+// entry. The oracle has a global view, which includes every disk and the acknowledged writes of crashed processes.
 
 import { describe as rendered, type LogEntry, type Message, type VoterState } from '../../controller/raft/types.ts'
 import type { StoreUpdate } from '../../controller/store/raft-store.ts'
@@ -7,30 +7,30 @@ import type { LoadedStore } from '../../controller/store/load-store.ts'
 import { decodeState, type StoreState } from '../../controller/store/log-codec.ts'
 import { assert } from '../../src/base/assert.ts'
 
-/** Content of one store as of its last acknowledged write. The log is complete: snapshots are expanded to entries. */
+/** The content of a store as of its last acknowledged write. Snapshots are expanded, so the log starts at index 1. */
 export interface PromisedState {
   term: number
   vote: number
   voterState: VoterState
-  /** Term of each entry, by index − 1. */
+  /** The term of each entry. Position 0 holds log index 1. */
   terms: number[]
   values: number[]
 }
 
-/** What the oracle sees of a node. */
+/** The state of a node that the oracle inspects. */
 export interface Watched {
   readonly id: number
   readonly promised: PromisedState
-  /** Stores of this node that were emptied. Their acknowledgements may still arrive and count. */
+  /** The wiped stores of this node. Their acknowledgments may still be in flight and count toward a quorum. */
   readonly emptiedStores: readonly PromisedState[]
   readonly status:
     | { readonly term: number; readonly role: string; readonly commit: number; readonly applied: number }
     | undefined
-  /** Highest commit and applied index since the process started. */
+  /** The highest commit index and applied index since the process started. */
   seen: { commit: number; applied: number }
-  /** A write of Raft state failed since the process started. */
+  /** True if a write of Raft state has failed since the process started. */
   readonly failed: boolean
-  /** The state record that would survive a power loss now. */
+  /** Returns the state record that would survive a power loss at this moment. */
   durableState(): Uint8Array | undefined
 }
 
@@ -44,16 +44,16 @@ const TERMS = 2 ** 16
 export class RaftOracle {
   readonly #nodes: readonly Watched[]
   readonly #majority: number
-  /** The committed log, by index − 1; never changed once written. Each hash covers all entries up to its index. */
+  /** The append-only committed log. Position 0 holds log index 1. Each hash covers all entries up to its index. */
   readonly #terms: number[] = []
   readonly #values: number[] = []
   readonly #hashes: number[] = []
   readonly #leaders = new Map<number, number>()
-  /** Term → candidate → voters whose vote was sent to it. */
+  /** The voters that sent a vote, keyed by term and then by candidate. */
   readonly #grants = new Map<number, Map<number, Set<number>>>()
-  /** Index and term → the entry's value, and the term of the entry before. */
+  /** The value of each entry and the term of the preceding entry, keyed by index and term. */
   readonly #slots = new Map<number, { readonly value: number; readonly previous: number }>()
-  /** Store and term → the candidate that it voted for. */
+  /** The candidate that received the vote, keyed by store and term. */
   readonly #votes = new Map<string, number>()
 
   constructor(nodes: readonly Watched[]) {
@@ -77,30 +77,30 @@ export class RaftOracle {
     // R7
     assert(
       commit >= seen.commit && applied >= seen.applied && applied <= commit,
-      () => `R7: node ${id} went from commit ${seen.commit}, applied ${seen.applied} to ${commit}, ${applied}`
+      () => `R7: node ${id} regressed from commit ${seen.commit}, applied ${seen.applied} to ${commit}, ${applied}`
     )
     node.seen = { commit, applied }
-    assert(term >= promised.term, () => `R9: node ${id} is in term ${term}, its disk in ${promised.term}`)
+    assert(term >= promised.term, () => `R9: node ${id} is in term ${term}, below its persisted term ${promised.term}`)
     if (role === 'leader') {
       this.#checkLeader(node, term)
       if (commit > this.#terms.length) this.#checkCommit(node, commit, term)
     }
     assert(
       commit <= this.#terms.length,
-      () => `R5: node ${id} takes ${commit} for committed, ${this.#terms.length} are`
+      () => `R5: node ${id} has commit index ${commit}, but only ${this.#terms.length} entries are committed`
     )
   }
 
-  /** R1; for a new leader also R4. */
+  /** Checks that the term has one leader (R1) and that a new leader has all committed entries (R4). */
   #checkLeader({ id, promised }: Watched, term: number): void {
     const known = this.#leaders.get(term)
-    assert(known === undefined || known === id, () => `R1: nodes ${known} and ${id} lead in term ${term}`)
+    assert(known === undefined || known === id, () => `R1: nodes ${known} and ${id} are both leader in term ${term}`)
     if (known !== undefined) return
     this.#leaders.set(term, id)
     const granted = this.#grantsOf(term, id).add(id)
     assert(
       granted.size >= this.#majority,
-      () => `R1: node ${id} leads in term ${term} with the votes of ${[...granted].join()}`
+      () => `R1: node ${id} became leader in term ${term} with votes only from ${[...granted].join()}`
     )
     for (let at = 0; at < this.#terms.length; at++) {
       assert(
@@ -110,14 +110,14 @@ export class RaftOracle {
     }
   }
 
-  /** R2, R8: the last entry that a leader commits is of its term, and durable on a majority of stores that may vote. */
+  /** Checks that the entry at a leader's commit index has the leader's term and is durable on a majority (R2, R8). */
   #checkCommit({ id }: Watched, commit: number, term: number): void {
     const at = commit - 1
     const holds = ({ voterState, terms }: PromisedState) => voterState.canVote && terms[at] === term
     const holders = this.#nodes.flatMap(({ promised, emptiedStores }) => [promised, ...emptiedStores].find(holds) ?? [])
     assert(
       holders.length >= this.#majority,
-      () => `R2, R8: node ${id} of term ${term} committed ${commit}, which ${holders.length} voters have of that term`
+      () => `R2, R8: node ${id} committed index ${commit} in term ${term}, but it is on only ${holders.length} voters`
     )
     const { terms, values } = holders[0]!
     for (let next = this.#terms.length; next < commit; next++) {
@@ -129,7 +129,7 @@ export class RaftOracle {
 
   // ---- disks ------------------------------------------------------------------------------------------------
 
-  /** Called before a write. R5, R6, R9. */
+  /** Called before a write. Checks R5, R6 and R9. */
   saving({ id, promised, status }: Watched, { hardState, entries, voterState }: StoreUpdate): void {
     if (hardState !== undefined) {
       const { term } = hardState
@@ -149,7 +149,7 @@ export class RaftOracle {
     }
     assert(
       status.role !== 'leader' || first > promised.terms.length || entries[0]!.term < status.term,
-      () => `R6: leader ${id} overwrites ${first} of ${promised.terms.length}`
+      () => `R6: leader ${id} overwrites its own log at index ${first} (last index ${promised.terms.length})`
     )
   }
 
@@ -175,7 +175,7 @@ export class RaftOracle {
     for (const entry of entries) this.#put(promised, entry, id)
   }
 
-  /** R3: entries with the same index and term are equal on all nodes, and so are the terms before them. */
+  /** Adds an entry, and checks that entries with the same index and term have equal values and previous terms (R3). */
   #put(promised: PromisedState, { index, term, data }: LogEntry, id: number): void {
     promised.terms.length = index - 1
     promised.values.length = index - 1
@@ -188,7 +188,8 @@ export class RaftOracle {
       assert(
         slot.value === value && slot.previous === previous,
         () =>
-          `R3: entry ${index}/${term} of node ${id} is ${value} after ${previous}, elsewhere ` + JSON.stringify(slot)
+          `R3: entry ${index}/${term} of node ${id} has value ${value} and previous term ${previous}, expected ` +
+          JSON.stringify(slot)
       )
     }
     promised.terms.push(term)
@@ -198,12 +199,13 @@ export class RaftOracle {
   #checkSnapshot(index: number, term: number, id: number): void {
     assert(
       this.#terms[index - 1] === term,
-      () => `R10: node ${id} has a snapshot ${index}/${term}, committed is term ${this.#terms[index - 1]}`
+      () => `R10: node ${id} has snapshot ${index}/${term}, but the committed entry has term ${this.#terms[index - 1]}`
     )
   }
 
   /**
-   * Called when a store was opened. It must hold all acknowledged writes, and the pending one entirely or not at all.
+   * Called after a store is opened. Checks that the store contains all acknowledged writes, and that the pending write
+   * was applied either completely or not at all.
    */
   opened(
     node: Watched,
@@ -213,7 +215,10 @@ export class RaftOracle {
     const { id, promised } = node
     const begin = entries[0]?.index ?? (snapshot?.index ?? 0) + 1
     if (snapshot !== undefined) this.#checkSnapshot(snapshot.index, snapshot.term, id)
-    assert(begin <= (snapshot?.index ?? 0) + 1, () => `R10: the log of node ${id} begins at ${begin}`)
+    assert(
+      begin <= (snapshot?.index ?? 0) + 1,
+      () => `R10: the log of node ${id} starts at index ${begin}, leaving a gap after its snapshot`
+    )
     const fits = (wanted: PromisedState) =>
       hardState.term === wanted.term &&
       hardState.vote === wanted.vote &&
@@ -228,41 +233,41 @@ export class RaftOracle {
     assert(
       pending !== undefined,
       () =>
-        `R2: node ${id} came back with ${summary(hardState, entries)}, it had promised ` +
+        `R2: node ${id} restarted with ${summary(hardState, entries)}, but had persisted ` +
         `term ${promised.term}, vote ${promised.vote}, last ${promised.terms.length}/${promised.terms.at(-1)}`
     )
     this.#apply(promised, pending, id)
     assert(
       fits(promised),
       () =>
-        `R2: node ${id} came back with ${summary(hardState, entries)}, neither before nor ` +
-        `after a write that leads to term ${promised.term}, vote ${promised.vote}, last ${promised.terms.length}`
+        `R2: node ${id} restarted with ${summary(hardState, entries)}, which is neither the state before nor after ` +
+        `the pending write of term ${promised.term}, vote ${promised.vote}, last ${promised.terms.length}`
     )
   }
 
   // ---- messages ---------------------------------------------------------------------------------------------
 
-  /** Called when a message is sent. R2, R9, R13, R14: what it promises would survive a power loss now. */
+  /** Called when a message is sent. Checks that the state it reports is durable (R2, R9, R13, R14). */
   leaves(node: Watched, message: Message): void {
     const { kind, from, to, term, index, reject, nonVoting } = message
     const { promised } = node
-    assert(!node.failed, () => `R13: ${rendered(message)} left after a failed write`)
+    assert(!node.failed, () => `R13: ${rendered(message)} was sent after a failed write`)
     if (kind === 'bootstrap-probe') return
     const answers = kind === 'append-reply' || kind === 'heartbeat-reply' || kind === 'snapshot-reply'
     const follows = answers && (nonVoting || reject || index === 0)
-    assert(promised.voterState.canVote || follows, () => `R14: ${rendered(message)} left a non-voting store`)
+    assert(promised.voterState.canVote || follows, () => `R14: ${rendered(message)} was sent by a non-voting store`)
     if (reject || kind === 'pre-vote' || kind === 'pre-vote-reply') return
     const bytes = node.durableState()
     const state = bytes === undefined ? undefined : stateOf(bytes)
     assert(
       state !== undefined && state.hardState.term >= term,
-      () => `R2: ${rendered(message)} left with term ${state?.hardState.term ?? 0} on disk`
+      () => `R2: ${rendered(message)} was sent with term ${state?.hardState.term ?? 0} on disk`
     )
     if (kind === 'vote' || kind === 'vote-reply') {
       const candidate = kind === 'vote' ? from : to
       assert(
         state.hardState.term > term || state.hardState.vote === candidate,
-        () => `R2: ${rendered(message)} left with a vote for ${state.hardState.vote} on disk`
+        () => `R2: ${rendered(message)} was sent with a vote for ${state.hardState.vote} on disk`
       )
       this.#checkVote(from, promised.voterState, term, candidate)
       this.#grantsOf(term, candidate).add(from)
@@ -270,7 +275,7 @@ export class RaftOracle {
     if (kind === 'append-reply' || kind === 'snapshot-reply') {
       assert(
         state.hardState.term > term || (state.lastIndex >= index && promised.terms.length >= index),
-        () => `R2: ${rendered(message)} left with entries up to ${state.lastIndex} on disk`
+        () => `R2: ${rendered(message)} was sent with entries up to ${state.lastIndex} on disk`
       )
     }
   }
@@ -292,30 +297,36 @@ export class RaftOracle {
 
   // ---- state machine ----------------------------------------------------------------------------------------
 
-  /** R5, R7: committed entries are applied once each, in order. */
+  /** Checks that only committed entries are applied, each exactly once and in order (R5, R7). */
   applied(id: number, before: Applied, { index, term, data }: LogEntry): Applied {
     assert(index === before.index + 1, () => `R7: node ${id} applies ${index} after ${before.index}`)
     const value = valueOf(data)
     assert(
       this.#terms[index - 1] === term && this.#values[index - 1] === value,
       () =>
-        `R5: node ${id} applies ${index}/${term} ${value}, committed is ${this.#terms[index - 1]} ` +
+        `R5: node ${id} applies ${index}/${term} ${value}, but the committed entry is ${this.#terms[index - 1]} ` +
         `${this.#values[index - 1]}`
     )
     return { index, hash: chained(before.hash, term, value) }
   }
 
   restored(id: number, { index, hash }: Applied): void {
-    assert(hash === (this.#hashes[index - 1] ?? 0), () => `R5, R10: node ${id} restores another state at ${index}`)
+    assert(
+      hash === (this.#hashes[index - 1] ?? 0),
+      () => `R5, R10: node ${id} restored an incorrect state at index ${index}`
+    )
   }
 
-  /** R12. */
+  /** Checks that a read observes everything that was committed when it started (R12). */
   read(id: number, floor: number, { index }: Applied): void {
-    assert(index >= floor, () => `R12: a read on node ${id} saw ${index}, ${floor} was committed when it began`)
+    assert(
+      index >= floor,
+      () => `R12: stale read on node ${id}: saw index ${index}, but ${floor} was already committed`
+    )
   }
 }
 
-/** The data of an entry is a number of three bytes, with padding behind it; 0 = no data. */
+/** Decodes the data of an entry, which is a three-byte number followed by padding. Returns 0 for empty data. */
 export function valueOf(data: Uint8Array): number {
   return data.length === 0 ? 0 : data[0]! * 65536 + data[1]! * 256 + data[2]!
 }
@@ -334,7 +345,7 @@ function chained(hash: number, term: number, value: number): number {
 
 function stateOf(bytes: Uint8Array): StoreState {
   const decoded = decodeState(bytes)
-  assert(decoded.ok, 'the state record is whole')
+  assert(decoded.ok, 'failed to decode the state record')
   return decoded.value
 }
 

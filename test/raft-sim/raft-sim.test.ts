@@ -1,4 +1,4 @@
-// Runs the Raft simulator in every run of the suite; `make sim-raft RUNS=n` runs more seeds, `SEED=n` one of them.
+// Runs the Raft simulator as part of the test suite. `make sim-raft RUNS=n` runs more seeds, and `SEED=n` runs one.
 
 import { expect } from 'chai'
 
@@ -6,7 +6,7 @@ import { runRaftSeed } from './raft-world.ts'
 
 const SEEDS = 2_000
 const STEPS = 150
-/** Each event must have happened at least once in so many seeds, on average. */
+/** The minimum frequency of each event: a value of n means at least once per n seeds on average. */
 const EXPECTED: Readonly<Record<string, number>> = {
   leaders: 1,
   committed: 1,
@@ -27,7 +27,7 @@ const EXPECTED: Readonly<Record<string, number>> = {
 }
 
 describe('simulated Raft', () => {
-  it(`${SEEDS} seeds: R1 to R14 hold after each event, and after the faults all agree @slow`, async () => {
+  it(`maintains R1 to R14 after every event and converges after the faults, for ${SEEDS} seeds @slow`, async () => {
     const coverage = new Map<string, number>()
     for (let seed = 1; seed <= SEEDS; seed++) {
       const run = await runRaftSeed(seed, STEPS)
@@ -41,7 +41,7 @@ describe('simulated Raft', () => {
     }
   })
 
-  it('a seed decides everything', async () => {
+  it('is deterministic for a given seed', async () => {
     const [first, again] = [await runRaftSeed(11), await runRaftSeed(11)]
     expect([...again.coverage]).to.deep.equal([...first.coverage])
   })

@@ -1,5 +1,5 @@
-// One controller of the Raft simulator: the real driver, core and store on a disk in memory. RaftWorld decides when its
-// I/O completes, its timers fire and its callbacks run. It may crash between any two of these.
+// One controller in the Raft simulator: the production driver, core and store on an in-memory disk. `RaftWorld` decides
+// when I/O completes, timers fire and callbacks run, and can crash the node between any two of these.
 
 import { RaftDriver, type RaftDriverDependencies } from '../../controller/raft-driver.ts'
 import type { Message, VoterState } from '../../controller/raft/types.ts'
@@ -25,18 +25,18 @@ export interface VoterDependencies {
   readonly random: SeededRandom
   oracle(): RaftOracle
   sent(message: Message): void
-  /** Counts an event that many runs together must have reached. */
+  /** Counts an event for the coverage report. */
   cover(what: string): void
-  /** Fails the run; for errors in callbacks, where a throw would reach nobody. */
+  /** Fails the run. Used in callbacks, where a thrown error would be lost. */
   broken(error: unknown): void
 }
 
 const DIR = '/data'
 const META = '/data/meta'
 const TICK_MS = 1
-/** The driver sleeps through so many ticks at most. */
+/** The maximum number of ticks for which the driver sleeps. */
 const SLEEP_TICKS_MAX = 4
-/** The driver's timeout of reads. Shorter waits are for space on a full volume. */
+/** The driver's read timeout. Timers between a few ticks and this value are retries after a full disk. */
 const READ_TIMEOUT_MS = 2_000
 const NO_VOTER_STATE: VoterState = { storeId: 0, canVote: false, initialVoters: [] }
 
@@ -54,16 +54,19 @@ export class SimVoter implements Watched {
   seen = { commit: 0, applied: 0 }
   failed = false
   machine: Applied = { index: 0, hash: 0 }
-  /** `opening`: the store is being opened. */
+  /** The process state. `opening` means that the store is still being opened. */
   state: 'down' | 'opening' | 'up' = 'down'
-  /** LevelDB was restored from an older copy. The start may refuse it, and must if it lacks an acknowledged write. */
+  /**
+   * True if LevelDB was restored from an older copy. Startup may reject the copy, and must reject it if it lacks an
+   * acknowledged write.
+   */
   #restored = false
   #outdated = false
-  /** Sequence number of the last acknowledged write. */
+  /** The sequence number of the last acknowledged write. */
   #acknowledged = 0
   #life = 0
   #pending: StoreUpdate | undefined
-  /** Callbacks of pending I/O, oldest first, of the disk and of LevelDB. */
+  /** The completion callbacks of pending disk and LevelDB operations, oldest first. */
   #diskIo: (() => void)[] = []
   #kvIo: (() => void)[] = []
   #turns: (() => void)[] = []
@@ -76,7 +79,7 @@ export class SimVoter implements Watched {
     this.wipe()
   }
 
-  /** The node may vote, and its store was not restored from an older copy. */
+  /** True if the node may vote and its store was not restored from an older copy. */
   get trusted(): boolean {
     return this.promised.voterState.canVote && !this.#restored
   }
@@ -97,9 +100,9 @@ export class SimVoter implements Watched {
     return this.#stores.durable(META, STATE_KEY)
   }
 
-  // ---- life -------------------------------------------------------------------------------------------------
+  // ---- lifecycle --------------------------------------------------------------------------------------------
 
-  /** Empties the data directory. Only while the node is down. */
+  /** Wipes the data directory. The node must be down. */
   wipe(): void {
     this.#disk = new MemoryDisk({
       defer: (done) => {
@@ -119,7 +122,7 @@ export class SimVoter implements Watched {
     this.#acknowledged = 0
   }
 
-  /** Begins to open the store, which takes as long as its I/O. */
+  /** Starts opening the store. The node is up once `RaftWorld` has completed the required I/O. */
   start(): void {
     const life = ++this.#life
     const { settings, random } = this.#deps
@@ -150,7 +153,7 @@ export class SimVoter implements Watched {
   #refused(error: unknown): void {
     const expected = this.#restored && error instanceof WeirError && error.name === 'KAFKA_STORAGE_ERROR'
     if (error instanceof DiskError && error.code !== 'EBUSY') {
-      // An injected disk fault ends the process.
+      // The process exits after an injected disk error.
       this.#deps.cover('failedStarts')
       this.crash('kill')
       return
@@ -166,7 +169,7 @@ export class SimVoter implements Watched {
 
   #run(store: RaftStore, life: number): void {
     const { settings, random } = this.#deps
-    if (this.#outdated) throw new Error(`R14: node ${this.id} starts with an older store`)
+    if (this.#outdated) throw new Error(`R14: node ${this.id} started with an outdated store`)
     if (this.promised.voterState.storeId === 0) this.promised.voterState = store.loaded.voterState
     this.#restored = false
     this.#deps.oracle().opened(this, store.loaded, this.#pending)
@@ -220,11 +223,12 @@ export class SimVoter implements Watched {
     this.#driver.start()
   }
 
-  /** Shows the oracle each write before it begins and after it is acknowledged. */
+  /** Wraps `store.save` to notify the oracle before each write starts and after it completes. */
   #record(store: RaftStore, life: number): void {
     const save = store.save.bind(store)
     store.save = async (change) => {
-      if (this.#pending !== undefined) throw new Error(`node ${this.id} writes while it writes`)
+      if (this.#pending !== undefined)
+        throw new Error(`node ${this.id} started a write while another write was pending`)
       this.#deps.oracle().saving(this, change)
       this.#pending = change
       await save(change)
@@ -239,7 +243,7 @@ export class SimVoter implements Watched {
     }
   }
 
-  /** A kill keeps everything written, a power loss only what was synced. */
+  /** Crashes the node. A kill preserves all written data, and a power loss preserves only synced data. */
   crash(how: 'kill' | 'power'): void {
     this.#life++
     if (this.#pending !== undefined) this.#deps.cover('lostWrites')
@@ -259,14 +263,14 @@ export class SimVoter implements Watched {
   }
 
   /**
-   * Copies LevelDB. The function returned restores that copy, without the rollback guard beside it. Both only while the
-   * node is down after a power loss.
+   * Copies the LevelDB store, and returns a function that restores the copy but not the rollback guard file. Call both
+   * functions only while the node is down after a power loss.
    */
   copyLevelDb(): () => void {
     const then = this.#sequence()
     const [stores, back] = [this.#stores, this.#stores.copy(META)]
     return () => {
-      // The data directory was emptied since.
+      // The data directory has been wiped since the copy was taken.
       if (stores !== this.#stores) return
       back()
       this.#restored = true
@@ -274,7 +278,7 @@ export class SimVoter implements Watched {
     }
   }
 
-  /** Sequence number in the state record that a power loss would leave. */
+  /** Returns the sequence number of the durable state record. */
   #sequence(): number {
     const bytes = this.durableState()
     const state = bytes === undefined ? undefined : decodeState(bytes)
@@ -301,7 +305,7 @@ export class SimVoter implements Watched {
     for (const turn of this.#turns.splice(0)) turn()
   }
 
-  /** Completes the oldest I/O of the disk (0) or of LevelDB (1), or of the other if that has none. */
+  /** Completes the oldest pending disk (0) or LevelDB (1) operation. Falls back to the other queue if it is empty. */
   completeIo(which: number): void {
     const [first, second] = which === 0 ? [this.#diskIo, this.#kvIo] : [this.#kvIo, this.#diskIo]
     const done = first.shift() ?? second.shift()
@@ -328,7 +332,7 @@ export class SimVoter implements Watched {
   #timers(): Timers {
     return {
       after: (delayMs, fire) => {
-        // Time-outs of reads never come; a full volume has space again at once.
+        // Read timeouts never fire, and retries after a full disk run without delay.
         if (delayMs <= SLEEP_TICKS_MAX * TICK_MS) {
           this.#tick = fire
           this.#ticksLeft = Math.ceil(delayMs / TICK_MS)

@@ -1,5 +1,5 @@
-// Simulates one history of a Raft cluster from one seed. Each step draws an event: a message, a timer, I/O, a proposal
-// or a fault. The oracle checks Raft's invariants after each. Then the faults end, and all nodes must agree.
+// Simulates a Raft cluster for one seed. Each step picks random events (messages, timer ticks, I/O, proposals, faults),
+// and the oracle checks the Raft invariants after each. At the end the faults stop and all nodes must converge.
 
 import { assert } from '../../src/base/assert.ts'
 import { seededRandom, type SeededRandom } from '../../src/base/seeded-random.ts'
@@ -8,14 +8,14 @@ import { dataOf, RaftOracle } from './raft-oracle.ts'
 import { drawFaultProfile, type FaultProfile } from './fault-profile.ts'
 import { SimVoter, type VoterSettings } from './raft-voter.ts'
 
-/** Default length of a history. */
+/** The default number of steps per run. */
 export const STEPS = 200
 const SETTLE_ROUNDS = 1_500
 const TRACE_LINES = 400
 
 export interface RaftRun {
   readonly seed: number
-  /** How often each kind of event happened. */
+  /** The number of occurrences of each kind of event. */
   readonly coverage: Map<string, number>
   readonly failure: Error | undefined
   /** The last events, if the run was traced. */
@@ -31,15 +31,15 @@ export class RaftWorld {
   readonly #coverage = new Map<string, number>()
   readonly #trace: string[] | undefined
   #wire: Message[] = []
-  /** Messages that take long. */
+  /** Delayed messages, which are delivered in a later step. */
   readonly #delayed: Message[] = []
-  /** Loses its store at the end of this step, right after it made a promise. */
+  /** The node to wipe at the end of this step, right after it has sent a vote or an acknowledgment. */
   #toWipe: SimVoter | undefined
-  /** Messages are neither lost nor delayed, and no store is wiped. */
+  /** While true, no message is lost or delayed and no store is wiped. */
   #noFaults = true
-  /** Directions in which all messages are lost, each as `from * 8 + to`. */
+  /** The one-way links that drop all messages, each encoded as `from * 8 + to`. */
   readonly #cut = new Set<number>()
-  /** By node id. */
+  /** The functions that restore an older copy of LevelDB, keyed by node id. */
   readonly #levelDbCopies = new Map<number, () => void>()
   #values = 0
   #failure: Error | undefined
@@ -80,7 +80,7 @@ export class RaftWorld {
   async run(): Promise<Pick<RaftRun, 'coverage' | 'failure' | 'trace'>> {
     try {
       for (const node of this.#nodes) await this.#startQuickly(node)
-      // Only some histories have faults during the bootstrap; the others begin after it.
+      // One run in six injects faults during the bootstrap. The other runs wait until it has finished.
       if (this.#random.below(6) > 0) await this.#rounds(() => this.#nodes.every(({ trusted }) => trusted))
       this.#noFaults = false
       for (let step = 0; step < this.#steps; step++) await this.#step()
@@ -93,7 +93,7 @@ export class RaftWorld {
     return { coverage: this.#coverage, failure: this.#failure, trace: this.#trace ?? [] }
   }
 
-  // ---- what happens -----------------------------------------------------------------------------------------
+  // ---- events -----------------------------------------------------------------------------------------------
 
   async #step(): Promise<void> {
     const { profile, random } = { profile: this.#profile, random: this.#random }
@@ -103,7 +103,7 @@ export class RaftWorld {
     }
     for (const node of this.#nodes) if (this.#chance(profile.ticks)) node.tick()
     if (this.#chance(profile.proposals)) this.#propose(this.#someLeader())
-    // Reads are most interesting on a leader that is cut off and does not know it.
+    // Read more often during a network partition, because an isolated leader could serve a stale read.
     if (this.#chance(this.#cut.size > 0 ? 15 : 5)) for (const node of this.#leaders()) node.read()
     await this.#rare(random.below(1000))
     const busy = new Set<SimVoter>()
@@ -154,7 +154,7 @@ export class RaftWorld {
     if (node.state !== 'down') act(node)
   }
 
-  /** A node that believes to be leader; several may. */
+  /** Returns a random node in the leader role. Several nodes can have that role, in different terms. */
   #someLeader(): SimVoter | undefined {
     const leaders = this.#leaders()
     return leaders[this.#random.below(Math.max(leaders.length, 1))]
@@ -175,7 +175,7 @@ export class RaftWorld {
     if (this.#someLeader()?.driver?.transfer(to) === true) this.#cover('transfers')
   }
 
-  /** Reports something about the connection to a peer that may be true or not. */
+  /** Sends a driver a random, possibly false, report about its connection to a peer. */
   #reportLink(): void {
     const peer = 1 + this.#random.below(this.#nodes.length)
     const which = this.#random.below(4)
@@ -186,7 +186,7 @@ export class RaftWorld {
     })
   }
 
-  /** Cuts a leader off, which goes on leading, while the others hear that it is lost and soon elect another. */
+  /** Isolates a leader. It keeps its role, while the other nodes see a lost connection and soon elect a new leader. */
   #isolateLeader(): void {
     const leader = this.#someLeader()
     if (leader === undefined) return
@@ -221,7 +221,7 @@ export class RaftWorld {
 
   #crash(node: SimVoter): void {
     const how = this.#random.below(2) === 0 ? 'kill' : 'power'
-    this.#note(() => `${node.id} dies by ${how}`)
+    this.#note(() => `${node.id} crashes (${how})`)
     node.crash(how)
     if (how === 'power' && this.#random.below(2) === 0) this.#levelDbCopies.set(node.id, node.copyLevelDb())
   }
@@ -249,18 +249,18 @@ export class RaftWorld {
     if (!this.#canLoseStore(node) || node.state === 'down') return
     node.crash('power')
     node.wipe()
-    this.#note(() => `${node.id} is emptied right after a promise`)
+    this.#note(() => `${node.id} is wiped right after a vote or an acknowledgment`)
     this.#cover('wipesAfterPromise')
     await this.#startQuickly(node)
   }
 
-  /** A node may lose its store only if the others that may vote are a majority. */
+  /** Returns true if the other trusted voters form a majority, so that the node can safely lose its store. */
   #canLoseStore(node: SimVoter): boolean {
     const others = this.#nodes.filter((other) => other !== node && other.trusted)
     return others.length >= Math.floor(this.#nodes.length / 2) + 1
   }
 
-  /** Empties a data directory, or restores an older copy of its LevelDB. */
+  /** Wipes the data directory of a random node, or restores an older copy of its LevelDB store. */
   #loseStore(): void {
     const node = this.#nodes[this.#random.below(this.#nodes.length)]!
     if (!this.#canLoseStore(node)) return
@@ -269,7 +269,7 @@ export class RaftWorld {
     this.#levelDbCopies.delete(node.id)
     if (copy === undefined) node.wipe()
     else copy()
-    this.#note(() => `${node.id} ${copy === undefined ? 'is emptied' : 'gets an older copy'}`)
+    this.#note(() => `${node.id} ${copy === undefined ? 'is wiped' : 'is restored from an older copy'}`)
     this.#cover(copy === undefined ? 'wipes' : 'levelDbCopies')
   }
 
@@ -308,14 +308,14 @@ export class RaftWorld {
   #arrive(message: Message): void {
     const node = this.#nodes[message.to - 1]!
     if (node.driver === undefined || node.failed) return
-    this.#note(() => `${message.to} gets ${rendered(message)}`)
+    this.#note(() => `${message.to} receives ${rendered(message)}`)
     node.driver.step([message])
     this.#oracle.check(node)
   }
 
   // ---- checks -----------------------------------------------------------------------------------------------
 
-  /** Runs all pending promise callbacks, then ends the nodes whose disk failed. */
+  /** Runs all pending promise callbacks, then crashes the nodes that had a disk failure. */
   async #flush(): Promise<void> {
     await new Promise<void>((resolve) => {
       setImmediate(resolve)
@@ -342,7 +342,7 @@ export class RaftWorld {
     if (this.#trace.length > TRACE_LINES) this.#trace.shift()
   }
 
-  /** Lets time pass without faults, round by round, until `done`. */
+  /** Runs rounds without faults until `done` returns true. */
   async #rounds(done: (round: number) => boolean): Promise<void> {
     for (let round = 0; round < SETTLE_ROUNDS; round++) {
       for (const node of this.#nodes) {
@@ -368,21 +368,21 @@ export class RaftWorld {
       ...status,
       voterState: promised.voterState
     }))
-    assert(false, `L: no agreement after ${SETTLE_ROUNDS} rounds: ${JSON.stringify(states)}`)
+    assert(false, `liveness: the nodes did not converge after ${SETTLE_ROUNDS} rounds: ${JSON.stringify(states)}`)
   }
 
-  /** All nodes become voters, one becomes leader, and all apply the same entries. */
+  /** Stops the faults, and waits until all nodes are voters and have applied a newly committed entry. */
   async #recover(): Promise<void> {
-    this.#note(() => 'the faults end')
+    this.#note(() => 'faults stopped')
     this.#cut.clear()
     this.#noFaults = true
-    /** Index of the entry that all nodes must apply; 0 = not proposed yet. */
+    /** The index of the entry that all nodes must apply, or 0 until it has been proposed. */
     let target = 0
     await this.#rounds((round) => {
       const { committed } = this.#oracle
       const all = this.#nodes.every(({ machine, trusted }) => trusted && machine.index >= target)
       if (target > 0 && committed >= target && all) return true
-      // Proposed again now and then, since a proposal may be lost with its leader.
+      // Repeat the proposal periodically, because a leader change can discard it.
       const leader = target === 0 || round % 40 === 0 ? this.#someLeader() : undefined
       if (leader?.driver?.propose(dataOf(++this.#values, 3)) === true) target = committed + 1
       return false
@@ -390,7 +390,7 @@ export class RaftWorld {
   }
 }
 
-/** A seed that fails is run again with a trace. */
+/** Runs one seed. If it fails, runs it again with tracing enabled. */
 export async function runRaftSeed(seed: number, steps = STEPS): Promise<RaftRun> {
   const { coverage, failure } = await new RaftWorld(seed, false, steps).run()
   if (failure === undefined) return { seed, coverage, failure, trace: [] }

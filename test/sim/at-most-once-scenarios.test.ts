@@ -1,4 +1,4 @@
-// With `delivery: 'at-most-once'` records are committed in advance. Only a crash may lose those not yet delivered.
+// Tests `delivery: 'at-most-once'`, which commits offsets before delivery. Only a crash may lose undelivered records.
 
 import { expect } from 'chai'
 
@@ -12,12 +12,12 @@ const VALUES = numbered('v', 20)
 
 async function takeOne(consumer: GroupConsumer): Promise<ConsumedRecord> {
   for await (const record of consumer) return record
-  throw new Error('the consumer has ended')
+  throw new Error('the consumer closed without delivering a record')
 }
 
 describe('at-most-once delivery', () => {
   for (const autoCommit of [true, false]) {
-    it(`loses no record at an orderly close, with autoCommit: ${autoCommit}`, () =>
+    it(`loses no record on a graceful close with autoCommit: ${autoCommit}`, () =>
       scenario(51, 2, async ({ weir }) => {
         await produce(weir, 't', VALUES)
         const first = weir.consumer({ ...MEMBER, autoCommit })
@@ -64,7 +64,7 @@ describe('at-most-once delivery', () => {
       expect([...taken, ...ofFirst, ...ofSecond].sort()).to.deep.equal([...numbered('p0-', 5), ...numbered('p1-', 5)])
     }))
 
-  it('honours position, finished, pause and seek for records that are committed in advance', () =>
+  it('applies position, finished, pause and seek to records that are committed but not yet delivered', () =>
     scenario(54, 2, async ({ weir }) => {
       await produce(weir, 't', VALUES)
       const consumer = weir.consumer({ ...MEMBER, until: 'end' })

@@ -1,15 +1,15 @@
-// Identifies one run of the cluster simulator, and writes it as variables for `make`.
+// Identifies one run of the cluster simulator, and formats it as `make` variables.
 
 import { stepsText } from './script.ts'
 
 export interface Case {
   readonly simulator: 'cluster' | 'swarm'
   readonly seed: number
-  /** Approximate virtual time, ms. Undefined: the default. */
+  /** The approximate duration in virtual milliseconds, or undefined for the default. */
   readonly ms: number | undefined
-  /** Number of the planted mutant. */
+  /** The id of the mutant to apply. */
   readonly mutant: number | undefined
-  /** The only steps to run. Undefined: all. */
+  /** The steps to run, or undefined to run all steps. */
   readonly steps: readonly string[] | undefined
 }
 

@@ -1,4 +1,4 @@
-// A whole cluster on virtual time: real controllers, brokers and SDK clients on simulated ports.
+// A complete cluster on virtual time: production controllers, brokers and SDK clients that use simulated ports.
 
 import { connect } from '../../src/client/index.ts'
 import type { ClientPorts, Weir } from '../../src/client/types.ts'
@@ -14,7 +14,7 @@ import { type World } from './world.ts'
 export interface SimClusterOptions {
   readonly controllers?: number
   readonly brokers?: number
-  /** Puts broker n into rack `rn`. */
+  /** If true, broker n is placed in rack `rn`. */
   readonly hasRacks?: boolean
   readonly brokerConfig?: Readonly<Record<string, string>>
   readonly controllerConfig?: Readonly<Record<string, string>>
@@ -71,7 +71,7 @@ export class SimCluster {
 
   node(name: string): SimNode {
     const found = this.nodes.find((one) => one.name === name)
-    if (found === undefined) throw new Error(`there is no node ${name}`)
+    if (found === undefined) throw new Error(`unknown node ${name}`)
     return found
   }
 
@@ -79,7 +79,7 @@ export class SimCluster {
     for (const node of this.nodes) node.start()
   }
 
-  /** Connects an SDK client that runs on a host of its own. */
+  /** Connects an SDK client that runs on its own simulated host. */
   connect(options: { readonly name?: string; readonly timeoutMs?: number } = {}): Promise<Weir> {
     return connect({
       bootstrap: this.brokers.map(({ address }) => address),
@@ -96,7 +96,7 @@ export class SimCluster {
     return { ...time, random, network: this.network.port(host, lifetime) }
   }
 
-  /** The newest committed image that any controller has ever applied. */
+  /** The latest committed image that any controller has applied. */
   get image(): MetadataImage | undefined {
     for (const { controller } of this.controllers) {
       const image = controller?.controller.image
@@ -109,7 +109,7 @@ export class SimCluster {
     return this.controllers.find(({ controller }) => controller?.controller.isActive === true)
   }
 
-  /** Every node serves, and the newest image shows every broker unfenced. */
+  /** True if every node is serving, a controller is active, and no broker is fenced. */
   get isWhole(): boolean {
     const { image } = this
     return (
@@ -123,11 +123,11 @@ export class SimCluster {
     return this.nodes.map((node) => `${node.name} ${node.detail}`).join(', ')
   }
 
-  // ---- the wires between nodes ----------------------------------------------------------------------------
+  // ---- network partitions ---------------------------------------------------------------------------------
 
   /**
-   * Cuts the links between the hosts of `some` and those of `others`, in one or both directions. Returns a function
-   * that heals them.
+   * Cuts the links between the hosts in `some` and the hosts in `others`, in one or both directions. Returns a function
+   * that restores the links.
    */
   split(some: readonly string[], others: readonly string[], way: 'both' | 'out' | 'in' = 'both'): () => void {
     const pairs = some.flatMap((a) => others.map((b) => [a, b] as const)).filter(([a, b]) => a !== b)

@@ -1,5 +1,5 @@
-// A compacted topic in a seed: a client that writes and deletes values by key, and slow readers, which must end with
-// the state that was written.
+// The workload for a compacted topic. A producer writes values and tombstones, and slow readers verify that they see
+// the latest value of each key.
 
 import type { WeirError } from '../../src/base/error-code.ts'
 import type { ConsumedRecord, Weir } from '../../src/client/types.ts'
@@ -11,13 +11,13 @@ import type { WorkloadDependencies } from './workload-needs.ts'
 const KEYS = 4
 const RECORDS_AT_ONCE = 10
 const SEND_TIMEOUT_MS = 15_000
-/** With the first, most readers must see every deletion. With the second, replicas that were down must be rebuilt. */
+/** With 8 s of retention, most readers must see every tombstone. With 0, replicas that were down must be rebuilt. */
 const DELETE_RETENTIONS_MS = [8_000, 0]
 
 export class CompactedTopic {
   readonly history: KeyedHistory
   readonly #deps: WorkloadDependencies
-  /** A reader that takes longer may miss deletions. */
+  /** The topic's delete.retention.ms. A read that takes longer may miss tombstones. */
   readonly #deleteRetentionMs: number
 
   constructor(deps: WorkloadDependencies) {
@@ -29,7 +29,7 @@ export class CompactedTopic {
     })
   }
 
-  /** Writes values and deletions of a few keys, one at a time for each key. */
+  /** Writes values and tombstones for a few keys, with at most one write in flight per key. */
   async write(weir: Weir): Promise<void> {
     const {
       cluster: { world },
@@ -43,7 +43,7 @@ export class CompactedTopic {
       for (let round = 0; !isStopping(); round++) {
         const step = `keys${slot} ${round}`
         const random = script.randomFor(step)
-        // A long silence now and then: what the key had last must stay meanwhile.
+        // Occasionally pause for a long time, to check that compaction keeps the key's last record.
         await world.sleep(random.below(8) === 0 ? 4_000 : 50 + random.below(300))
         if (!script.take(step)) continue
         const written = this.history.write(slot, random.below(4) === 0)
@@ -51,11 +51,11 @@ export class CompactedTopic {
           const value = written.isDeletion ? null : '.'.repeat(random.below(80))
           const { offset } = await producer.send({ topic: COMPACTED_TOPIC, partition: 0, key: written.key, value })
           this.history.acknowledged(written, offset)
-          // Otherwise a later write would hide that a replica has missed this deletion.
+          // Sometimes retire the key, because a later write would hide a replica that missed this tombstone.
           if (written.isDeletion && random.below(2) === 0) this.history.retire(written)
         } catch (error) {
           note(error)
-          // The record may still arrive, after later ones of the key.
+          // The failed record may still be appended after later writes, so stop using its key.
           this.history.retire(written)
         }
       }
@@ -93,14 +93,14 @@ export class CompactedTopic {
     }
   }
 
-  /** Reads from the start to the end again and again, with pauses between two requests. */
+  /** Repeatedly reads the whole topic, pausing between requests. */
   async read(weir: Weir): Promise<void> {
     const {
       cluster: { world },
       isStopping,
       plan: { script, weights }
     } = this.#deps
-    // Deletions are kept by the clock of the broker.
+    // Tombstones expire by the broker's wall clock, so a clock jump can remove them early.
     const clocksJump = weights.some(([fault]) => fault === 'clockJump')
     for (let round = 0; !isStopping(); round++) {
       const random = script.randomFor(`slow reader ${round}`)
@@ -113,7 +113,7 @@ export class CompactedTopic {
     await weir.close()
   }
 
-  /** Checks what each broker has on its disk, once the cluster is at rest. */
+  /** Checks the log on each broker's disk. The cluster must be idle. */
   checkReplicas(): void {
     for (const { disk, dir } of this.#deps.cluster.brokers) {
       const reading: Reading = { found: new Map(), end: 0 }
@@ -124,7 +124,7 @@ export class CompactedTopic {
     }
   }
 
-  /** Resolves with undefined when the topic cannot be read. */
+  /** Reads the whole topic once. Resolves with undefined if the read fails or the workload stops. */
   async #readOnce(weir: Weir, pauseMs: number): Promise<Reading | undefined> {
     const {
       cluster: { world },

@@ -1,20 +1,21 @@
-// One TCP connection between two processes. Each direction is ordered and reliable while the connection lives. A cut
-// link delays its frames until the link heals or an end gives up; killing a process resets its connections.
+// A simulated TCP connection between two processes. Each direction is ordered and reliable while the connection is
+// open. A cut link delays frames until the link heals or the keepalive expires. Killing a process resets its
+// connections.
 
 import { NetworkError, type Random } from '../../src/ports.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
 import { unit, type Links } from './links.ts'
 import type { World } from './world.ts'
 
-/** An end closes the connection when it hears nothing for this long, and up to twice that (keep-alive). */
+/** The keepalive timeout. An endpoint closes the connection after one to two times this long without traffic. */
 const KEEPALIVE_MS = 10_000
 
-/** What a connection needs of the network. */
+/** The part of the network that a connection uses. */
 export interface ConnectionNetwork {
   readonly world: World
   readonly links: Links
   readonly random: Random
-  /** One in this many connections breaks when one of its links is cut and healed. */
+  /** When a cut link heals, each stalled connection is reset with a probability of 1 / `resetOneIn`. */
   readonly resetOneIn: number
   sending(host: string, path: string, kind: string): void
   forget(connection: Connection): void
@@ -45,16 +46,16 @@ export class ConnectionEnd {
   }
 }
 
-/** The frames under way in one direction. */
+/** The frames in flight in one direction. */
 class Direction {
-  /** Frames sent and not yet delivered, in order. */
+  /** The frames that were sent but not yet delivered, in order. */
   readonly queue: Frame[] = []
   lastArrivalMs = 0
-  /** A frame was lost on a cut link. Nothing is delivered before it is sent again. */
+  /** True if a frame was lost on a cut link. Nothing is delivered until that frame is retransmitted. */
   stalled = false
-  /** Number of frames that would have arrived since then. */
+  /** The number of frames that have been held back since the direction stalled. */
   missed = 0
-  /** No more frames are sent: the sender's machine lost power, or the connection is gone. */
+  /** True if no more frames can be sent, because the sender lost power or the connection was reset. */
   severed = false
 }
 
@@ -79,23 +80,23 @@ export class Connection {
     return end === this.client ? this.server : this.client
   }
 
-  /** Delivers a frame after everything that `from` sent before. `sum` is the checksum of its bytes for the trace. */
+  /** Delivers a frame after all earlier frames of `from`. `sum` is the checksum of its bytes, for the trace hash. */
   send(from: ConnectionEnd, kind: string, detail: string, deliver: () => void, sum = 0): void {
     if (!from.open || !from.lifetime.alive) return
     this.#network.sending(from.host, kind, detail)
-    // The observer of sent messages may have killed the sender.
+    // The `sending` hook may have killed the sender.
     if (from.lifetime.alive) this.#push(from, { kind, detail, deliver, sum })
   }
 
-  /** The process at `end` was killed: what it has written is still sent, followed by the end of the connection. */
+  /** Handles a kill of the process at `end`. Data that it already wrote is still delivered, followed by a reset. */
   killed(end: ConnectionEnd): void {
     if (!end.open) return
     end.open = false
     end.exchanges.clear()
-    this.#fin(end, 'it was reset by the peer')
+    this.#fin(end, 'connection reset by peer')
   }
 
-  /** The machine at `end` lost power: nothing more is sent, not even the end of the connection. */
+  /** Handles a power loss at `end`. Nothing more is sent, not even a FIN or a reset. */
   vanished(end: ConnectionEnd): void {
     if (!end.open) return
     end.open = false
@@ -105,22 +106,22 @@ export class Connection {
     this.#impatient(this.other(end), () => true)
   }
 
-  /** The machine at the other end has restarted and does not know this connection: it answers with a reset. */
+  /** Sends `end` a reset, because the remote machine has rebooted and no longer knows this connection. */
   forgotten(end: ConnectionEnd): void {
     const { world, links } = this.#network
     world.after(links.retransmitMs(), end.lifetime, 'rst', () => {
-      this.#lost(end, 'it was reset by the peer')
+      this.#lost(end, 'connection reset by peer')
     })
   }
 
-  /** `end` closes the connection after all that it has sent. */
+  /** Closes the connection from `end`. Frames that were already sent are still delivered. */
   close(end: ConnectionEnd, reason: string): void {
     if (!end.open) return
-    this.#fin(end, 'it was closed by the peer')
+    this.#fin(end, 'connection closed by peer')
     this.#lost(end, reason)
   }
 
-  /** Resets the connection. The two ends notice it at different times. */
+  /** Resets the connection. The two endpoints detect the reset at different times. */
   reset(): void {
     for (const end of [this.client, this.server]) {
       this.#direction(end).severed = true
@@ -129,7 +130,7 @@ export class Connection {
         end.lifetime,
         'reset',
         () => {
-          this.#lost(end, 'it was reset')
+          this.#lost(end, 'connection reset')
         }
       )
     }
@@ -142,7 +143,7 @@ export class Connection {
     for (const end of [this.client, this.server]) this.#impatient(end, () => this.#cuts === cut)
   }
 
-  /** Continues with the delayed frames after a retransmission, unless the connection breaks. */
+  /** Handles a healed link, by either retransmitting the delayed frames or resetting the connection. */
   linkHealed(from: string, to: string): void {
     const end = this.#endOn(from, to)
     if (end === undefined) return
@@ -184,7 +185,7 @@ export class Connection {
     this.#fly(from, frame.kind, frame.detail, frame.sum)
   }
 
-  /** Schedules an arrival, at which the next frame in order is delivered. */
+  /** Schedules an event that delivers the oldest queued frame. */
   #fly(from: ConnectionEnd, kind: string, detail: string, sum = 0): void {
     const to = this.other(from)
     const direction = this.#direction(from)
@@ -210,7 +211,7 @@ export class Connection {
   #impatient(end: ConnectionEnd, still: () => boolean): void {
     const { world, random } = this.#network
     world.after(KEEPALIVE_MS * (1 + unit(random)), end.lifetime, 'keepalive', () => {
-      if (still()) this.close(end, `nothing came over it for more than ${KEEPALIVE_MS} ms`)
+      if (still()) this.close(end, `keepalive timed out after ${KEEPALIVE_MS} ms`)
     })
   }
 
@@ -218,7 +219,7 @@ export class Connection {
     if (!end.open) return
     end.open = false
     this.#network.forget(this)
-    const error = new NetworkError('UNAVAILABLE', `the connection to ${this.other(end).host} is gone: ${why}`)
+    const error = new NetworkError('UNAVAILABLE', `lost the connection to ${this.other(end).host}: ${why}`)
     const exchanges = [...end.exchanges]
     end.exchanges.clear()
     for (const exchange of exchanges) exchange.connectionLost(error)
@@ -229,7 +230,7 @@ export class Connection {
     return this.#directions[from === this.client ? 0 : 1]
   }
 
-  /** The end that sends from host `from` to host `to`, if this connection links them. */
+  /** Returns the endpoint on host `from` if this connection links it to host `to`. */
   #endOn(from: string, to: string): ConnectionEnd | undefined {
     if (this.client.host === from && this.server.host === to) return this.client
     return this.server.host === from && this.client.host === to ? this.server : undefined

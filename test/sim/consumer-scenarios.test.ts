@@ -1,4 +1,4 @@
-// Ways in which a consumer repeated or skipped records, so that transactions did not copy each one once.
+// Regression tests for consumers that repeated or skipped records and thereby broke exactly-once processing.
 
 import { expect } from 'chai'
 
@@ -22,14 +22,14 @@ function resetConnections({ cluster }: Pick<Scenario, 'cluster'>, client: string
   for (const { name } of cluster.brokers) cluster.network.reset(client, name)
 }
 
-describe('scenarios of consumers', () => {
-  it('a former leader that lacks the committed offset does not send a member back', () =>
+describe('consumer scenarios', () => {
+  it('does not rewind a member when a deposed leader\'s log ends before the committed offset', () =>
     scenario(21, 2, async ({ world, cluster, weir, leader }) => {
       await write(weir, 2)
       const first = weir.consumer(MEMBER)
       expect(await nextOffsets(first)).to.deep.equal([0, 1])
       const old = leader()
-      // It learns of this leader, and has no reason to ask again.
+      // The second client caches the current leader and has no reason to refresh its metadata.
       const late = await cluster.connect({ name: 'late' })
       const second = late.consumer(MEMBER)
       await world.sleep(1_000)
@@ -49,7 +49,7 @@ describe('scenarios of consumers', () => {
       expect(await second.poll(3_000)).to.deep.equal([])
     }))
 
-  it('a dropped member that loses its stream again cannot commit, and goes on where the group is', () =>
+  it('rejects the commit of an expired member that reconnects twice, and resumes it at the group\'s offset', () =>
     scenario(22, 2, async (stage) => {
       const { cluster, weir, world } = stage
       await write(weir, 2)
@@ -87,7 +87,7 @@ describe('scenarios of consumers', () => {
       expect(await nextOffsets(slow)).to.deep.equal([3])
     }))
 
-  it('a member that cannot learn where to go on after an abort hands out and commits nothing', () =>
+  it('delivers and commits nothing when a member cannot fetch its committed offsets after an abort', () =>
     scenario(24, 2, async ({ cluster, weir, world }) => {
       await write(weir, 1)
       const away = await cluster.connect({ name: 'away', timeoutMs: 3_000 })
@@ -113,7 +113,7 @@ describe('scenarios of consumers', () => {
       expect(await nextOffsets(weir.consumer(MEMBER))).to.include(0)
     }))
 
-  it('a partition that is given up across a lost stream is read again when nobody else wants it', () =>
+  it('reassigns a partition that was revoked during a reconnect when no other member remains', () =>
     scenario(23, 2, async (stage) => {
       const { cluster, weir, world } = stage
       await weir.admin.createTopic({ name: 'two', partitions: 2 })

@@ -1,7 +1,7 @@
-// Rare states that a run of many seeds must reach. Each is counted; one that is never reached shows that the simulator
-// no longer tests it.
+// Counts the rare states that a large batch of seeds must reach. A count of zero means that the simulator no longer
+// exercises that state.
 
-/** Log messages of the production code that mark a rare state, word for word. */
+/** The production log messages that indicate a rare state. Each must match the logged text exactly. */
 const LOGGED = [
   'truncated torn log tail during recovery',
   'truncating log that diverges from the leader',
@@ -29,35 +29,35 @@ const LOGGED = [
   "replica cannot resume from the leader's compacted log, rebuilding it"
 ] as const
 
-/** Rare states that the checkers observe. */
+/** The rare states that the checkers and clients detect. */
 const OBSERVED = [
-  'two controllers believe that they lead',
-  'a term passes without a leader',
-  'an emptied controller may vote again',
-  'a controller continues from the snapshot of another',
-  'a request is repeated after it was carried out',
-  'a process is killed while it starts',
-  'a process is killed while it stops',
-  'a topic is created again',
-  'two brokers believe that they lead a partition',
+  'two controllers act as leader at the same time',
+  'a term ends without an elected leader',
+  'a wiped controller becomes a voter again',
+  'a controller installs a snapshot from the leader',
+  'a completed request is retried',
+  'a process is killed during startup',
+  'a process is killed during shutdown',
+  'a topic is re-created',
+  'two brokers act as leader of one partition',
   'a partition has no leader',
   'a leader is elected from an ISR of two',
-  'a leader begins with records that are not replicated yet',
-  'the high watermark moves while the ISR is changed',
+  'a new leader has records above its high watermark',
+  'the high watermark advances during an ISR change',
   'the ISR is too small for acks=all',
-  'a deposed leader still waits for acknowledgements',
+  'a deposed leader is still waiting for acknowledgments',
   'leadership moves although the old leader is in sync',
   'a log is truncated twice in one leader epoch',
   'a partition may lose acknowledged records',
-  'a repeated batch is in the log once',
+  'a duplicate batch is deduplicated',
   'a record is in the log although its send failed',
   'a record with acks=1 is lost with its leader',
   'a replica is removed from a partition',
-  'a commit of a former generation is refused',
-  'a producer is fenced by another one',
-  'a transaction fails, and its input comes again',
-  'a transaction commits after it has read others',
-  'a late end of a transaction is refused'
+  'an offset commit with a stale generation is rejected',
+  'a producer is fenced by another instance',
+  'a transaction fails and its input is redelivered',
+  'a transaction commits after reading other transactions',
+  'a late request of a completed transaction is rejected'
 ] as const
 
 const RARE_STATES = [...LOGGED, ...OBSERVED] as const
@@ -76,7 +76,7 @@ export class Coverage {
     this.#counts[state]!++
   }
 
-  /** Counts a log message of a node if it is one of the rare states. */
+  /** Counts a log message if it indicates a rare state. */
   countLogLine(text: string): void {
     if (Object.hasOwn(this.#counts, text)) this.#counts[text]!++
   }

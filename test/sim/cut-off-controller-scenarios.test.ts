@@ -1,4 +1,4 @@
-// Scenarios in which brokers reach the standby controllers, but not the active one.
+// Scenarios in which brokers can reach the standby controllers but not the active controller.
 
 import { expect } from 'chai'
 
@@ -36,7 +36,7 @@ describe('an active controller that brokers cannot reach', () => {
     ['in', 1],
     ['out', 2]
   ] as const) {
-    it(`leaves the ISR to the surviving brokers when one loses power (cut: ${way})`, () =>
+    it(`keeps the surviving brokers in the ISR when another broker loses power (cut: ${way})`, () =>
       scenario(
         78,
         minIsr,
@@ -58,7 +58,7 @@ describe('an active controller that brokers cannot reach', () => {
       ))
   }
 
-  it('is replaced for the sake of a single broker', () =>
+  it('is replaced even if only one broker cannot reach it', () =>
     scenario(73, 2, async ({ cluster, world }) => {
       cluster.split([cluster.activeController!.name], ['b1'])
       await world.sleep(RECOVERY_MS)
@@ -78,7 +78,7 @@ describe('an active controller that brokers cannot reach', () => {
       expect(cluster.isWhole).to.equal(true)
     }))
 
-  it('does not change again and again when each controller misses one broker', () =>
+  it('is not replaced endlessly when each controller is unreachable from one broker', () =>
     scenario(74, 2, async (stage) => {
       const { cluster, world } = stage
       for (const id of [1, 2, 3]) cluster.split([`c${id}`], [`b${id}`])
@@ -88,7 +88,7 @@ describe('an active controller that brokers cannot reach', () => {
       expect(termOf(stage)).to.equal(term)
     }))
 
-  it('changes less and less often when the links to all controllers are slow', () =>
+  it('is replaced with increasing backoff when the links to all controllers are slow', () =>
     scenario(77, 2, async (stage) => {
       const { cluster, world } = stage
       for (const { name } of cluster.controllers) {
@@ -109,7 +109,7 @@ describe('an active controller that brokers cannot reach', () => {
       expect(cluster.activeController?.name).to.not.equal(old.name)
     }))
 
-  it('stays when a broker keeps restarting or reaches no controller', () =>
+  it('is not replaced when a broker keeps restarting or can reach no controller at all', () =>
     scenario(75, 2, async (stage) => {
       const { cluster, world } = stage
       const term = termOf(stage)

@@ -1,4 +1,4 @@
-// Draws a trace as text: one row for each event, one column for each node, the violation last.
+// Renders a trace as a text diagram with one row per event and one column per node. The violation is the last row.
 
 export interface Line {
   readonly atMs: number
@@ -8,9 +8,9 @@ export interface Line {
 }
 
 const LANES = ['c1', 'c2', 'c3', 'c4', 'c5', 'b1', 'b2', 'b3', 'b4', 'b5']
-const LEGEND = '| serves, L leads the controllers, : starts or is fenced, . is down; X it ends, * of it tells the line'
+const LEGEND = '(| serving, L active controller, : starting or fenced, . down, X exits, * subject of the row)'
 
-/** Events that change the symbol of a node. The first match counts. */
+/** The events that change a node's symbol. The first matching pattern applies. */
 const TURNS: readonly (readonly [RegExp, string])[] = [
   [/^(KILL|POWER LOSS|DIED|STOPPED) /, '.'],
   [/^START /, ':'],
@@ -18,7 +18,7 @@ const TURNS: readonly (readonly [RegExp, string])[] = [
   [/^info (Raft role changed: role=|controller became a voter|broker state changed: state=active)/, '|'],
   [/^info broker state/, ':']
 ]
-/** Frequent messages, which get a row only when they change the node's symbol. */
+/** Frequent log messages, which are shown only if they change the node's symbol. */
 const ECHO = /^info (Raft role changed: role=follower|controller became a voter|broker state)/
 
 export function diagram(lines: readonly Line[]): string {

@@ -1,5 +1,5 @@
-// What disks do to batches that were durable. Bit rot must be repaired as long as another replica has the batch. Lost
-// writes leave nothing to repair, but the loss must be reported.
+// Injects disk faults into durable batches. Brokers must repair bit rot as long as another replica has the batch. Lost
+// writes cannot be repaired, but must be reported.
 
 import type { Random } from '../../src/ports.ts'
 import { BATCH_HEADER_BYTES, batchBytes, lastOffset } from '../../src/records/batch.ts'
@@ -47,7 +47,7 @@ function recoveryPoint({ dir, disk }: SimNode, { index, topic }: Place): number 
   return entries.find((entry) => entry.topic === topic && entry.partition === index)?.offset ?? 0
 }
 
-/** Cuts the newest segment of a broker that is down before a durable batch. False when there is none. */
+/** Truncates the last segment of a stopped broker at a random durable batch. Returns false if it has none. */
 export function loseWrites(node: SimNode, place: Place, random: Random): boolean {
   const batches = logFiles(node, place)
     .slice(-1)
@@ -61,8 +61,8 @@ export function loseWrites(node: SimNode, place: Place, random: Random): boolean
 }
 
 /**
- * Flips a bit of a batch before `endOffset`, every other time in its header. False when there is no such batch. Between
- * the gaps of a compacted log nobody can tell a wrong base offset, so there it stays as it is.
+ * Flips one bit in a batch before `endOffset`, at least half of the time in its header. Returns false if there is no
+ * such batch. The base offset is left intact in a compacted log, where offset gaps make its corruption undetectable.
  */
 export function flipBit(
   node: SimNode,
@@ -71,7 +71,7 @@ export function flipBit(
   random: Random
 ): boolean {
   const end = Math.min(endOffset, recoveryPoint(node, place))
-  // Recovery may cut the rest of the last one away, and checkers could not read the file.
+  // Exclude the last batch. Recovery could truncate it, and the checkers would then be unable to read the file.
   const batches = logFiles(node, place)
     .flatMap((file) => batchesOf(file, end))
     .slice(0, -1)
@@ -83,7 +83,7 @@ export function flipBit(
   return true
 }
 
-/** Names a replica on this broker with a flipped bit in records that are not deleted. */
+/** Describes a replica on this broker with a flipped bit above its log start offset, or returns undefined. */
 export function unrepaired(node: SimNode): string | undefined {
   for (const replica of node.broker?.replicas.partitions() ?? []) {
     const { logEndOffset, logStartOffset } = replica.log

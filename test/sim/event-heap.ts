@@ -1,15 +1,15 @@
-// A binary heap of events on (time, sequence).
+// A binary min-heap of events, ordered by time and then by sequence number.
 
 import type { ProcessLifetime } from './process-lifetime.ts'
 
 export interface SimEvent {
-  /** Both change when the process is paused, but never while the event is in the heap. */
+  /** `atMs` and `sequence` are updated when the process is paused, but never while the event is in the heap. */
   atMs: number
   sequence: number
   readonly lifetime: ProcessLifetime | undefined
   readonly kind: string
   readonly detail: string
-  /** Checksum of the bytes that the event carries, for the trace hash. */
+  /** The checksum of the event's payload, for the trace hash. */
   readonly sum: number
   readonly run: () => void
   cancelled: boolean

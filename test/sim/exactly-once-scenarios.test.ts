@@ -1,4 +1,4 @@
-// Transactions of the SDK that span several polls, with a rebalance between the polls.
+// Tests SDK transactions that span several polls, with a rebalance between the polls.
 
 import { expect } from 'chai'
 
@@ -16,7 +16,7 @@ async function createInput(weir: Weir): Promise<void> {
   await produce(weir, 'in', ['b'], 1)
 }
 
-/** Polls once and copies the records to topic `t`. Resolves with their number. */
+/** Polls once and copies the records to topic `t`. Resolves with the number of records. */
 async function copy(consumer: GroupConsumer, transaction: Transaction, maxWaitMs = 500): Promise<number> {
   const values = valuesOf(await consumer.poll(maxWaitMs))
   for (const value of values) void transaction.send({ topic: 't', value })
@@ -27,7 +27,7 @@ async function copyAtLeast(count: number, consumer: GroupConsumer, transaction: 
   for (let copied = 0; copied < count; ) copied += await copy(consumer, transaction)
 }
 
-/** Lets each member copy what is left, and returns the committed output. */
+/** Copies the remaining records with each member, and returns the committed output. */
 async function finish(weir: Weir, members: readonly GroupConsumer[]): Promise<string[]> {
   const producer = weir.producer({ transactionalId: 'finisher' })
   for (const member of [...members, ...members, ...members]) {
@@ -162,9 +162,9 @@ describe('a transaction that spans several polls', () => {
       expect(outcome).to.equal('STALE_MEMBER_EPOCH')
     }))
 
-  // The consumer cannot tell these two apart, so it must not commit the last poll in either.
+  // The consumer cannot distinguish these two cases, so it must not commit the last poll in either.
   for (const buffered of [1, 2]) {
-    it(`fails in the onRevoked of a close with ${buffered} of 2 polled records buffered`, () =>
+    it(`fails in onRevoked during close, with ${buffered} of 2 polled records buffered`, () =>
       scenario(38, 2, async ({ weir }) => {
         await produce(weir, 't', ['a', 'b'])
         await weir.admin.createTopic({ name: 'out', partitions: 1 })
@@ -194,7 +194,7 @@ describe('a transaction that spans several polls', () => {
       }))
   }
 
-  it('commits from onRevoked what was polled before', () =>
+  it('commits previously polled records from onRevoked', () =>
     scenario(35, 2, async ({ weir, world }) => {
       await createInput(weir)
       const producer = weir.producer({ transactionalId: 'copier' })

@@ -1,5 +1,5 @@
-// The action of each kind of fault. Only `lostWrites` may lose what was promised: bits flip on one broker only, and at
-// most one broker and one controller have a faulty disk at a time.
+// Implements each kind of fault. Only `lostWrites` may lose acknowledged data, because bit rot affects only one broker,
+// and at most one broker and one controller have a faulty disk at a time.
 
 import type { Weir } from '../../src/client/types.ts'
 import type { Random } from '../../src/ports.ts'
@@ -10,7 +10,7 @@ import { flipBit, loseWrites } from './disk-damage.ts'
 import type { SimNode } from './sim-node.ts'
 
 const CLIENTS = ['setup', 'pa', 'pb', 'p1', 'p0', 'tail', 'reread', 'admin']
-/** Paths of messages with which a node promises something: good moments to kill it. */
+/** The RPC paths that carry acknowledgments or state changes. A crash right after such a message is most revealing. */
 const PROMISE_PATHS = [
   '/weir.v1.Raft/Exchange',
   '/weir.v1.Replica/FetchStream',
@@ -22,7 +22,7 @@ const PROMISE_PATHS = [
   '/weir.v1.BrokerLink/Register<'
 ]
 
-/** Disk operations that leave something half done when they are interrupted. */
+/** The disk operations that leave partial state behind if they are interrupted. */
 const DISK_WORK = [
   ['sync', /[.]log$/],
   ['sync', /[.]log$/],
@@ -35,14 +35,14 @@ const DISK_WORK = [
 ] as const
 const METADATA_PATH = '/weir.v1.BrokerLink/Watch'
 
-/** The phase of a run in which faults happen. At its end all of them are undone. */
+/** The phase of a run during which faults are injected. All faults are healed when it ends. */
 export interface FaultPhase {
   readonly isOver: boolean
   /** Calls `undo` after `ms`, or at the end of the phase. */
   undoAfter(ms: number, undo: () => void): void
 }
 
-/** Starts one fault, with random numbers of its own. */
+/** Injects one fault, using that fault's own random stream. */
 export class FaultActions {
   readonly #cluster: SimCluster
   readonly #random: Random
@@ -153,7 +153,7 @@ export class FaultActions {
     return [...this.#cluster.nodes.map(({ name }) => name), ...CLIENTS]
   }
 
-  /** Mostly short, sometimes longer than a session timeout, rarely longer than a failover. */
+  /** Returns a log-uniform fault duration from 10 ms to 8 s, so that some faults outlast a session or a failover. */
   #duration(): number {
     return 10 * power(800, unit(this.#random))
   }
@@ -174,7 +174,7 @@ export class FaultActions {
   #stop(node: SimNode): void {
     node.stop()
     this.#later(() => {
-      // It has not stopped in time.
+      // Kill the node if its graceful shutdown has not finished yet.
       if (node.isStopping && node.isUp) node.kill()
       repair(node)
     })
@@ -213,7 +213,7 @@ export class FaultActions {
     node.stores.stall(ms)
   }
 
-  /** Kills a node, or cuts the power of its machine, within 3 ms after it has sent a promise. */
+  /** Kills a node or cuts its power within 3 ms after it sends a message on one of `PROMISE_PATHS`. */
   #crashAtSend(): void {
     const { network, world } = this.#cluster
     const target = this.#any(this.#cluster.nodes)
@@ -256,7 +256,7 @@ export class FaultActions {
     }
   }
 
-  /** Some metadata updates never reach a broker, but later ones do. */
+  /** Drops up to three metadata updates to a broker, and delivers the later ones. */
   #loseMetadata({ name }: SimNode): void {
     const { network, world } = this.#cluster
     let left = 1 + this.#random.below(3)
@@ -269,7 +269,7 @@ export class FaultActions {
   }
 
   /**
-   * Separates the brokers from each other and kills leaders in turn, so that each leads for a moment and appends
+   * Isolates the brokers from each other and kills leaders in turn, so that each broker briefly leads and appends
    * records that no other broker has.
    */
   async #leaderChurn(): Promise<void> {
@@ -291,7 +291,8 @@ export class FaultActions {
   }
 
   /**
-   * Wipes the disks of one controller, once in a run and only while all controllers serve: the others keep its entries.
+   * Wipes the disks of one controller. This happens at most once per run and only while all controllers are serving, so
+   * that the other controllers still have its entries.
    */
   #emptyController(): void {
     const { controllers } = this.#cluster
@@ -301,7 +302,7 @@ export class FaultActions {
     })
   }
 
-  /** Strikes a committed batch that all replicas have. Recovery, a reader or the scrub may be the first to meet it. */
+  /** Flips a bit in a batch that all replicas have. Recovery, a fetch or the scrub may be the first to detect it. */
   #rot(node: SimNode): void {
     const hosted = [...(node.broker?.replicas.partitions() ?? [])].filter(
       ({ config, image }) => image.replicas.length > 1 && !config['unclean.leader.election.enable']
@@ -327,7 +328,7 @@ export class FaultActions {
 
   #loseWrites(node: SimNode): void {
     const hosted = [...(node.broker?.replicas.partitions() ?? [])]
-    // One corrupted disk is enough. After a clean stop, recovery would not read the batch.
+    // At most one disk loses writes. Skip a stopping broker, because a clean shutdown would bypass log recovery.
     if (hosted.length === 0 || node.isStopping || this.#cluster.brokers.some(({ disk }) => disk.hasLostWrites)) return
     const { topic, index } = this.#any(hosted)
     this.#down([node], () => {
@@ -337,7 +338,7 @@ export class FaultActions {
     this.#cluster.world.note(node.name, 'LOST WRITES', `${topic}-${index}`)
   }
 
-  /** Runs an admin command on any node that answers. */
+  /** Runs an admin command in the background through any reachable node. */
   #runAdminCommand(what: FaultName, how: string, work: (weir: Weir) => Promise<unknown>): void {
     const { world } = this.#cluster
     world.note('nemesis', what, how)
@@ -400,10 +401,10 @@ function namesOf(nodes: readonly SimNode[]): readonly string[] {
   return nodes.map(({ name }) => name)
 }
 
-/** Starts a node again, whatever was done to it. A broker recovers from a faulty disk without help. */
+/** Heals a node's disk faults, and starts the node if it is down. A running broker recovers without a restart. */
 export function repair(node: SimNode): void {
   if (node.disk.isFaulty || node.stores.isFaulty) {
-    // After a failed sync LevelDB trusts its files. Only a restart of the machine shows what they contain.
+    // After a failed sync, LevelDB trusts cached data that may not be on disk. Only a reboot exposes the loss.
     if (node.stores.isFaulty) node.losePower()
     node.disk.heal()
     node.stores.heal()

@@ -1,4 +1,4 @@
-// How a simulated Kafka client finds the coordinator of its group, and asks it.
+// Finds the group coordinator for a simulated Kafka client, and sends requests to it.
 
 import { ErrorCode, errorName } from '../../src/base/error-code.ts'
 import type { Api } from '../../src/kafka/api.ts'
@@ -11,7 +11,7 @@ import { ProcessLifetime } from './process-lifetime.ts'
 
 export const ANSWER_MS = 2_000
 
-/** The coordinator answered with an error. */
+/** Thrown when a Kafka response contains an error code. */
 export class Refused extends Error {
   readonly code: number
   constructor(code: number) {
@@ -40,7 +40,7 @@ export class CoordinatorClient {
     this.#lifetime = new ProcessLifetime(host)
   }
 
-  /** Rejects with NetworkError. */
+  /** Sends a request to the coordinator, connecting first if necessary. Rejects with `NetworkError`. */
   async ask<Req extends Shape, Res extends Shape>(
     api: Api<Req, Res>,
     request: Sent<Req>,
@@ -66,18 +66,18 @@ export class CoordinatorClient {
     }
   }
 
-  /** The next request looks for the coordinator again. */
+  /** Closes the connection, so that the next request looks up the coordinator again. */
   disconnect(): void {
     this.#connection?.close()
     this.#connection = undefined
   }
 
-  /** After `error` the coordinator may be another broker. */
+  /** Disconnects if the error indicates that the coordinator may have moved to another broker. */
   lookAgainAfter({ code }: Refused): void {
     if (code === ErrorCode.NOT_COORDINATOR || code === ErrorCode.COORDINATOR_NOT_AVAILABLE) this.disconnect()
   }
 
-  /** The client's process is killed, and starts anew. */
+  /** Simulates a kill and restart of the client process. */
   crash(): void {
     this.#cluster.network.kill(this.#lifetime)
     this.#lifetime.alive = false

@@ -1,5 +1,5 @@
-// A Kafka client in a consumer group. It reads no records: it commits one offset after the other for each of its
-// partitions, and now and then it crashes, leaves, or falls silent for longer than its session.
+// A simulated Kafka consumer group member. It reads no records, but commits increasing offsets for its partitions. It
+// occasionally crashes, leaves the group, or stalls for longer than its session timeout.
 
 import { ErrorCode, errorName } from '../../src/base/error-code.ts'
 import { offsetCommit, offsetFetch } from '../../src/kafka/messages/group-messages.ts'
@@ -17,11 +17,11 @@ import { unit } from './links.ts'
 import type { Script } from './script.ts'
 
 const ROUND_MS = 400
-/** The last versions of OffsetCommit and OffsetFetch that name topics, and not their ids. */
+/** The last version of OffsetCommit and OffsetFetch that identifies topics by name instead of by id. */
 const BY_NAME = 9
-/** The member is no longer in the group. */
+/** The error codes that mean that the member is no longer in the group. */
 const GONE: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])
-/** Answers to the commit of a member that was replaced. */
+/** The error codes for a commit from a member with a stale generation or epoch. */
 const OUTDATED: ReadonlySet<number> = new Set([...GONE, ErrorCode.ILLEGAL_GENERATION, ErrorCode.STALE_MEMBER_EPOCH])
 
 export interface GroupDependencies extends Omit<MembershipDependencies, 'coordinator' | 'image'> {
@@ -37,9 +37,9 @@ export class GroupMember {
   readonly #coordinator: CoordinatorClient
   readonly #membership: Membership
   #rounds = 0
-  /** What it owns, with the offset to commit next. */
+  /** The next offset to commit for each assigned partition. */
   readonly #offsets = new Map<string, number>()
-  /** When a commit of all that it owns was last accepted, ms; undefined: it does not run. */
+  /** The time of the last successful commit of all assigned partitions, or undefined if the member never started. */
   servedAtMs: number | undefined
 
   constructor(name: string, deps: GroupDependencies) {
@@ -61,7 +61,7 @@ export class GroupMember {
     return `${this.name} in ${this.#membership.epoch} owns ${this.owned.join(', ') || 'nothing'}`
   }
 
-  /** Lives in the group until the workload is stopped, and then leaves it. */
+  /** Participates in the group until the workload stops, and then leaves the group. */
   async run(): Promise<void> {
     this.servedAtMs = 0
     while (!this.#deps.isStopping()) {
@@ -76,7 +76,7 @@ export class GroupMember {
     }
     if (this.#membership.memberId !== '')
       await this.#membership.leave().catch(() => {
-        /* its session ends */
+        /* The session will expire instead. */
       })
     this.#coordinator.disconnect()
   }
@@ -92,7 +92,7 @@ export class GroupMember {
 
   async #live(): Promise<void> {
     const { script } = this.#deps
-    // Others may have had its partitions meanwhile.
+    // Other members may have committed offsets for these partitions in the meantime.
     this.#offsets.clear()
     await this.#own(await this.#membership.join())
     while (!this.#deps.isStopping() && this.#membership.memberId !== '') {
@@ -117,12 +117,12 @@ export class GroupMember {
       tell('leaves')
       await this.#membership.leave()
     } else {
-      // Wakes up when others have its partitions: then its commit must be refused.
+      // Stall until the partitions have been reassigned, so that the following commit must be rejected.
       if (what === 2) {
-        tell('falls silent')
+        tell('stalls')
         await this.#deps.cluster.world.sleep(2 * SESSION_MS)
       }
-      // A request of the generation before may arrive late.
+      // Simulate a delayed request from the previous generation.
       const isLate = what === 3 && this.#deps.protocol === 'classic'
       await this.#commit(tell, this.#membership.epoch - Number(isLate))
     }
@@ -130,7 +130,7 @@ export class GroupMember {
 
   // ---- offsets ----------------------------------------------------------------------------------------------
 
-  /** Looks where to go on in partitions that are new to this member. */
+  /** Applies an assignment, and fetches the committed offsets of the newly assigned partitions. */
   async #own(owned: readonly string[]): Promise<void> {
     for (const partition of this.owned) if (!owned.includes(partition)) this.#offsets.delete(partition)
     if (owned.every((partition) => this.#offsets.has(partition))) return
@@ -195,8 +195,8 @@ export class GroupMember {
         BY_NAME
       )
       const errorCode = topics.flatMap((topic) => topic.partitions).find((one) => one.errorCode !== 0)?.errorCode ?? 0
-      if (errorCode !== 0) tell(`is refused: ${errorName(errorCode)}`)
-      if (OUTDATED.has(errorCode)) cluster.world.coverage.reached('a commit of a former generation is refused')
+      if (errorCode !== 0) tell(`commit rejected: ${errorName(errorCode)}`)
+      if (OUTDATED.has(errorCode)) cluster.world.coverage.reached('an offset commit with a stale generation is rejected')
       expectOk({ errorCode })
       acknowledge()
     }

@@ -1,4 +1,4 @@
-// Both ways to be a member of a group: the classic protocol, in which a member assigns the partitions, and the new one.
+// Implements the client side of group membership for the classic protocol and the consumer protocol (KIP-848).
 
 import { ErrorCode } from '../../src/base/error-code.ts'
 import type { GroupHistory } from './checkers/group-history.ts'
@@ -29,25 +29,25 @@ export interface Share {
 
 export interface MembershipDependencies {
   readonly groupId: string
-  /** All partitions that the group reads. */
+  /** All partitions of the subscribed topics. */
   readonly partitions: readonly Share[]
   readonly history: GroupHistory
   readonly coordinator: CoordinatorClient
   image(): MetadataImage
 }
 
-/** Partitions are named `topic-0`. Requests reject with Refused or NetworkError. */
+/** Partitions are named like `topic-0`. The methods reject with `KafkaResponseError` or `NetworkError`. */
 export interface Membership {
-  /** Empty = none. */
+  /** The member id, or an empty string if the client is not a member. */
   readonly memberId: string
-  /** Generation or member epoch, for commits. */
+  /** The generation or member epoch to send with offset commits. */
   readonly epoch: number
-  /** Resolves with what the member owns. */
+  /** Joins the group, and resolves with the assigned partitions. */
   join(): Promise<readonly string[]>
-  /** Resolves with what the member owns from now on. */
+  /** Sends a heartbeat, and resolves with the current assignment. */
   heartbeat(): Promise<readonly string[]>
   leave(): Promise<void>
-  /** It is not in the group any more, whatever the coordinator thinks. */
+  /** Discards the membership locally, without notifying the coordinator. */
   forget(): void
 }
 
@@ -115,7 +115,7 @@ export class ClassicMembership implements Membership {
     }
   }
 
-  /** The leader gives each member every n-th partition. */
+  /** Computes a round-robin assignment if this member is the group leader. */
   #assign({ leader, members }: Received<typeof joinGroup.response>) {
     if (leader !== this.memberId) return []
     return members.map(({ memberId }, index) => {
@@ -155,7 +155,7 @@ export class ClassicMembership implements Membership {
   }
 }
 
-/** The coordinator assigns. What it takes away is given up with the next heartbeat. */
+/** A consumer protocol member. It acknowledges revoked partitions in its next heartbeat. */
 export class ConsumerMembership implements Membership {
   readonly #deps: MembershipDependencies
   readonly #newId: () => string

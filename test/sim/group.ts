@@ -1,4 +1,5 @@
-// The consumer group of a seed: its members, what they were promised, and whether it works after the healing.
+// The consumer group workload. Runs the members, checks their history, and verifies that the group recovers from
+// faults.
 
 import { GroupHistory } from './checkers/group-history.ts'
 import type { SimCluster } from './cluster.ts'
@@ -13,7 +14,7 @@ export class GroupUnderTest {
 
   constructor(cluster: SimCluster, { group, script, topics }: Plan, isStopping: () => boolean) {
     const history = new GroupHistory((promise, what) => {
-      // Bits of the offsets topic itself may have flipped.
+      // Skip the check if the offsets topic itself may have lost records.
       const isLossy = [...(this.groundTruth?.lossy ?? [])].some((log) => log.startsWith('__consumer_offsets-'))
       if (!isLossy) cluster.world.fail('group', `${promise}: ${what}`)
     })
@@ -31,13 +32,13 @@ export class GroupUnderTest {
     this.members = Array.from({ length: group.members }, (_, index) => new GroupMember(`m${index}`, this.#deps))
   }
 
-  /** Why not every partition has one member whose commits were accepted since then; undefined: it has. */
+  /** Returns undefined if each partition has exactly one owner that has committed since `sinceMs`, or else a reason. */
   troubleSince(sinceMs: number): string | undefined {
     const running = this.members.filter(({ servedAtMs }) => servedAtMs !== undefined)
     if (running.length === 0) return undefined
     const served = running.flatMap(({ owned, servedAtMs }) => (servedAtMs! > sinceMs ? owned : []))
     const wanted = this.#deps.partitions.map(({ partition, topic }) => `${topic}-${partition}`)
     if (served.toSorted().join() === wanted.toSorted().join()) return undefined
-    return `served are ${served.join(', ') || 'none'} (${running.map(({ detail }) => detail).join('; ')})`
+    return `partitions with recent commits: ${served.join(', ') || 'none'} (${running.map(({ detail }) => detail).join('; ')})`
   }
 }

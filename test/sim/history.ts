@@ -1,4 +1,4 @@
-// What clients sent, what they were promised and what they read, and whether all of that is consistent.
+// Records the sends, acknowledgments and reads of all clients, and checks that they are consistent.
 
 import type { ConsumedRecord, Delivery } from '../../src/client/types.ts'
 import { ReadBack, type RecordLocation, type SentRecord } from '../../src/drill/read-back.ts'
@@ -6,22 +6,22 @@ import { Readers } from '../support/readers.ts'
 import type { World } from './world.ts'
 
 export interface Sent extends SentRecord {
-  /** First word of the record's value, unique in a run. */
+  /** The first word of the record's value, which is unique within a run. */
   readonly value: string
-  /** `topic-partition` */
+  /** The partition name, formatted as `topic-partition`. */
   readonly log: string
   readonly acks: 'all' | 1 | 0
   state: 'waiting' | 'acknowledged' | 'failed'
   location: RecordLocation | undefined
-  /** Timestamp of the record once it is acknowledged, else -1. */
+  /** The timestamp of the record, or -1 until it is acknowledged. */
   timestamp: number
 }
 
-/** What the checkers know of the logs from inside the cluster. Logs are named `topic-partition`. */
+/** Facts that the checkers observe inside the brokers. Logs are named `topic-partition`. */
 export interface GroundTruth {
-  /** Logs that may have lost acknowledged records, after an unclean election or lost writes. */
+  /** The logs that may have lost acknowledged records because of an unclean election or lost writes. */
   readonly lossy: ReadonlySet<string>
-  /** The highest high watermark that any leader of the log has had. */
+  /** Returns the maximum high watermark that any leader of the log has reached. */
   highWatermarkOf(log: string): number
 }
 
@@ -93,8 +93,8 @@ export class History {
   }
 
   /**
-   * Checks the records that one consumer reads. `from`: the offset at which it begins in every partition. Returns a
-   * function that takes each record.
+   * Returns a function that checks each record that one consumer reads. `from` is the offset at which the consumer
+   * starts in every partition.
    */
   reader(name: string, from?: number): (record: ConsumedRecord) => void {
     const see = this.#readers.begin(name, from)
@@ -106,7 +106,7 @@ export class History {
       if (record.offset >= highWatermark) {
         this.#world.fail(
           'readers',
-          `unreplicated: ${name} was handed ${log}@${record.offset}, the high watermark is ${highWatermark}`
+          `unreplicated: ${name} received ${log}@${record.offset}, but the high watermark is ${highWatermark}`
         )
       }
       const text = textOf(record.value)
@@ -115,20 +115,20 @@ export class History {
   }
 
   /**
-   * A reader that looked for the timestamp of `sent` read `first` as its first record. It must not be behind that
-   * record. It may be an earlier one: a deposed leader may not have the record yet, and then returns its log end.
+   * Checks a lookup of the timestamp of `sent`, after which the consumer read `first`. The result must not be after
+   * `sent`. It may be earlier, because a deposed leader that lacks the record returns its log end offset.
    */
   foundByTime({ log, location: place, timestamp }: Sent, first: ConsumedRecord): void {
     if (this.groundTruth?.lossy.has(log) === true || place === undefined) return
     if (first.offset <= place.offset) return
     this.#world.fail(
       'readers',
-      `wrong-time: ${timestamp} was looked for in ${log} and found at ${first.offset}; a ` +
-        `record of that time is at ${place.offset}`
+      `wrong-time: the lookup of timestamp ${timestamp} in ${log} returned offset ${first.offset}, but a ` +
+        `record with that timestamp is at offset ${place.offset}`
     )
   }
 
-  /** `records`: the whole partition, read after the cluster has come to rest. */
+  /** Checks the final content of a partition. `records` must be the whole partition, read once the cluster is idle. */
   checkFinal(topic: string, partition: number, records: readonly ConsumedRecord[]): void {
     const log = logOf({ topic, partition })
     if (this.groundTruth?.lossy.has(log) === true) return
@@ -140,7 +140,7 @@ export class History {
     for (const { offset, value } of records) {
       const sent = this.#identify(textOf(value))
       if (sent !== undefined) there.add(sent)
-      // Only records sent with acks=all were promised to be kept.
+      // Only records sent with acks=all are guaranteed to be durable.
       if (sent === undefined || sent.acks === 'all') found.take({ log, offset }, sent)
     }
     for (const sent of this.sent.values()) {

@@ -1,5 +1,4 @@
-// Keeps simulated code away from the host: its clock, random numbers, timers, files and sockets throw while an event
-// runs.
+// Enforces determinism by making Node's clock, random number, timer, file and socket APIs throw while an event runs.
 
 import crypto from 'node:crypto'
 import fs from 'node:fs'
@@ -53,7 +52,7 @@ export class HostApiGuard {
     this.#active = false
   }
 
-  /** Replaces the functions. Returns a function that restores them. */
+  /** Wraps the blocked functions, and returns a function that restores the originals. */
   install(): () => void {
     const undo: (() => void)[] = []
     for (const [name, owner, members] of BLOCKED_APIS) {
@@ -63,7 +62,7 @@ export class HostApiGuard {
         const replaced = (...args: unknown[]): unknown => {
           if (this.#active) {
             this.#active = false
-            throw new Error(`${name}.${member} is out of reach in a simulated world: use the ports`)
+            throw new Error(`${name}.${member} is not allowed in simulated code; use Ports instead`)
           }
           return Reflect.apply(original, owner, args)
         }

@@ -18,7 +18,7 @@ function otherBrokers({ cluster }: Scenario, name: string): readonly string[] {
   return cluster.brokers.map((node) => node.name).filter((other) => other !== name)
 }
 
-/** Writes until the result is called, which checks the records and returns the longest wait for an acknowledgement. */
+/** Starts producing. The returned function stops, verifies the records, and returns the maximum produce latency. */
 function startWriting({ weir, world }: Scenario): () => Promise<number> {
   const producer = weir.producer()
   const sends: Promise<number>[] = []
@@ -43,7 +43,7 @@ function startWriting({ weir, world }: Scenario): () => Promise<number> {
   }
 }
 
-/** The partition does not change for `ms`. */
+/** Asserts that the partition's metadata does not change for `ms`. */
 async function expectStable(stage: Scenario, ms: number): Promise<void> {
   const before = partitionOf(stage)
   await stage.world.sleep(ms)
@@ -57,7 +57,7 @@ async function expectFullIsr(stage: Scenario): Promise<void> {
 describe('brokers that cannot reach each other', () => {
   for (const [seed, way] of (['both', 'in', 'out'] as const).entries()) {
     for (const minIsr of [1, 2]) {
-      it(`an isolated leader is replaced within 3 s and stays out (cut: ${way}, min.insync.replicas=${minIsr})`, () =>
+      it(`replaces an isolated leader within 3 s and keeps it out (cut: ${way}, min.insync.replicas=${minIsr})`, () =>
         scenario(
           40 + seed,
           minIsr,
@@ -100,7 +100,7 @@ describe('brokers that cannot reach each other', () => {
         DEFAULT_LAG_MS
       ))
 
-    it(`an idle partition fails over too, and so does a topic created during the cut (cut: ${way})`, () =>
+    it(`fails over an idle partition and a topic created during the cut (cut: ${way})`, () =>
       scenario(
         46 + seed,
         2,
@@ -170,7 +170,7 @@ describe('brokers that cannot reach each other', () => {
       DEFAULT_LAG_MS
     ))
 
-  it('when no broker reaches another, the ISR shrinks once and stays so', () =>
+  it('shrinks the ISR only once when no broker can reach another', () =>
     scenario(
       53,
       2,
@@ -206,7 +206,7 @@ describe('brokers that cannot reach each other', () => {
       DEFAULT_LAG_MS
     ))
 
-  it('a cut of half a second changes nothing', () =>
+  it('keeps the leader and the ISR during a 500 ms cut', () =>
     scenario(
       55,
       2,

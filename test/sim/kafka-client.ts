@@ -1,4 +1,4 @@
-// One connection of a Kafka client to a simulated broker, with one request at a time.
+// A Kafka client connection to a simulated broker, with at most one request in flight.
 
 import { FrameReader } from '../../broker/listener/kafka/frame-reader.ts'
 import { readResponse, writeRequest, type Api } from '../../src/kafka/api.ts'
@@ -26,14 +26,14 @@ export class KafkaClient implements ConnectionHandlers {
     this.#process = process
   }
 
-  /** Rejects with NetworkError. */
+  /** Connects to a broker. Rejects with `NetworkError`. */
   static async connect(network: SimNetwork, process: ClientProcess, address: string): Promise<KafkaClient> {
     const client = new KafkaClient(network, process)
     client.#socket = await dialTcp(network, process, address, client)
     return client
   }
 
-  /** Rejects with NetworkError when the connection is lost, or when nothing came in time: then it is closed. */
+  /** Sends a request. Rejects with `NetworkError` on connection loss or timeout. A timeout closes the connection. */
   async ask<Req extends Shape, Res extends Shape>(
     api: Api<Req, Res>,
     request: Sent<Req>,
@@ -46,7 +46,7 @@ export class KafkaClient implements ConnectionHandlers {
       if (socket === undefined) return reject(new NetworkError('UNAVAILABLE', 'the connection is closed'))
       const deadline = this.#network.world.after(timeoutMs, lifetime, 'timeout', () => {
         this.close()
-        this.#settle(new NetworkError('TIMEOUT', `${api.name}: no answer in ${timeoutMs} ms`))
+        this.#settle(new NetworkError('TIMEOUT', `${api.name}: no response within ${timeoutMs} ms`))
       })
       this.#answer = (answer) => {
         deadline.cancelled = true
@@ -65,14 +65,14 @@ export class KafkaClient implements ConnectionHandlers {
   }
 
   drain(): void {
-    /* one request at a time does not fill a connection */
+    /* Backpressure is irrelevant with one request in flight. */
   }
 
   close(): void {
     const socket = this.#socket
     this.#socket = undefined
     socket?.destroy()
-    this.#settle(new NetworkError('UNAVAILABLE', 'the connection is lost'))
+    this.#settle(new NetworkError('UNAVAILABLE', 'the connection was lost'))
   }
 
   #settle(answer: Uint8Array | NetworkError): void {

@@ -1,5 +1,5 @@
-// A commit request that the SDK has given up on reaches the coordinator after a later one, as it can when it was sent
-// over a connection that has been replaced since.
+// Tests an offset commit that timed out in the SDK and reaches the coordinator after a later commit. This can happen
+// when the first request was sent over a connection that has since been replaced.
 
 import { expect } from 'chai'
 
@@ -11,7 +11,7 @@ import { scenario } from './scenario.ts'
 
 const MEMBER = { group: 'g', topics: ['t'], delivery: 'at-most-once' } as const
 
-/** A network on which the first commit request times out, and is delivered when the test says so. */
+/** A network on which the first commit request times out, and is delivered when the test calls `deliverCommit`. */
 class DelayingNetwork implements Pick<Network, 'dial'> {
   readonly #network: Pick<Network, 'dial'>
   deliverCommit: (() => Promise<unknown>) | undefined

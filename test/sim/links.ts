@@ -1,4 +1,4 @@
-// The links between hosts, one for each direction: the latency of a packet, and whether the link is cut.
+// Models the one-way links between hosts. Each link has a latency and can be cut.
 
 import type { Random } from '../../src/ports.ts'
 import type { World } from './world.ts'
@@ -6,7 +6,7 @@ import type { World } from './world.ts'
 interface Link {
   readonly from: string
   readonly to: string
-  /** Typical latency, ms. */
+  /** The typical latency of the link. */
   readonly baseMs: number
   slowMs: number
   cuts: number
@@ -14,16 +14,16 @@ interface Link {
 
 export class Links {
   readonly #random: Random
-  /** In the order of their first use. */
+  /** All links, in order of first use. */
   readonly #links: Link[] = []
-  /** By sender, then by receiver. */
+  /** The links, keyed by sender and then by receiver. */
   readonly #byHosts = new Map<string, Map<string, Link>>()
-  /** Called when a link is healed. */
+  /** The listeners to call when a link is healed. */
   readonly onHealed = new Set<(from: string, to: string) => void>()
   readonly onCut = new Set<(from: string, to: string) => void>()
-  /** One in this many packets takes much longer; 0: none. */
+  /** One in this many packets has an extra tail latency of up to 40 ms. 0 disables tail latency. */
   tailOneIn = 300
-  /** The typical latency of each link is drawn from this range, ms. */
+  /** The range from which the typical latency of each link is chosen. */
   baseMs: readonly [number, number] = [0.05, 0.8]
 
   constructor(world: World) {
@@ -34,7 +34,7 @@ export class Links {
     return this.#link(from, to).cuts > 0
   }
 
-  /** Latency of one packet, ms. */
+  /** Returns a random latency for one packet, in milliseconds. */
   latency(from: string, to: string): number {
     const link = this.#link(from, to)
     let ms = link.baseMs * (0.8 + unit(this.#random) * 0.8)
@@ -49,14 +49,14 @@ export class Links {
     for (const tell of this.onCut) tell(from, to)
   }
 
-  /** Undoes one `cut`. */
+  /** Undoes one call of `cut`. The link is restored when all cuts have been undone. */
   heal(from: string, to: string): void {
     const link = this.#link(from, to)
     if (link.cuts === 0 || --link.cuts > 0) return
     for (const tell of this.onHealed) tell(from, to)
   }
 
-  /** Adds up to `ms` to the latency of each packet; 0 ends that. */
+  /** Adds up to `ms` to the latency of each packet. Pass 0 to restore the normal latency. */
   slow(from: string, to: string, ms: number): void {
     this.#link(from, to).slowMs = ms
   }
@@ -70,7 +70,7 @@ export class Links {
     }
   }
 
-  /** Time until a sender retransmits lost packets, ms. */
+  /** Returns a random delay after which a sender retransmits lost packets. */
   retransmitMs(): number {
     return 5 + 400 * power(unit(this.#random), 2)
   }
@@ -89,12 +89,12 @@ export class Links {
   }
 }
 
-/** Uniform in [0, 1). */
+/** Returns a uniformly distributed number in [0, 1). */
 export function unit(random: Random): number {
   return random.uint32() / 2 ** 32
 }
 
-/** Rounded to 24 bits: the last bit of `**` differs between releases of Node.js, and a seed must replay on all. */
+/** Returns `base ** exponent` in single precision, because the last bit of `**` differs between Node.js versions. */
 export function power(base: number, exponent: number): number {
   return Math.fround(base ** exponent)
 }

@@ -1,4 +1,4 @@
-// Transactions of the SDK that commit the offsets of a `for await` loop after it was left with `break`.
+// Tests SDK transactions that commit offsets after leaving a `for await` loop with `break`.
 
 import { expect } from 'chai'
 
@@ -24,7 +24,7 @@ async function copyAndBreak(count: number, member: GroupConsumer, transaction: T
   }
 }
 
-/** Copies what is left, and returns the committed output. */
+/** Copies the remaining records, and returns the committed output. */
 async function finish(weir: Weir, member: GroupConsumer): Promise<string[]> {
   await weir.producer({ transactionalId: 'finisher' }).transaction(async (transaction) => {
     for (const value of await drain(member)) void transaction.send({ topic: 't', value })
@@ -47,7 +47,7 @@ describe('commitOffsets after a break', () => {
     process.emitWarning = emitWarning
   })
 
-  it('redelivers the record that only ended a window, and warns once', () =>
+  it('redelivers the unprocessed record that triggered the break, and warns once', () =>
     scenario(81, 2, async ({ weir }) => {
       const { member, producer } = await start(weir)
       for (const next of ['b', 'c']) {

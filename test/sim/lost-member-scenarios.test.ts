@@ -1,4 +1,4 @@
-// An SDK consumer that has lost its place in its group while it still holds partitions.
+// Tests an SDK consumer whose group session expires while it still holds partitions.
 
 import { expect } from 'chai'
 
@@ -8,7 +8,7 @@ import { scenario, type Scenario } from './scenario.ts'
 
 const MEMBER = { group: 'g', topics: ['t'] } as const
 
-/** Cuts off the scenario's client until its session has expired and another member has read and committed 'late'. */
+/** Isolates the scenario's client until its session has expired and another member has committed the record 'late'. */
 async function expire({ cluster, world }: Scenario): Promise<void> {
   const weir = await cluster.connect()
   const heal = cluster.split(
@@ -24,9 +24,9 @@ async function expire({ cluster, world }: Scenario): Promise<void> {
   await world.sleep(5_000)
 }
 
-describe('a member that has lost its place', () => {
+describe('a member whose session has expired', () => {
   for (const delivery of ['at-least-once', 'at-most-once'] as const) {
-    it(`does not undo the commits of its successor: ${delivery}`, () =>
+    it(`does not overwrite the commits of the new owner: ${delivery}`, () =>
       scenario(2, 2, async (stage) => {
         const { weir } = stage
         await produce(weir, 't', numbered('v', 5))
@@ -68,7 +68,7 @@ describe('a member that has lost its place', () => {
       expect(valuesOf(records)).to.deep.equal(['b'])
     }))
 
-  it('carries on when the commit in its onRevoked is rejected', () =>
+  it('keeps consuming when a commit in onRevoked is rejected', () =>
     scenario(72, 2, async (stage) => {
       const { cluster, weir, world } = stage
       await produce(weir, 't', ['a'])

@@ -1,5 +1,5 @@
-// The command line of the cluster simulator. `main.js` runs SEED, or RUNS seeds from SEED on; `main.js shrink` reduces
-// a failing seed. SWARM, MS, STEPS and MUTANT select what is run: see README.md.
+// The entry point of the cluster simulator. `main.js` runs SEED, or RUNS seeds starting at SEED. `main.js shrink`
+// minimizes a failing seed. README.md describes the other variables.
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 
@@ -12,7 +12,7 @@ import { parseSteps } from './script.ts'
 import { shrinkCase } from './shrink-case.ts'
 
 const DIR = '.cache/sim'
-/** Longer diagrams are only written to the file. */
+/** The maximum number of diagram rows to print. The full diagram is written to a file. */
 const LINES_MAX = 150
 
 function numberOf(name: string): number | undefined {
@@ -23,7 +23,7 @@ function numberOf(name: string): number | undefined {
 function treeOf({ mutant, simulator }: Case): string {
   if (mutant === undefined) return '.'
   const found = MUTANTS.find(({ id, tool }) => id === mutant && tool === simulator)
-  if (found === undefined) throw new Error(`there is no mutant ${mutant} for ${simulator} seeds`)
+  if (found === undefined) throw new Error(`unknown mutant ${mutant} for the ${simulator} simulator`)
   return plant(found)
 }
 
@@ -41,12 +41,12 @@ async function one(what: Case, tree: string): Promise<boolean> {
   const file = `${DIR}/${simulator === 'swarm' ? 'swarm' : 'seed'}-${seed}.txt`
   writeFileSync(file, trace)
   const lines = trace.trimEnd().split('\n')
-  if (lines.length > LINES_MAX) console.log(`… ${lines.length - LINES_MAX} lines before these are in ${file}`)
+  if (lines.length > LINES_MAX) console.log(`… ${lines.length - LINES_MAX} earlier lines are in ${file}`)
   console.log([lines[0], ...lines.slice(1).slice(-LINES_MAX)].join('\n'))
   console.log(`\nseed ${seed}: ${failure === undefined ? 'ok' : 'FAILED'}, ${summary}`)
   if (failure !== undefined) console.log(failure.message)
   console.log(`trace hash ${hash}; the diagram is in ${file}`)
-  if (failure !== undefined && steps === undefined) console.log(`make it smaller: make sim-shrink ${caseText(what)}`)
+  if (failure !== undefined && steps === undefined) console.log(`to minimize the failure, run: make sim-shrink ${caseText(what)}`)
   return failure === undefined
 }
 

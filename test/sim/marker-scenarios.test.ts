@@ -1,4 +1,4 @@
-// The markers of a transaction when its coordinator does not know one of its topics.
+// Tests how transaction markers are written when a topic is missing from the coordinator's metadata.
 
 import { expect } from 'chai'
 
@@ -13,8 +13,8 @@ async function committedIn(weir: Weir, topic: string): Promise<number> {
   return (await weir.consumer({ topics: [topic], from: 'start', isolation: 'read_committed' }).poll(5_000)).length
 }
 
-describe('scenarios of markers', () => {
-  it('a coordinator with old metadata does not take a new topic for deleted', () =>
+describe('transaction marker scenarios', () => {
+  it('a coordinator with stale metadata does not treat a new topic as deleted', () =>
     scenario(
       31,
       2,
@@ -22,7 +22,7 @@ describe('scenarios of markers', () => {
         const producer = weir.producer({ transactionalId: ID })
         await producer.transaction((transaction) => transaction.send({ topic: 't', value: 'x' }))
         const coordinator = coordinatorPartition(cluster.image!, TRANSACTIONS_TOPIC, ID)!.leader
-        // Later metadata waits until it has made all these logs.
+        // Delay the coordinator's metadata: it applies no later update until it has created all these logs.
         const { disk } = cluster.node(`b${coordinator}`)
         disk.syncMs = 300
         await weir.admin.createTopic({ name: 'large', assignment: Array.from({ length: 400 }, () => [coordinator]) })
@@ -36,7 +36,7 @@ describe('scenarios of markers', () => {
       10_000
     ))
 
-  it('a transaction ends at once although one of its topics is deleted', () =>
+  it('a transaction completes promptly when one of its topics is deleted', () =>
     scenario(32, 2, async ({ weir, world }) => {
       await weir.admin.createTopic({ name: 'gone' })
       await weir.producer({ transactionalId: ID }).transaction(async (transaction) => {

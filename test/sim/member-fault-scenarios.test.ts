@@ -1,4 +1,4 @@
-// An SDK consumer under faults: a partition without a leader, a silent client, failed commits, a fatal error.
+// Tests an SDK consumer under faults: a leaderless partition, an unresponsive client, failed commits and a fatal error.
 
 import { expect } from 'chai'
 
@@ -26,7 +26,7 @@ async function loseLeader({ cluster, weir, world }: Scenario): Promise<() => voi
   }
 }
 
-/** Drops all traffic of the scenario's client, which is how a blocked event loop looks to the brokers. */
+/** Drops all traffic of the scenario's client. To the brokers, this is the same as a blocked event loop. */
 function silence({ cluster }: Scenario): () => void {
   return cluster.split(
     ['x1'],
@@ -39,7 +39,7 @@ describe('an SDK consumer under faults', () => {
     ['member', { group: 'g' }],
     ['consumer without a group', {}]
   ] as const) {
-    it(`reads the other partitions while one has no leader, and that one later: ${kind}`, () =>
+    it(`reads the other partitions while one has no leader, and reads that partition after recovery: ${kind}`, () =>
       scenario(61, 2, async (stage) => {
         const restart = await loseLeader(stage)
         const consumer = stage.weir.consumer({ ...group, topics: ['single'], from: 'start' })
@@ -50,7 +50,7 @@ describe('an SDK consumer under faults', () => {
       }))
   }
 
-  it('hands over a partition that has no leader, and is not finished before it is read', () =>
+  it('hands over a leaderless partition, and does not finish before that partition is read', () =>
     scenario(62, 2, async (stage) => {
       const restart = await loseLeader(stage)
       const join = () => stage.weir.consumer({ group: 'g', topics: ['single'], until: 'end' })
@@ -84,7 +84,7 @@ describe('an SDK consumer under faults', () => {
     ['dynamic', {}],
     ['static', { instanceId: 'i' }]
   ] as const) {
-    it(`keeps its partitions while it is silent for 50 s: ${kind} member`, () =>
+    it(`keeps its partitions while it is unresponsive for 50 s: ${kind} member`, () =>
       scenario(64, 2, async (stage) => {
         await produce(stage.weir, 't', ['a'])
         const member = stage.weir.consumer({ ...MEMBER, ...instance, onCommitError: () => {} })
@@ -97,7 +97,7 @@ describe('an SDK consumer under faults', () => {
       }))
   }
 
-  it('loses its partitions when it is silent for sessionTimeoutMs', () =>
+  it('loses its partitions when it is unresponsive for sessionTimeoutMs', () =>
     scenario(65, 2, async (stage) => {
       await produce(stage.weir, 't', ['a'])
       const member = stage.weir.consumer({ ...MEMBER, sessionTimeoutMs: 6_000, autoCommit: false })

@@ -1,5 +1,5 @@
-// Transactions that read each other's records: each writes to both partitions of one topic, and reads that topic before
-// it ends. A zombie writes there as well. `TransactionHistory` judges all of them.
+// A workload of transactions that read each other's records. Each writes to both partitions of one topic and reads that
+// topic before it completes. `ZombieProducer` writes to the same topic, and `TransactionHistory` checks the result.
 
 import type { Weir } from '../../src/client/types.ts'
 import type { TransactionHistory } from './checkers/transaction-history.ts'
@@ -9,7 +9,7 @@ import type { WorkloadDependencies } from './workload-needs.ts'
 export const MUTUAL_TOPIC = 'txmutual'
 const TRANSACTION_MS = 4_000
 const SEND_TIMEOUT_MS = 15_000
-/** All clients begin a transaction at multiples of this, so that few transactions overlap often, ms. */
+/** All clients start their transactions at multiples of this period, so that the transactions usually overlap. */
 const PERIOD_MS = 4_000
 
 /** Runs until the workload stops. */
@@ -46,11 +46,11 @@ export async function readMutually(
         )
         await world.sleep(random.below(200))
         observed.reads.push(...(await consumer.poll(50)).map(({ value }) => textOf(value)))
-        if (random.below(4) === 0) throw new TypeError('given up')
+        if (random.below(4) === 0) throw new TypeError('deliberate abort')
         observed.outcome = 'unknown'
       })
       observed.outcome = 'committed'
-      if (observed.reads.length > 0) world.coverage.reached('a transaction commits after it has read others')
+      if (observed.reads.length > 0) world.coverage.reached('a transaction commits after reading other transactions')
     } catch (error) {
       if (!(error instanceof TypeError)) note(error)
     }

@@ -1,4 +1,4 @@
-// Starts the faults of a seed, each at its time, and undoes them.
+// Injects the faults of a seed at their scheduled times, and heals them.
 
 import type { SimCluster } from './cluster.ts'
 import { drawFaults, type Plan } from './plan.ts'
@@ -16,7 +16,7 @@ export class Nemesis implements FaultPhase {
     this.#plan = plan
   }
 
-  /** Resolves at the end of the fault phase. Some faults are still in effect then. */
+  /** Runs the fault phase. Some faults may still be active when the returned promise resolves. */
   async run(): Promise<void> {
     const { world } = this.#cluster
     const beganMs = world.nowMs
@@ -32,7 +32,7 @@ export class Nemesis implements FaultPhase {
     this.isOver = true
   }
 
-  /** Undoes all faults and starts every node. */
+  /** Heals all faults and starts every node. */
   heal(): void {
     const { world, network, nodes } = this.#cluster
     this.isOver = true

@@ -1,4 +1,4 @@
-// What a seed determines: the configuration of its cluster, its topics and clients, and its faults and their rates.
+// Derives the plan of a run from its seed: cluster configuration, topics, clients, and the kinds and rates of faults.
 
 import type { Random } from '../../src/ports.ts'
 import { power, unit } from './links.ts'
@@ -31,15 +31,15 @@ export const FAULTS = [
   'processPause',
   'emptyController'
 ] as const
-/** Faults against which nothing is guaranteed. Few seeds have them; the loss must be reported then. */
+/** The faults that can lose acknowledged records. Few seeds include them, and brokers must report any loss. */
 export const BEYOND_GUARANTEES = ['lostWrites'] as const
-/** The last three are drawn separately: half of the seeds never reassign a partition. */
+/** The last three faults are enabled by separate random streams. Half of the seeds never reassign a partition. */
 export type FaultName =
   (typeof FAULTS)[number] | (typeof BEYOND_GUARANTEES)[number] | 'movePartitions' | 'bitRot' | 'cutBrokerFromBrokers'
-/** One in this many seeds has faults of `BEYOND_GUARANTEES`. */
+/** One in this many seeds includes the faults in `BEYOND_GUARANTEES`. */
 const BEYOND_ONE_IN = 5
 
-/** Average virtual time of a seed outside its fault phase: start, healing and the final read, ms. */
+/** The average virtual time that a run spends outside its fault phase, on startup, recovery and the final read. */
 const OVERHEAD_MS = 7_000
 
 export interface TopicPlan {
@@ -51,20 +51,20 @@ export interface TopicPlan {
 export interface Plan {
   readonly seed: number
   readonly script: Script
-  /** Virtual time of the fault phase, and of the workload before it, ms. */
+  /** The virtual duration of the fault phase. The workload runs without faults for `warmupMs` before it. */
   readonly faultsMs: number
   readonly warmupMs: number
   readonly brokerConfig: Record<string, string>
   readonly controllerConfig: Record<string, string>
   readonly topics: readonly TopicPlan[]
-  /** True with a compacted topic, in half of the seeds. */
+  /** True if the workload includes a compacted topic, which is the case in half of the seeds. */
   readonly isCompacting: boolean
-  /** In half of the seeds, too. */
+  /** True if the workload includes transactions, which is the case in half of the seeds. */
   readonly hasTransactions: boolean
-  /** The consumer group; half of the seeds have no members. */
+  /** The consumer group. It has no members in half of the seeds. */
   readonly group: { readonly members: number; readonly protocol: 'classic' | 'consumer' }
   readonly weights: readonly (readonly [FaultName, number])[]
-  /** Mean time between two faults, ms. */
+  /** The mean interval between faults. */
   readonly faultEveryMs: number
   readonly recordsPerSecond: number
   readonly highWaterBytes: number
@@ -97,7 +97,7 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
   ].map((name) => [name, logUniform(0.2, 4)])
   const moves = script.randomFor('moves')
   if (moves.below(2) === 0) weights.push(['movePartitions', 0.5 + 4 * unit(moves)])
-  // Moves and lost writes could take the good copies away.
+  // Do not combine bit rot with reassignments or lost writes, which could remove the intact copies.
   const rots = moves.below(3) > 0 && !weights.some(([name]) => name === 'movePartitions' || name === 'lostWrites')
   if (rots) weights.push(['bitRot', 0.5 + 3 * unit(moves)])
   const brokerCuts = script.randomFor('broker cuts')
@@ -151,16 +151,16 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
 }
 
 export interface Fault {
-  /** Name of its step in the script. */
+  /** The name of the fault's step in the script. */
   readonly name: string
-  /** Time since the beginning of the fault phase, ms. */
+  /** The time since the start of the fault phase. */
   readonly atMs: number
   readonly kind: FaultName
-  /** Random numbers for the details of the fault. */
+  /** The random stream from which the fault's target and duration are chosen. */
   readonly random: Random
 }
 
-/** All faults in order of time. No fault depends on another, except that its time counts from the one before. */
+/** Returns all faults in chronological order. They are independent, except that each time is relative to the last. */
 export function drawFaults({ faultsMs, faultEveryMs, script, weights }: Plan): readonly Fault[] {
   const faults: Fault[] = []
   const sum = weights.reduce((total, [, weight]) => total + weight, 0)

@@ -1,10 +1,10 @@
-// One run of a simulated process, from its start to its end.
+// Represents one run of a simulated process, from start to exit.
 
-/** When it has ended, its events are dropped and its ports do nothing. */
+/** After the process has exited, its events are dropped and calls to its ports have no effect. */
 export class ProcessLifetime {
   readonly node: string
   alive = true
-  /** The process is paused until then, as by SIGSTOP: its events wait, its clocks go on. */
+  /** The time until which the process is paused, as if by SIGSTOP. Its events are deferred but its clocks advance. */
   pausedUntilMs = 0
 
   constructor(node: string) {

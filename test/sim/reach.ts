@@ -1,4 +1,4 @@
-// How a process finds the listener on an address, as TCP does it: it sends a SYN again until something answers.
+// Simulates the TCP handshake. The client retransmits its SYN until the host responds or the attempt times out.
 
 import type { CallNetwork, Service } from './call-network.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
@@ -9,16 +9,16 @@ export interface Searcher {
   readonly host: string
   readonly lifetime: ProcessLifetime
   readonly address: string
-  /** False when nobody waits for the result any more. */
+  /** Returns false if the connection attempt has been abandoned. */
   isWaiting(): boolean
 }
 
-/** Calls `done` with the listener, or with the reason why there is none. */
+/** Calls `done` with the listener on the address, or with an error message if connecting fails. */
 export function reach(network: CallNetwork, searcher: Searcher, done: (found: Service | string) => void): void {
   sendSyn(network, searcher, done, { deadlineMs: network.world.nowMs + CONNECT_TIMEOUT_MS, retryMs: 1_000 })
 }
 
-/** Without an answer the next SYN comes after `retryMs`, then after twice that, and so on. */
+/** Sends a SYN, and retransmits it with exponential backoff, starting at `retryMs`, if there is no response. */
 function sendSyn(
   network: CallNetwork,
   searcher: Searcher,
@@ -35,14 +35,14 @@ function sendSyn(
     'connect',
     () => {
       if (!searcher.isWaiting()) return
-      if (world.nowMs > deadlineMs) return done(`${address} did not answer`)
+      if (world.nowMs > deadlineMs) return done(`timed out connecting to ${address}`)
       if (network.isOff(to) || links.isCut(host, to) || links.isCut(to, host)) {
         world.after(retryMs, lifetime, 'syn', () => {
           sendSyn(network, searcher, done, { deadlineMs, retryMs: Math.min(2 * retryMs, 4_000) })
         })
         return
       }
-      done(network.service(address) ?? `nobody listens on ${address}`)
+      done(network.service(address) ?? `connection refused by ${address}`)
     },
     address
   )

@@ -1,4 +1,4 @@
-// A topic is deleted and re-created under the same name: no position in the old topic applies to the new one.
+// Tests topics that are deleted and re-created with the same name. Offsets in the old topic must not carry over.
 
 import { expect } from 'chai'
 
@@ -56,7 +56,7 @@ describe('a re-created topic', () => {
       }))
   }
 
-  it('gets no offset from a transaction that has read the old one', () =>
+  it('does not inherit an offset from a transaction that read the old topic', () =>
     scenario(42, 2, async (stage) => {
       const { weir } = stage
       await create(stage, OLD)
@@ -70,7 +70,7 @@ describe('a re-created topic', () => {
       expect(await drain(weir.consumer(MEMBER))).to.deep.equal(NEW)
     }))
 
-  it('gets no offset from a gRPC member that commits by name on revocation', () =>
+  it('does not inherit an offset from a gRPC member that commits by topic name on revocation', () =>
     scenario(43, 2, async (stage) => {
       const { cluster, weir, world } = stage
       await create(stage, OLD)
@@ -113,7 +113,7 @@ describe('a re-created topic', () => {
       expect(partitions[0]!.status).to.include({ name: 'STALE_MEMBER_EPOCH' })
     }))
 
-  it('is not served to gRPC requests that carry the id of the old one', () =>
+  it('rejects gRPC requests that carry the old topic id', () =>
     scenario(44, 2, async (stage) => {
       const { cluster, weir } = stage
       await create(stage, OLD)
@@ -193,7 +193,7 @@ describe('a re-created topic', () => {
       }
     }))
 
-  it('stops a consumer that began at an offset until it seeks', () =>
+  it('fails a consumer that started at an explicit offset, until it seeks', () =>
     scenario(46, 2, async (stage) => {
       await create(stage, OLD)
       const consumer = stage.weir.consumer({ partitions: [{ topic: 'r', partition: 0, from: 1 }] })

@@ -1,4 +1,4 @@
-// Runs one seed of either simulator, in this build or in a copy of it with a planted mutant.
+// Runs one seed of the cluster, swarm or Raft simulator, against either this build or a mutated copy.
 
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -10,12 +10,14 @@ import type { simulateSwarm } from './swarm/simulate-swarm.ts'
 
 export interface SeedTask {
   readonly simulator: 'cluster' | 'swarm' | 'raft'
-  /** Root of the build: `.`, or the copy with the mutant. */
+  /** The root directory of the build: `.`, or the mutated copy. */
   readonly tree: string
   readonly seed: number
-  /** Virtual ms of the cluster simulator, or steps of the Raft simulator. Undefined: the default. */
+  /**
+   * The run length in virtual milliseconds (cluster simulator) or steps (Raft simulator). Undefined for the default.
+   */
   readonly length?: number | undefined
-  /** The only steps of the cluster simulator's script to run. Undefined: all. */
+  /** The script steps to run in the cluster simulator, or undefined to run all steps. */
   readonly only?: readonly string[] | undefined
   /** Whether to return a trace. */
   readonly traced?: boolean
@@ -26,21 +28,21 @@ export interface Failure {
   readonly message: string
 }
 
-/** Result of a seed. It can be sent between processes. */
+/** The result of a seed. It is serializable, so a worker process can return it. */
 export interface Outcome {
-  /** Differs when anything in the run was different. */
+  /** A fingerprint of the run, for detecting nondeterminism. */
   readonly hash: string
   readonly virtualMs: number
-  /** Only in the cluster simulator: number of acknowledged records, and of faults. */
+  /** The number of acknowledged records. Like `faults`, it is always 0 for the Raft simulator. */
   readonly acknowledged: number
   readonly faults: number
-  /** How often each rare state was reached. */
+  /** The number of times that each rare state was reached. */
   readonly coverage: Readonly<Record<string, number>>
   readonly featureUse?: FeatureUse | undefined
-  /** One line that summarizes the run. */
+  /** A one-line summary of the run. */
   readonly summary: string
   readonly failure: Failure | undefined
-  /** If the run failed: the steps of the script that it took. */
+  /** The script steps that were executed. Empty unless the run failed. */
   readonly steps: readonly string[]
   readonly trace: string
 }

@@ -1,8 +1,8 @@
-// Writes and reads records with text values, for scenarios of the SDK's consumers.
+// Helpers that produce and consume text records in the SDK consumer scenarios.
 
 import type { ConsumedRecord, Consumer, Weir } from '../../src/client/types.ts'
 
-/** A consumer counts as drained when no record arrives for this long, ms. */
+/** A consumer is considered drained when no record has arrived for this long. */
 const QUIET_MS = 8_000
 
 export async function produce(weir: Weir, topic: string, values: readonly string[], partition = 0): Promise<void> {
@@ -24,7 +24,7 @@ export async function drain(consumer: Pick<Consumer, 'poll'>): Promise<string[]>
   return values
 }
 
-/** `prefix0`, `prefix1` and so on. */
+/** Returns `count` strings of the form `prefix0`, `prefix1` and so on. */
 export function numbered(prefix: string, count: number): string[] {
   return Array.from({ length: count }, (_, index) => `${prefix}${index}`)
 }

@@ -1,4 +1,4 @@
-// The stage for a scenario: a simulated cluster in which only the test causes faults.
+// The fixture for scenario tests: a simulated cluster without random faults, in which the test injects its own.
 
 import type { Weir } from '../../src/client/types.ts'
 import { ClusterCheckers } from './checkers/cluster-checkers.ts'
@@ -13,7 +13,7 @@ export interface Scenario {
   readonly leader: () => SimNode
 }
 
-/** Starts a cluster with a topic `t` of one partition, and runs `act` on it under all checkers. */
+/** Starts a cluster with a single-partition topic `t`, and runs `act` with all checkers enabled. */
 export async function scenario(
   seed: number,
   minIsr: number,

@@ -1,5 +1,5 @@
-// Scenarios on a simulated cluster: the most important failures, and bugs that the simulator found, each with its seed
-// and cause.
+// Scenario tests on a simulated cluster: the most important failure modes, and regression tests for bugs that the
+// simulator found.
 
 import { expect } from 'chai'
 
@@ -15,7 +15,7 @@ async function readAll(weir: Weir): Promise<string[]> {
 }
 
 describe('scenarios', () => {
-  it('an acknowledged record survives when all machines lose power right after the acknowledgement', () =>
+  it('an acknowledged record survives when all machines lose power right after the acknowledgment', () =>
     scenario(11, 1, async ({ world, cluster, weir }) => {
       const producer = weir.producer()
       const first = await producer.send({ topic: 't', value: 'promised' })
@@ -27,7 +27,7 @@ describe('scenarios', () => {
       expect(await readAll(weir)).to.deep.equal(['promised', 'later'])
     }))
 
-  it('an isolated leader acknowledges nothing with acks=all, and loses records that only it has', () =>
+  it('an isolated leader acknowledges nothing with acks=all, and its unreplicated records may be lost', () =>
     scenario(12, 2, async ({ world, cluster, weir, leader }) => {
       const alone = weir.producer({ acks: 1 })
       await weir.producer().send({ topic: 't', value: 'before' })
@@ -50,8 +50,8 @@ describe('scenarios', () => {
       expect((await readAll(weir)).filter((value) => value !== 'alone')).to.deep.equal(['before', 'safe'])
     }))
 
-  // Swarm seed 119: the leader received no acknowledgements, and the controller accepted an ISR of that leader alone.
-  it('a leader that can send but not receive keeps its followers in the ISR, and one takes over', () =>
+  // Found by swarm seed 119. A leader that receives no acknowledgments must not shrink the ISR to itself.
+  it('a leader that can send but not receive is replaced by one of its followers', () =>
     scenario(
       14,
       1,
@@ -72,7 +72,7 @@ describe('scenarios', () => {
       200
     ))
 
-  it('a topic is created once although the active controller is killed meanwhile', () =>
+  it('a topic is created exactly once when the active controller is killed during the request', () =>
     scenario(13, 1, async ({ world, cluster, weir }) => {
       const active = cluster.activeController!
       const creation = weir.admin.createTopic({ name: 'u', partitions: 3 })
@@ -84,10 +84,9 @@ describe('scenarios', () => {
       expect((await weir.admin.waitForTopic('u', 10_000)).partitions).to.have.length(3)
     }))
 
-  // Seeds 110 and 20. After a failed fdatasync the kernel marks the pages as clean and keeps them readable. Recovery
-  // read them and found them intact, but its own sync did not write them. A later power loss took records that counted
-  // as durable, and a leader elected from that replica truncated the others. So recovery rewrites everything above the
-  // recovery point.
+  // Found by seeds 110 and 20. After a failed fdatasync, the kernel marks the pages clean but keeps them readable. They
+  // look intact to recovery, yet a later sync does not write them and a power loss drops them. Recovery must therefore
+  // rewrite everything above the recovery point.
   it('records survive a failed sync, a restart of the process, and then a power loss', () =>
     scenario(15, 2, async ({ world, cluster, weir, leader }) => {
       const producer = weir.producer()
@@ -106,16 +105,15 @@ describe('scenarios', () => {
       expect(await readAll(weir)).to.deep.equal(['before', 'meanwhile'])
     }))
 
-  // Seed 100. Raft adds an empty entry of its own before an emptied store becomes a voter again. The state machine
-  // counted only the entries that it had proposed, so every later offset was one too low and replies came before the
-  // commit.
-  it('the active controller replies after the commit, also when a wiped controller has become a voter again', () =>
+  // Found by seed 100. Raft appends an empty entry before a wiped store becomes a voter again. If the state machine
+  // counts only the entries that it proposed, every later offset is one too low and responses precede the commit.
+  it('the active controller responds only after the commit, even after a wiped controller has become a voter again', () =>
     scenario(16, 1, async ({ world, cluster, weir }) => {
       const active = cluster.activeController!
       const emptied = cluster.controllers.find((node) => node !== active)!
       emptied.loseDisks()
       emptied.start()
-      const votesAgain = () => world.coverage.counts['an emptied controller may vote again'] === 1
+      const votesAgain = () => world.coverage.counts['a wiped controller becomes a voter again'] === 1
       expect(await world.until(votesAgain, 10_000)).to.equal(true)
       await world.sleep(500)
       const heal = cluster.split(
@@ -132,9 +130,9 @@ describe('scenarios', () => {
       await creation
     }))
 
-  // Seed 11857. The partition left its leader during the search, and a closed log has no records. So the leader checks
-  // after the search whether it still leads.
-  it('a search by time finds the record although the partition is reassigned meanwhile', () =>
+  // Found by seed 11857. If the partition moves away during the lookup, its closed log appears empty. The broker must
+  // therefore check after the lookup that it is still the leader.
+  it('a timestamp lookup finds the record when the partition is reassigned during the lookup', () =>
     scenario(17, 1, async ({ world, cluster, weir, leader }) => {
       const { timestamp } = await weir.producer().send({ topic: 't', value: 'then' })
       const old = leader()
@@ -146,8 +144,8 @@ describe('scenarios', () => {
       expect((await search)[0]).to.deep.include({ offset: 0, timestamp })
     }))
 
-  // Seed 20433. A follower outside the ISR knows the leader's high watermark, which its own disk may not have reached.
-  // Elected uncleanly, it served those records as committed before they were durable. So it flushes before it leads.
+  // Found by seed 20433. A follower outside the ISR may know a high watermark above its own flushed offset. It must
+  // flush before it leads after an unclean election, or it would serve records that are not durable as committed.
   it('records read from an uncleanly elected leader with a slow disk survive its power loss', () =>
     scenario(18, 1, async ({ world, cluster, weir, leader }) => {
       const set = { 'unclean.leader.election.enable': 'true' }
@@ -168,9 +166,9 @@ describe('scenarios', () => {
       expect(await readAll(weir)).to.deep.equal(['first', 'second'])
     }))
 
-  // Seeds 20173 and 20314. A new replica began in the middle of a batch, up to where records were deleted. It refused
-  // this batch, which begins before its log, each time the leader sent it. So an empty log accepts such a batch.
-  it('a replica gets in sync although records were deleted up to the middle of a batch', () =>
+  // Found by seeds 20173 and 20314. After a trim, the log of a new replica can start in the middle of a batch. An empty
+  // log must therefore accept a batch that starts before its log start offset.
+  it('a replica catches up after the partition was trimmed to the middle of a batch', () =>
     scenario(19, 1, async ({ world, cluster, weir, leader }) => {
       const late = cluster.brokers.find((node) => node !== leader())!
       late.kill()
@@ -185,9 +183,9 @@ describe('scenarios', () => {
       expect(await readAll(weir)).to.deep.equal(['c'])
     }))
 
-  // Swarm seed 2124. The trim moved the start of the new leader's epoch into its first batch, so the former leader
-  // truncated too little, and that batch never fit.
-  it('a former leader gets in sync although its successor was trimmed inside its first batch', () =>
+  // Found by swarm seed 2124. A trim can move the start offset of the new leader's epoch into its first batch. The
+  // former leader must still truncate far enough to append that batch.
+  it('a former leader catches up after the new leader was trimmed to the middle of its first batch', () =>
     scenario(23, 1, async ({ world, cluster, weir, leader }) => {
       await produce(weir, 't', ['a'])
       const former = leader()
@@ -217,7 +215,7 @@ describe('scenarios', () => {
     { syncMs: 200, seed: 21 },
     { syncMs: 800, seed: 22 }
   ]) {
-    it(`a replica whose disk syncs take ${syncMs} ms gets in sync within seconds of steady writes, and stays in sync`, () =>
+    it(`a replica whose fsync takes ${syncMs} ms joins the ISR within seconds under steady load, and stays in it`, () =>
       scenario(
         seed,
         1,
@@ -252,9 +250,9 @@ describe('scenarios', () => {
       ))
   }
 
-  // Seed 265. After an unanswered first attempt, the SDK took TOPIC_ALREADY_EXISTS for its own success. So each request
-  // that changes something has an id, and the cluster answers a repeated request as it answered the first.
-  it('creating an existing topic is refused, also when the active controller is killed meanwhile', () =>
+  // Found by seed 265. If the first attempt gets no response, the SDK cannot tell whether its own request caused
+  // TOPIC_ALREADY_EXISTS. Each mutating request therefore has an id, and a retry receives the original response.
+  it('creating an existing topic fails even when the active controller is killed during the request', () =>
     scenario(14, 1, async ({ world, cluster, weir }) => {
       for (const delayMs of [0.5, 1, 2, 4]) {
         const active = cluster.activeController!

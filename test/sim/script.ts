@@ -1,5 +1,5 @@
-// The steps of one seed: faults, clients, and what each client does. Each step has a name and random numbers of its
-// own, so leaving some out changes neither the time nor the kind of the others.
+// Tracks the steps of one seed: its faults, clients and client operations. Each step has a name and its own random
+// stream, so omitting a step changes neither the time nor the kind of the other steps.
 
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import type { Random } from '../../src/ports.ts'
@@ -8,29 +8,29 @@ export class Script {
   readonly #random: Random
   readonly #only: ReadonlySet<string> | undefined
   readonly #note: ((client: string, what: string) => void) | undefined
-  /** Names of the steps taken, in order: `client pa`, `pa 0`, `fault 0`. */
+  /** The names of the executed steps in order, such as `client pa`, `pa 0` and `fault 0`. */
   readonly taken: string[] = []
 
-  /** `only`: the only steps to take; undefined: all. `note` is called with what clients do. */
+  /** If `only` is given, all other steps are skipped. `note` receives a description of each client action. */
   constructor(seed: number, only?: readonly string[], note?: (client: string, what: string) => void) {
     this.#note = note
     this.#random = seededRandom(seed).fork('script')
     this.#only = only === undefined ? undefined : new Set(only)
   }
 
-  /** Random numbers that depend only on the seed and the name of the step. */
+  /** Returns a random stream that depends only on the seed and the step name. */
   randomFor(step: string): Random {
     return this.#random.fork(step)
   }
 
-  /** Whether the step is to be run. Its name has two words. */
+  /** Returns true and records the step if it should run. A step name consists of two words. */
   take(step: string): boolean {
     if (this.#only?.has(step) === false) return false
     this.taken.push(step)
     return true
   }
 
-  /** Reports what a client does in a step, or its result. */
+  /** Adds a client's action or its result to the trace. */
   tell(step: string, what: string): void {
     if (this.#note === undefined) return
     const [client, which] = step.split(' ') as [string, string]
@@ -38,7 +38,7 @@ export class Script {
   }
 }
 
-/** Steps for a command line, grouped by their first word: `client pa pb, pa 0 20, fault 3`. */
+/** Formats steps for the command line, grouped by their first word: `client pa pb, pa 0 20, fault 3`. */
 export function stepsText(steps: readonly string[]): string {
   const kinds = new Map<string, string[]>()
   for (const step of steps) {
@@ -48,7 +48,7 @@ export function stepsText(steps: readonly string[]): string {
   return [...kinds].map(([kind, all]) => [kind, ...all].join(' ')).join(', ')
 }
 
-/** Parses the output of `stepsText`. The steps are in the order of their groups. */
+/** Parses the output of `stepsText`. The returned steps are ordered by group. */
 export function parseSteps(text: string): readonly string[] {
   return text.split(',').flatMap((group) => {
     const [kind, ...all] = group.trim().split(/\s+/)

@@ -1,28 +1,26 @@
-// Runs many seeds of either simulator on all cores, and reports failures with the commands to replay them, coverage and
-// speed.
+// Runs many seeds of a simulator on all cores. Reports coverage, speed, and the commands that replay each failure.
 
 import { runBatch, type BatchCost } from '../support/batch-run.ts'
 import { WorkerPool, type TaskOutcome } from '../support/worker-pool.ts'
 import type { Failure, Outcome, SeedTask } from './run-seed.ts'
 import { FeatureTable } from './swarm/features.ts'
 
-/** A seed that takes longer in real time hangs, ms. */
-/** Real time after which a seed counts as hung. A seed takes a few seconds on an idle core. */
+/** The wall-clock time after which a seed is considered hung. A seed takes a few seconds on an idle core. */
 const SEED_LIMIT_MS = 600_000
-/** One in this many seeds is run a second time and must give the same hash. */
+/** One in this many seeds is run twice, and both runs must produce the same trace hash. */
 const AGAIN_ONE_IN = 100
-/** After this many seeds every rare state must have been reached. */
+/** A batch with at least this many seeds must reach every rare state. */
 const ENOUGH_RUNS = 1_000
-/** After this many swarm seeds every two features must have met. */
+/** A batch with at least this many swarm seeds must exercise every pair of features. */
 const ENOUGH_SWARM_RUNS = 200
 
 export interface SeedBatchOptions extends Pick<SeedTask, 'simulator' | 'tree' | 'length'> {
   readonly from: number
   readonly runs: number
-  /** Whether to go on after a seed has failed. */
+  /** Whether to continue after a seed has failed. */
   readonly keepGoing: boolean
   readonly json: boolean
-  /** Commands that replay a failed seed. */
+  /** Returns the commands that replay a failed seed. */
   readonly commands: (seed: number) => readonly string[]
 }
 
@@ -31,7 +29,7 @@ interface Failed extends Failure {
   readonly commands: readonly string[]
 }
 
-/** Returns whether all seeds passed and every rare state was reached. */
+/** Resolves with true if all seeds passed and the coverage requirements were met. */
 export async function runSeedBatch(options: SeedBatchOptions): Promise<boolean> {
   const { json, runs, simulator } = options
   const pool = new WorkerPool<SeedTask, Outcome>(new URL('./worker/main.js', import.meta.url), SEED_LIMIT_MS)
@@ -57,7 +55,7 @@ class Tally {
   readonly #failed: Failed[] = []
   readonly #coverage = new Map<string, number>()
   readonly #features = new FeatureTable()
-  /** Hashes of the seeds that are run twice; undefined until the first run has ended. */
+  /** The trace hash from the first run of each seed that is run twice. */
   readonly #hashes = new Map<number, string | undefined>()
   readonly #again: number[] = []
   #next: number
@@ -93,7 +91,7 @@ class Tally {
     const before = this.#hashes.get(seed)
     if (before !== undefined) {
       if (before === hash) this.#same++
-      else this.#fail(seed, { checker: 'replay', message: `the trace hash was ${before}, then ${hash}` })
+      else this.#fail(seed, { checker: `nondeterministic run: trace hash ${before}, then ${hash}`, message: `the trace hash was ${before}, then ${hash}` })
       return
     }
     if ((seed - this.#options.from) % AGAIN_ONE_IN === 0) {
@@ -140,7 +138,7 @@ class Tally {
       ...rows,
       ...(this.#features.isEmpty ? [] : [String(this.#features)]),
       `${passed} passed, ${failed.length} failed; ${ranTwice} run twice with the same trace`,
-      `${seconds.toFixed(1)} s, ${seedsPerCoreMinute.toFixed(0)} seeds a minute of one core` +
+      `${seconds.toFixed(1)} s, ${seedsPerCoreMinute.toFixed(0)} seeds per core-minute` +
         (virtualSecondsPerSeed > 0 ? `, ${virtualSecondsPerSeed.toFixed(1)} virtual s each` : '')
     ].join('\n')
   }

@@ -1,18 +1,18 @@
-// `make sim-shrink`: reduces a failing seed to the few steps that it needs, on all cores, and prints the command that
-// replays them.
+// Implements `make sim-shrink`. Reduces a failing seed to a minimal set of steps, using all cores, and prints the
+// command that replays them.
 
 import { WorkerPool, type TaskOutcome } from '../support/worker-pool.ts'
 import { caseText, type Case } from './case.ts'
 import type { Failure, Outcome, SeedTask } from './run-seed.ts'
 import { shrink } from './shrink.ts'
 
-/** Shrinking ends after this time with the best result so far, ms. A swarm seed needs more clients to fail. */
+/** The time after which shrinking stops with its best result. Swarm failures involve more clients and take longer. */
 const LIMIT_MS = { cluster: 50_000, swarm: 300_000 }
 const RUN_LIMIT_MS = 120_000
-/** Number of words of a violation's message that identify the broken rule. */
+/** The number of words of a violation message that identify the invariant. */
 const WORDS = 8
 
-/** Returns whether the seed failed, so that there was something to shrink. `tree`: root of the build that fails. */
+/** Shrinks a run of the build in `tree`. Resolves with false if the run does not fail or does not finish. */
 export async function shrinkCase(what: Case, tree: string): Promise<boolean> {
   const shrinker = new Shrinker(what, tree)
   try {
@@ -63,13 +63,13 @@ class Shrinker {
       }
     })
     console.log(
-      `${steps.length} steps are left after ${this.#runs} runs. This shows them:\n` +
+      `reduced to ${steps.length} steps in ${this.#runs} runs. To replay them, run:\n` +
         `make sim ${caseText({ ...this.#given, ms: short.ms, steps })}`
     )
     return true
   }
 
-  /** Tries shorter fault phases: runs take less time then, and have fewer steps to begin with. */
+  /** Looks for a shorter fault phase that still fails, because shorter runs are faster and have fewer steps. */
   async #shorten(first: Outcome): Promise<{ readonly ms: number | undefined; readonly steps: readonly string[] }> {
     let best = { ms: this.#given.ms, steps: first.steps }
     for (let wholeMs = first.virtualMs; ; ) {
@@ -94,7 +94,7 @@ class Shrinker {
   }
 }
 
-/** Identifies a broken rule: the checker and its message without names and numbers. */
+/** Returns a key for the violated invariant, built from the checker and its message without names and numbers. */
 export function invariantOf({ checker, message }: Failure): string {
   const words = message
     .split('\n', 1)[0]!

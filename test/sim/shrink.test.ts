@@ -1,4 +1,4 @@
-// Scripts and shrinking: the effect of leaving out steps, and the reduction of a failing run to the steps it needs.
+// Tests scripts, the shrinking of failing runs, and trace diagrams.
 
 import { expect } from 'chai'
 
@@ -13,7 +13,7 @@ import { simulate } from './simulate.ts'
 const numbered = (kind: string, count: number) => Array.from({ length: count }, (_unset, index) => `${kind} ${index}`)
 
 describe('scripts', () => {
-  it('leaving out a step changes neither the time nor the kind of the others', () => {
+  it('omitting a step changes neither the time nor the kind of the other steps', () => {
     const all = drawFaults(drawPlan(3, new Script(3), 60_000))
     const short = drawFaults(drawPlan(3, new Script(3, ['fault 1']), 30_000))
     expect(short.length).to.be.within(2, all.length - 1)
@@ -21,7 +21,7 @@ describe('scripts', () => {
     expect(short.map(known)).to.deep.equal(all.slice(0, short.length).map(known))
   })
 
-  it('steps survive being written to a command line and parsed again', () => {
+  it('formats steps for the command line and parses them back', () => {
     const steps = ['client pa', 'client tail', 'pa 0', 'pa 20', 'fault 3']
     expect(stepsText(steps)).to.equal('client pa tail, pa 0 20, fault 3')
     expect(parseSteps(stepsText(steps))).to.deep.equal(steps)
@@ -31,7 +31,7 @@ describe('scripts', () => {
     )
   })
 
-  it('a run limited to the steps that it took is the same run', async () => {
+  it('reproduces a run when limited to the steps that the run executed', async () => {
     const faults = drawFaults(drawPlan(5, new Script(5), 8_000)).map(({ name }) => name)
     expect(faults).to.not.deep.equal([])
     const steps = ['client pa', 'pa 0', 'pa 20', ...faults]
@@ -44,7 +44,7 @@ describe('scripts', () => {
 })
 
 describe('shrinking', () => {
-  /** A run fails as soon as all of `needed` were taken; later steps are never reached. */
+  /** Returns a fake run that fails as soon as all `needed` steps have executed. Later steps are not reached. */
   const failing = (needed: readonly string[]) => (steps: readonly string[]) => {
     const last = Math.max(...needed.map((step) => steps.indexOf(step)))
     const fails = needed.every((step) => steps.includes(step))
@@ -85,7 +85,7 @@ describe('shrinking', () => {
     expect(found).to.include('pa 5').and.to.have.length.below(steps.length)
   })
 
-  it('identifies a broken rule, whatever the names and numbers in the message', () => {
+  it('identifies an invariant regardless of the names and numbers in the message', () => {
     const of = (message: string) => invariantOf({ checker: 'replication', message })
     expect(of('b2 t0-0: the high watermark fell from 12 to 7\n    at Watch')).to.equal(
       of('b1 t1-0: the high watermark fell from 3 to 0')

@@ -1,33 +1,33 @@
-// Probabilistic delta debugging (Wang et al., ESEC/FSE 2021): removes steps from a failing run as long as it fails in
-// the same way. Each attempt leaves out the steps that are least likely to be needed, as many as promise the largest
-// reduction.
+// Implements probabilistic delta debugging (Wang et al., ESEC/FSE 2021), which removes steps from a failing run as long
+// as it fails in the same way. Each attempt omits the steps that are least likely to be needed, choosing their number
+// to maximize the expected reduction.
 
 export interface Shrinking {
-  /** Runs only these steps. Returns the steps taken until the run failed in the same way, or undefined. */
+  /** Runs only `steps`. Resolves with the executed steps if the same failure occurs, and otherwise with undefined. */
   readonly fails: (steps: readonly string[]) => Promise<readonly string[] | undefined>
-  /** Number of runs at a time. */
+  /** The number of concurrent runs. */
   readonly width: number
   readonly isTimeUp: () => boolean
   readonly onBetter?: (steps: readonly string[]) => void
 }
 
-/** Initial guess of how many steps are needed. */
+/** The initial estimate of how many steps are needed to reproduce the failure. */
 const NEEDED = 4
-/** Factor for the probability that a step is needed, after a run has failed without it. */
+/** The factor that reduces the probability that a step is needed, after a run has failed without that step. */
 const DOUBT = 0.1
 
-/** Returns the shortest failing run found when no step can be removed or time is up. */
+/** Removes steps until no more can be removed or time is up, and returns the shortest failing run. */
 export async function shrink(steps: readonly string[], shrinking: Shrinking): Promise<readonly string[]> {
   let best = await fewClients(steps, shrinking)
   for (let before = Infinity; best.length < before && !shrinking.isTimeUp(); ) {
-    // A step that was needed before may not be needed without the others, so this is repeated.
+    // Repeat, because removing some steps can make other steps unnecessary.
     before = best.length
     best = await reduce(best, shrinking)
   }
   return best
 }
 
-/** The shortest failing run with all faults and at most one client; all steps if there is none. */
+/** Returns the shortest failing run with all faults and at most one client, or `steps` if there is no such run. */
 async function fewClients(steps: readonly string[], { fails, onBetter }: Shrinking): Promise<readonly string[]> {
   const clients = steps.filter((step) => step.startsWith('client ')).map((step) => step.split(' ')[1]!)
   const results = await Promise.all(
@@ -43,10 +43,10 @@ async function fewClients(steps: readonly string[], { fails, onBetter }: Shrinki
   return best
 }
 
-/** Removes steps until no single step that is left can be removed. */
+/** Removes steps until each remaining step is needed for the failure. */
 async function reduce(steps: readonly string[], shrinking: Shrinking): Promise<readonly string[]> {
   let best = steps
-  /** Probability that each step is needed. */
+  /** The estimated probability that each step is needed. */
   const needed = new Map(steps.map((step) => [step, Math.min(0.5, NEEDED / steps.length)]))
   while (!shrinking.isTimeUp()) {
     const groups = promising(best, needed, shrinking.width)
@@ -76,7 +76,7 @@ async function reduce(steps: readonly string[], shrinking: Shrinking): Promise<r
   return best
 }
 
-/** Up to `width` disjoint groups of steps, each with the largest expected number of steps removed. */
+/** Returns up to `width` disjoint groups of steps to omit, each sized to maximize the expected reduction. */
 function promising(steps: readonly string[], needed: ReadonlyMap<string, number>, width: number): readonly string[][] {
   const order = steps
     .filter((step) => needed.get(step)! < 1)

@@ -1,4 +1,4 @@
-// Unary calls and streams over a simulated connection, with both ends of each.
+// Implements the client and server sides of unary calls and streams over a simulated connection.
 
 import { WeirError, weirError } from '../../src/base/error-code.ts'
 import { ANONYMOUS } from '../../src/base/principal.ts'
@@ -7,18 +7,16 @@ import { crc32c } from '../../src/records/crc32c.ts'
 import type { Connection, ConnectionEnd, Exchange } from './connection.ts'
 import type { AnyMethod, AnyStream, CallNetwork, CallingPeer, Service, PendingExchange } from './call-network.ts'
 
-/** A stream fails when its peer has not answered the opening within this time, ms. */
+/** A stream fails if the server has not accepted it within this time. */
 const OPEN_TIMEOUT_MS = 10_000
 const MESSAGE_BYTES_MAX = 64 * 1024 * 1024
 
-/** Checksum of a message for the trace hash. */
+/** Returns the checksum of a message, for the trace hash. */
 function digest(bytes: Uint8Array): number {
   return crc32c(bytes) ^ bytes.length
 }
 
-/**
- * Name of a server's message in the trace. There is one string for each path, because the trace looks up its checksum.
- */
+/** Returns the trace name for responses on `path`. The strings are interned to speed up the trace's checksum cache. */
 function answerOf(path: string): string {
   let name = ANSWERS.get(path)
   if (name === undefined) ANSWERS.set(path, (name = `${path}<`))
@@ -131,7 +129,7 @@ export function startCall(
       () => {
         const over = connection
         settle(() => {
-          reject(new NetworkError('TIMEOUT', `${method.path}: no answer in ${timeoutMs} ms`))
+          reject(new NetworkError('TIMEOUT', `${method.path}: no response within ${timeoutMs} ms`))
         })
         over?.send(over.client, 'cancel', method.path, () => {
           incoming?.cancelled()
@@ -251,7 +249,7 @@ export function startStream(peer: CallingPeer, method: AnyMethod): AnyStream {
     peer.withdraw(exchange)
   }
   const alarm = network.world.after(OPEN_TIMEOUT_MS, lifetime, 'open-timeout', () => {
-    client.abandon(new NetworkError('UNAVAILABLE', `${peer.address} did not answer within ${OPEN_TIMEOUT_MS} ms`))
+    client.abandon(new NetworkError('UNAVAILABLE', `${peer.address} did not respond within ${OPEN_TIMEOUT_MS} ms`))
   })
   client.onAnswered = () => {
     alarm.cancelled = true
@@ -287,7 +285,7 @@ function accept(
   server.guarded(() => {
     run(server, caller)
   })
-  if (!server.handled && !server.over) network.world.fail('handler', `${path}: no handlers in the turn it came`)
+  if (!server.handled && !server.over) network.world.fail('handler', `${path}: the server did not attach stream handlers synchronously`)
 }
 
 type Item = Uint8Array | 'end'
@@ -305,11 +303,11 @@ export class StreamEnd implements AnyStream, Exchange {
   #end: ConnectionEnd | undefined
   #other: StreamEnd | undefined
   #handlers: StreamHandlers<unknown> | undefined
-  /** Items sent before there was a connection. */
+  /** The items that were sent before the connection was established. */
   #early: Item[] = []
-  /** Items that have arrived and are not handled yet. */
+  /** The items that have arrived but have not been handled yet. */
   readonly #inbox: Item[] = []
-  /** Bytes sent and not yet handled at the other end. */
+  /** The number of bytes that were sent but not yet handled by the peer. */
   #bufferedBytes = 0
   #full = false
   #sendEnded = false
@@ -343,7 +341,7 @@ export class StreamEnd implements AnyStream, Exchange {
     if (this.over || this.#sendEnded || !this.lifetime.alive) return true
     const bytes = this.#isServer ? this.method.encodeResponse(message) : this.method.encodeRequest(message)
     if (bytes.length > MESSAGE_BYTES_MAX) {
-      this.abandon(new NetworkError('OVERSIZE', `a message of ${bytes.length} bytes`))
+      this.abandon(new NetworkError('OVERSIZE', `a message of ${bytes.length} bytes exceeds the size limit`))
       return true
     }
     if (!this.#isServer) this.#network.onMessage?.(this.lifetime.node, this.method.path, message)
@@ -358,17 +356,17 @@ export class StreamEnd implements AnyStream, Exchange {
     if (this.over || this.#sendEnded || !this.lifetime.alive) return
     this.#sendEnded = true
     this.#transmit('end')
-    // When a server ends its side, the whole call is over.
+    // The whole call finishes when the server ends its side of the stream.
     if (this.#isServer) this.closed(undefined)
   }
 
   destroy(reason: string): void {
     if (!this.lifetime.alive) return
-    this.abandon(new NetworkError('CANCELLED', `${this.method.path} was dropped here: ${reason}`))
+    this.abandon(new NetworkError('CANCELLED', `${this.method.path} was destroyed locally: ${reason}`))
   }
 
   handle(handlers: StreamHandlers<unknown>): void {
-    if (this.#handlers !== undefined) throw new Error('the stream has its handlers already')
+    if (this.#handlers !== undefined) throw new Error('the stream already has handlers')
     this.#handlers = handlers
   }
 
@@ -388,7 +386,7 @@ export class StreamEnd implements AnyStream, Exchange {
     this.closed(error)
   }
 
-  /** Ends the stream here and notifies the peer. */
+  /** Closes the stream locally and notifies the peer. */
   abandon(error: NetworkError): void {
     if (this.over) return
     const other = this.#other
@@ -404,19 +402,19 @@ export class StreamEnd implements AnyStream, Exchange {
     this.closed(error)
   }
 
-  /** The server ends the stream with an error. */
+  /** Closes the stream from the server side with an error. */
   refuse(error: WeirError): void {
     if (this.over) return
     const other = this.#other
     this.#connection?.send(this.#end!, 'refuse', this.method.path, () => {
       other?.closed(
-        new NetworkError('UNAVAILABLE', `${this.method.path} was refused: ${error.name}: ${error.message}`, error)
+        new NetworkError('UNAVAILABLE', `${this.method.path} was rejected: ${error.name}: ${error.message}`, error)
       )
     })
-    this.closed(new NetworkError('CANCELLED', `${this.method.path} failed here: ${error.message}`, error))
+    this.closed(new NetworkError('CANCELLED', `${this.method.path} failed locally: ${error.message}`, error))
   }
 
-  /** Ends the stream here. `close` is called in a later turn. */
+  /** Closes the stream locally. The `close` handler is called asynchronously. */
   closed(error: NetworkError | undefined): void {
     if (this.over) return
     this.over = true
@@ -473,7 +471,7 @@ export class StreamEnd implements AnyStream, Exchange {
     )
   }
 
-  /** Handles one item that has arrived, and the next one in a later turn. */
+  /** Handles one received item, and schedules a separate event for the next item. */
   #pump(): void {
     if (this.over || this.#paused || this.#handlers === undefined) return
     const item = this.#inbox.shift()

@@ -1,11 +1,11 @@
-// A directory whose changes reach the disk in order. Each change is atomic, and durable only after a sync.
+// A simulated directory. Changes are atomic, reach the disk in order, and are guaranteed durable only after a sync.
 
 import type { Random } from '../../src/ports.ts'
 import type { SimFile } from './sim-file.ts'
 
 export type Entry = SimFile | SimDirectory
 
-/** A change of one or more entries. A rename between two directories is pending in both. */
+/** An atomic change to one or more entries. A rename between two directories is pending in both. */
 interface Change {
   readonly edits: readonly Edit[]
   done: boolean
@@ -22,7 +22,7 @@ export class SimDirectory {
   #pending: Change[] = []
   #names: readonly string[] | undefined
 
-  /** The names in `live`, sorted. */
+  /** The sorted names of the entries in `live`. */
   get names(): readonly string[] {
     return (this.#names ??= [...this.live.keys()].sort())
   }
@@ -45,7 +45,7 @@ export class SimDirectory {
     SimDirectory.change([{ directory: this, name, entry }])
   }
 
-  /** Returns the changes that `endSync` makes durable: all that are pending now. */
+  /** Starts a sync, and returns the pending changes that `endSync` will make durable. */
   beginSync(): readonly Change[] {
     return [...this.#pending]
   }

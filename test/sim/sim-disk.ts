@@ -1,5 +1,5 @@
-// The disk of one machine on virtual time. It outlives processes: a kill keeps all that was written, a power loss drops
-// what was not synced (`sim-file.ts`, `sim-directory.ts`). Operations take random time, and fail on demand.
+// The simulated disk of one machine. A process kill preserves all written data, and a power loss may drop unsynced data
+// (see `sim-file.ts` and `sim-directory.ts`). Operations take a random amount of virtual time and can be made to fail.
 
 import { DiskError, type Disk, type DiskFile, type DiskLock, type Random } from '../../src/ports.ts'
 import { power, unit } from './links.ts'
@@ -49,29 +49,29 @@ export class SimDisk {
   readonly #identities = new WeakMap<Entry, string>()
   #lastIdentity = 0
   #stalledUntilMs = 0
-  /** Free bytes on the volume. Unlimited until another program fills it. */
+  /** The free space on the volume. It is unlimited until `fill` is called. */
   #freeBytes = Infinity
   openFilesMax: number
-  /** Operations that have begun and not ended. */
+  /** The operations that are in progress. */
   readonly #pending = new Set<PendingOperation>()
-  /** Typical time of a sync, ms. */
+  /** The typical duration of a sync. */
   syncMs = 0.8
-  /** A fault was injected that the running process may not survive. */
+  /** True if a fault was injected that may crash the running process. */
   isFaulty = false
-  /** Durable bytes are gone, so what the broker says of them may be wrong. */
+  /** True if durable bytes were discarded, so the offsets that the broker reports may be wrong. */
   hasLostWrites = false
-  /** Called when an operation that takes time begins. */
+  /** Called when an asynchronous operation starts. */
   onBegin: ((op: DiskOperation, path: string) => void) | undefined
 
   constructor(world: World, name: string) {
     this.#world = world
     this.#random = world.random.fork(`disk ${name}`)
     this.syncMs = 0.2 + 4 * power(unit(this.#random), 3)
-    // With the low limit a broker has to close files of its segments all the time.
+    // The low limit forces the broker to close and reopen segment files frequently.
     this.openFilesMax = this.#random.fork('files').below(4) === 0 ? 100 : Infinity
   }
 
-  /** The port of one process. */
+  /** Returns the `Disk` port for one process. */
   port(lifetime: ProcessLifetime): Disk {
     const file = (entry: SimFile, path: string) => this.#handle(lifetime, entry, path)
     const open = (path: string, create: boolean) => {
@@ -132,9 +132,9 @@ export class SimDisk {
     }
   }
 
-  // ---- for the world --------------------------------------------------------------------------------------
+  // ---- fault injection and inspection ---------------------------------------------------------------------
 
-  /** A process was killed. The kernel still completes some of the operations that it had requested. */
+  /** Handles a process kill. The kernel still completes some of the process's pending operations. */
   killed(lifetime: ProcessLifetime): void {
     for (const operation of [...this.#pending]) {
       if (operation.lifetime !== lifetime) continue
@@ -149,25 +149,25 @@ export class SimDisk {
     this.#root.losePower(this.#random)
   }
 
-  /** Replaces the disk by an empty one. No process may be using it. */
+  /** Replaces the disk with an empty one. No process may be using the disk. */
   wipe(): void {
     this.#locks.clear()
     this.#root = new SimDirectory()
   }
 
-  /** The next `op` on a matching path fails with `code`; with `once` false, every one until `heal`. */
+  /** Makes the next `op` on a matching path fail with `code`. If `once` is false, all fail until `heal` is called. */
   failNext(op: DiskOperation, path: RegExp, code: string, once = true): void {
     this.isFaulty = true
     this.#faults.push({ op, path, code, once })
   }
 
-  /** Another program fills the volume up to `freeBytes`, until `heal`. */
+  /** Simulates another program filling the volume, which leaves `freeBytes` free until `heal` is called. */
   fill(freeBytes: number): void {
     this.#freeBytes = freeBytes
     this.isFaulty = true
   }
 
-  /** No operation that takes time ends within the next `ms`. */
+  /** Prevents asynchronous operations that start from now on from completing until `ms` have passed. */
   stall(ms: number): void {
     this.#stalledUntilMs = Math.max(this.#stalledUntilMs, this.#world.nowMs + ms)
   }
@@ -179,13 +179,13 @@ export class SimDisk {
     this.isFaulty = false
   }
 
-  /** A file as processes see it, for checkers. */
+  /** Returns the file at `path`, including unsynced data, for use by checkers. */
   peek(path: string): SimFile | undefined {
     const entry = this.#find(path)
     return entry instanceof SimFile ? entry : undefined
   }
 
-  /** Whether every directory entry on `path` would survive a power loss. */
+  /** Returns true if every directory entry on `path` would survive a power loss. */
   isNameDurable(path: string): boolean {
     let directory = this.#root
     for (const name of steps(path)) {
@@ -201,7 +201,7 @@ export class SimDisk {
     return entry instanceof SimDirectory ? entry.names : []
   }
 
-  // ---- inside ---------------------------------------------------------------------------------------------
+  // ---- internals ------------------------------------------------------------------------------------------
 
   #handle(lifetime: ProcessLifetime, file: SimFile, path: string): DiskFile {
     let closed = false
@@ -228,7 +228,7 @@ export class SimDisk {
       sync: () => {
         if (closed) return Promise.reject(failure('EBADF', path, 'sync: the handle is closed'))
         if (isUnsure) {
-          this.#world.fail('disk', `${lifetime.node} syncs ${path} again after it failed: that proves nothing`)
+          this.#world.fail(`${lifetime.node} retried a failed sync of ${path}, which does not make it durable`, `${lifetime.node} syncs ${path} again after it failed: that proves nothing`)
         }
         const covered = file.beginSync()
         return this.#later(
@@ -272,7 +272,7 @@ export class SimDisk {
     }
   }
 
-  /** Runs `effect` after the operation's time has passed. */
+  /** Runs `effect` after the simulated latency of the operation. */
   #later<T>(
     lifetime: ProcessLifetime,
     op: DiskOperation,
@@ -282,7 +282,7 @@ export class SimDisk {
   ): Promise<T> {
     if (!lifetime.alive)
       return new Promise(() => {
-        /* nobody is there */
+        /* Never settles, because the process has exited. */
       })
     return new Promise((resolve, reject) => {
       const operation: PendingOperation = {
@@ -329,7 +329,7 @@ export class SimDisk {
 
   #lock(lifetime: ProcessLifetime, path: string): DiskLock {
     const { parent, name } = this.#locate(path)
-    if (this.#locks.get(path)?.alive === true) throw failure('EBUSY', path, 'lock: held already')
+    if (this.#locks.get(path)?.alive === true) throw failure('EBUSY', path, 'lock: already held')
     if (!parent.live.has(name)) parent.set(name, new SimFile())
     this.#locks.set(path, lifetime)
     return {
@@ -361,7 +361,7 @@ export class SimDisk {
     const planted = this.#faults[index]
     if (planted === undefined) return
     if (planted.once) this.#faults.splice(index, 1)
-    throw failure(planted.code, path, `${op}: a planted fault`)
+    throw failure(planted.code, path, `${op}: injected fault`)
   }
 
   #find(path: string): Entry | undefined {
@@ -369,7 +369,7 @@ export class SimDisk {
     return this.#walk(names, names.length)
   }
 
-  /** The entry that the first `count` names lead to. */
+  /** Returns the entry at the first `count` path components. */
   #walk(names: readonly string[], count: number): Entry | undefined {
     let entry: Entry | undefined = this.#root
     for (let at = 0; at < count; at++) entry = entry instanceof SimDirectory ? entry.live.get(names[at]!) : undefined
@@ -407,7 +407,7 @@ export class SimDisk {
         entry = new SimDirectory()
         directory.set(name, entry)
       }
-      if (!(entry instanceof SimDirectory)) throw failure('ENOTDIR', path, 'make directory')
+      if (!(entry instanceof SimDirectory)) throw failure('ENOTDIR', path, 'create directory')
       directory = entry
     }
   }
@@ -418,7 +418,7 @@ function bytesOf(entry: Entry | undefined): number {
   return entry?.size ?? 0
 }
 
-/** Names in each path, cached because the same few paths occur again and again. */
+/** A cache of split paths, because the same few paths are resolved constantly. */
 const STEPS = new Map<string, readonly string[]>()
 
 function steps(path: string): readonly string[] {

@@ -1,7 +1,7 @@
-// One file with its bytes as processes read them, and what a power loss leaves of those that are not synced.
+// A simulated file that tracks which bytes would survive a power loss.
 //
-// A stage holds the writes between two syncs, with the previous content of each 512-byte sector that they changed. At a
-// power loss each sector of each unsynced stage independently survives, is lost or is torn.
+// A stage holds the writes between two syncs, together with the previous content of each 512-byte sector that they
+// changed. On power loss, each sector of each unsynced stage is independently kept, lost or torn.
 
 import type { Random } from '../../src/ports.ts'
 import { allocate, copyOf } from './slab.ts'
@@ -10,26 +10,26 @@ export const SECTOR_BYTES = 512
 const NO_BYTES: Uint8Array = new Uint8Array(0)
 
 interface Stage {
-  /** By sector: its bytes before this stage first changed it. */
+  /** The content of each sector before this stage first changed it, keyed by sector number. */
   readonly before: Map<number, Uint8Array>
   sizeBefore: number
-  /** Smallest size that a truncation in this stage left. */
+  /** The smallest size to which the file was truncated in this stage. */
   cutTo: number | undefined
-  /** Its sync failed: the kernel considers the pages clean and never writes them, whatever is synced later. */
+  /** True if the sync of this stage failed. The kernel then marks the pages clean, so no later sync writes them. */
   lost: boolean
 }
 
 export class SimFile {
-  /** Flipped bits by position, until they are overwritten. Processes see them; checkers see what was written. */
+  /** The masks of flipped bits, keyed by position. Processes read the flipped bits, but checkers read the original. */
   readonly rot = new Map<number, number>()
   #bytes = NO_BYTES
   #size = 0
-  /** All bytes from here on are known to be zero, so that preallocated space is scanned only once. */
+  /** All bytes from this position on are known to be zero. This avoids rescanning preallocated space. */
   #zerosFrom = 0
-  /** Oldest first. New writes go to the last one. */
+  /** The unsynced stages, oldest first. New writes go to the last stage. */
   #stages: Stage[] = []
   #open = false
-  /** Rises whenever existing bytes may have changed. Writing over zeros up to the end counts as appending. */
+  /** Incremented whenever existing bytes may have changed. Overwriting trailing zeros counts as an append. */
   changes = 0
 
   get size(): number {
@@ -39,7 +39,7 @@ export class SimFile {
     return this.#stages.length === 0
   }
 
-  /** Number of bytes that would survive a power loss for certain. */
+  /** The length of the prefix that is guaranteed to survive a power loss. */
   get durableSize(): number {
     let size = this.#size
     for (const { before, sizeBefore, cutTo } of this.#stages) {
@@ -91,7 +91,7 @@ export class SimFile {
     this.#size = size
   }
 
-  /** Begins a sync, which covers all that is written by now. `endSync` or `failSync` ends it. */
+  /** Starts a sync that covers everything written so far. Complete it with `endSync` or `failSync`. */
   beginSync(): readonly Stage[] {
     this.#open = false
     return [...this.#stages]
@@ -103,7 +103,7 @@ export class SimFile {
     if (this.#stages.length === 0) this.#open = false
   }
 
-  /** Lost sectors that were written again in this stage are durable after all. */
+  /** Makes sectors from earlier failed syncs durable if `stage` has rewritten them. */
   #cover(stage: Stage): void {
     const at = this.#stages.indexOf(stage)
     const size = this.#stages[at + 1]?.sizeBefore ?? this.#size
@@ -120,7 +120,7 @@ export class SimFile {
     for (const stage of covered) stage.lost = true
   }
 
-  /** As `read`, with the bits that have flipped. */
+  /** Like `read`, but the result includes the flipped bits. */
   readRotten(into: Uint8Array, position: number): number {
     const got = this.read(into, position)
     for (const [at, mask] of this.rot) if (at >= position && at < position + got) into[at - position]! ^= mask
@@ -143,7 +143,7 @@ export class SimFile {
   #undo(stage: Stage, random: Random): void {
     const { before, sizeBefore, cutTo } = stage
     const sizeAfter = this.#size
-    // The truncation either reached the disk or did not. If not, nothing of the stage is visible.
+    // A truncation reaches the disk atomically. If it is lost, the whole stage is lost.
     const all = cutTo !== undefined && random.below(2) === 0
     const fate = stage.lost || all ? 0 : random.below(4)
     const kept: number =
@@ -157,9 +157,9 @@ export class SimFile {
       if (!stage.lost && !all && random.below(3) !== 0) continue
       const end = Math.min(at + SECTOR_BYTES, Math.max(sizeBefore, sizeAfter))
       this.#grow(end)
-      // The old bytes behind a truncation are in freed blocks.
+      // The old bytes after the truncation point are in freed blocks and cannot reappear.
       const restored = cutTo !== undefined && !all ? old.subarray(0, Math.max(0, cutTo - at)) : old
-      // A torn sector has its new bytes up to a random position within what was written.
+      // A torn sector contains the new bytes only up to a random position within the written range.
       const first = old.length < end - at ? old.length : 0
       const from = !stage.lost && !all && random.below(2) === 0 ? first + random.below(end - at - first) : 0
       for (let index = from; index < end - at; index++) this.#bytes[at + index] = restored[index] ?? 0
@@ -170,11 +170,11 @@ export class SimFile {
     this.#size = size
   }
 
-  /** Whether there are only zeros from here to the end. */
+  /** Returns true if all bytes from `from` to the end of the file are zero. */
   #isZeroFrom(from: number): boolean {
     const end = Math.min(this.#size, this.#zerosFrom)
     if (from >= end) return true
-    // A comparison with itself, moved by one byte, runs at the speed of memory.
+    // Comparing the range with itself shifted by one byte is much faster than a JavaScript loop.
     const bytes = this.#bytes
     return bytes[from] === 0 && Buffer.compare(bytes.subarray(from + 1, end), bytes.subarray(from, end - 1)) === 0
   }

@@ -1,4 +1,4 @@
-// The simulated key-value store passes the same tests as the real one, crashes included.
+// Runs the key-value store contract tests, including the crash tests, against the simulated store.
 
 import { behavesAsKeyValueStore } from '../support/kv-contract.ts'
 import { ProcessLifetime } from './process-lifetime.ts'

@@ -1,5 +1,5 @@
-// The key-value stores of one machine on virtual time, which behave as LevelDB does: batches are logged in order, a
-// kill keeps all that was written, a power loss drops a suffix of the batches that no later sync covers.
+// The simulated key-value stores of one machine. As in LevelDB, batches are logged in order, a process kill preserves
+// all written batches, and a power loss drops a suffix of the unsynced batches.
 
 import { DiskError, type KeyValueStore, type KvOp, type OpenKeyValueStore, type Random } from '../../src/ports.ts'
 import { power, unit } from './links.ts'
@@ -12,7 +12,7 @@ interface Undo {
   readonly old: Uint8Array | undefined
 }
 
-/** A put, or without a value a deletion. The store owns the value. */
+/** A put, or a delete if `value` is undefined. The store owns the value's buffer. */
 interface Edit {
   readonly key: string
   readonly value: Uint8Array | undefined
@@ -25,13 +25,13 @@ interface Handle {
   readonly content: Content
 }
 
-/** The content of one path. Keys are latin1 strings, which compare as their bytes do. */
+/** The content of one store. Keys are latin1 strings, which sort in the same order as their bytes. */
 class Content {
   readonly values = new Map<string, Uint8Array>()
-  /** Ascending; undefined when it must be sorted again. */
+  /** The keys in ascending order, or undefined if they must be sorted again. */
   sorted: string[] | undefined = []
   handle: Handle | undefined
-  /** Batches that a power loss may drop, oldest first. */
+  /** The undo records of the batches that a power loss may drop, oldest first. */
   unsynced: Undo[][] = []
 
   apply(batch: readonly Edit[]): Undo[] {
@@ -95,7 +95,7 @@ export class SimStores {
       this.#later(lifetime, 'open', 0.5, () => {
         const content = this.#contents.get(path) ?? new Content()
         this.#contents.set(path, content)
-        if (content.handle?.lifetime.alive === true) throw failure('EBUSY', path, 'open the store: it is open already')
+        if (content.handle?.lifetime.alive === true) throw failure('EBUSY', path, 'open the store: it is already open')
         if (this.#isFull) throw failure('ENOSPC', path, 'open the store')
         content.handle = { lifetime, path, content }
         return this.#store(content.handle)
@@ -115,12 +115,12 @@ export class SimStores {
     this.#stalledUntilMs = Math.max(this.#stalledUntilMs, this.#world.nowMs + ms)
   }
 
-  /** Until `heal`, writes and openings reject with ENOSPC. Whether a write takes effect is random. */
+  /** Makes writes and opens fail with ENOSPC until `heal` is called. A failed write may still take effect. */
   fill(): void {
     this.#isFull = true
   }
 
-  /** The next write rejects with `code`. Whether it takes effect is random. */
+  /** Makes the next write fail with `code`. The failed write may still take effect. */
   failNextWrite(code: string): void {
     this.isFaulty = true
     this.#failing = code
@@ -133,12 +133,12 @@ export class SimStores {
     this.isFaulty = false
   }
 
-  /** The value of a key as processes read it, for checkers. */
+  /** Returns the current value of a key, including unsynced writes, for use by checkers. */
   peek(path: string, key: Uint8Array): Uint8Array | undefined {
     return this.#contents.get(path)?.values.get(text(key))
   }
 
-  /** The value that a key would have for certain after a power loss now. */
+  /** Returns the value of a key, ignoring unsynced writes. */
   peekDurable(path: string, key: Uint8Array): Uint8Array | undefined {
     const content = this.#contents.get(path)
     const name = text(key)
@@ -185,7 +185,7 @@ export class SimStores {
       this.#failing = undefined
       if (code === undefined) return content.apply(copied)
       if (this.#random.below(2) === 0) content.apply(copied)
-      throw failure(code, path, 'write: a planted fault')
+      throw failure(code, path, 'write: injected fault')
     })
     if (durability === 'sync') {
       await this.#later(lifetime, 'sync', this.syncMs, () => {

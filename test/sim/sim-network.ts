@@ -1,4 +1,4 @@
-// The Network port between simulated hosts. Messages travel encoded; `links.ts` decides how long they take.
+// Implements the `Network` port for simulated hosts. Messages are sent encoded, with latencies from `links.ts`.
 
 import { NetworkError, type Handler, type Network, type Random } from '../../src/ports.ts'
 import { Connection, ConnectionEnd, type ConnectionNetwork } from './connection.ts'
@@ -12,16 +12,17 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
   readonly world: World
   readonly links: Links
   readonly random: Random
-  /** Undelivered bytes of a stream above which `send` returns false. */
+  /** The high-water mark of a stream. `send` returns false when more bytes than this are undelivered. */
   highWaterBytes = 1024 * 1024
-  /** One in this many connections breaks when one of its links is cut and healed. */
+  /** When a cut link heals, each stalled connection is reset with a probability of 1 / `resetOneIn`. */
   resetOneIn = 3
-  /** Called for each frame as it is sent, with its path. */
+  /** Called for each frame when it is sent. */
   onSend: ((host: string, path: string, kind: string) => void) | undefined
   /** Called for each request, and for each message that a stream's client sends. */
   onMessage: ((host: string, path: string, message: unknown) => void) | undefined
   /**
-   * See `CallNetwork`. No real transport loses a message; the production code must not rely on that where it checks.
+   * Drops stream messages (see `CallNetwork`). Real transports never do this, but it exercises the gap detection in the
+   * production code.
    */
   loses: ((host: string, path: string) => boolean) | undefined
   readonly #services = new Map<string, Service>()
@@ -41,20 +42,20 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
     })
   }
 
-  /** The port of one process. `place` says which host an address belongs to. */
+  /** Returns the `Network` port for one process on `host`. */
   port(host: string, lifetime: ProcessLifetime): Network {
     return {
       listen: async (address, handlers) => ({
         ...(await this.listen(host, lifetime, { address, handlers })),
         setServing: () => {
-          /* nobody asks here */
+          /* The simulator has no gRPC health checks. */
         }
       }),
       dial: (address) => new SimPeer(this, host, lifetime, address)
     }
   }
 
-  /** Assigns an address to a host, for as long as nobody listens on it. */
+  /** Assigns an address to a host, so that the host is known even while no process listens on the address. */
   place(address: string, host: string): void {
     this.#hostOf.set(address, host)
   }
@@ -65,7 +66,7 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
   service(address: string): Service | undefined {
     return this.#services.get(address)
   }
-  /** Whether the host has no power, so that it answers nothing. */
+  /** Returns true if the host is powered off and therefore does not respond. */
   isOff(host: string): boolean {
     return this.#off.has(host)
   }
@@ -89,7 +90,7 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
 
   // ---- faults ---------------------------------------------------------------------------------------------
 
-  /** The process was killed. */
+  /** Closes the listeners and connections of a killed process. */
   kill(lifetime: ProcessLifetime): void {
     this.#unlisten(lifetime)
     this.#each(lifetime, (connection, end) => {
@@ -97,7 +98,7 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
     })
   }
 
-  /** The host lost power. */
+  /** Drops the listeners and connections of a host that lost power, without notifying its peers. */
   powerOff(host: string, lifetime: ProcessLifetime): void {
     this.#off.add(host)
     this.#unlisten(lifetime)
@@ -115,7 +116,7 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
     }
   }
 
-  /** Breaks every connection between two hosts. */
+  /** Resets every connection between two hosts. */
   reset(a: string, b: string): void {
     for (const connection of [...this.#connections]) {
       const hosts = new Set([connection.client.host, connection.server.host])
@@ -136,7 +137,7 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
     }
   }
 
-  /** Rejects with NetworkError. */
+  /** Starts listening. Rejects with `NetworkError` if the address is in use. */
   listen(
     host: string,
     lifetime: ProcessLifetime,

@@ -1,4 +1,4 @@
-// One machine of a simulated cluster and the server on it, through kills, power losses and restarts.
+// One machine in a simulated cluster. It runs a broker or a controller, and can be killed, powered off and restarted.
 
 import type { MetadataLoader } from '../../broker/cluster/metadata-loader.ts'
 import type { ReplicaManager } from '../../broker/replica/replica-manager.ts'
@@ -31,12 +31,12 @@ export type Program =
   | { readonly kind: 'controller'; readonly config: ControllerConfig }
 
 export class SimNode {
-  /** `c1`, `b2`: also the name of its host. */
+  /** The node name, such as `c1` or `b2`. It is also the host name. */
   readonly name: string
   readonly id: number
   readonly kind: 'broker' | 'controller'
   readonly address: string
-  /** Of its Kafka listener; empty = it has none. */
+  /** The address of the Kafka listener, or an empty string if the node has none. */
   readonly kafkaAddress: string
   readonly dir: string
   readonly disk: SimDisk
@@ -50,11 +50,11 @@ export class SimNode {
   #server: RunningBroker | RunningController | undefined
   broker: BrokerInside | undefined
   controller: ControllerInside | undefined
-  /** Why the last process failed or could not start. */
+  /** The reason why the last process crashed or failed to start. */
   failure: string | undefined
-  /** Texts of all warnings and errors that it has logged, without their fields. */
+  /** The messages of all warnings and errors that the node has logged, without their fields. */
   readonly loggedProblems = new Set<string>()
-  /** It has lost its disks once. What it acknowledged before may still count. */
+  /** True if the node's disks were ever wiped. Its earlier acknowledgments may still count toward a quorum. */
   emptied = false
   #stopping = false
 
@@ -79,7 +79,7 @@ export class SimNode {
   get lifetime(): ProcessLifetime | undefined {
     return this.#lifetime
   }
-  /** There is a process, whether it serves or not. */
+  /** True if a process is running, even if it is not serving yet. */
   get isUp(): boolean {
     return this.#lifetime !== undefined
   }
@@ -101,7 +101,7 @@ export class SimNode {
     return server === undefined ? 'starting' : 'state' in server ? server.state() : 'running'
   }
 
-  /** Starts a process, unless there is one. It ends when the server fails. */
+  /** Starts a process unless one is already running. The process exits if the server fails. */
   start(): void {
     if (this.#lifetime !== undefined) return
     const lifetime = new ProcessLifetime(this.name)
@@ -117,13 +117,13 @@ export class SimNode {
           if (lifetime.alive) this.#server = server
         },
         (error: unknown) => {
-          if (lifetime.alive) this.#failed('start', `could not start: ${describe(error)}`)
+          if (lifetime.alive) this.#failed('start', `failed to start: ${describe(error)}`)
         }
       )
     })
   }
 
-  /** As SIGKILL. */
+  /** Kills the process, like SIGKILL. */
   kill(): void {
     const lifetime = this.#end('KILL')
     if (lifetime === undefined) return
@@ -131,7 +131,7 @@ export class SimNode {
     this.#network.kill(lifetime)
   }
 
-  /** The machine loses power. `start` brings it back. */
+  /** Cuts the power of the machine. `start` powers it on again. */
   losePower(): void {
     const lifetime = this.#end('POWER LOSS')
     this.#network.powerOff(this.name, lifetime ?? new ProcessLifetime(this.name))
@@ -139,14 +139,14 @@ export class SimNode {
     this.stores.losePower()
   }
 
-  /** Pauses the process, as SIGSTOP does, and continues it after `ms`. */
+  /** Pauses the process, like SIGSTOP, and resumes it after `ms`. */
   pause(ms: number): void {
     if (this.#lifetime === undefined) return
     this.#world.note(this.name, 'PAUSE', `${ms.toFixed(0)} ms`)
     this.#lifetime.pausedUntilMs = this.#world.nowMs + ms
   }
 
-  /** The machine loses power and its disks are replaced by empty ones. */
+  /** Cuts the power of the machine and replaces its disks with empty ones. */
   loseDisks(): void {
     this.losePower()
     this.disk.wipe()
@@ -155,7 +155,7 @@ export class SimNode {
     this.#world.note(this.name, 'EMPTIED')
   }
 
-  /** Stops the process in order, as SIGTERM does. */
+  /** Shuts the process down gracefully, like SIGTERM. */
   stop(): void {
     const [lifetime, server] = [this.#lifetime, this.#server]
     if (lifetime === undefined || server === undefined || this.#stopping) return
@@ -170,7 +170,7 @@ export class SimNode {
           this.kill()
         },
         (error: unknown) => {
-          if (lifetime.alive) this.#failed('stop', `could not stop: ${describe(error)}`)
+          if (lifetime.alive) this.#failed('stop', `failed to stop: ${describe(error)}`)
         }
       )
     })
@@ -180,8 +180,8 @@ export class SimNode {
     const lifetime = this.#lifetime
     this.#world.note(this.name, what, lifetime === undefined ? 'was down' : '')
     const { coverage } = this.#world
-    if (lifetime !== undefined && this.#server === undefined) coverage.reached('a process is killed while it starts')
-    if (lifetime !== undefined && this.#stopping) coverage.reached('a process is killed while it stops')
+    if (lifetime !== undefined && this.#server === undefined) coverage.reached('a process is killed during startup')
+    if (lifetime !== undefined && this.#stopping) coverage.reached('a process is killed during shutdown')
     this.#lifetime = undefined
     this.#server = undefined
     this.broker = undefined
@@ -202,7 +202,7 @@ export class SimNode {
     return traceLogger(this.#world, lifetime, (level, text) => {
       if (level !== 'info') this.loggedProblems.add(text)
       if (this.emptied && text === 'controller became a voter') {
-        this.#world.coverage.reached('an emptied controller may vote again')
+        this.#world.coverage.reached('a wiped controller becomes a voter again')
       }
     })
   }
@@ -211,7 +211,7 @@ export class SimNode {
     const world = this.#world
     const ports: Ports = {
       ...timePorts(world, lifetime, this.clock),
-      // Another name would change the random numbers, and so the run of every seed.
+      // Do not rename this random stream, because that would change the run of every seed.
       random: world.random.fork(`${this.name} life ${this.#startCount}`),
       disk: this.disk.port(lifetime),
       openKeyValueStore: this.stores.port(lifetime),

@@ -1,4 +1,4 @@
-// The calling side of a connection. It connects on first use and backs off after a failure, as a gRPC channel does.
+// The client side of a connection. Like a gRPC channel, it connects on first use and backs off after a failure.
 
 import { NetworkError, type ForwardedCaller, type MessageStream, type Method, type Peer } from '../../src/ports.ts'
 import { type Connection, ConnectionEnd } from './connection.ts'
@@ -52,9 +52,9 @@ export class SimPeer implements Peer, CallingPeer {
   close(): void {
     if (this.#closed) return
     this.#closed = true
-    this.#fail(`the peer ${this.address} was closed here`)
+    this.#fail(`the peer ${this.address} was closed locally`)
     const connection = this.#connection
-    if (connection !== undefined) connection.close(connection.client, `the peer ${this.address} was closed here`)
+    if (connection !== undefined) connection.close(connection.client, `the peer ${this.address} was closed locally`)
   }
 
   submit(exchange: PendingExchange): void {
@@ -65,7 +65,7 @@ export class SimPeer implements Peer, CallingPeer {
       return
     }
     if (this.#closed || world.nowMs < this.#refusedUntilMs) {
-      const why = this.#closed ? 'the peer was closed here' : 'the last attempt to connect failed'
+      const why = this.#closed ? 'the peer was closed locally' : 'the last attempt to connect failed'
       world.after(0, this.#lifetime, 'refused', () => {
         exchange.connectionLost(new NetworkError('UNAVAILABLE', `${this.address}: ${why}`))
       })

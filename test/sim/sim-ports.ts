@@ -1,4 +1,4 @@
-// The ports of one simulated process. They do nothing once its lifetime has ended.
+// The clock, timer, metrics and logger ports of a simulated process. They have no effect after the process has exited.
 
 import type { Clock, LogFields, Logger, Metrics, Random, Timer, Timers } from '../../src/ports.ts'
 import type { SimEvent } from './event-heap.ts'
@@ -6,10 +6,10 @@ import { unit } from './links.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
 import type { World } from './world.ts'
 
-/** What wall clocks show at the beginning of a run, give or take a second. */
+/** The wall-clock time at the start of a run. Each machine's clock differs from it by up to one second. */
 export const WALL_EPOCH_MS = 1_700_000_000_000
 
-/** The clocks of one machine. They drift, and the wall clock may jump. */
+/** The monotonic clock and the wall clock of one machine. Both drift, and the wall clock can jump. */
 export class SimClock {
   readonly #world: World
   readonly #rate: number
@@ -23,7 +23,7 @@ export class SimClock {
     this.#wallOffsetMs = (unit(random) - 0.5) * 2_000
   }
 
-  /** True time in which this clock advances by `localMs`, ms. */
+  /** Converts a duration on this drifting clock to a duration in simulation time. */
   trueMs(localMs: number): number {
     return localMs / this.#rate
   }
@@ -32,7 +32,7 @@ export class SimClock {
     this.#wallOffsetMs += ms
   }
 
-  /** The monotonic clock never shows less than `floor`, the due time of the last timer that fired. */
+  /** Returns the `Clock` port. Its monotonic time is never below `floor`, the due time of the last fired timer. */
   port(floor: { ms: number }): Clock {
     return {
       monotonicMs: () => Math.max(floor.ms, this.localMs),
@@ -62,7 +62,7 @@ export function timePorts(
   let lastId = 0
   const timers: Timers = {
     after: (delayMs, fire) => {
-      if (!(delayMs >= 0)) throw new Error(`timer delay ${delayMs} ms is not >= 0`)
+      if (!(delayMs >= 0)) throw new Error(`invalid timer delay ${delayMs} ms: expected at least 0`)
       const timer = new SimTimer(++lastId)
       if (!lifetime.alive) return timer
       const dueMs = machine.localMs + delayMs
@@ -84,7 +84,7 @@ export function timePorts(
 
 export const noMetrics: Metrics = { count: () => {}, gauge: () => {}, observe: () => {} }
 
-/** Writes log lines to the trace, except for debug. */
+/** Returns a logger that writes all lines except debug lines to the trace. */
 export function traceLogger(
   world: World,
   lifetime: ProcessLifetime,

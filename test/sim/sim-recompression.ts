@@ -1,4 +1,4 @@
-// The compression thread of a simulated broker. It takes virtual time, in which other requests overtake the batch.
+// Simulates a broker's compression thread. Compression takes virtual time, so other requests can overtake the batch.
 
 import { recompressInline } from '../../broker/wiring/compression-thread.ts'
 import type { RecompressBatch } from '../../broker/replica/batch-recompression.ts'
@@ -7,7 +7,7 @@ import { power, unit } from './links.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
 import type { World } from './world.ts'
 
-/** Each batch takes between 0.2 and 200 ms. */
+/** Returns a recompression function that takes between 0.2 and 200 ms per batch. */
 export function simRecompression(world: World, lifetime: ProcessLifetime): RecompressBatch {
   let random: Random | undefined
   return (batch, codec, level) =>

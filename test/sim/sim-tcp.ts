@@ -14,7 +14,7 @@ import type { ProcessLifetime } from './process-lifetime.ts'
 import { reach } from './reach.ts'
 import type { SimNetwork } from './sim-network.ts'
 
-/** The port of one process. */
+/** Returns the `Tcp` port for one process. */
 export function tcpPort(network: SimNetwork, host: string, lifetime: ProcessLifetime): Tcp {
   return {
     listen: (address, accept): Promise<TcpListener> => network.listen(host, lifetime, { address, accept })
@@ -32,7 +32,7 @@ export function dialTcp(
   return new Promise((resolve, reject) => {
     reach(network, { host, lifetime, address, isWaiting: () => true }, (found) => {
       if (typeof found === 'string' || found.accept === undefined) {
-        return reject(new NetworkError('UNAVAILABLE', typeof found === 'string' ? found : `${address} is no TCP port`))
+        return reject(new NetworkError('UNAVAILABLE', typeof found === 'string' ? found : `${address} is not a TCP port`))
       }
       const { accept } = found
       const connection = network.connect(new ConnectionEnd(host, lifetime), found)
@@ -55,9 +55,9 @@ class SimSocket implements Socket {
   readonly #connection: Connection
   readonly #end: ConnectionEnd
   #handlers: ConnectionHandlers | undefined
-  /** Hands bytes to the other end. */
+  /** Delivers bytes to the peer socket. */
   #deliver: ((bytes: Uint8Array) => void) | undefined
-  /** Bytes written and not yet delivered. */
+  /** The number of bytes that were written but not yet delivered. */
   #underWay = 0
   #isBlocked = false
   #isPaused = false
@@ -130,10 +130,10 @@ class SimSocket implements Socket {
     this.destroy()
   }
 
-  /** What was written before still arrives. */
+  /** Closes the socket. Data that was already written is still delivered. */
   destroy(): void {
     this.#soon('close', () => {
-      this.#connection.close(this.#end, 'it was closed here')
+      this.#connection.close(this.#end, 'connection closed locally')
     })
   }
 

@@ -1,4 +1,4 @@
-// The simulator itself: order of events, blocked host functions, power losses and cut links.
+// Tests the simulator itself: event ordering, blocked host APIs, power losses and cut links.
 
 import { expect } from 'chai'
 
@@ -63,7 +63,7 @@ describe('simulated world', () => {
     expect(fired).to.equal(false)
   })
 
-  it('delays the events of a paused process, in order, without those cancelled meanwhile', async () => {
+  it('defers the events of a paused process in order, and drops events that are canceled during the pause', async () => {
     const world = new World(1)
     const lifetime = new ProcessLifetime('n')
     const seen: string[] = []
@@ -105,7 +105,7 @@ describe('simulated world', () => {
     expect(
       await violationOf((world) => {
         world.after(1, undefined, 'stray', () => {
-          void Promise.reject(new Error('nobody hears'))
+          void Promise.reject(new Error('unhandled on purpose'))
         })
         return world.sleep(5)
       })
@@ -113,7 +113,7 @@ describe('simulated world', () => {
     expect(Date.now()).to.be.above(0)
   })
 
-  it('reports a run without further events, and one whose time does not pass', async () => {
+  it('reports a deadlock, and a livelock in which virtual time does not advance', async () => {
     expect(await violationOf(() => new Promise(() => {}))).to.equal('world')
     expect(
       await violationOf((world) => {
@@ -128,7 +128,7 @@ describe('simulated world', () => {
 })
 
 describe('simulated disk', () => {
-  it('keeps synced bytes over a power loss; each unsynced sector is kept, lost or torn', () => {
+  it('keeps synced bytes across a power loss, and keeps, loses or tears each unsynced sector', () => {
     const fates = new Set<string>()
     for (let seed = 0; seed < 200; seed++) {
       const file = new SimFile()
@@ -146,7 +146,7 @@ describe('simulated disk', () => {
     expect([...fates]).to.include.members(['---', '222', '022', '202'])
   })
 
-  it('a sync does not cover what is written while it runs', () => {
+  it('does not include writes made during a sync in that sync', () => {
     const file = new SimFile()
     file.write(bytes(10, 1), 0)
     const covered = file.beginSync()
@@ -157,7 +157,7 @@ describe('simulated disk', () => {
     expect([file.durableSize, file.isDurable]).to.deep.equal([20, true])
   })
 
-  it('loses the pages of a failed sync, although a later one succeeds', () => {
+  it('loses the pages of a failed sync even if a later sync succeeds', () => {
     const file = new SimFile()
     file.write(bytes(10, 1), 0)
     file.failSync(file.beginSync())
@@ -167,7 +167,7 @@ describe('simulated disk', () => {
     expect(file.size).to.equal(0)
   })
 
-  it('keeps the pages of a failed sync that were written again before one that succeeds', () => {
+  it('keeps the pages of a failed sync if they are rewritten before a successful sync', () => {
     const file = new SimFile()
     file.write(bytes(600, 1), 0)
     file.failSync(file.beginSync())
@@ -180,7 +180,7 @@ describe('simulated disk', () => {
     expect(file.copy()).to.deep.equal(bytes(600, 1))
   })
 
-  it('a new name is durable only after a sync of its directory', async () => {
+  it('makes a new directory entry durable only after the directory is synced', async () => {
     const world = new World(3)
     const disk = new SimDisk(world, 'd')
     await world.run(async () => {
@@ -199,7 +199,7 @@ describe('simulated disk', () => {
     })
   })
 
-  it('a store keeps synced batches and a prefix of the others', async () => {
+  it('keeps the synced batches of a store and a prefix of the unsynced batches', async () => {
     const kept = new Set<number>()
     for (let seed = 0; seed < 30; seed++) {
       const world = new World(seed)
@@ -232,7 +232,7 @@ describe('simulated network', () => {
     unsubscribe: []
   })
 
-  /** Host `n` streams 20 numbers to `m`. Resolves with those that arrived, and how the stream ended. */
+  /** Streams 20 numbers from host `n` to host `m`. Resolves with the numbers received and the final stream state. */
   async function numbers(
     seed: number,
     act: (world: World, network: SimNetwork, kill: () => void) => Promise<void>
@@ -279,12 +279,12 @@ describe('simulated network', () => {
     return { got, ended, isServed }
   }
 
-  it('keeps order', async () => {
+  it('delivers messages in order', async () => {
     const { got } = await numbers(1, async () => {})
     expect(got).to.deep.equal(Array.from({ length: 20 }, (_, index) => index + 1))
   })
 
-  it('delays what is sent over a cut link; after that the stream goes on without a gap, or breaks', async () => {
+  it('delays messages on a cut link, and then either resumes the stream without a gap or resets it', async () => {
     const outcomes = new Set<string>()
     for (let seed = 1; seed <= 12; seed++) {
       const { got, ended } = await numbers(seed, async (world, network) => {
@@ -301,7 +301,7 @@ describe('simulated network', () => {
     expect([...outcomes].sort()).to.deep.equal(['UNAVAILABLE', 'open'])
   })
 
-  it('leaves no connection half open when only one end gave up during a cut', async () => {
+  it('leaves no connection half-open when only one side timed out during a cut', async () => {
     for (let seed = 1; seed <= 20; seed++) {
       const { ended, isServed } = await numbers(seed, async (world, network) => {
         await world.sleep(100)

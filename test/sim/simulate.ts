@@ -1,4 +1,4 @@
-// Runs one seed: start, faults, healing and the final checks.
+// Runs one seed: starts the cluster, injects faults, heals them, and runs the final checks.
 
 import type { ConsumedRecord } from '../../src/client/types.ts'
 import { LogScanner } from './checkers/log-scanner.ts'
@@ -12,17 +12,15 @@ import type { FeatureUse } from './swarm/features.ts'
 import { Workload } from './workload.ts'
 import { Violation, World } from './world.ts'
 
-/**
- * Time after the healing until every node serves and every replica is in sync, ms; then until every send is answered.
- */
+/** The time allowed for every node to start serving, and then for every replica to rejoin the ISR. */
 const WHOLE_WITHIN_MS = 15_000
 const REPAIRED_WITHIN_MS = 15_000
 const ANSWERED_WITHIN_MS = 10_000
-/** A member that crashed leaves a session behind, and the others wait for it to join again, ms. */
+/** The time allowed for the group to recover. A rebalance can wait for the session of a crashed member to expire. */
 const GROUP_WORKS_WITHIN_MS = 15_000
-/** A disk may still be busy with operations that were delayed during a fault. */
+/** The time allowed for metadata to converge. Disks may still be busy with operations that a fault delayed. */
 const SAME_METADATA_WITHIN_MS = 10_000
-/** Admin commands of the fault phase may still be carried out for this long, ms. */
+/** Admin commands from the fault phase may still take effect for this long after the faults are healed. */
 const LATE_COMMANDS_MS = 3_500
 const AT_REST_WITHIN_MS = 5_000
 
@@ -36,23 +34,23 @@ export interface Report {
   readonly sent: number
   readonly reads: number
   readonly errors: Readonly<Record<string, number>>
-  /** How often each rare state was reached, for all rare states. */
+  /** The number of times that each rare state was reached, including states with a count of zero. */
   readonly coverage: Readonly<Record<string, number>>
-  /** Only of a swarm seed. */
+  /** Set only for swarm seeds. */
   readonly featureUse?: FeatureUse
   readonly violation: Violation | undefined
-  /** Names of the steps taken, in order: faults, clients and their operations. */
+  /** The names of the executed steps (faults, clients and client operations), in order. */
   readonly steps: readonly string[]
   readonly diagram: string
 }
 
 export interface SimulateOptions {
-  /** Approximate virtual time, ms. Default 60000. */
+  /** The approximate duration of the run in virtual time. Default: 60000. */
   readonly totalMs?: number
   readonly keepTrace?: number
-  /** Names of the only steps to take. See `script.ts`. */
+  /** If set, only these steps are run. See `script.ts`. */
   readonly only?: readonly string[]
-  /** Changes the plan that was drawn. */
+  /** Modifies the randomly generated plan before the run starts. */
   readonly plan?: (plan: Plan) => Plan
   readonly onEvent?: World['trace']['onEvent']
 }
@@ -60,7 +58,7 @@ export interface SimulateOptions {
 export async function simulate(seed: number, options: SimulateOptions = {}): Promise<Report> {
   const world = new World(seed, { keepTrace: options.keepTrace ?? 2_000 })
   world.trace.onEvent = options.onEvent
-  // Only shown when few steps run: in a whole seed they would hide the faults.
+  // Trace client actions only when a subset of steps runs. In a full run they would drown out the faults.
   const note =
     options.only &&
     ((client: string, what: string) => {
@@ -103,13 +101,13 @@ async function runPhases(cluster: SimCluster, plan: Plan, nemesis: Nemesis, work
   workload.history.groundTruth = checkers.replication
   workload.group.groundTruth = checkers.replication
   cluster.start()
-  await expectSoon(cluster, 'every node serves', () => cluster.isWhole, WHOLE_WITHIN_MS)
+  await expectSoon(cluster, 'every node is serving', () => cluster.isWhole, WHOLE_WITHIN_MS)
   await workload.start()
   await world.sleep(plan.warmupMs)
   await nemesis.run()
   nemesis.heal()
   const healedMs = world.nowMs
-  await expectSoon(cluster, 'every node serves after the healing', () => cluster.isWhole, WHOLE_WITHIN_MS)
+  await expectSoon(cluster, 'every node is serving after the faults', () => cluster.isWhole, WHOLE_WITHIN_MS)
   await resumeAll(cluster)
   await expectSoon(
     cluster,
@@ -121,7 +119,7 @@ async function runPhases(cluster: SimCluster, plan: Plan, nemesis: Nemesis, work
   const groupTrouble = () => workload.group.troubleSince(healedMs)
   await expectSoon(
     cluster,
-    'the consumer group works',
+    'the consumer group has recovered',
     () => groupTrouble() === undefined,
     GROUP_WORKS_WITHIN_MS,
     groupTrouble
@@ -158,18 +156,18 @@ export async function expectSoon(
   why: () => string | undefined = () => undefined
 ): Promise<void> {
   if (await cluster.world.until(holds, limitMs)) return
-  cluster.world.fail('liveness', `not within ${limitMs} ms: ${what}: ${why() ?? ''} (${cluster.detail})`)
+  cluster.world.fail('liveness', `timed out after ${limitMs} ms waiting until ${what}: ${why() ?? ''} (${cluster.detail})`)
   await cluster.world.sleep(0)
 }
 
-/** A drain may have been carried out although its response was lost, so that its resume was never sent. */
+/** Resumes all brokers, because a drain whose response was lost may have taken effect without being resumed. */
 export async function resumeAll(cluster: SimCluster): Promise<void> {
   const weir = await cluster.connect({ name: 'operator' })
   for (const { id } of cluster.brokers) await weir.admin.resumeBroker(id)
   await weir.close()
 }
 
-/** Checks that every partition takes a new record and every send has been answered, and stops the clients. */
+/** Checks that every partition accepts a new record, stops the clients, and checks that every send has settled. */
 async function stopWorkload(cluster: SimCluster, plan: Plan, workload: Workload): Promise<void> {
   const { history } = workload
   const weir = await cluster.connect({ name: 'probe' })
@@ -183,14 +181,14 @@ async function stopWorkload(cluster: SimCluster, plan: Plan, workload: Workload)
       try {
         history.delivered(sent, await producer.send({ ...place, value: sent.value }))
       } catch (error) {
-        cluster.world.fail('liveness', `${place.topic}-${place.partition} takes no record: ${String(error)}`, error)
+        cluster.world.fail('liveness', `${place.topic}-${place.partition} does not accept writes: ${String(error)}`, error)
       }
     })
   )
   await weir.close()
   await workload.stop()
   const { waiting } = workload.history
-  if (waiting > 0) cluster.world.fail('liveness', `${waiting} records were never answered`)
+  if (waiting > 0) cluster.world.fail(`${waiting} sends neither succeeded nor failed`, `${waiting} records were never answered`)
 }
 
 async function readBack(cluster: SimCluster, plan: Plan, workload: Workload): Promise<void> {
@@ -230,12 +228,12 @@ export function outOfSync(cluster: SimCluster): string | undefined {
   return undefined
 }
 
-/** The state of a partition on each broker. */
+/** Describes the state of a partition on each broker. */
 function describeReplicas(cluster: SimCluster, topicId: string, index: number): string {
   return cluster.brokers
     .map(({ name, broker }) => {
       const partition = broker?.replicas.partition(topicId, index)
-      if (partition === undefined) return `${name} has none`
+      if (partition === undefined) return `${name} has no replica`
       const { role, leader, leaderEpoch, log } = partition
       const known = [...(leader?.followers.values() ?? [])].map(
         (one) => `${one.id}@${one.ackOffset} of broker epoch ${one.brokerEpoch}`
@@ -248,7 +246,7 @@ function describeReplicas(cluster: SimCluster, topicId: string, index: number): 
     .join('; ')
 }
 
-/** How the logs of a partition's replicas differ on disk; undefined when they are equal. */
+/** Describes the first partition whose replicas differ on disk, or returns undefined if all are identical. */
 function difference(cluster: SimCluster, plan: Plan): string | undefined {
   for (const { name, partitions } of plan.topics) {
     for (let index = 0; index < partitions; index++) {

@@ -1,5 +1,5 @@
-// Allocates small byte arrays as views of larger buffers. An ArrayBuffer of its own costs each array a call of malloc
-// and work for the garbage collector, which is far more than copying its bytes.
+// Allocates small byte arrays as views of larger buffers. A separate ArrayBuffer per array would need a malloc call and
+// garbage collection, which cost far more than copying the bytes.
 
 const SLAB_BYTES = 32 * 1024
 const VIEW_BYTES_MAX = 4 * 1024
@@ -7,7 +7,7 @@ const VIEW_BYTES_MAX = 4 * 1024
 let slab = new ArrayBuffer(SLAB_BYTES)
 let usedBytes = 0
 
-/** Returns `length` zero bytes that the caller owns. They are never handed out again. */
+/** Returns a zero-filled array of `length` bytes that the caller owns. The memory is never reused. */
 export function allocate(length: number): Uint8Array {
   if (length > VIEW_BYTES_MAX) return new Uint8Array(length)
   if (usedBytes + length > SLAB_BYTES) {

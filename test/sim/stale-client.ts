@@ -1,5 +1,5 @@
-// A client that sends outdated and repeated requests. Requests for former leader epochs, as if they had been delayed in
-// the network, must be refused. An idempotent batch that is sent several times must be in the log once.
+// A client that sends stale and duplicate requests. Brokers must reject requests with an old leader epoch, which
+// simulate network delays, and must append an idempotent batch only once however often it is sent.
 
 import { WeirError } from '../../src/base/error-code.ts'
 import type { Delivery } from '../../src/client/types.ts'
@@ -12,7 +12,7 @@ import type { History, Sent } from './history.ts'
 import { WALL_EPOCH_MS } from './sim-ports.ts'
 
 /**
- * Name of this client in scripts and on the network. Its random numbers derive from the name, so another name would
+ * The name of this client in scripts and on the network. Its random stream derives from the name, so renaming it would
  * change the run of every seed.
  */
 export const STALE_CLIENT = 'rogue'
@@ -20,7 +20,7 @@ export const STALE_CLIENT = 'rogue'
 const TIMEOUT_MS = 1_000
 const ACKS_ALL = -1
 const FORM_BATCHES = 1
-/** Number of epochs before the current one that are tried: off-by-one errors show there. */
+/** The number of recent leader epochs to choose from. Recent epochs are the most likely to expose off-by-one errors. */
 const RECENT_EPOCHS = 4
 
 export interface Place {
@@ -28,7 +28,7 @@ export interface Place {
   readonly partition: number
 }
 
-/** The leader of a partition, with one of its former epochs. */
+/** The current leader of a partition, together with a stale leader epoch. */
 interface OldEpoch extends Place {
   readonly topicId: string
   readonly leaderId: number
@@ -50,7 +50,7 @@ export class StaleClient {
     this.#network = cluster.clientPorts(STALE_CLIENT).network
   }
 
-  /** Sends one outdated or repeated request, and resolves when it is answered or has failed. */
+  /** Sends one stale or duplicate request, and resolves when it has completed or failed. */
   async sendOne(place: Place, random: Random): Promise<void> {
     const old = this.#oldEpochOf(place, random)
     const action = random.below(4)
@@ -115,10 +115,10 @@ export class StaleClient {
         TIMEOUT_MS
       )
     )
-    if (partitions[0]?.status?.code === 0) this.#failAccepted(old, 'took a batch')
+    if (partitions[0]?.status?.code === 0) this.#failAccepted(old, 'accepted a batch')
   }
 
-  /** Subscribes in the name of another broker, which claims to have all records. */
+  /** Opens a replication stream that impersonates another broker and claims to have all records. */
   #follow(old: OldEpoch, random: Random): Promise<void> {
     const others = this.#cluster.brokers.filter(({ id }) => id !== old.leaderId)
     const { id: replicaId } = others[random.below(others.length)]!
@@ -131,7 +131,7 @@ export class StaleClient {
           stream.handle({
             message: ({ partitions }) => {
               if (partitions.some(({ status }) => status?.code === 0))
-                this.#failAccepted(old, `let ${replicaId} follow`)
+                this.#failAccepted(old, `accepted broker ${replicaId} as a follower`)
               stream.end()
             },
             close: () => {
@@ -178,14 +178,14 @@ export class StaleClient {
       if (offset !== undefined) this.#acknowledged(sent, { ...place, offset, timestamp: -1 })
       await this.#cluster.world.sleep(random.below(2) === 0 ? 0 : random.below(1_000))
     }
-    if (sent.location === undefined) this.#history.failed(sent, new NetworkError('TIMEOUT', 'no answer'))
+    if (sent.location === undefined) this.#history.failed(sent, new NetworkError('TIMEOUT', 'no response'))
   }
 
   #acknowledged(sent: Sent, delivery: Delivery): void {
     const { world } = this.#cluster
     const { offset } = delivery
     if (sent.location === undefined) this.#history.delivered(sent, delivery)
-    else if (sent.location.offset === offset) world.coverage.reached('a repeated batch is in the log once')
+    else if (sent.location.offset === offset) world.coverage.reached('a duplicate batch is deduplicated')
     else if (offset >= 0 && this.#history.groundTruth?.lossy.has(sent.log) !== true) {
       world.fail('stale-client', `${sent.value} was acknowledged at ${sent.location.offset} and at ${offset}`)
     }
@@ -238,7 +238,7 @@ export class StaleClient {
   #failAccepted({ topic, partition, leaderId, leaderEpoch }: OldEpoch, what: string): void {
     this.#cluster.world.fail(
       'stale-client',
-      `b${leaderId} ${what} of ${topic}-${partition} in epoch ${leaderEpoch}, which is over`
+      `b${leaderId} ${what} for ${topic}-${partition} with the stale leader epoch ${leaderEpoch}`
     )
   }
 }

@@ -1,5 +1,5 @@
-// Random numbers that depend on the seed, the generator's name and the virtual time, not on the numbers drawn before.
-// So leaving out a step changes only what depends on it.
+// A random number generator whose output depends on the seed, the stream name and the virtual time, but not on numbers
+// drawn at earlier times. Omitting a step therefore does not shift the random numbers of unrelated later events.
 
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import type { Random } from '../../src/ports.ts'
@@ -18,13 +18,13 @@ export class TimeBasedRandom implements Random {
   constructor(base: Random, time: { readonly nowMs: number }) {
     this.#base = base
     this.#time = time
-    // A fork, so that the forks of `base` do not depend on these draws.
+    // Draw from a fork, so that other forks of `base` are not affected by these draws.
     const own = base.fork('moments')
     this.#left = own.uint32()
     this.#right = own.uint32()
   }
 
-  /** The root generator of a simulation. */
+  /** Creates the root generator of a simulation. */
   static of(seed: number, time: { readonly nowMs: number }): TimeBasedRandom {
     return new TimeBasedRandom(seededRandom(seed), time)
   }

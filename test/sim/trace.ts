@@ -1,8 +1,8 @@
-// The trace of a run: a hash over every event, and the last lines for the diagram.
+// The trace of a run. It hashes every event, and keeps the most recent lines for the diagram.
 
 import { diagram, type Line } from './diagram.ts'
 
-/** Number of texts whose checksums are cached: kinds, nodes and paths repeat. */
+/** The maximum number of cached string checksums. Event kinds, node names and paths repeat constantly. */
 const KNOWN_TEXTS_MAX = 10_000
 
 export class Trace {
@@ -11,19 +11,19 @@ export class Trace {
   #low = 0x9747b28c
   #lines: Line[] = []
   readonly #sums = new Map<string, number>()
-  /** Called for every event, for debugging. */
+  /** A debugging hook that is called for every event. */
   onEvent: ((atMs: number, node: string, kind: string, detail: string, sum: number) => void) | undefined
 
   constructor(keep: number) {
     this.#keep = keep
   }
 
-  /** Sixteen hex digits that differ when anything in the run was different. */
+  /** A hash of all events so far, as 16 hex digits. */
   get hash(): string {
     return [this.#high, this.#low].map((word) => (word >>> 0).toString(16).padStart(8, '0')).join('')
   }
 
-  /** `sum`: checksum of the bytes that the event carries, 0 for none. */
+  /** Adds an event to the hash. `sum` is the checksum of the event's payload, or 0 if it has none. */
   add(atMs: number, node: string, kind: string, detail: string, sum: number): void {
     this.#mix(Math.round(atMs * 1000) | 0)
     this.#mix(this.#sumOf(node))
@@ -38,7 +38,7 @@ export class Trace {
     if (this.#lines.length > 2 * this.#keep) this.#lines = this.#lines.slice(-this.#keep)
   }
 
-  /** The last lines as a diagram. */
+  /** Renders the most recent lines as a diagram. */
   diagram(): string {
     return diagram(this.#lines.slice(-this.#keep))
   }

@@ -1,6 +1,6 @@
-// Transactions in a seed: a source writes numbers to one topic, and workers of a group copy them to another, record and
-// committed offset in one transaction. However many workers crash, stall or take over from each other, the copy must
-// have each number once, in order, and nobody may ever read a part of a transaction that was aborted.
+// The transaction workload. A source writes numbers to one topic, and the workers of a consumer group copy them to
+// another topic, committing records and offsets in one transaction. Even if workers crash, stall or fence each other,
+// the copy must contain each number exactly once and in order, and aborted records must never be visible.
 
 import type { GroupConsumer, TransactionalProducer, Weir } from '../../src/client/types.ts'
 import type { Random } from '../../src/ports.ts'
@@ -16,14 +16,14 @@ const PARTITIONS = 2
 const GROUP = 'txworkers'
 const TRANSACTION_MS = 4_000
 const SEND_TIMEOUT_MS = 15_000
-/** From the end of the workload until everything is copied, ms. */
+/** The time allowed for copying the remaining records after the workload stops. */
 const COPIED_WITHIN_MS = 30_000
-/** Time limit of a transaction that is left open in the healed cluster, and how much later it must be over, ms. */
+/** The timeout of a deliberately abandoned transaction. It must be aborted within `ENDED_WITHIN_MS` of expiring. */
 const ABANDONED_MS = 500
 const ENDED_WITHIN_MS = 2_000
-/** Logs in which a loss spoils the promise. */
+/** The logs that this workload depends on. If any of them loses records, violations are not reported. */
 const LOGS = /^(txsource|txcopy|txmutual|__consumer_offsets|__transaction_state)-/
-/** Written by transactions that are never committed. */
+/** The value written by transactions that never commit. */
 const ABORTED = 'aborted'
 
 export class TransactionsUnderTest {
@@ -40,7 +40,7 @@ export class TransactionsUnderTest {
     if (!isLossy) this.#deps.cluster.world.fail('transactions', `${promise}: ${what}`)
   }
 
-  /** Writes one number after the other to each partition. A number whose send failed may be there or not. */
+  /** Writes increasing numbers to random partitions. A number whose send failed may or may not be in the log. */
   async feed(weir: Weir): Promise<void> {
     const {
       cluster: { world },
@@ -101,7 +101,7 @@ export class TransactionsUnderTest {
     }).run()
   }
 
-  /** Copies until the workload stops. Now and then it is replaced by another worker with its transactional id. */
+  /** Runs a worker until the workload stops. The worker is occasionally replaced by a new instance. */
   async work(name: string, connect: (host: string) => Promise<Weir>): Promise<void> {
     const {
       cluster: { world },
@@ -112,7 +112,7 @@ export class TransactionsUnderTest {
     await this.#whenReady()
     for (let life = 0; !isStopping(); life++) {
       const random = script.randomFor(`${name} life ${life}`)
-      // Two workers with one id fence each other again and again.
+      // Sometimes use a shared transactional id, so that two workers repeatedly fence each other.
       const transactionalId = random.below(4) === 0 ? 'shared' : name
       const weir = await connect(`${name}.${life}`)
       const producer = weir.producer({
@@ -135,9 +135,9 @@ export class TransactionsUnderTest {
         }
       } catch (error) {
         note(error)
-        if ((error as Error).name === 'PRODUCER_FENCED') world.coverage.reached('a producer is fenced by another one')
+        if ((error as Error).name === 'PRODUCER_FENCED') world.coverage.reached('a producer is fenced by another instance')
       }
-      // Half of them are gone without a farewell.
+      // Half of the time, start the next instance without waiting for this one to close.
       if (random.below(2) === 0) await weir.close()
       else void weir.close()
     }
@@ -163,23 +163,23 @@ export class TransactionsUnderTest {
         for (const { partition, value } of records) {
           void transaction.send({ topic: COPY, partition, value: isAborted ? ABORTED : textOf(value) })
         }
-        // Longer than its time limit now and then.
+        // Occasionally stall, sometimes for longer than the transaction timeout.
         if (random?.below(10) === 0) await world.sleep(random.below(2 * TRANSACTION_MS))
         transaction.commitOffsets(consumer)
-        if (isAborted) throw new TypeError('given up')
+        if (isAborted) throw new TypeError('deliberate abort')
       })
       tell(`copied ${input}`)
     } catch (error) {
       tell(`failed with ${input}: ${String(error)}`)
       if (error instanceof TypeError) return
-      world.coverage.reached('a transaction fails, and its input comes again')
-      // This worker goes on, unless it was replaced.
+      world.coverage.reached('a transaction fails and its input is redelivered')
+      // Continue with the next transaction unless this producer has been fenced.
       note(error)
       if ((error as Error).name === 'PRODUCER_FENCED') throw error
     }
   }
 
-  /** Reads the copy from the start again and again: nothing of an aborted transaction, and no number twice. */
+  /** Repeatedly reads the output topic from the start, and checks that it has no aborted or duplicate records. */
   async read(weir: Weir): Promise<void> {
     const {
       cluster: { world },
@@ -204,7 +204,7 @@ export class TransactionsUnderTest {
       while (!consumer.finished && this.#deps.cluster.world.nowMs < deadlineMs) {
         for (const { partition, value } of await consumer.poll(300)) found[partition]!.push(textOf(value))
       }
-      if (!consumer.finished) this.#fail('readers are not held back for ever', `${topic} has no readable end`)
+      if (!consumer.finished) this.#fail('blocked reader', `timed out reading ${topic} to its end`)
       return found
     } finally {
       await consumer.close()
@@ -213,13 +213,13 @@ export class TransactionsUnderTest {
 
   #checkNothingTwice(copy: readonly (readonly string[])[]): void {
     for (const [partition, values] of copy.entries()) {
-      if (values.includes(ABORTED)) this.#fail('aborted records are not read', `${COPY}-${partition} has some`)
+      if (values.includes(ABORTED)) this.#fail('aborted read', `${COPY}-${partition} returned aborted records`)
       const twice = values.find((value, index) => values.indexOf(value) !== index)
       if (twice !== undefined) this.#fail('exactly once', `${COPY}-${partition} has ${twice} twice`)
     }
   }
 
-  /** Once the cluster is at rest: copies what is left, and compares. */
+  /** Copies the remaining records and compares the output with the source. The cluster must be idle. */
   async checkFinal(weir: Weir): Promise<void> {
     if (!this.#isReady) return
     const {
@@ -238,7 +238,7 @@ export class TransactionsUnderTest {
       if (world.nowMs > deadlineMs) {
         this.#fail(
           'exactly once',
-          `${COPY}-${wrong} has [${copy[wrong]!.join(', ')}], not [${wanted[wrong]!.join(', ')}]`
+          `${COPY}-${wrong} has [${copy[wrong]!.join(', ')}], expected [${wanted[wrong]!.join(', ')}]`
         )
         break
       }
@@ -264,7 +264,7 @@ export class TransactionsUnderTest {
         await world.sleep(ABANDONED_MS + ENDED_WITHIN_MS)
         const { state } = await weir.admin.describeTransaction(transactionalId)
         if (state !== 'CompleteAbort')
-          this.#fail('T8', `${ENDED_WITHIN_MS} ms after its time a transaction is ${state}`)
+          this.#fail('T8', `a transaction is still ${state} ${ENDED_WITHIN_MS} ms after its timeout`)
       })
       .catch(note)
   }
@@ -272,9 +272,9 @@ export class TransactionsUnderTest {
   async #checkHistory(weir: Weir): Promise<void> {
     const { world } = this.#deps.cluster
     const deadlineMs = world.nowMs + COPIED_WITHIN_MS
-    // A transaction that is still open would hide the committed ones behind it.
+    // Wait for open transactions, because they hide later committed records from read_committed consumers.
     while ((await weir.admin.listTransactions()).some(({ state }) => /^(Ongoing|Prepare)/.test(state))) {
-      if (world.nowMs > deadlineMs) return this.#fail('T8', 'a transaction stays open after the healing')
+      if (world.nowMs > deadlineMs) return this.#fail('T8', 'a transaction is still open after all faults were healed')
       await world.sleep(500)
     }
     const [anomaly] = this.#history.anomalies((await this.#readAll(weir, MUTUAL_TOPIC)).flat())

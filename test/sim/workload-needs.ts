@@ -1,4 +1,4 @@
-// What the parts of a seed's workload have in common.
+// The dependencies that all parts of a seed's workload share.
 
 import type { SimCluster } from './cluster.ts'
 import type { GroundTruth } from './history.ts'

@@ -1,5 +1,5 @@
-// SDK clients that produce unique values, read them from several positions, and create and delete topics, until the
-// workload is stopped.
+// The main workload of a seed. SDK clients produce unique values, consume them from several starting positions, and
+// create and delete topics until the workload is stopped.
 
 import { WeirError } from '../../src/base/error-code.ts'
 import type { ConsumedRecord, Consumer, Producer, ProducerOptions, Weir } from '../../src/client/types.ts'
@@ -14,10 +14,10 @@ import { TransactionsUnderTest } from './transactions.ts'
 import { STALE_CLIENT, StaleClient, type Place } from './stale-client.ts'
 import { ZOMBIE } from './zombie-producer.ts'
 
-/** Longer than most faults last, so that most sends succeed. */
+/** Longer than most faults, so that most sends succeed. */
 const DELIVERY_TIMEOUT_MS = 15_000
 const UNANSWERED_MAX = 200
-/** Number of records that a producer now and then sends at once. */
+/** The number of records in a producer's occasional burst. */
 const BURST = 20
 
 export class Workload {
@@ -92,13 +92,13 @@ export class Workload {
     for (const member of this.group.members) this.#run(member.name, () => member.run())
   }
 
-  /** Resolves when every client has ended. */
+  /** Stops the workload, and resolves when every client has finished. */
   async stop(): Promise<void> {
     this.#stopping = true
     await Promise.all(this.#running)
   }
 
-  /** Starts a client in one of `oneIn` seeds. */
+  /** Starts a client with a probability of 1 / `oneIn`. */
   #run(client: string, task: (random: Random) => Promise<void>, oneIn = 1): void {
     const { script } = this.#plan
     const random = script.randomFor(`client ${client}`)
@@ -109,7 +109,7 @@ export class Workload {
     return this.#cluster.world.sleep(meanMs * (0.2 + 1.6 * unit(random)))
   }
 
-  /** Returns a function that waits from one due time to the next, however long the work in between takes. */
+  /** Returns a function that sleeps until the next scheduled time, regardless of how long the work in between took. */
   #schedule(): (meanMs: number, random: Random) => Promise<void> {
     const { world } = this.#cluster
     let dueMs = world.nowMs
@@ -119,7 +119,7 @@ export class Workload {
     }
   }
 
-  /** Tries to connect until the cluster answers. */
+  /** Connects a client, retrying until it succeeds. */
   async #connect(name: string): Promise<Weir> {
     const random = this.#plan.script.randomFor(`connect ${name}`)
     for (let tries = 0; ; tries++) {
@@ -133,7 +133,7 @@ export class Workload {
   }
 
   #note(error: unknown): void {
-    if (!(error instanceof WeirError)) this.#cluster.world.fail('client', `rejected with ${String(error)}`, error)
+    if (!(error instanceof WeirError)) this.#cluster.world.fail('client', `unexpected client error: ${String(error)}`, error)
     this.history.error(error)
   }
 
@@ -227,7 +227,7 @@ export class Workload {
     await weir.close()
   }
 
-  /** Reads from the timestamp of a record that is known to be in the log. */
+  /** Repeatedly looks up the timestamp of an acknowledged record, and checks the first record returned. */
   async #byTime(random: Random): Promise<void> {
     const weir = await this.#connect('bytime')
     while (!this.#stopping) {
@@ -273,7 +273,7 @@ export class Workload {
 
   // ---- topics ---------------------------------------------------------------------------------------------
 
-  /** Uses the same few names again and again: a new topic must never contain records of a former one. */
+  /** Creates and deletes topics with the same few names. A re-created topic must never contain the old records. */
   async #makeTopics(): Promise<void> {
     const until = this.#schedule()
     const weir = await this.#connect('admin')
@@ -282,7 +282,7 @@ export class Workload {
       const random = this.#plan.script.randomFor(step)
       await until(1_500, random)
       if (!this.#plan.script.take(step)) continue
-      this.#plan.script.tell(step, 'makes a topic, uses it and deletes it')
+      this.#plan.script.tell(step, 'creates, uses and deletes a topic')
       try {
         if (random.below(3) === 0) await this.#configure(weir, random)
         else await this.#makeTopic(weir, `x${random.below(2)}`, round, random)
@@ -294,8 +294,8 @@ export class Workload {
   }
 
   /**
-   * Whether all brokers know the new topic. Clients name a topic by its name only, so a broker that has not heard of
-   * the deletion yet acknowledges records for the old topic of that name, and they are lost with its log.
+   * Returns true if all brokers know the new topic. A request that identifies the topic only by name can reach a broker
+   * with stale metadata, which would acknowledge records for the deleted topic and then lose them.
    */
   #isKnown(topic: string, topicId: string): boolean {
     return this.#cluster.brokers.every(({ broker }) => broker?.metadata.image.topicIdByName.get(topic) === topicId)
@@ -321,7 +321,7 @@ export class Workload {
       const values = [0, 1, 2].map((number) => `${topic}r${round}n${number}`)
       await Promise.all(values.map((value) => producer.send({ topic, partition: 0, value })))
       await this.#pause(500, random)
-      // Deleted records stay deleted after a change of leader, and later ones are kept.
+      // Trimmed records must stay deleted after a leader change, and later records must remain.
       const trimmed = random.below(values.length + 1)
       if (trimmed > 0) {
         await weir.admin.trimPartition({ topic, partition: 0 }, trimmed)
@@ -339,7 +339,7 @@ export class Workload {
       if (finished && !isLossy && found.join() !== left.join()) {
         this.#cluster.world.fail(
           'topics',
-          `${topic} of round ${round} holds [${found.join(', ')}], not [${left.join(', ')}]`
+          `${topic} in round ${round} contains [${found.join(', ')}], expected [${left.join(', ')}]`
         )
       }
     } finally {

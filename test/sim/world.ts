@@ -1,8 +1,8 @@
-// The virtual time of a simulation: a heap of events ordered by time and sequence. Events run one at a time, and all
-// microtasks are finished before the next one.
+// The simulator's event loop on virtual time. Events run one at a time, ordered by time and sequence number, and all
+// microtasks finish before the next event.
 //
-// Simulated code uses only its ports, so the seed determines the whole run; the trace hash proves it. While an event
-// runs, the host's clock, random numbers, timers and files are blocked (`host-api-guard.ts`).
+// Simulated code uses only its ports, so the seed determines the whole run, which the trace hash verifies. While an
+// event runs, the host's clock, random number, timer and file APIs are blocked (see `host-api-guard.ts`).
 
 import type { Random } from '../../src/ports.ts'
 import { EventHeap, type SimEvent } from './event-heap.ts'
@@ -12,16 +12,16 @@ import { Coverage } from './coverage.ts'
 import { TimeBasedRandom } from './time-based-random.ts'
 import { Trace } from './trace.ts'
 
-/** Number of events between two turns of the real event loop, in which unhandled rejections are reported. */
+/** The number of events between two iterations of the real event loop, in which Node reports unhandled rejections. */
 const EVENTS_PER_TURN = 2_000
-/** More events than this without any progress of time mean an endless loop. */
+/** More events than this at the same virtual time are reported as an infinite loop. */
 const STUCK_EVENTS = 200_000
 const SOON_PER_EVENT = 10_000_000
 const realImmediate = setImmediate
-/** Its `then` costs less than queueMicrotask, which makes an AsyncResource for each call. */
+/** Used to queue microtasks. `then` is cheaper than `queueMicrotask`, which creates an AsyncResource per call. */
 const SETTLED = Promise.resolve()
 
-/** The tested system broke a promise, or the simulation itself failed. */
+/** Thrown when the system under test violates an invariant or the simulation itself fails. */
 export class Violation extends Error {
   readonly checker: string
   readonly atMs: number
@@ -39,7 +39,7 @@ export class World {
   readonly random: Random
   readonly trace: Trace
   readonly coverage = new Coverage()
-  /** Called after each event, when all microtasks are finished. */
+  /** Called after each event, once all microtasks have finished. */
   onSettled: ((node: string) => void) | undefined
   readonly #heap = new EventHeap()
   readonly #hostApiGuard = new HostApiGuard()
@@ -63,7 +63,7 @@ export class World {
     this.trace = new Trace(options.keepTrace ?? 400)
   }
 
-  /** True time since the beginning, ms. The clocks of all nodes derive from it. */
+  /** The virtual time since the start of the run. The clocks of all nodes derive from it. */
   get nowMs(): number {
     return this.#nowMs
   }
@@ -74,7 +74,7 @@ export class World {
     return this.#violation
   }
 
-  /** Calls `run` after `delayMs` (>= 0), unless the process has ended by then or the event was cancelled. */
+  /** Calls `run` after `delayMs` (at least 0), unless the process has exited by then or the event was canceled. */
   after(
     delayMs: number,
     lifetime: ProcessLifetime | undefined,
@@ -83,7 +83,7 @@ export class World {
     detail = '',
     sum = 0
   ): SimEvent {
-    if (!(delayMs >= 0)) throw new Error(`${kind}: delay ${delayMs} ms is not >= 0`)
+    if (!(delayMs >= 0)) throw new Error(`invalid delay ${delayMs} ms for event ${kind}: expected at least 0`)
     const event: SimEvent = {
       atMs: this.#nowMs + delayMs,
       sequence: ++this.#sequence,
@@ -104,7 +104,7 @@ export class World {
     })
   }
 
-  /** Checks `holds` every `everyMs`. Resolves with false after `limitMs`. */
+  /** Polls `holds` every `everyMs`. Resolves with true once it holds, or with false after `limitMs`. */
   async until(holds: () => boolean | Promise<boolean>, limitMs: number, everyMs = 20): Promise<boolean> {
     const endMs = this.#nowMs + limitMs
     while (!(await holds())) {
@@ -127,7 +127,7 @@ export class World {
     this.note('world', 'VIOLATION', `${checker}: ${message.split('\n', 1)[0]!}`)
   }
 
-  /** Runs `main` and its events until `main` settles. Rejects with a Violation, or with the error of `main`. */
+  /** Runs `main` and processes events until it settles. Rejects with a `Violation` or with the error from `main`. */
   async run<T>(main: () => Promise<T>): Promise<T> {
     let outcome: { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: unknown } | undefined
     const restore = this.#catchStrays()
@@ -154,7 +154,7 @@ export class World {
       restore()
     }
     if (this.#violation !== undefined) throw this.#violation
-    if (outcome === undefined) throw new Violation('world', 'nothing is left to happen', this.#nowMs)
+    if (outcome === undefined) throw new Violation('world', 'deadlock: the run has not finished, but no events are pending', this.#nowMs)
     if (!outcome.ok) throw outcome.error
     return outcome.value
   }
@@ -163,7 +163,7 @@ export class World {
     const finish = this.#finish
     this.#finish = undefined
     this.#hostApiGuard.off()
-    // One more turn of the event loop, in which a last unhandled rejection is reported.
+    // Wait for one more event loop iteration, so that Node can report any remaining unhandled rejection.
     if (finish !== undefined) realImmediate(finish)
   }
 
@@ -179,7 +179,7 @@ export class World {
       this.#nowMs = event.atMs
       this.#eventsAtThisTime = 0
     } else if (++this.#eventsAtThisTime > STUCK_EVENTS) {
-      this.fail('world', `${STUCK_EVENTS} events without any time passing, the last one: ${event.kind} ${event.detail}`)
+      this.fail(`virtual time did not advance for ${STUCK_EVENTS} events, last: ${event.kind} ${event.detail}`, `${STUCK_EVENTS} events without any time passing, the last one: ${event.kind} ${event.detail}`)
     }
     const node = event.lifetime?.node ?? ''
     this.#lastNode = node
@@ -215,7 +215,7 @@ export class World {
     return undefined
   }
 
-  /** Unhandled errors end the run instead of the process. */
+  /** Makes unhandled errors fail the run instead of crashing the process. Returns a function that undoes this. */
   #catchStrays(): () => void {
     const caught = ['unhandledRejection', 'uncaughtException'] as const
     const before = caught.map((name) => process.listeners(name as 'uncaughtException'))

@@ -1,5 +1,5 @@
-// A producer whose requests come again and late: after its transaction has ended, and after another instance has taken
-// over its transactional id. None of them may have an effect.
+// A transactional producer that sends duplicate and late requests, after its transaction has completed or another
+// instance has taken over its transactional id. None of these requests may have any effect.
 
 import { WeirError } from '../../src/base/error-code.ts'
 import { topicByName } from '../../src/metadata/image.ts'
@@ -12,11 +12,11 @@ import { MUTUAL_TOPIC } from './mutual-readers.ts'
 import { WALL_EPOCH_MS } from './sim-ports.ts'
 import type { WorkloadDependencies } from './workload-needs.ts'
 
-/** Its name as a client, and its transactional id. */
+/** The client name and transactional id of this producer. */
 export const ZOMBIE = 'zombie'
 const TRANSACTION_MS = 3_000
 const CALL_MS = 2_000
-/** As many batches as a producer may have in flight. */
+/** The maximum number of batches that a producer may have in flight. */
 const WINDOW = 5
 
 interface Producer {
@@ -62,7 +62,7 @@ export class ZombieProducer {
     const second = this.#history.begin(ZOMBIE)
     await this.#write(current, second, 0, 0)
     for (const [what, request] of [
-      ['an end', () => this.#end(former, commit)],
+      ['an EndTransaction request', () => this.#end(former, commit)],
       ['a batch', () => this.#send(former, 0, WINDOW, 'late')],
       ['a batch for another partition', () => this.#send(former, 1, 0, 'late')]
     ] as const) {
@@ -70,23 +70,23 @@ export class ZombieProducer {
       if (!(outcome instanceof Error)) {
         this.#fail(
           isReplaced ? 'T5' : 'T6',
-          `${what} of epoch ${former.producerEpoch} is accepted in epoch ${current.producerEpoch}`
+          `${what} with stale epoch ${former.producerEpoch} was accepted in epoch ${current.producerEpoch}`
         )
       } else if (outcome.name === 'PRODUCER_FENCED') {
-        this.#deps.cluster.world.coverage.reached('a late end of a transaction is refused')
+        this.#deps.cluster.world.coverage.reached('a late request of a completed transaction is rejected')
       }
     }
     await this.#write(current, second, 1, 0)
     await this.#finish(current, second, !commit)
   }
 
-  /** Writes a whole window of batches, and then the oldest one again. */
+  /** Writes `WINDOW` batches, and then checks that a retry of the oldest batch is detected as a duplicate. */
   async #writeWindow(producer: Producer, observed: ObservedTransaction): Promise<void> {
     const offset = await this.#write(producer, observed, 0, 0)
     for (let sequence = 1; sequence < WINDOW; sequence++) await this.#write(producer, observed, 0, sequence)
     const again = await outcomeOf(this.#send(producer, 0, 0, observed.writes[0]!))
     if (again instanceof Error ? again.name === 'OUT_OF_ORDER_SEQUENCE_NUMBER' : again !== offset) {
-      this.#fail('I3', `the batch at ${offset} is sent again, and the answer is ${String(again)}`)
+      this.#fail(`a retry of the batch at offset ${offset} returned ${String(again)}`, `the batch at ${offset} is sent again, and the answer is ${String(again)}`)
     }
   }
 
@@ -114,7 +114,7 @@ export class ZombieProducer {
     })
   }
 
-  /** Resolves with the offset. */
+  /** Sends one transactional batch, and resolves with its offset. */
   async #send(producer: Producer, partition: number, baseSequence: number, value: string): Promise<number> {
     const timestamp = WALL_EPOCH_MS + Math.floor(this.#deps.cluster.world.nowMs)
     const batch = buildBatch([{ key: null, value: Buffer.from(value), headers: [], timestamp }], {
@@ -148,7 +148,7 @@ export class ZombieProducer {
   }
 }
 
-/** The result, or the error of the cluster or the network. */
+/** Resolves with the result, or with the error if it is a cluster or network error. Rethrows any other error. */
 function outcomeOf<T>(call: Promise<T>): Promise<T | Error> {
   return call.catch((error: unknown) => {
     if (error instanceof NetworkError || error instanceof WeirError) return error

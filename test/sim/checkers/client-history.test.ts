@@ -1,5 +1,4 @@
-// The checker of client histories is checked: it reports each broken promise by name, and nothing in 1,000 correct
-// histories.
+// Tests the client history checker. It must report each anomaly by name, and nothing for 1,000 valid histories.
 
 import { expect } from 'chai'
 
@@ -21,7 +20,7 @@ const at = (offset: number, value: string, partition = 0): ConsumedRecord => ({
   headers: []
 })
 
-/** Names of the broken promises that are reported for a history. */
+/** Returns the names of the anomalies that the checker reports for a history. */
 function violations(tell: (history: History) => void): string[] {
   const names = new Set<string>()
   const fail = (_checker: string, what: string) => {
@@ -31,7 +30,7 @@ function violations(tell: (history: History) => void): string[] {
   return [...names]
 }
 
-/** Five records, acknowledged at these offsets (undefined: not answered), and the values in the log at the end. */
+/** Builds a history from the offset of each sent record (undefined if unacknowledged) and the final log content. */
 function story(checkSent: readonly (number | undefined)[], log: readonly string[]) {
   return (history: History): void => {
     for (const [number, offset] of checkSent.entries()) {
@@ -46,7 +45,7 @@ function story(checkSent: readonly (number | undefined)[], log: readonly string[
   }
 }
 
-/** Three records, and what one reader after the other reads. */
+/** Builds a history in which three records are sent, and each reader in turn reads the given offsets and values. */
 function reading(...readers: readonly (readonly (readonly [number, string])[])[]) {
   return (history: History): void => {
     for (const number of [0, 1, 2]) history.send({ topic: 't', partition: 0, producer: 'p', number, acks: 'all' })
@@ -83,9 +82,9 @@ const GOLDEN: Readonly<Record<string, (history: History) => void>> = {
   'changed-value': reading([[0, 'p#0 ...']], [[0, 'p#0 ..,']])
 }
 
-describe('checker of client histories', () => {
+describe('client history checker', () => {
   for (const [name, tell] of Object.entries(GOLDEN)) {
-    // Decreasing offsets of a producer also contradict the log.
+    // Decreasing acknowledged offsets are also inconsistent with the log.
     const also = name === 'nonmonotonic-send' ? ['inconsistent-offsets'] : []
     it(`reports ${name}`, () => {
       expect(violations(tell)).to.have.members([name, ...also])
@@ -106,7 +105,7 @@ describe('checker of client histories', () => {
     expect(violations(read)).to.deep.equal([])
   })
 
-  it('reports a search by time that ends behind the record', () => {
+  it('reports a timestamp lookup that returns an offset after the record', () => {
     const found = (offset: number) =>
       violations((history) => {
         const sent = history.send({ topic: 't', partition: 0, producer: 'p', number: 0, acks: 'all' })
@@ -133,7 +132,7 @@ describe('checker of client histories', () => {
     ).to.deep.equal(['poll-skip'])
   })
 
-  it('reports nothing in 1,000 random histories that keep every promise', () => {
+  it('reports nothing for 1,000 random valid histories', () => {
     const kinds = new Map<string, number>()
     for (let seed = 0; seed < 1_000; seed++) {
       expect(
@@ -143,7 +142,7 @@ describe('checker of client histories', () => {
         `seed ${seed}`
       ).to.deep.equal([])
     }
-    // Every kind of event has occurred often.
+    // Check that the random histories cover every kind of event.
     expect([...kinds.keys()].sort()).to.deep.equal([
       'acknowledged',
       'cut off',
@@ -155,7 +154,7 @@ describe('checker of client histories', () => {
     for (const [kind, times] of kinds) expect(times, kind).to.be.above(500)
   })
 
-  it('agrees with the ledger of the drills', async () => {
+  it('detects the same anomalies through the ledger that the drills use', async () => {
     const ledger = new Ledger(64)
     const sent = Array.from({ length: 6 }, () => ledger.next())
     for (const { number } of sent.slice(0, 5)) {
@@ -181,14 +180,14 @@ describe('checker of client histories', () => {
   })
 })
 
-/** One partition of a correct leader. Records below its high watermark never change, so all that it answers is true. */
+/** Models one partition of a correct cluster, in which records below the high watermark never change. */
 class KeptPromises {
   readonly #history: History
   readonly #random: Random
   readonly #kinds: Map<string, number>
   readonly #log: Sent[] = []
   #highWatermark = 0
-  /** Records that are written but not answered, oldest first. */
+  /** The records that are appended but not yet acknowledged, oldest first. */
   #open: { readonly sent: Sent; readonly offset: number }[] = []
   readonly #readers: { readonly see: (record: ConsumedRecord) => void; next: number }[] = []
 
@@ -248,7 +247,7 @@ class KeptPromises {
     const acks = ([1, 0, 'all', 'all', 'all'] as const)[this.#random.below(5)]!
     const sent = this.#history.send({ topic: 't', partition: 0, producer: `p${number % 3}`, number, acks })
     if (this.#random.below(8) === 0) {
-      this.#history.failed(sent, new Error('refused'))
+      this.#history.failed(sent, new Error('rejected'))
       this.#note('failed, not written')
       return
     }
@@ -262,7 +261,7 @@ class KeptPromises {
     while (this.#open.length > 0 && this.#open[0]!.offset < this.#highWatermark) {
       const { sent, offset } = this.#open.shift()!
       const turn = this.#random.below(6)
-      if (turn === 0) this.#history.failed(sent, new Error('the answer was lost'))
+      if (turn === 0) this.#history.failed(sent, new Error('the response was lost'))
       else {
         this.#history.delivered(sent, { topic: 't', partition: 0, offset: turn === 1 ? -1 : offset, timestamp: 0 })
       }
@@ -271,8 +270,8 @@ class KeptPromises {
   }
 
   /**
-   * The next leader has everything below the high watermark and some of the records above it. The others were never
-   * acknowledged.
+   * Simulates a failover. The new leader has all records below the high watermark and some of the records above it. The
+   * truncated records were never acknowledged.
    */
   #failOver(): void {
     const end = this.#highWatermark + this.#random.below(this.#log.length - this.#highWatermark + 1)

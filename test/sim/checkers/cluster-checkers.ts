@@ -1,4 +1,4 @@
-// Runs all checkers after every event.
+// Runs all invariant checkers after every event.
 
 import type { RaftEnvelope } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
@@ -28,7 +28,7 @@ export class ClusterCheckers {
     const byName = new Map(cluster.nodes.map((node) => [node.name, node]))
     cluster.network.onMessage = (host, path, message) => {
       if (isRepeated(message, cluster.image?.requests)) {
-        cluster.world.coverage.reached('a request is repeated after it was carried out')
+        cluster.world.coverage.reached('a completed request is retried')
       }
       const node = byName.get(host)
       if (node?.kind === 'controller' && path === methods.raft.exchange.path) {
@@ -51,7 +51,7 @@ export class ClusterCheckers {
     }
   }
 
-  /** Nodes that do not have the newest committed metadata; undefined: there are none. */
+  /** A description of the nodes that lag behind the latest committed metadata, or undefined if none do. */
   get behind(): string | undefined {
     const { image, nodes } = this.#cluster
     const late = nodes.flatMap(({ name, broker, controller }) => {
@@ -61,7 +61,7 @@ export class ClusterCheckers {
     return late.length === 0 ? undefined : `${late.join(', ')} of ${image?.offset}`
   }
 
-  /** From now on an election of controllers is a violation. */
+  /** Treats any later controller election as a violation. */
   forbidElections(): void {
     this.#stableTerm = this.#term
   }
@@ -70,11 +70,11 @@ export class ClusterCheckers {
     return Math.max(...this.#cluster.controllers.map(({ controller }) => controller?.driver.raft.term ?? 0))
   }
 
-  /** Runs the checks for the end of a run, when the cluster is at rest. */
+  /** Runs the final checks. The cluster must be idle. */
   checkAtEnd(): void {
     this.#producers.checkAtEnd()
     if (this.#stableTerm !== undefined && this.#term !== this.#stableTerm) {
-      this.#cluster.world.fail('liveness', `controllers were elected in term ${this.#term} although all were well`)
+      this.#cluster.world.fail(`unexpected controller election in term ${this.#term} with no fault active`, `controllers were elected in term ${this.#term} although all were well`)
     }
     for (const node of this.#cluster.nodes) {
       const image = node.broker?.metadata.image ?? node.controller?.controller.image

@@ -1,5 +1,5 @@
-// The complete history of a partition: every record that was ever below its high watermark, including those that
-// compaction, retention or the deletion of the topic have removed since. Readers and writers are checked against it.
+// The complete history of a partition: every record that was ever below its high watermark, including records since
+// removed by compaction, retention or topic deletion. Readers and writers are checked against this history.
 
 export interface LoggedTransaction {
   outcome: 'open' | 'COMMIT' | 'ABORT'
@@ -7,10 +7,10 @@ export interface LoggedTransaction {
 
 export interface LoggedRecord {
   readonly offset: number
-  /** Unique for each write of a client. */
+  /** A unique id that the writing client assigns to the record. */
   readonly id: string
   readonly key: string
-  /** Null in a tombstone. */
+  /** Null for a tombstone. */
   readonly value: string | null
   readonly transaction: LoggedTransaction | undefined
 }
@@ -29,12 +29,12 @@ export function isCommitted({ transaction }: LoggedRecord): boolean {
 export class CommittedLog {
   readonly identity: LogIdentity
   readonly name: string
-  /** By offset, in ascending order. */
+  /** The records keyed by offset, in ascending order. */
   readonly records = new Map<number, LoggedRecord>()
   readonly #byKey = new Map<string, LoggedRecord[]>()
-  /** By producer id. */
+  /** The open transactions, keyed by producer id. */
   readonly #open = new Map<number, LoggedTransaction>()
-  /** The highest log start offset of any replica. Each applies retention by itself. */
+  /** The highest log start offset of any replica. Replicas apply retention independently. */
   startOffset = 0
   endOffset = 0
   isDeleted = false
@@ -48,7 +48,7 @@ export class CommittedLog {
     return this.#open.size > 0
   }
 
-  /** `producerId` is given for a record of a transaction. */
+  /** Appends a record. Pass `producerId` only for a transactional record. */
   append(content: Pick<LoggedRecord, 'id' | 'key' | 'value'>, producerId?: number): void {
     if (producerId !== undefined && !this.#open.has(producerId)) this.#open.set(producerId, { outcome: 'open' })
     const transaction = producerId === undefined ? undefined : this.#open.get(producerId)
@@ -70,13 +70,13 @@ export class CommittedLog {
     return this.#byKey.get(key)?.findLast(isCommitted)
   }
 
-  /** Whether every reader must get the record: it is committed, and nothing was allowed to remove it. */
+  /** Returns true if every reader must receive the record, because it is committed and not eligible for removal. */
   isRequired(record: LoggedRecord): boolean {
     if (!isCommitted(record) || record.offset < this.startOffset) return false
     return !this.identity.mayBeCompacted || (record.value !== null && this.latestCommitted(record.key) === record)
   }
 
-  /** The number of committed records in [from, end), without those before the log start offset. */
+  /** Returns the number of committed records in [from, end), ignoring records before the log start offset. */
   countCommitted(from: number, end: number): number {
     let count = 0
     for (let offset = Math.max(from, this.startOffset); offset < end; offset++) {
@@ -86,7 +86,7 @@ export class CommittedLog {
     return count
   }
 
-  /** The first required record in [from, end). */
+  /** Returns the first record in [from, end) that every reader must receive. */
   firstRequired(from: number, end = this.endOffset): LoggedRecord | undefined {
     for (let offset = Math.max(from, this.startOffset); offset < end; offset++) {
       const record = this.records.get(offset)

@@ -1,4 +1,4 @@
-// The checker of consumer groups is checked: it reports each broken promise by name, and nothing in a correct history.
+// Tests the consumer group checker. It must report each anomaly by name, and nothing for a valid history.
 
 import { expect } from 'chai'
 
@@ -51,7 +51,7 @@ describe('consumer group checker', () => {
     })
   }
 
-  it('takes what may happen: a commit without an answer, and requests that a new generation overtakes', () => {
+  it('accepts an unacknowledged commit, and requests that overlap with a new generation', () => {
     expect(
       violations((history) => {
         const joined = history.joining('a')
@@ -68,7 +68,7 @@ describe('consumer group checker', () => {
     ).to.deep.equal([])
   })
 
-  it('takes a handover of the new protocol, whose answers may cross', () => {
+  it('accepts a partition handover in the consumer protocol when responses arrive out of order', () => {
     expect(
       violations((history) => {
         history.heartbeating('a', [])(['t-0'])

@@ -1,24 +1,24 @@
-// Checks what a consumer group tells its members: the generation, who owns which partition, and what is committed.
-// Members must commit rising offsets, and each partition must belong to the group alone.
+// Checks the generations, partition assignments and committed offsets that a group coordinator returns to members. The
+// checker assumes that members commit increasing offsets and that no other client commits for the group.
 
 export type BrokenGroupPromise =
-  /** Two members own a partition in one generation. */
+  /** Two members own the same partition in the same generation. */
   | 'two-owners'
-  /** A member joined an older generation than the one in force when it asked. */
+  /** A member joined a generation older than the one that was current when it sent its request. */
   | 'old-generation'
-  /** The commit of a member was accepted although a newer generation had begun, or another member had the partition. */
+  /** A commit was accepted although a newer generation had started or another member owned the partition. */
   | 'stale-commit'
-  /** A member got a partition whose owner had not given it up. */
+  /** A partition was assigned to a member before its previous owner released it. */
   | 'early-handover'
-  /** An acknowledged commit is gone. */
+  /** An acknowledged commit was lost. */
   | 'lost-commit'
-  /** An offset that nobody has committed. */
+  /** The coordinator returned an offset that no member committed. */
   | 'phantom-commit'
 
-/** Partition, as `topic-0`, to offset; -1 = nothing is committed. */
+/** Committed offsets, keyed by partition name such as `topic-0`. A value of -1 means no committed offset. */
 export type CommittedOffsets = ReadonlyMap<string, number>
 
-/** When a member asked, and when it got the partition, in the order of events. */
+/** The logical times at which a member sent a heartbeat and received the response that assigned a partition. */
 interface Handover {
   readonly sentAt: number
   readonly gotAt: number
@@ -28,7 +28,7 @@ export class GroupHistory {
   readonly #blame: (promise: BrokenGroupPromise, what: string) => void
   #generation = 0
   readonly #owners = new Map<string, string>()
-  /** In the new protocol: member to partition to when it got it. */
+  /** The current assignments in the consumer protocol, keyed by member and then by partition. */
   readonly #holdings = new Map<string, Map<string, Handover>>()
   #events = 0
   readonly #acknowledged = new Map<string, number>()
@@ -38,7 +38,7 @@ export class GroupHistory {
     this.#blame = blame
   }
 
-  /** The newest generation of which a member has got its partitions; 0 = none. */
+  /** The latest generation in which a member has received an assignment, or 0 if there is none. */
   get generation(): number {
     return this.#generation
   }
@@ -46,12 +46,12 @@ export class GroupHistory {
     return this.#acknowledged
   }
 
-  /** A member asks to join. Call the result with the generation that it joined. */
+  /** Records a join request. Call the returned function with the generation in the response. */
   joining(member: string): (generation: number) => void {
     const before = this.#generation
     return (generation) => {
       if (generation >= before) return
-      this.#blame('old-generation', `${member} joined generation ${generation} when ${before} was in force`)
+      this.#blame(`${member} joined generation ${generation}, but ${before} had already started`, `${member} joined generation ${generation} when ${before} was in force`)
     }
   }
 
@@ -66,8 +66,8 @@ export class GroupHistory {
   }
 
   /**
-   * A member of the new protocol sends a heartbeat, with what it owns. Call the result with what it owns after the
-   * answer; until its next heartbeat it may still use what was taken away.
+   * Records a consumer protocol heartbeat with the partitions that the member owns. Call the returned function with the
+   * assignment in the response. The member may keep using revoked partitions until its next heartbeat.
    */
   heartbeating(member: string, owned: readonly string[]): (assigned: readonly string[]) => void {
     const sentAt = ++this.#events
@@ -81,12 +81,12 @@ export class GroupHistory {
     }
   }
 
-  /** The member has left, or knows that it is no longer in the group. */
+  /** Records that the member has left the group or has learned that it was removed. */
   left(member: string): void {
     this.#holdings.delete(member)
   }
 
-  /** A request that `member` sent at `sentAt` as the owner of `partition` was accepted. */
+  /** Checks an accepted request. Fails if `partition` had moved from `member` to another member before `sentAt`. */
   #checkOwner(promise: BrokenGroupPromise, member: string, partition: string, sentAt: number): void {
     const since = this.#holdings.get(member)?.get(partition)
     if (since === undefined) return
@@ -94,12 +94,15 @@ export class GroupHistory {
       const handover = held.get(partition)
       if (other === member || handover === undefined) continue
       if (handover.sentAt > since.gotAt && handover.gotAt < sentAt) {
-        this.#blame(promise, `${other} got ${partition}, and ${member} is still accepted as its owner`)
+        this.#blame(promise, `${partition} was assigned to ${other}, but ${member} is still accepted as its owner`)
       }
     }
   }
 
-  /** A member asks to commit, without a generation in the new protocol. Call the result when that is acknowledged. */
+  /**
+   * Records an offset commit request. `generation` is undefined in the consumer protocol. Call the returned function
+   * when the commit is acknowledged.
+   */
   committing(member: string, generation: number | undefined, offsets: CommittedOffsets): () => void {
     const inForce = this.#generation
     const sentAt = ++this.#events
@@ -107,13 +110,13 @@ export class GroupHistory {
     return () => {
       for (const partition of offsets.keys()) this.#checkOwner('stale-commit', member, partition, sentAt)
       if (generation !== undefined && generation < inForce) {
-        this.#blame('stale-commit', `${member} committed in generation ${generation} when ${inForce} was in force`)
+        this.#blame(`${member} committed in generation ${generation} after ${inForce} had started`, `${member} committed in generation ${generation} when ${inForce} was in force`)
       }
       for (const [partition, offset] of offsets) raise(this.#acknowledged, partition, offset)
     }
   }
 
-  /** Somebody asks for committed offsets. Call the result with the answer. */
+  /** Records an offset fetch request. Call the returned function with the offsets in the response. */
   fetching(member: string): (offsets: CommittedOffsets) => void {
     const acknowledged = new Map(this.#acknowledged)
     return (offsets) => {
@@ -121,9 +124,9 @@ export class GroupHistory {
         const least = acknowledged.get(partition) ?? -1
         const most = this.#attempted.get(partition) ?? -1
         if (offset < least) {
-          this.#blame('lost-commit', `${member} is told ${offset} for ${partition}, ${least} was acknowledged`)
+          this.#blame(`${member} fetched offset ${offset} for ${partition}, but ${least} was acknowledged`, `${member} is told ${offset} for ${partition}, ${least} was acknowledged`)
         } else if (offset > most) {
-          this.#blame('phantom-commit', `${member} is told ${offset} for ${partition}, nobody committed past ${most}`)
+          this.#blame(`${member} fetched offset ${offset} for ${partition}, but the highest commit is ${most}`, `${member} is told ${offset} for ${partition}, nobody committed past ${most}`)
         }
       }
     }

@@ -1,10 +1,13 @@
-// The checker of compacted topics, with one history for each broken rule.
+// Tests the compacted topic checker with one history for each invariant violation.
 
 import { expect } from 'chai'
 
 import { KeyedHistory } from './keyed-history.ts'
 
-/** Writes `a1 a- b1`, one record each from offset 0 on, and reads what is given: offsets by slot. */
+/**
+ * Returns the violations for a history. `writes` lists one record per offset: `a1` is a value of key a, `a-` a
+ * tombstone, `a?` a failed write and `a…` a pending write. `found` holds the last offset read for each key.
+ */
 function complaints(writes: string, found: Readonly<Record<string, number>>, end: number, seesDeletions = true) {
   const said: string[] = []
   const history = new KeyedHistory((what) => {
@@ -25,26 +28,26 @@ describe('keyed history', () => {
     expect(complaints('a1 b1 a-', { 'k0.0': 2, 'k1.0': 1 }, 3)).to.deep.equal([])
   })
 
-  it('reports a value that is missing, or an older one in its place', () => {
+  it('reports a missing or stale value', () => {
     expect(complaints('a1 b1', { 'k0.0': 0 }, 2)).to.deep.equal([
-      'a reader up to 2 found nothing of key k1.0, and not the value at 1'
+      'key k1.0: expected the value at offset 1, but a read up to offset 2 found nothing'
     ])
     expect(complaints('a1 a2', { 'k0.0': 0 }, 2)).to.deep.equal([
-      'a reader up to 2 found the record at 0 as the last one of key k0.0, and not the value at 1'
+      'key k0.0: expected the value at offset 1, but a read up to offset 2 found the record at offset 0'
     ])
   })
 
-  it('lets deletions go, but not before a reader of the old value has seen them', () => {
+  it('accepts a removed tombstone unless a fast reader saw the old value and missed the tombstone', () => {
     expect(complaints('a1 a- b1', { 'k1.0': 2 }, 3)).to.deep.equal([])
     expect(complaints('a1 a- b1', { 'k0.0': 0, 'k1.0': 2 }, 3, false), 'a slow reader').to.deep.equal([])
     expect(complaints('a1 a- b1', { 'k0.0': 0, 'k1.0': 2 }, 3)).to.deep.equal([
-      'a reader up to 3 found the record at 0 as the last one of key k0.0, and not the deletion at 1'
+      'key k0.0: expected the tombstone at offset 1, but a read up to offset 3 found the record at offset 0'
     ])
   })
 
-  it('does not judge a key with a later write that may be in the log', () => {
-    expect(complaints('a1 b1 a…', { 'k1.0': 1 }, 2), 'under way').to.deep.equal([])
-    expect(complaints('a1 b1 a2', { 'k1.0': 1 }, 2), 'behind the reader').to.deep.equal([])
-    expect(complaints('a1 a? a1', { 'k0.1': 2 }, 3), 'failed: the next write has another key').to.deep.equal([])
+  it('skips a key with a later write that may be in the log', () => {
+    expect(complaints('a1 b1 a…', { 'k1.0': 1 }, 2), 'write in flight').to.deep.equal([])
+    expect(complaints('a1 b1 a2', { 'k1.0': 1 }, 2), 'write after the last offset read').to.deep.equal([])
+    expect(complaints('a1 a? a1', { 'k0.1': 2 }, 3), 'failed write retires its key').to.deep.equal([])
   })
 })

@@ -1,33 +1,33 @@
-// What was written to a compacted topic by key, and whether a reader of the whole topic ends with that state.
+// Records the writes to a compacted topic, and checks that a reader of the whole topic sees the last value of each key.
 
 export const COMPACTED_TOPIC = 'kept'
 
-/** The name of every topic of the simulator that is ever compacted begins with `COMPACTED_TOPIC`. */
+/** Returns true if the topic can be compacted. In the simulator, such topic names start with `COMPACTED_TOPIC`. */
 export function mayBeCompacted(topic: string): boolean {
   return topic.startsWith(COMPACTED_TOPIC)
 }
 
-/** One write of a key. Each key has one write at a time, with a number that grows. */
+/** One write of a key. Each key has at most one write in flight, and its writes are numbered in order. */
 export interface Write {
   readonly key: string
   readonly number: number
   readonly isDeletion: boolean
-  /** Undefined until it is acknowledged, and when it failed. */
+  /** The acknowledged offset, or undefined if the write is pending or has failed. */
   offset: number | undefined
 }
 
-/** What a reader found from the start of the topic up to `end`. */
+/** The result of reading the topic from its start up to `end`. */
 export interface Reading {
-  /** Offset of the last record of each key. */
+  /** The offset of the last record of each key. */
   readonly found: Map<string, number>
-  /** Offset after the last record that it read. */
+  /** The offset after the last record that was read. */
   end: number
 }
 
 export class KeyedHistory {
   readonly #fail: (what: string) => void
   readonly #writes = new Map<string, Write[]>()
-  /** By slot: how often its key was replaced by another one. */
+  /** The number of times that the key of each writer slot has been retired. */
   readonly #generations = new Map<number, number>()
 
   constructor(fail: (what: string) => void) {
@@ -47,24 +47,24 @@ export class KeyedHistory {
     written.offset = offset
   }
 
-  /** The key is never written again: its slot gets another one. */
+  /** Ensures that the key is never written again. Later writes of the same slot use a new key. */
   retire({ key }: Write): void {
     const [slot, generation] = key.slice(1).split('.').map(Number)
     this.#generations.set(slot!, generation! + 1)
   }
 
-  /** `seesDeletions`: the reader took less than delete.retention.ms. */
+  /** Checks a read. Set `seesDeletions` if it took less than delete.retention.ms, so it cannot miss a tombstone. */
   check({ end, found }: Reading, seesDeletions: boolean): void {
     for (const [key, writes] of this.#writes) {
       const last = writes.at(-1)!
-      // A later write, which the reader has not reached, may have replaced what it should have found.
+      // Skip the key if its last write is beyond the read, because compaction may have removed the earlier records.
       if (last.offset === undefined || last.offset >= end) continue
       const offset = found.get(key)
       if (offset === last.offset) continue
       if (last.isDeletion && (offset === undefined || !seesDeletions)) continue
-      const read = offset === undefined ? 'nothing' : `the record at ${offset} as the last one`
-      const wanted = `${last.isDeletion ? 'deletion' : 'value'} at ${last.offset}`
-      this.#fail(`a reader up to ${end} found ${read} of key ${key}, and not the ${wanted}`)
+      const read = offset === undefined ? 'nothing' : `the record at offset ${offset}`
+      const expected = `${last.isDeletion ? 'tombstone' : 'value'} at offset ${last.offset}`
+      this.#fail(`key ${key}: expected the ${expected}, but a read up to offset ${end} found ${read}`)
     }
   }
 }

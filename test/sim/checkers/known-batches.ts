@@ -1,5 +1,5 @@
-// Compares the batches that the replicas of one partition have on disk. An offset and an epoch identify one batch,
-// epochs do not decrease within a log, and all replicas agree below the high watermark.
+// Compares the batches on the disks of a partition's replicas. An offset and a leader epoch must identify one batch,
+// epochs must not decrease within a log, and all replicas must be identical below the high watermark.
 
 import { checkBatch, partitionLeaderEpoch } from '../../../src/records/batch.ts'
 import { crc32c } from '../../../src/records/crc32c.ts'
@@ -11,7 +11,7 @@ interface Batch {
   readonly next: number
   readonly epoch: number
   readonly sum: number
-  /** The replica that has it. */
+  /** The name of the replica from which the batch was read. */
   readonly from: string
 }
 
@@ -19,9 +19,9 @@ const EPOCHS = 2 ** 20
 
 export class KnownBatches {
   readonly #fail: (what: string) => void
-  /** Every batch that was ever in any log, by offset and epoch. */
+  /** Every batch that was ever in any replica's log, keyed by offset and epoch. */
   readonly #written = new Map<number, Batch>()
-  /** Every batch that was ever below a high watermark, by offset. */
+  /** Every batch that was ever below a high watermark, keyed by offset. */
   readonly #committed = new Map<number, Batch>()
 
   constructor(fail: (what: string) => void) {
@@ -35,7 +35,7 @@ export class KnownBatches {
     if (known === undefined) this.#written.set(key, batch)
     else if (known.sum !== batch.sum) {
       this.#fail(
-        `${who}: the batch at ${batch.base} of epoch ${batch.epoch} differs from the one that ${known.from} has`
+        `${who}: the batch at offset ${batch.base} in epoch ${batch.epoch} differs from the batch on ${known.from}`
       )
     }
   }
@@ -46,23 +46,23 @@ export class KnownBatches {
     if (known === undefined) this.#committed.set(batch.base, batch)
     else if (known.sum !== batch.sum || known.next !== batch.next) {
       this.#fail(
-        `${who}: the batch at ${batch.base} (up to ${batch.next}) differs from the one that ${known.from} ` +
-          `had below its high watermark (up to ${known.next})`
+        `${who}: the batch at offset ${batch.base} (next offset ${batch.next}) differs from the committed batch ` +
+          `on ${known.from} (next offset ${known.next})`
       )
     }
   }
 }
 
-/** Reads the log of one replica as it grows, from one start of its broker to the next. */
+/** Incrementally reads the log of one replica. Each restart of the broker gets a new reader. */
 export class ReplicaLogReader {
   readonly #who: string
   readonly #walk: LogScanner
   readonly #knownBatches: KnownBatches
   readonly #fail: (what: string) => void
-  /** Batches that are not below the high watermark yet. */
+  /** The batches that are not yet below the high watermark. */
   #uncommitted: Batch[] = []
   #epoch = -1
-  /** The checksums of batches are only verified at the first reading: recovery has just read the log. */
+  /** True until the first read has finished. Checksums are verified only in that read, which follows log recovery. */
   #isFirst = true
 
   constructor(who: string, disk: DiskView, dir: string, knownBatches: KnownBatches, fail: (what: string) => void) {
@@ -73,8 +73,8 @@ export class ReplicaLogReader {
   }
 
   /**
-   * Reads new batches up to the log end. Batches below `highWatermark` must be equal on all replicas, unless the
-   * partition is lossy. Batches before `start` are deleted, though still on disk, and are not compared.
+   * Reads new batches up to the log end offset. Batches below `highWatermark` must be identical on all replicas, unless
+   * the partition is lossy. Batches before `start` are logically deleted and are not compared.
    */
   advance(
     {
@@ -106,23 +106,23 @@ export class ReplicaLogReader {
 
   #take({ bytes, base, next }: BatchView): void {
     const unsound = this.#isFirst ? checkBatch(bytes, 0, bytes.length) : undefined
-    if (unsound !== undefined) this.#fail(`${this.#who}: restarted with a batch at ${base} that is damaged: ${unsound}`)
+    if (unsound !== undefined) this.#fail(`${this.#who}: restarted with a corrupt batch at offset ${base}: ${unsound}`)
     const batch = { base, next, epoch: partitionLeaderEpoch(bytes), sum: crc32c(bytes), from: this.#who }
     if (batch.epoch < this.#epoch) {
-      this.#fail(`${this.#who}: the batch at ${base} is of epoch ${batch.epoch}, the one before it of ${this.#epoch}`)
+      this.#fail(`${this.#who}: the leader epoch decreased from ${this.#epoch} to ${batch.epoch} at offset ${base}`)
     }
     this.#epoch = batch.epoch
     this.#knownBatches.addWritten(batch)
     this.#uncommitted.push(batch)
   }
 
-  /** After a start the files must contain whole batches up to the log end, and nothing else. */
+  /** Checks that after recovery the files contain complete batches up to the log end offset and nothing else. */
   #recovered(end: number): void {
     this.#isFirst = false
     const { next, rest } = this.#walk
     if (next === end && rest === 0) return
     this.#fail(
-      `${this.#who}: restarted with a log up to ${end}, its files have batches up to ${next} and ${rest} bytes`
+      `${this.#who}: restarted with log end offset ${end}, but its files end at ${next} with ${rest} trailing bytes`
     )
   }
 }

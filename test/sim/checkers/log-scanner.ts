@@ -1,5 +1,5 @@
-// Reads the batches of a partition directory on a simulated disk. It continues where it stopped, or starts again when
-// bytes have changed.
+// Incrementally reads the batches in a partition directory on a simulated disk. The scan restarts from the beginning if
+// existing bytes have changed.
 
 import { baseOffset, batchBytes, lastOffset } from '../../../src/records/batch.ts'
 import { isPreallocation } from '../../../src/records/preallocation.ts'
@@ -7,7 +7,7 @@ import { allocate } from '../slab.ts'
 import type { DiskView, FileView } from './observed-cluster.ts'
 
 const HEADER_BYTES = 61
-/** Shared by all scanners: none uses it after it has called a visitor. */
+/** A scratch buffer shared by all scanners. This is safe because no scanner reads it after invoking a callback. */
 const header = allocate(HEADER_BYTES)
 
 export interface BatchView {
@@ -25,7 +25,7 @@ export class LogScanner {
   #path = ''
   #changes = -1
   #position = 0
-  /** Offset behind the last batch read. */
+  /** The offset after the last batch that was read. */
   next = 0
 
   constructor(disk: DiskView, dir: string, durableOnly: boolean) {
@@ -34,7 +34,7 @@ export class LogScanner {
     this.#durableOnly = durableOnly
   }
 
-  /** Reads all whole batches that end at or before `limit`. */
+  /** Reads all complete batches that end at or before `limit`. */
   advance(limit: number, visit?: (batch: BatchView) => void): void {
     if (this.isStale) this.#restart()
     while (this.next < limit && this.#file !== undefined) {
@@ -43,14 +43,14 @@ export class LogScanner {
     }
   }
 
-  /** Bytes behind the last batch read, in its file; 0 when they are preallocation. */
+  /** The number of bytes after the last batch read in the current file, or 0 if they are preallocated space. */
   get rest(): number {
     const rest = new Uint8Array((this.#file?.size ?? 0) - this.#position)
     this.#file?.read(rest, this.#position)
     return isPreallocation(rest, this.#position + rest.length) ? 0 : rest.length
   }
 
-  /** Bytes that were read may have changed, so the next call starts again. */
+  /** True if bytes that were already read may have changed, in which case `advance` restarts the scan. */
   get isStale(): boolean {
     return (
       this.#file === undefined || this.#file.changes !== this.#changes || this.#disk.peek(this.#path) !== this.#file
@@ -93,7 +93,7 @@ export class LogScanner {
   #walkFile(limit: number, visit?: (batch: BatchView) => void): void {
     const file = this.#file!
     const end = this.#durableOnly ? file.durableSize : file.size
-    // A batch behind the limit may be torn, and its offset is not covered by the checksum.
+    // Do not read the header of a batch past the limit: it may be torn, and the checksum does not cover its offset.
     while (this.next < limit && this.#position + HEADER_BYTES <= end) {
       file.read(header, this.#position)
       const size = batchBytes(header)

@@ -1,4 +1,4 @@
-// Checks the committed metadata: brokers, topics and partitions, and their changes from one image to the next.
+// Checks the brokers, topics and partitions in the committed metadata, and their changes between images.
 
 import type { MetadataImage, PartitionImage } from '../../../src/metadata/image.ts'
 import type { RareState } from '../coverage.ts'
@@ -19,7 +19,7 @@ export class MetadataSanity {
     const previous = this.#image
     if (next === undefined || next === previous || next.offset <= (previous?.offset ?? -1)) return
     this.#image = next
-    if (next.nextProducerId < (previous?.nextProducerId ?? 0)) this.#fail('producer ids are assigned again')
+    if (next.nextProducerId < (previous?.nextProducerId ?? 0)) this.#fail('the next producer id decreased, so producer ids are reused')
     if (next.brokers !== previous?.brokers) this.#checkBrokers(previous, next)
     if (next.brokers !== previous?.brokers || next.topics !== previous.topics) this.#checkMembers(previous, next)
     if (next.topics === previous?.topics) return
@@ -29,7 +29,7 @@ export class MetadataSanity {
       if (before === undefined) this.#made(id, topic.name)
       topic.partitions.forEach((partition, index) => {
         this.#check(`${topic.name}-${index}`, before?.partitions[index], partition)
-        // Between images that are further apart the ISR may have grown and shrunk.
+        // Check only consecutive images, because the ISR may have expanded and shrunk in between.
         if (next.offset === (previous?.offset ?? -1) + 1) {
           this.#checkElection(`${topic.name}-${index}`, before?.partitions[index], partition)
         }
@@ -37,22 +37,22 @@ export class MetadataSanity {
     }
   }
 
-  /** M9: a broker epoch belongs to one incarnation. P11: a new incarnation is in no ISR before it has caught up. */
+  /** Checks that each broker incarnation has its own epoch (M9), and that a restarted broker leaves the ISR (P11). */
   #checkBrokers(previous: MetadataImage | undefined, next: MetadataImage): void {
     for (const [id, { epoch, incarnationId }] of next.brokers) {
       const before = previous?.brokers.get(id)
       if (before === undefined || (before.epoch === epoch && before.incarnationId === incarnationId)) continue
-      if (epoch < before.epoch) this.#fail(`the epoch of broker ${id} fell`)
+      if (epoch < before.epoch) this.#fail(`the epoch of broker ${id} decreased`)
       if (epoch === before.epoch) this.#fail(`two incarnations of broker ${id} have epoch ${epoch}`)
       if (next.offset !== previous!.offset + 1) continue
       for (const { name, partitions } of next.topics.values()) {
         if (!partitions.some(({ isr }) => isr.includes(id) && isr.length > 1)) continue
-        this.#fail(`broker ${id} started again and is in an ISR of ${name}, in which there are others`)
+        this.#fail(`broker ${id} restarted but is still in an ISR of ${name} that has other members`)
       }
     }
   }
 
-  /** M8: fencing a broker moves its leaderships in the same change. It may stay in an ISR, but cannot join one. */
+  /** Checks that a fenced broker leads no partition and joins no ISR (M8). It may remain in an ISR. */
   #checkMembers(previous: MetadataImage | undefined, { brokers, offset, topics }: MetadataImage): void {
     const before = previous?.offset === offset - 1 ? previous.topics : topics
     for (const [id, { fenced }] of brokers) {
@@ -64,7 +64,7 @@ export class MetadataSanity {
         )
         if (held < 0) continue
         this.#fail(
-          `broker ${id} is fenced; ${name}-${held} has leader ${partitions[held]!.leader} and ISR ` +
+          `broker ${id} is fenced, but ${name}-${held} has leader ${partitions[held]!.leader} and ISR ` +
             partitions[held]!.isr.join()
         )
       }
@@ -72,8 +72,8 @@ export class MetadataSanity {
   }
 
   #made(id: string, name: string): void {
-    if (this.#ids.has(id)) this.#fail(`topic id ${id} is used again, for ${name}`)
-    if (this.#names.has(name)) this.#reached('a topic is created again')
+    if (this.#ids.has(id)) this.#fail(`topic id ${id} is reused for topic ${name}`)
+    if (this.#names.has(name)) this.#reached('a topic is re-created')
     this.#ids.add(id)
     this.#names.add(name)
   }
@@ -82,19 +82,19 @@ export class MetadataSanity {
     if (before === now) return
     if (now.isr.length === 0) this.#fail(`${name} has an empty ISR`)
     if (!now.isr.every((id) => now.replicas.includes(id))) {
-      this.#fail(`${name}: ISR ${now.isr.join(',')} is no part of replicas ${now.replicas.join(',')}`)
+      this.#fail(`${name}: ISR ${now.isr.join(',')} is not a subset of replicas ${now.replicas.join(',')}`)
     }
     if (now.leader !== -1 && !now.isr.includes(now.leader)) {
       this.#fail(`${name}: leader ${now.leader} is not in ISR ${now.isr.join(',')}`)
     }
     if (before === undefined) return
-    if (now.leaderEpoch < before.leaderEpoch) this.#fail(`${name}: the leader epoch fell`)
-    // Another controller has an equal image as another object.
+    if (now.leaderEpoch < before.leaderEpoch) this.#fail(`${name}: the leader epoch decreased`)
+    // Compare by value, because an image from another controller holds equal partitions as different objects.
     if (now.partitionEpoch <= before.partitionEpoch && JSON.stringify(before) !== JSON.stringify(now)) {
       this.#fail(`${name}: changed without a new partition epoch: ${JSON.stringify(before)} → ${JSON.stringify(now)}`)
     }
     if (now.leader !== before.leader && now.leaderEpoch === before.leaderEpoch && now.leader !== -1) {
-      this.#fail(`${name}: leader ${before.leader} became ${now.leader} within leader epoch ${now.leaderEpoch}`)
+      this.#fail(`${name}: the leader changed from ${before.leader} to ${now.leader} within epoch ${now.leaderEpoch}`)
     }
   }
 
@@ -103,7 +103,7 @@ export class MetadataSanity {
     const left = !before.replicas.every((id) => now.replicas.includes(id))
     if (left) this.#reached('a replica is removed from a partition')
     if (left && now.leaderEpoch === before.leaderEpoch) {
-      this.#fail(`${name}: a replica was removed within the leader epoch`)
+      this.#fail(`${name}: a replica was removed without a leader epoch bump`)
     }
     if (now.leader === before.leader) return
     if (now.leader === -1) this.#reached('a partition has no leader')
@@ -111,7 +111,7 @@ export class MetadataSanity {
     else if (before.isr.length === 2) this.#reached('a leader is elected from an ISR of two')
     // The last change of a reassignment adds the new replica to the ISR and removes the old ones.
     if (now.leader !== -1 && !left && !now.leaderRecovering && !before.isr.includes(now.leader)) {
-      this.#fail(`${name}: ${now.leader} leads and was not in ISR ${before.isr.join(',')}`)
+      this.#fail(`${name}: broker ${now.leader} was elected leader from outside ISR ${before.isr.join(',')}`)
     }
   }
 

@@ -1,6 +1,6 @@
-// A model of a partition on three brokers, without any production code of the protocol. It produces the histories for
-// testing the checkers of replication and metadata. Its methods never break a promise; tests do so by changing its
-// fields.
+// A model of one partition on three brokers, independent of the production replication code. It generates histories for
+// testing the replication and metadata checkers. Its methods preserve all invariants, and tests violate them by
+// modifying fields directly.
 
 import type { TopicConfig } from '../../../src/config/keys.ts'
 import { EMPTY_IMAGE, type MetadataImage, type PartitionImage } from '../../../src/metadata/image.ts'
@@ -19,7 +19,7 @@ type Writable<T> = { -readonly [K in keyof T]: T[K] }
 type ModelReplica = Omit<Writable<Replica>, 'leader' | 'log'> & {
   readonly leader: Writable<NonNullable<Replica['leader']>>
   readonly log: Writable<Replica['log']>
-  /** Log end offset at the beginning of its leadership. */
+  /** The log end offset at the start of the current leader epoch. */
   epochStart: number
 }
 
@@ -33,7 +33,7 @@ export class ModelBroker implements BrokerNode {
   readonly broker: NonNullable<BrokerNode['broker']>
   startCount = 1
   replica: ModelReplica
-  /** As leader: what each follower has acknowledged in this epoch. */
+  /** The offset that each follower has acknowledged in this epoch. Used only on the leader. */
   readonly acked = new Map<number, { readonly id: number; readonly ackOffset: number }>()
 
   constructor(id: number, image: PartitionImage) {
@@ -94,7 +94,7 @@ export class ModelBroker implements BrokerNode {
 }
 
 export class ModelPartition implements ObservedCluster {
-  /** `checker: message`, oldest first. */
+  /** The reported violations, formatted as `checker: message`, oldest first. */
   readonly violations: string[] = []
   readonly world: ObservedCluster['world'] = {
     coverage: new Coverage(),
@@ -126,7 +126,7 @@ export class ModelPartition implements ObservedCluster {
     return this.image.topics.get(TOPIC.id)!.partitions[0]!
   }
 
-  /** The controller commits a change of the partition. */
+  /** Commits a change to the partition, as the controller would. */
   commit(change: Partial<PartitionImage>): void {
     const { state } = this
     this.image = imageOf(this.image.offset + 1, { ...state, partitionEpoch: state.partitionEpoch + 1, ...change })
@@ -137,8 +137,8 @@ export class ModelPartition implements ObservedCluster {
   }
 
   /**
-   * A leader proposes to add a follower that has caught up to the ISR; the next call commits it. Returns whether it was
-   * committed.
+   * Proposes adding a caught-up follower to the ISR, or commits the proposal of the previous call. Returns true if a
+   * proposal was committed.
    */
   grow({ id, acked, replica }: ModelBroker): boolean {
     const { state } = this
@@ -156,7 +156,7 @@ export class ModelPartition implements ObservedCluster {
     return false
   }
 
-  /** A broker restarts after a power loss. It leaves the ISR first, unless it is the only member. */
+  /** Restarts a broker after a power loss. The broker first leaves the ISR, unless it is the only member. */
   restart(broker: ModelBroker, random: Random): void {
     const { isr, leader } = this.state
     const others = isr.filter((member) => member !== broker.id)
@@ -168,9 +168,7 @@ export class ModelPartition implements ObservedCluster {
     broker.losePower(random)
   }
 
-  /**
-   * A broker applies the newest image. A follower truncates what its new leader does not have; returns whether it did.
-   */
+  /** Applies the latest image on a broker. A follower truncates any divergent records. Returns true if it truncated. */
   learn(broker: ModelBroker): boolean {
     const { state } = this
     const { replica } = broker
@@ -196,7 +194,7 @@ export class ModelPartition implements ObservedCluster {
     leader.write(batch(leader.end, leader.replica.leaderEpoch, ++this.#written))
   }
 
-  /** A follower of the leader's epoch acknowledges what it has flushed, and appends the leader's next batch. */
+  /** Simulates one follower fetch, which acknowledges the flushed offset and appends the leader's next batch. */
   fetch(follower: ModelBroker): void {
     const leader = this.brokers.find(
       ({ replica }) => replica.role === 'leader' && replica.leaderEpoch === follower.replica.leaderEpoch
@@ -208,7 +206,9 @@ export class ModelPartition implements ObservedCluster {
     log.highWatermark = Math.max(log.highWatermark, Math.min(leader.replica.log.highWatermark, follower.end))
   }
 
-  /** A leader advances its high watermark to what the whole maximal ISR has acknowledged. Returns whether it moved. */
+  /**
+   * Advances the high watermark to the offset that the whole maximal ISR has acknowledged. Returns true if it moved.
+   */
   advanceHighWatermark({ id, acked, replica }: ModelBroker): boolean {
     const {
       log,

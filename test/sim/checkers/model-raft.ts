@@ -1,5 +1,5 @@
-// A model of Raft voters, by the rules of the paper and without any production code of the protocol. It produces the
-// histories for testing the two checkers of Raft. Its methods never break a rule; tests do so by changing its fields.
+// A model of Raft voters that follows the paper and is independent of the production code. It generates histories for
+// testing both Raft checkers. Its methods preserve all invariants, and tests violate them by modifying fields directly.
 
 import {
   plainMessage,
@@ -68,7 +68,7 @@ export class ModelVoter implements ControllerNode, Watched {
     return this.#durable.get(String(STATE_KEY))
   }
 
-  /** Writes to the store, not yet durably. */
+  /** Writes entries to the store without syncing them. */
   store(entries: readonly LogEntry[]): void {
     if (entries.length > 0) this.log = [...this.log.slice(0, entries[0]!.index - 1), ...entries]
     for (const entry of entries) {
@@ -95,7 +95,7 @@ export class ModelVoter implements ControllerNode, Watched {
 }
 
 export class ModelRaft implements ObservedCluster {
-  /** Violations that the checker of the cluster reports. The oracle of the Raft simulator throws instead. */
+  /** The violations that the cluster checkers have reported. `RaftOracle` throws instead of reporting here. */
   readonly violations: string[] = []
   readonly world: ObservedCluster['world'] = {
     coverage: new Coverage(),
@@ -138,7 +138,7 @@ export class ModelRaft implements ObservedCluster {
     this.oracle.leaves(from, message)
   }
 
-  /** Enters a term as a follower, with this vote. */
+  /** Makes the voter a follower in `term` and persists `vote`. */
   follow(voter: ModelVoter, term: number, vote: number): void {
     if (term > voter.hardState.term || vote !== voter.hardState.vote) {
       this.save(voter, { hardState: { term, vote, commit: voter.status.commit } })
@@ -147,7 +147,7 @@ export class ModelRaft implements ObservedCluster {
     this.check(voter)
   }
 
-  /** Asks `others` for their votes, and becomes leader with a majority. */
+  /** Requests votes from `others`. Returns true if the candidate wins a majority and becomes leader. */
   campaign(candidate: ModelVoter, others: readonly ModelVoter[]): boolean {
     const term = candidate.hardState.term + 1
     this.follow(candidate, term, candidate.id)
@@ -175,7 +175,7 @@ export class ModelRaft implements ObservedCluster {
     this.check(leader)
   }
 
-  /** A follower appends up to `count` new entries of the leader and acknowledges them. */
+  /** Appends up to `count` of the leader's entries on a follower, which then acknowledges them. */
   replicate(leader: ModelVoter, follower: ModelVoter, count: number): boolean {
     const { term, commit } = leader.status
     if (follower.hardState.term > term) return false
@@ -191,7 +191,7 @@ export class ModelRaft implements ObservedCluster {
     return true
   }
 
-  /** Commits the entries of the leader's own term that a majority has. */
+  /** Commits the entries of the leader's current term that are stored on a majority. */
   commit(leader: ModelVoter): boolean {
     const { term, commit } = leader.status
     const holders = (index: number) => this.controllers.filter(({ log }) => log[index - 1]?.term === term).length

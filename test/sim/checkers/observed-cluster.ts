@@ -1,4 +1,4 @@
-// What the checkers read of a cluster. The simulated cluster provides it, and so do the models that test the checkers.
+// The read-only view of a cluster that the checkers use. Both the simulated cluster and the test models implement it.
 
 import type { Partition } from '../../../broker/replica/partition.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
@@ -11,23 +11,23 @@ export interface ObservedCluster {
   }
   readonly controllers: readonly ControllerNode[]
   readonly brokers: readonly BrokerNode[]
-  /** The newest committed image that any controller has ever applied. */
+  /** The latest committed image that any controller has applied. */
   readonly image: MetadataImage | undefined
 }
 
 interface Node {
   readonly name: string
   readonly id: number
-  /** Data directory. */
+  /** The data directory. */
   readonly dir: string
-  /** Number of processes so far. */
+  /** The number of times that the node has been started. */
   readonly startCount: number
 }
 
 export interface ControllerNode extends Node {
-  /** It has lost its disks once. What it acknowledged before may still count. */
+  /** True if the node's disks were ever wiped. Its earlier acknowledgments may still count toward a quorum. */
   readonly emptied: boolean
-  /** Undefined while no process runs. */
+  /** Undefined while the node is down. */
   readonly controller:
     | {
         readonly controller: { readonly image: MetadataImage }
@@ -47,7 +47,7 @@ export interface BrokerNode extends Node {
         readonly metadata: { readonly image: MetadataImage }
       }
     | undefined
-  /** Texts of all warnings and errors that it has logged, without their fields. */
+  /** The messages of all warnings and errors that the node has logged, without their fields. */
   readonly loggedProblems: ReadonlySet<string>
   readonly disk: DiskView & { readonly isFaulty: boolean; readonly hasLostWrites: boolean }
 }
@@ -63,7 +63,7 @@ export type Replica = Pick<
   readonly leader:
     | {
         readonly proposedIsr: readonly number[] | undefined
-        /** By broker id: what the leader knows of its followers in its epoch. */
+        /** The state of each follower in the current leader epoch, keyed by broker id. */
         readonly followers: ReadonlyMap<number, { readonly id: number; readonly ackOffset: number }>
       }
     | undefined

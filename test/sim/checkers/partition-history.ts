@@ -1,4 +1,4 @@
-// What is known of one partition over all replicas and restarts, and what is durable on their disks.
+// Tracks the state of each partition across all replicas and restarts, and checks what is durable on the disks.
 
 import { mayBeCompacted } from './keyed-history.ts'
 import { KnownBatches } from './known-batches.ts'
@@ -6,28 +6,28 @@ import { LogScanner } from './log-scanner.ts'
 import type { BrokerNode, Replica, ObservedCluster } from './observed-cluster.ts'
 
 export interface PartitionHistory {
-  /** By leader epoch: the leader, and its log end offset when the epoch began. */
+  /** The leader of each epoch and its log end offset at the start of the epoch, keyed by leader epoch. */
   readonly leaders: Map<number, { readonly name: string; readonly startOffset: number }>
-  /** By broker id: the newest leader epoch in which it has been a follower. */
+  /** The latest leader epoch in which each broker was a follower, keyed by broker id. */
   readonly followed: Map<number, number>
-  /** By broker id: the flushed offset, which its log must still reach after a restart. */
+  /** The flushed offset of each replica, keyed by broker id. The log must still reach it after a restart. */
   readonly kept: Map<number, number>
-  /** Brokers that were removed from the replicas. Their logs were deleted, whatever was flushed. */
+  /** The brokers that were removed from the replica set. Their logs were deleted, including flushed records. */
   readonly gone: Set<number>
   readonly knownBatches: KnownBatches
-  /** By broker id: reads the part of its log that is durable. */
+  /** The scanners that read the durable part of each replica's log, keyed by broker id. */
   readonly durable: Map<number, LogScanner>
-  /** Highest high watermark of any leader that the committed metadata names. */
+  /** The maximum high watermark of any leader that was current according to the committed metadata. */
   committedHighWatermark: number
-  /** Highest high watermark of any broker that believed to lead: consumers may have read up to it. */
+  /** The maximum high watermark of any leader, including deposed leaders. Consumers may have read up to it. */
   visibleHighWatermark: number
-  /** Acknowledged records may be lost, after an unclean election or lost writes. Such a loss must be logged. */
+  /** True if an unclean election or lost writes may have dropped acknowledged records. Brokers must log such a loss. */
   isLossy: boolean
 }
 
 export class PartitionHistories {
   readonly #cluster: ObservedCluster
-  /** By topic id, then by partition. */
+  /** The histories, keyed by topic id and indexed by partition. */
   readonly #histories = new Map<string, PartitionHistory[]>()
 
   constructor(cluster: ObservedCluster) {
@@ -62,7 +62,7 @@ export class PartitionHistories {
     return history
   }
 
-  /** Checks that the disk has the log up to `offset` durably. Records that were deleted at its start do not matter. */
+  /** Checks that the log is durable on the broker's disk up to `offset`, ignoring records before the log start. */
   checkDurable(
     node: BrokerNode,
     partition: Pick<Replica, 'topicId' | 'topic' | 'index'>,
@@ -70,7 +70,7 @@ export class PartitionHistories {
     says: string
   ): void {
     const { topic, index } = partition
-    // Its files are replaced, and its batches change. `KeyedHistory` says whether records are missing.
+    // Compaction rewrites files and batches, so `KeyedHistory` checks compacted topics for missing records instead.
     if (node.disk.isFaulty || node.disk.hasLostWrites || mayBeCompacted(topic)) return
     const scanners = this.of(partition).durable
     let durable = scanners.get(node.id)
@@ -80,7 +80,7 @@ export class PartitionHistories {
     }
     durable.advance(offset)
     if (durable.next >= offset) return
-    this.fail(`${node.name} ${says} ${topic}-${index} up to ${offset}, its disk has ${durable.next} for certain`)
+    this.fail(`${node.name} ${says} ${topic}-${index} up to ${offset}, but its log is durable only up to ${durable.next}`)
   }
 }
 

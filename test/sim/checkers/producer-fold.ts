@@ -1,5 +1,5 @@
-// Works out from the batches of one log what its broker must know of producers and transactions, and checks the order
-// of their epochs and sequences on the way.
+// Derives the expected producer and transaction state from the batches of one log, and checks that producer epochs and
+// sequence numbers are in order.
 
 import type { PartitionLog } from '../../../broker/log/partition-log.ts'
 
@@ -8,7 +8,7 @@ export interface ProducerBatch {
   readonly epoch: number
   readonly base: number
   readonly next: number
-  /** Of its first record; -1 in markers, and in what coordinators write. */
+  /** The sequence number of the first record, or -1 for markers and for batches written by a coordinator. */
   readonly sequence: number
   readonly kind: 'idempotent' | 'transactional' | 'COMMIT' | 'ABORT'
 }
@@ -21,7 +21,7 @@ export type ProducerKnowledge = Pick<PartitionLog, 'highWatermark' | 'lastStable
   >[]
 }
 
-/** `marker` is Infinity while it is open. */
+/** The offset range of one transaction. `marker` is Infinity while the transaction is open. */
 interface Span {
   readonly producerId: number
   readonly first: number
@@ -37,7 +37,7 @@ interface Producer {
 export class ProducerFold {
   readonly #fail: (what: string) => void
   readonly #producers = new Map<number, Producer>()
-  /** In the order of their first offsets. */
+  /** All transactions, ordered by first offset. */
   readonly #spans: Span[] = []
 
   constructor(fail: (what: string) => void) {
@@ -46,9 +46,9 @@ export class ProducerFold {
 
   take({ base, epoch, kind, next, producerId, sequence }: ProducerBatch): void {
     const fail = (rule: string, what: string) => {
-      this.#fail(`${rule}: producer ${producerId} at ${base} ${what}`)
+      this.#fail(`${rule}: producer ${producerId} at offset ${base} ${what}`)
     }
-    // The first batch of a producer may have any sequence.
+    // The first batch of a producer may have any sequence number.
     const known = this.#producers.get(producerId) ?? {
       epoch,
       lastSequence: Math.max(sequence - 1, -1),
@@ -73,10 +73,10 @@ export class ProducerFold {
     known.lastSequence = sequence + next - base - 1
   }
 
-  /** Call it when all batches of the log were taken. */
+  /** Compares the derived state with the broker's state. Call it only after all batches of the log have been added. */
   compare(log: ProducerKnowledge): void {
     const active = new Map(log.activeProducers.map((one) => [one.producerId, one]))
-    if (active.size > this.#producers.size) this.#fail('I4: the broker knows producers that are not in the log')
+    if (active.size > this.#producers.size) this.#fail('I4: the broker has state for producers that are not in the log')
     for (const [id, { epoch, lastSequence, open }] of this.#producers) {
       const [known, first] = [active.get(id), open?.first ?? -1]
       if (
@@ -85,17 +85,17 @@ export class ProducerFold {
         known.currentTxnStartOffset !== first
       ) {
         this.#fail(
-          `I4: producer ${id} has epoch ${epoch}, sequence ${lastSequence} and a transaction from ${first}; ` +
-            `the broker knows ${JSON.stringify(known)}`
+          `I4: the log gives producer ${id} epoch ${epoch}, sequence ${lastSequence} and transaction start ${first}, ` +
+            `but the broker has ${JSON.stringify(known)}`
         )
       }
     }
     const { aborted, highWatermark, lastStableOffset } = log
     const stable = Math.min(highWatermark, this.#spans.find(({ marker }) => marker >= highWatermark)?.first ?? Infinity)
-    if (lastStableOffset !== stable) this.#fail(`T3: the last stable offset is ${lastStableOffset}, not ${stable}`)
+    if (lastStableOffset !== stable) this.#fail(`T3: the last stable offset is ${lastStableOffset}, expected ${stable}`)
     for (const { first, isAborted, producerId } of this.#spans) {
       if (aborted.within(first, first + 1).some((one) => one.producerId === producerId) === isAborted) continue
-      this.#fail(`T9: a fetch at ${first} is told that its transaction is ${isAborted ? 'not ' : ''}aborted`)
+      this.#fail(`T9: the transaction at offset ${first} is wrongly reported as ${isAborted ? 'not ' : ''}aborted`)
     }
   }
 }

@@ -1,4 +1,4 @@
-// Reads the log of every leader as it grows, for the checkers of producers and transactions.
+// Incrementally reads the log of every leader, and passes its batches to the producer and transaction checkers.
 
 import type { Partition } from '../../../broker/replica/partition.ts'
 import { transactionCodec } from '../../../broker/transaction/transaction-record-codec.ts'
@@ -12,7 +12,7 @@ import { logDir } from './partition-history.ts'
 import { ProducerFold, type ProducerBatch } from './producer-fold.ts'
 import { TransactionDecisions } from './transaction-decisions.ts'
 
-/** One leader in one epoch. */
+/** The scan state for the log of one leader in one epoch. */
 interface Reading {
   readonly leaderEpoch: number
   readonly scanner: LogScanner
@@ -28,7 +28,7 @@ export class ProducerLogs {
     this.#fail('', what)
   })
 
-  /** `lossy`: the logs that may have lost acknowledged records. */
+  /** `lossy` holds the names of the partitions that may have lost acknowledged records. */
   constructor(world: ObservedCluster['world'], lossy: ReadonlySet<string>) {
     this.#world = world
     this.#lossy = lossy
@@ -37,7 +37,7 @@ export class ProducerLogs {
   check(node: BrokerNode, partitions: Iterable<Partition>): void {
     for (const partition of partitions) {
       const { log, role, topic } = partition
-      // A broker rightly knows more than what is left after a deletion or a compaction.
+      // Skip trimmed and compacted logs, because their producer state includes batches that are no longer on disk.
       if (role === 'leader' && !log.offline && log.logStartOffset === 0 && !mayBeCompacted(topic)) {
         this.#read(node, partition)
       }
@@ -75,7 +75,7 @@ export class ProducerLogs {
       fold.take(batch)
       this.#decisions.appended(name, batch)
     })
-    // Until a repair is over such a log takes no batch, and holds readers of committed records back.
+    // The producer state is incomplete during a repair, when the log rejects batches and blocks read_committed readers.
     if (scanner.next === log.logEndOffset && log.hasCompleteProducerState) fold.compare(log)
   }
 
@@ -86,7 +86,7 @@ export class ProducerLogs {
     }
   }
 
-  /** Nothing is promised after a loss in `log`, or in that of a coordinator. */
+  /** Reports a violation, unless `log` or a transaction coordinator's log may have lost records. */
   #fail(log: string, what: string): void {
     if ([...this.#lossy].some((one) => one === log || one.startsWith(TRANSACTIONS_TOPIC))) return
     this.#world.fail('producers', what)

@@ -1,4 +1,4 @@
-// The checkers of producers and transactions in logs, with one history for each broken rule.
+// Tests the producer and transaction checkers with one history for each invariant violation.
 
 import { expect } from 'chai'
 
@@ -8,7 +8,7 @@ import { TransactionDecisions } from './transaction-decisions.ts'
 const KINDS = { i: 'idempotent', t: 'transactional', c: 'COMMIT', a: 'ABORT' } as const
 const STATUSES = { o: 'Ongoing', c: 'PrepareCommit', a: 'PrepareAbort' } as const
 
-/** `t00 t01 c1`: kind, epoch and sequence of batches of producer 7, one record each. */
+/** Parses text such as `t00 t01 c1` into single-record batches of producer 7. Each word is kind, epoch, sequence. */
 const batchesOf = (text: string) =>
   text.split(' ').map(
     ([kind, epoch, sequence], base): ProducerBatch => ({
@@ -21,7 +21,7 @@ const batchesOf = (text: string) =>
     })
   )
 
-/** The numbers of the rules that `run` reports. */
+/** Returns the comma-separated ids of the invariants that `run` reports as violated. */
 function broken(run: (fail: (what: string) => void) => void): string {
   const rules: string[] = []
   run((what) => {
@@ -37,7 +37,7 @@ const inLog = (text: string, known?: ProducerKnowledge) =>
     if (known !== undefined) fold.compare(known)
   })
 
-/** `states`: status and epoch of the records of the coordinator, which all name t-0. */
+/** Checks batches against coordinator records for t-0. Each word of `states` is a status and an epoch. */
 const beside = (states: string, text: string, log = 't-0') =>
   broken((fail) => {
     const decisions = new TransactionDecisions(fail)
@@ -53,8 +53,8 @@ const beside = (states: string, text: string, log = 't-0') =>
     decisions.checkAtEnd()
   })
 
-describe('transactions of the old protocol', () => {
-  /** `states`: status and start time of the decisions of the coordinator, all in epoch 0. */
+describe('transactions without KIP-890 epoch bumps', () => {
+  /** Checks batches against coordinator decisions in epoch 0. Each word of `states` is a status and a start time. */
   const sharing = (states: string, text: string) =>
     broken((fail) => {
       const decisions = new TransactionDecisions(fail)
@@ -72,12 +72,12 @@ describe('transactions of the old protocol', () => {
       decisions.checkAtEnd()
     })
 
-  it('may share an epoch, but each has one decision, and each marker needs one', () => {
+  it('may share an epoch, but each must have one decision and each marker must match a decision', () => {
     expect([sharing('c1 a2', 'c0 a0'), sharing('c1 a1', 'c0'), sharing('c1', 'a0')]).to.deep.equal(['', 'T4', 'T4'])
   })
 })
 
-describe('the checkers of producers', () => {
+describe('producer checkers', () => {
   const LOG = 't00 a1 t10 c2 t20'
   const producer = { producerId: 7, producerEpoch: 2, lastSequence: 0, currentTxnStartOffset: 4 }
   const first = [{ producerId: 7, firstOffset: 0, lastOffset: 1, lastStableOffset: 2 }]
@@ -90,7 +90,7 @@ describe('the checkers of producers', () => {
       ...other
     })
 
-  it('accept logs that keep the rules', () => {
+  it('accept valid logs', () => {
     expect([
       inLog('i03 i04 i10'),
       knowing({}),
@@ -100,24 +100,24 @@ describe('the checkers of producers', () => {
   })
 
   for (const [rule, title, run] of [
-    ['I1', 'a batch that is there twice', () => inLog('i00 i01 i01')],
-    ['I2', 'a gap', () => inLog('i00 i02')],
-    ['I2', 'an epoch without its first batch', () => inLog('i00 i11')],
-    ['I4', 'a forgotten producer', () => knowing({ activeProducers: [] })],
+    ['a duplicate batch', 'a batch that is there twice', () => inLog('i00 i01 i01')],
+    ['a sequence gap', 'a gap', () => inLog('i00 i02')],
+    ['an epoch that does not start at sequence 0', 'an epoch without its first batch', () => inLog('i00 i11')],
+    ['a producer that is missing from the state', 'a forgotten producer', () => knowing({ activeProducers: [] })],
     [
       'I4',
       'a producer that is not in the log',
       () => knowing({ activeProducers: [producer, { ...producer, producerId: 8 }] })
     ],
     ['I4', 'a sequence that is not in the log', () => knowing({ activeProducers: [{ ...producer, lastSequence: 1 }] })],
-    ['I5', 'a batch of a former epoch', () => inLog('t00 a1 t00')],
-    ['T3', 'a stable offset behind an open transaction', () => knowing({ lastStableOffset: 5 })],
-    ['T3', 'a marker that counts before it is replicated', () => knowing({ highWatermark: 3, lastStableOffset: 3 })],
-    ['T4', 'two decisions', () => beside('o0 c1 a1', 't00')],
-    ['T4', 'a marker against the decision', () => beside('o0 a1', 't00 c1')],
+    ['a batch with a stale epoch', 'a batch of a former epoch', () => inLog('t00 a1 t00')],
+    ['a last stable offset past an open transaction', 'a stable offset behind an open transaction', () => knowing({ lastStableOffset: 5 })],
+    ['a marker that takes effect before it is replicated', 'a marker that counts before it is replicated', () => knowing({ highWatermark: 3, lastStableOffset: 3 })],
+    ['conflicting decisions', 'two decisions', () => beside('o0 c1 a1', 't00')],
+    ['a marker that contradicts the decision', 'a marker against the decision', () => beside('o0 a1', 't00 c1')],
     ['T4', 'a marker without a decision', () => beside('o0', 't00 c1')],
     ['T6', 'two transactions without a marker between them', () => inLog('t00 t10')],
-    ['T9', 'an aborted transaction that readers are not told', () => knowing({ aborted: { within: () => [] } })],
+    ['an aborted transaction that fetches do not list', 'an aborted transaction that readers are not told', () => knowing({ aborted: { within: () => [] } })],
     ['T10', 'a batch in a partition that was never added', () => beside('o0', 't00', 't-1')]
   ] as const)
     it(`report ${title} (${rule})`, () => {

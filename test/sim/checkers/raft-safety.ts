@@ -1,4 +1,5 @@
-// Checks the controllers' Raft: one leader in a term, terms and commits that never decrease, one committed history.
+// Checks Raft safety on the controllers: one leader per term, monotonic terms and commit indexes, and one committed
+// log.
 
 import type { HardState } from '../../../controller/raft/types.ts'
 import { decodeEntry, decodeState, entryKey, STATE_KEY } from '../../../controller/store/log-codec.ts'
@@ -20,7 +21,7 @@ interface Durable {
 const NOTHING: Durable = { hardState: { term: 0, vote: 0, commit: 0 }, lastIndex: 0 }
 
 export class RaftSafety {
-  /** Decoded states, cached because the same bytes are read again and again. */
+  /** A cache of decoded state records, because the same bytes are read after every event. */
   readonly #decoded = new WeakMap<Uint8Array, Durable>()
   readonly #cluster: ObservedCluster
   readonly #leaders = new Map<number, string>()
@@ -39,37 +40,37 @@ export class RaftSafety {
     const seen = this.#seenOf(node)
     if (seen.startCount !== node.startCount) {
       seen.startCount = node.startCount
-      // A term that no other node has heard of need not be durable.
+      // A term that was never sent to another node need not be durable, so the term may decrease across a restart.
       seen.term = 0
       seen.commit = 0
       seen.checkedTo = 0
     }
-    if (term < seen.term) this.#fail(`the term of ${node.name} fell from ${seen.term} to ${term}`)
+    if (term < seen.term) this.#fail(`the term of ${node.name} decreased from ${seen.term} to ${term}`)
     if (role === 'leader') {
       if (!this.#leaders.has(term)) this.#begins(node, term)
       const leader = this.#leaders.get(term)!
-      if (leader !== node.name) this.#fail(`${leader} and ${node.name} both lead term ${term}`)
+      if (leader !== node.name) this.#fail(`${leader} and ${node.name} are both leader in term ${term}`)
     }
-    if (commit < seen.commit) this.#fail(`the commit of ${node.name} fell from ${seen.commit} to ${commit}`)
+    if (commit < seen.commit) this.#fail(`the commit index of ${node.name} decreased from ${seen.commit} to ${commit}`)
     if (role === 'leader' && commit > seen.commit) this.#checkCommit(node, commit)
     seen.term = term
     seen.commit = commit
-    // All applied entries are on this disk, or covered by a snapshot on it.
+    // Every applied entry is either in this node's log or covered by its snapshot.
     const applied = inside.controller.image.offset
     if (seen.checkedTo < applied) this.#compareLog(node, seen, applied)
   }
 
   #begins(node: ControllerNode, term: number): void {
     const { coverage } = this.#cluster.world
-    if (term > 1 && !this.#leaders.has(term - 1)) coverage.reached('a term passes without a leader')
+    if (term > 1 && !this.#leaders.has(term - 1)) coverage.reached('a term ends without an elected leader')
     const others = this.#cluster.controllers.filter((other) => other !== node)
     if (others.some((other) => other.controller?.driver.raft.role === 'leader')) {
-      coverage.reached('two controllers believe that they lead')
+      coverage.reached('two controllers act as leader at the same time')
     }
     this.#leaders.set(term, node.name)
   }
 
-  /** A controller sends messages to another. What it grants or acknowledges must be durable on its disk (R2). */
+  /** Checks that the votes and acknowledgments that a controller sends are durable on its disk (R2). */
   checkSent(node: ControllerNode, { messages }: RaftEnvelope): void {
     for (const { kind, to, term, index, reject } of messages) {
       if (reject) continue
@@ -77,7 +78,7 @@ export class RaftSafety {
       else if (kind === 'append-reply') {
         const { lastIndex } = this.#durable(node)
         if (lastIndex < index) {
-          this.#fail(`${node.name} acknowledges entry ${index}, its disk has ${lastIndex} for certain`)
+          this.#fail(`${node.name} acknowledged entry ${index}, but its last durable entry is ${lastIndex}`)
         }
       }
     }
@@ -87,17 +88,17 @@ export class RaftSafety {
     const { hardState } = this.#durable(node)
     if (hardState.term > term || (hardState.term === term && hardState.vote === to)) return
     this.#fail(
-      `${node.name} grants ${to} its vote in term ${term}, its disk has vote ${hardState.vote} in term ` +
-        `${hardState.term} for certain`
+      `${node.name} voted for ${to} in term ${term}, but its durable vote is for ${hardState.vote} in term ` +
+        String(hardState.term)
     )
   }
 
-  /** What a leader commits must be durable on a majority. */
+  /** Checks that the entries that a leader commits are durable on a majority. */
   #checkCommit(node: ControllerNode, commit: number): void {
     const having = this.#cluster.controllers.filter((one) => one.emptied || this.#durable(one).lastIndex >= commit)
     if (having.length * 2 > this.#cluster.controllers.length) return
     const names = having.map(({ name }) => name).join(', ')
-    this.#fail(`${node.name} commits ${commit}, which is durable on ${names} only`)
+    this.#fail(`${node.name} committed entry ${commit}, which is durable only on ${names}`)
   }
 
   #durable(node: ControllerNode): Durable {
@@ -117,7 +118,7 @@ export class RaftSafety {
     // Entries before the first index are about to be deleted.
     const first = state.ok ? state.value.firstIndex : 1
     if (first > seen.checkedTo + 1 && seen.checkedTo > 0) {
-      this.#cluster.world.coverage.reached('a controller continues from the snapshot of another')
+      this.#cluster.world.coverage.reached('a controller installs a snapshot from the leader')
     }
     for (let index = Math.max(first, seen.checkedTo + 1); index <= applied; index++) {
       const value = node.stores.peek(`${node.dir}/meta`, entryKey(index))
@@ -126,7 +127,7 @@ export class RaftSafety {
       this.#committed.set(index, known)
       if (Buffer.compare(known.value, value) === 0) continue
       this.#fail(
-        `${node.name} has ${show(index, value)}, ${known.by} had ${show(index, known.value)} committed ` +
+        `${node.name} has ${show(index, value)}, but ${known.by} committed ${show(index, known.value)} ` +
           `(applied ${applied}, ${state.ok ? JSON.stringify(state.value) : state.fault.message})`
       )
     }
@@ -149,12 +150,12 @@ export class RaftSafety {
 
 function show(index: number, value: Uint8Array): string {
   const entry = decodeEntry(index, value)
-  if (!entry.ok) return `entry ${index}, damaged`
+  if (!entry.ok) return `corrupt entry ${index}`
   const {
     value: {
       entry: { term, data },
       previousTerm
     }
   } = entry
-  return `entry ${index} of term ${term} after ${previousTerm} with ${data.length} bytes`
+  return `entry ${index} (term ${term}, previous term ${previousTerm}, ${data.length} bytes)`
 }

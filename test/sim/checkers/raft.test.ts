@@ -1,5 +1,5 @@
-// The two checkers of Raft are checked, that of the cluster and the oracle of the Raft simulator. They report each
-// broken rule, and nothing in 1,000 correct histories.
+// Tests both Raft checkers: `RaftSafety` of the cluster simulator and `RaftOracle` of the Raft simulator. They must
+// report each violation, and nothing for 1,000 valid histories.
 
 import { expect } from 'chai'
 
@@ -14,7 +14,7 @@ interface Scene {
   readonly voters: readonly [ModelVoter, ModelVoter, ModelVoter]
 }
 
-/** Voter 1 leads term 1. Two entries are committed everywhere; only the leader has the third. */
+/** Returns a cluster led by voter 1 in term 1. Two entries are committed, and only the leader has the third. */
 function settled(): Scene {
   const raft = new ModelRaft()
   const [one, two, three] = raft.controllers as Scene['voters']
@@ -39,15 +39,16 @@ function settled(): Scene {
 const entry = (index: number, term: number): LogEntry => ({ index, term, data: dataOf(1_000 + index, 3) })
 
 /**
- * How a rule is broken, and what the cluster's checker and the oracle report. Undefined: it does not check this rule.
+ * Each case has a function that violates an invariant, followed by the expected messages of the cluster checker and of
+ * the oracle. A message is undefined if that checker does not cover the invariant.
  */
 const GOLDEN: Readonly<Record<string, readonly [(scene: Scene) => void, RegExp | undefined, RegExp | undefined]>> = {
   'two leaders in a term': [
     ({ voters: [, two] }) => {
       two.status = { ...two.status, role: 'leader' }
     },
-    /c1 and c2 both lead term 1/,
-    /R1: nodes 1 and 2 lead in term 1/
+    /c1 and c2 are both leader in term 1/,
+    /R1: nodes 1 and 2 are both leader in term 1/
   ],
   'a leader without a majority': [
     ({ raft, voters: [, two] }) => {
@@ -55,9 +56,9 @@ const GOLDEN: Readonly<Record<string, readonly [(scene: Scene) => void, RegExp |
       two.status = { ...two.status, role: 'leader' }
     },
     undefined,
-    /R1: node 2 leads in term 2 with the votes of 2/
+    /R1: node 2 became leader in term 2 with votes only from 2/
   ],
-  'a vote for two': [
+  'two votes in one term': [
     ({ raft, voters: [, , three] }) => {
       raft.follow(three, 2, 2)
       raft.send(three, plainMessage('vote-reply', 3, 2, 2))
@@ -71,44 +72,44 @@ const GOLDEN: Readonly<Record<string, readonly [(scene: Scene) => void, RegExp |
     ({ raft, voters: [, , three] }) => {
       raft.send(three, plainMessage('vote-reply', 3, 2, 2))
     },
-    /c3 grants 2 its vote in term 2, its disk has vote 1 in term 1/,
+    /c3 voted for 2 in term 2, but its durable vote is for 1 in term 1/,
     /R2: 3→2 vote-reply .* with term 1 on disk/
   ],
-  'an acknowledgement of what is not on disk': [
+  'an acknowledgment of an entry that is not on disk': [
     ({ raft, voters: [one, two] }) => {
       two.store([one.log[2]!])
       raft.send(two, plainMessage('append-reply', 2, 1, 1, { index: 3 }))
     },
-    /c2 acknowledges entry 3, its disk has 2 for certain/,
+    /c2 acknowledged entry 3, but its last durable entry is 2/,
     /R2: 2→1 append-reply .* entries up to 2/
   ],
   'a commit without a majority': [
     ({ voters: [one] }) => {
       one.status = { ...one.status, commit: 3 }
     },
-    /c1 commits 3, which is durable on c1 only/,
-    /R2, R8: node 1 of term 1 committed 3, which 1 voters have/
+    /c1 committed entry 3, which is durable only on c1/,
+    /R2, R8: node 1 committed index 3 in term 1, but it is on only 1 voters/
   ],
   'a commit index that decreases': [
     ({ voters: [one] }) => {
       one.status = { ...one.status, commit: 1 }
     },
-    /the commit of c1 fell from 2 to 1/,
-    /R7: node 1 went from commit 2/
+    /the commit index of c1 decreased from 2 to 1/,
+    /R7: node 1 regressed from commit 2/
   ],
   'a term that decreases': [
     ({ voters: [one] }) => {
       one.status = { ...one.status, term: 0 }
     },
-    /the term of c1 fell from 1 to 0/,
-    /R9: node 1 is in term 0, its disk in 1/
+    /the term of c1 decreased from 1 to 0/,
+    /R9: node 1 is in term 0, below its persisted term 1/
   ],
   'different committed entries': [
     ({ voters: [, , three] }) => {
       three.startCount++
       three.store([entry(1, 1), entry(2, 1)])
     },
-    /c3 has entry 2 of term 1 .*, c1 had|c3 has entry 1 of term 1 .*, c1 had/,
+    /c3 has entry [12] \(term 1, .*, but c1 committed/,
     undefined
   ],
   'an overwritten committed entry': [
@@ -118,7 +119,7 @@ const GOLDEN: Readonly<Record<string, readonly [(scene: Scene) => void, RegExp |
     undefined,
     /R5: node 2 overwrites 2\/1, which is committed/
   ],
-  'two entries of one index and term': [
+  'different entries with the same index and term': [
     ({ raft, voters: [, two] }) => {
       raft.save(two, { entries: [entry(3, 1)] })
     },
@@ -130,7 +131,7 @@ const GOLDEN: Readonly<Record<string, readonly [(scene: Scene) => void, RegExp |
       raft.save(one, { entries: [entry(3, 1)] })
     },
     undefined,
-    /R6: leader 1 overwrites 3 of 3/
+    /R6: leader 1 overwrites its own log at index 3 \(last index 3\)/
   ],
   'a leader that lacks a committed entry': [
     ({ raft, voters: [one, two, three] }) => {
@@ -152,13 +153,13 @@ const GOLDEN: Readonly<Record<string, readonly [(scene: Scene) => void, RegExp |
     undefined,
     /R7: node 1 applies 2 after 2/
   ],
-  'a store that forgot its vote': [
+  'a store that lost its vote': [
     ({ raft, voters: [, two] }) => {
       two.hardState = { ...two.hardState, vote: 0 }
       raft.restart(two)
     },
     undefined,
-    /R2: node 2 came back with term 1, vote 0, last 2\/1, it had promised term 1, vote 1/
+    /R2: node 2 restarted with term 1, vote 0, last 2\/1, but had persisted term 1, vote 1/
   ],
   'a store that lost an entry': [
     ({ raft, voters: [, two] }) => {
@@ -166,7 +167,7 @@ const GOLDEN: Readonly<Record<string, readonly [(scene: Scene) => void, RegExp |
       raft.restart(two)
     },
     undefined,
-    /R2: node 2 came back with term 1, vote 1, last 1\/1/
+    /R2: node 2 restarted with term 1, vote 1, last 1\/1/
   ],
   'a message after a failed write': [
     ({ raft, voters: [, two] }) => {
@@ -176,7 +177,7 @@ const GOLDEN: Readonly<Record<string, readonly [(scene: Scene) => void, RegExp |
     undefined,
     /R13/
   ],
-  'an acknowledgement of a non-voting store': [
+  'an acknowledgment from a non-voting store': [
     ({ raft, voters: [, two] }) => {
       two.promised.voterState = { ...two.promised.voterState, canVote: false }
       raft.send(two, plainMessage('append-reply', 2, 1, 1, { index: 2 }))
@@ -184,7 +185,7 @@ const GOLDEN: Readonly<Record<string, readonly [(scene: Scene) => void, RegExp |
     undefined,
     /R14/
   ],
-  'a snapshot of what was never committed': [
+  'a snapshot of uncommitted entries': [
     ({ raft, voters: [, two] }) => {
       raft.save(two, { snapshot: { index: 3, term: 1, data: new Uint8Array(0) } })
     },
@@ -203,19 +204,19 @@ const GOLDEN: Readonly<Record<string, readonly [(scene: Scene) => void, RegExp |
       raft.images.check(one, one.image, true)
       raft.images.check(two, { ...two.image, nextProducerId: 7 }, true)
     },
-    /c2 has another image at offset 2 than others had/,
+    /the metadata image of c2 at offset 2 differs from other nodes/,
     undefined
   ],
   'a metadata offset that decreases': [
     ({ raft, voters: [one] }) => {
       raft.images.check(one, { ...one.image, offset: 1 })
     },
-    /the metadata of c1 fell from offset 2 to 1/,
+    /the metadata offset of c1 decreased from 2 to 1/,
     undefined
   ]
 }
 
-describe('checkers of Raft', () => {
+describe('Raft checkers', () => {
   for (const [name, [breakRule, ofCluster, ofCore]] of Object.entries(GOLDEN)) {
     it(`reports ${name}`, () => {
       const scene = settled()
@@ -236,7 +237,7 @@ describe('checkers of Raft', () => {
     })
   }
 
-  it('reports nothing in 1,000 random histories that keep every rule', () => {
+  it('reports nothing for 1,000 random valid histories', () => {
     const reached = { elections: 0, commits: 0, overwritten: 0, restarts: 0 }
     for (let seed = 0; seed < 1_000; seed++) {
       const raft = new ModelRaft()
@@ -247,7 +248,7 @@ describe('checkers of Raft', () => {
   })
 })
 
-/** Makes 300 random moves. Deposed leaders go on until they hear of a new term. */
+/** Runs 300 random steps. A deposed leader keeps acting as leader until it sees a newer term. */
 function makeRandomMoves(raft: ModelRaft, random: Random, reached: Record<string, number>): void {
   const note = (what: string) => {
     reached[what]!++

@@ -1,4 +1,4 @@
-// Checks what one reader, or one consumer group as a whole, is given against the history of the partitions.
+// Checks the records delivered to one reader, or to a whole consumer group, against the partition histories.
 
 import { isCommitted, type CommittedLog, type LoggedRecord } from './committed-log.ts'
 
@@ -12,7 +12,7 @@ export interface ReadingRules {
   readonly delivery: 'exactly-once' | 'at-least-once' | 'at-most-once'
 }
 
-/** A reading begins at the start of every partition, also in topics and partitions that are created later. */
+/** Expects the reader to start at the beginning of every partition, including partitions created later. */
 export class Reading {
   readonly #name: string
   readonly #logs: readonly CommittedLog[]
@@ -21,7 +21,7 @@ export class Reading {
   readonly #positions = new Map<CommittedLog, number>()
   readonly #delivered = new Set<LoggedRecord>()
 
-  /** `logs` grows as partitions are created. */
+  /** `logs` is a live array to which the caller adds new partitions. */
   constructor(name: string, logs: readonly CommittedLog[], rules: ReadingRules, fail: (what: string) => void) {
     this.#name = name
     this.#logs = logs
@@ -31,14 +31,14 @@ export class Reading {
 
   see(read: ReadRecord): void {
     const { id, key, offset, partition, topic, value } = read
-    // A retry may have written the record to a deleted topic and to its successor, at the same offset.
+    // A retry may have written the record at the same offset to both a deleted topic and the re-created topic.
     const candidates = this.#logs.filter(({ identity, records }) => {
       const record = identity.topic === topic && identity.partition === partition ? records.get(offset) : undefined
       return record?.id === id && record.key === key && record.value === value
     })
     if (candidates.length === 0) {
       return this.#fail(
-        `W3: ${this.#name} got a record that was never replicated: ${id} at ${topic}-${partition}@` + String(offset)
+        `W3: ${this.#name} received a record that was never replicated: ${id} at ${topic}-${partition}@` + String(offset)
       )
     }
     const problems = candidates.map((log) => this.#take(log, log.records.get(offset)!, candidates.length > 1))
@@ -49,18 +49,18 @@ export class Reading {
     const { delivery, isolation } = this.#rules
     const what = `${record.id} at ${log.name}@${record.offset}`
     if (isolation === 'read_committed' && !isCommitted(record)) {
-      return `W3: ${this.#name} got a record whose transaction is ${record.transaction!.outcome}: ${what}`
+      return `W3: ${this.#name} received a record whose transaction is ${record.transaction!.outcome}: ${what}`
     }
     const isRepeated =
       delivery === 'at-most-once'
         ? this.#delivered.has(record)
         : delivery === 'exactly-once' && record.offset < this.#position(log)
-    if (isRepeated && !mayRepeat) return `W5: ${this.#name} got a record twice or out of order: ${what}`
+    if (isRepeated && !mayRepeat) return `W5: ${this.#name} received a record twice or out of order: ${what}`
     if (delivery === 'at-most-once') this.#delivered.add(record)
     return this.#moveTo(log, record.offset, record.offset + 1)
   }
 
-  /** The reader has moved past everything before `offset`, for example past batches that it has discarded. */
+  /** Records that the reader's position has advanced to `offset`, for example by skipping aborted batches. */
   reach(log: CommittedLog, offset: number): void {
     const problem = this.#moveTo(log, offset, offset)
     if (problem !== undefined) this.#fail(problem)
@@ -83,22 +83,24 @@ export class Reading {
     return this.#rules.delivery === 'at-most-once' ? undefined : log.firstRequired(this.#position(log), end)
   }
 
-  /** Describes a record of these topics that the reader has yet to get; undefined when there is none. */
+  /**
+   * Describes a required record in `topics` that the reader has not received, or returns undefined if there is none.
+   */
   unread(topics: readonly string[]): string | undefined {
     for (const log of this.#logs) {
       const record = log.isDeleted || !topics.includes(log.identity.topic) ? undefined : this.#firstUnread(log)
-      if (record !== undefined) return `${this.#name} lacks ${record.id} at ${log.name}@${record.offset}`
+      if (record !== undefined) return `${this.#name} has not received ${record.id} at ${log.name}@${record.offset}`
     }
     return undefined
   }
 }
 
-/** Describes a deleted key that is present for somebody who has read exactly `records` from the whole log. */
+/** Describes a deleted key that still has a value in `records`, which must be the result of reading the whole log. */
 export function revivedKey(log: CommittedLog, records: readonly ReadRecord[]): string | undefined {
   for (const [key, { offset, value }] of new Map(records.map((record) => [record.key, record]))) {
     const latest = log.latestCommitted(key)
     if (value !== null && latest?.value === null) {
-      return `key ${key} of ${log.name} has its value from offset ${offset}, but was deleted at ${latest.offset}`
+      return `key ${key} of ${log.name} still has the value from offset ${offset}, but was deleted at ${latest.offset}`
     }
   }
   return undefined

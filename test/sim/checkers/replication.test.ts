@@ -1,5 +1,4 @@
-// The checkers of replication and metadata are checked: they report each broken rule, and nothing in 1,000 correct
-// histories.
+// Tests the replication and metadata checkers. They must report each violation, and nothing for 1,000 valid histories.
 
 import { expect } from 'chai'
 
@@ -30,7 +29,7 @@ function begin(): Scene {
   return { partition, check, brokers: partition.brokers }
 }
 
-/** Three batches that every replica has, below every high watermark. */
+/** Returns a partition with three batches that are committed on every replica. */
 function settled(): Scene {
   const scene = begin()
   const { partition, brokers, check } = scene
@@ -55,19 +54,19 @@ const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
     ({ brokers: [leader] }) => {
       leader.replica.log.highWatermark = 4
     },
-    /b1 t-0: high watermark 4 is beyond the log end 3/
+    /b1 t-0: high watermark 4 is beyond the log end offset 3/
   ],
   'a compaction beyond the high watermark': [
     ({ brokers: [leader] }) => {
       leader.replica.log.compaction = { cleanedOffset: 4 }
     },
-    /b1 t-0: the log is compacted up to 4, its high watermark is 3/
+    /b1 t-0: the log is compacted up to 4, past the high watermark 3/
   ],
   'a high watermark that decreases': [
     ({ brokers: [leader] }) => {
       leader.replica.log.highWatermark = 2
     },
-    /the high watermark fell from 3 to 2/
+    /the high watermark decreased from 3 to 2/
   ],
   'a high watermark that not every member of the ISR has on disk': [
     ({ partition, brokers: [leader, , last] }) => {
@@ -77,7 +76,7 @@ const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
       last.flush()
       leader.replica.log.highWatermark = 4
     },
-    /b2 is in the maximal ISR .* up to 4, its disk has 3 for certain/
+    /b2 is in the maximal ISR .* up to 4, but its log is durable only up to 3/
   ],
   'a high watermark that a proposed member does not have on disk': [
     ({ partition, brokers, check }) => {
@@ -91,9 +90,9 @@ const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
       leader.replica.leader.proposedIsr = [1, 2, 3]
       leader.replica.log.highWatermark = 4
     },
-    /b3 is in the maximal ISR .* up to 4, its disk has 3 for certain/
+    /b3 is in the maximal ISR .* up to 4, but its log is durable only up to 3/
   ],
-  'a high watermark that moves without enough replicas': [
+  'a high watermark that advances without enough in-sync replicas': [
     ({ partition, brokers: [leader], check }) => {
       partition.commit({ isr: [1] })
       partition.learn(leader)
@@ -102,27 +101,27 @@ const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
       check(leader)
       leader.replica.log.highWatermark = 4
     },
-    /the high watermark moved to 4 with ISR 1 and min.insync.replicas 2/
+    /the high watermark advanced to 4 with ISR 1 and min.insync.replicas 2/
   ],
   'a flushed offset whose records are not durable': [
     ({ partition, brokers: [leader] }) => {
       partition.append(leader)
       leader.replica.log.flushedOffset = 4
     },
-    /b1 says that it flushed t-0 up to 4, its disk has 3 for certain/
+    /b1 reports having flushed t-0 up to 4, but its log is durable only up to 3/
   ],
   'two leaders in an epoch': [
     ({ brokers: [, second] }) => {
       second.replica.role = 'leader'
     },
-    /b1 and b2 both lead t-0 in epoch 0/
+    /b1 and b2 are both leader of t-0 in epoch 0/
   ],
-  'a member of the ISR that lacks what is replicated': [
+  'an ISR member that lacks committed records': [
     ({ brokers: [, second] }) => {
       second.replica.leaderEpoch++
       second.cutTo(2)
     },
-    /b2 is in ISR 1,2,3 of t-0 with a log up to 2; a leader's high watermark was 3/
+    /b2 is in ISR 1,2,3 of t-0 with log end offset 2, below the committed high watermark 3/
   ],
   'different batches below the high watermark': [
     ({ partition, brokers: [, second], check }) => {
@@ -134,20 +133,20 @@ const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
       second.replica.log.highWatermark = 3
       check(second)
     },
-    /b2 t-0: the batch at 2 \(up to 3\) differs from the one that b\d t-0 had/
+    /b2 t-0: the batch at offset 2 \(next offset 3\) differs from the committed batch on b\d t-0/
   ],
-  'a log that begins beyond the high watermark': [
+  'a log start offset beyond the high watermark': [
     ({ partition, brokers: [leader] }) => {
       partition.append(leader)
       leader.replica.log.logStartOffset = 4
     },
-    /b1 t-0: the log begins at 4, its high watermark is 3/
+    /b1 t-0: log start offset 4 is beyond the high watermark 3/
   ],
   'a truncation below the high watermark': [
     ({ brokers: [, second] }) => {
       second.cutTo(2)
     },
-    /b2 t-0: the log was truncated to 2, its high watermark was 3/
+    /b2 t-0: the log was truncated to 2, below the high watermark 3/
   ],
   'a leader that truncates its own log': [
     ({ partition, brokers: [leader], check }) => {
@@ -161,7 +160,7 @@ const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
     ({ partition, brokers: [leader] }) => {
       leader.replica.image = { ...partition.state, partitionEpoch: 1 }
     },
-    /b1 leads t-0 by partition epoch 1, committed is 0/
+    /b1 leads t-0 with partition epoch 1, but the committed epoch is 0/
   ],
   'a leader that was not elected': [
     ({ partition, brokers: [, second] }) => {
@@ -169,15 +168,15 @@ const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
       partition.learn(second)
       second.replica.role = 'leader'
     },
-    /b2 leads t-0 in epoch 1, which is that of 3/
+    /b2 leads t-0 in epoch 1, but the elected leader is broker 3/
   ],
-  'an acknowledgement of an older epoch': [
+  'an acknowledgment from an older epoch': [
     ({ partition, brokers: [leader] }) => {
       partition.elect(1)
       partition.learn(leader)
       leader.acked.set(2, { id: 2, ackOffset: 3 })
     },
-    /b1 t-0: counts an acknowledgement of 2 in epoch 1, in which it has not followed yet/
+    /b1 t-0: counted an acknowledgment from broker 2 in epoch 1, before that broker became a follower in this epoch/
   ],
   'a new ISR member that lacks older records': [
     ({ partition, brokers: [leader, second], check }) => {
@@ -189,22 +188,22 @@ const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
       check(leader, second)
       partition.commit({ isr: [1, 2, 3] })
     },
-    /b3 joins the ISR of leader 1, whose epoch 1 began at 4, with t-0 up to 4, its disk has 3 for certain/
+    /b3 joined the ISR of leader 1 \(epoch 1, start offset 4\) and must have t-0 up to 4, but its log is durable only up to 3/
   ],
   'a restart that lost flushed records': [
     ({ partition, brokers: [, second] }) => {
       second.cutTo(2)
       partition.restart(second, seededRandom(1))
     },
-    /b2 t-0: restarted with a log up to 2, 3 was on its disk/
+    /b2 t-0: restarted with log end offset 2, but had flushed up to 3/
   ],
-  'bit rot whose loss is not logged': [
+  'lost writes that are not logged': [
     ({ partition, brokers: [, second] }) => {
       second.disk.hasLostWrites = true
       second.cutTo(2)
       partition.restart(second, seededRandom(1))
     },
-    /b2 t-0: restarted with a log up to 2, 3 was on its disk, and logged no loss/
+    /b2 t-0: restarted with log end offset 2, but had flushed up to 3, and did not log the data loss/
   ],
   'a truncation after an unclean election that is not logged': [
     ({ partition, brokers: [, second], check }) => {
@@ -213,28 +212,28 @@ const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
       check()
       second.cutTo(2)
     },
-    /b2 t-0: the log was truncated to 2, its high watermark was 3, and logged no loss/
+    /b2 t-0: the log was truncated to 2, below the high watermark 3, and did not log the data loss/
   ],
-  'a restart that keeps a damaged batch': [
+  'a restart that keeps a corrupt batch': [
     ({ partition, brokers: [, second] }) => {
       partition.restart(second, seededRandom(1))
       second.file.write(Uint8Array.of(255), second.file.size - 1)
     },
-    /b2 t-0: restarted with a batch at 2 that is damaged: CRC-32C/
+    /b2 t-0: restarted with a corrupt batch at offset 2: CRC-32C/
   ],
-  'a restart that leaves half a batch': [
+  'a restart that keeps a partial batch': [
     ({ partition, brokers: [, second] }) => {
       partition.restart(second, seededRandom(1))
       second.file.write(second.bytesOf(0).subarray(0, 30), second.file.size)
     },
-    /b2 t-0: restarted with a log up to 3, its files have batches up to 3 and 30 bytes/
+    /b2 t-0: restarted with log end offset 3, but its files end at 3 with 30 trailing bytes/
   ],
   'two batches for one offset and epoch': [
     ({ partition, brokers: [leader, second] }) => {
       partition.append(leader)
       partition.append(second)
     },
-    /b2 t-0: the batch at 3 of epoch 0 differs from the one that b1 t-0 has/
+    /b2 t-0: the batch at offset 3 in epoch 0 differs from the batch on b1 t-0/
   ],
   'epochs that decrease within a log': [
     ({ partition, brokers: [leader], check }) => {
@@ -245,7 +244,7 @@ const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
       leader.replica.leaderEpoch = 0
       partition.append(leader)
     },
-    /b1 t-0: the batch at 4 is of epoch 0, the one before it of 1/
+    /b1 t-0: the leader epoch decreased from 1 to 0 at offset 4/
   ]
 }
 
@@ -263,7 +262,7 @@ const brokerOf = (epoch: number, more: Partial<BrokerImage> = {}): BrokerImage =
   ...more
 })
 
-/** Commits an image with this broker. */
+/** Commits an image in which `broker` is the only registered broker. */
 function register({ partition, check }: Scene, broker: BrokerImage): void {
   const { image } = partition
   partition.image = { ...image, offset: image.offset + 1, brokers: new Map([[1, broker]]) }
@@ -275,13 +274,13 @@ const METADATA: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
     ({ partition }) => {
       partition.commit({ leaderEpoch: -1 })
     },
-    /the leader epoch fell/
+    /the leader epoch decreased/
   ],
   'a broker epoch that decreases': [
     (scene) => {
       for (const epoch of [5, 4]) register(scene, brokerOf(epoch))
     },
-    /the epoch of broker 1 fell/
+    /the epoch of broker 1 decreased/
   ],
   'two incarnations with one broker epoch': [
     (scene) => {
@@ -289,17 +288,17 @@ const METADATA: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
     },
     /two incarnations of broker 1 have epoch 5/
   ],
-  'a new incarnation in an old ISR': [
+  'a restarted broker that stays in an ISR': [
     (scene) => {
       for (const epoch of [4, 5]) register(scene, brokerOf(epoch))
     },
-    /broker 1 started again and is in an ISR of t, in which there are others/
+    /broker 1 restarted but is still in an ISR of t that has other members/
   ],
   'a fenced broker that leads': [
     (scene) => {
       register(scene, brokerOf(1, { fenced: true }))
     },
-    /broker 1 is fenced; t-0 has leader 1 and ISR 1,2,3/
+    /broker 1 is fenced, but t-0 has leader 1 and ISR 1,2,3/
   ],
   'a fenced broker that joins an ISR': [
     (scene) => {
@@ -308,7 +307,7 @@ const METADATA: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
       scene.partition.commit({ isr: [1, 2, 3] })
       scene.partition.image = { ...scene.partition.image, brokers: new Map([[1, brokerOf(1, { fenced: true })]]) }
     },
-    /broker 1 is fenced; t-0 has leader 2 and ISR 1,2,3/
+    /broker 1 is fenced, but t-0 has leader 2 and ISR 1,2,3/
   ],
   'producer ids that are assigned twice': [
     ({ partition, check }) => {
@@ -317,16 +316,16 @@ const METADATA: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
         check()
       }
     },
-    /producer ids are assigned again/
+    /producer ids are reused/
   ],
-  'a topic id that is used again': [
+  'a reused topic id': [
     ({ partition, check }) => {
       const { image } = partition
       partition.image = { ...image, offset: image.offset + 1, topics: new Map() }
       check()
       partition.image = { ...image, offset: image.offset + 2 }
     },
-    /topic id T is used again, for t/
+    /topic id T is reused for topic t/
   ],
   'a change without a new partition epoch': [
     ({ partition }) => {
@@ -334,11 +333,11 @@ const METADATA: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
     },
     /changed without a new partition epoch/
   ],
-  'another leader in the same epoch': [
+  'a leader change within one epoch': [
     ({ partition }) => {
       partition.commit({ leader: 2 })
     },
-    /leader 1 became 2 within leader epoch 0/
+    /the leader changed from 1 to 2 within epoch 0/
   ],
   'an empty ISR': [
     ({ partition }) => {
@@ -346,11 +345,11 @@ const METADATA: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
     },
     /has an empty ISR/
   ],
-  'an ISR member that is no replica': [
+  'an ISR member that is not a replica': [
     ({ partition }) => {
       partition.commit({ isr: [1, 4] })
     },
-    /ISR 1,4 is no part of replicas 1,2,3/
+    /ISR 1,4 is not a subset of replicas 1,2,3/
   ],
   'a leader outside the ISR': [
     ({ partition }) => {
@@ -364,11 +363,11 @@ const METADATA: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
       check()
       partition.elect(3, [3])
     },
-    /3 leads and was not in ISR 1,2/
+    /broker 3 was elected leader from outside ISR 1,2/
   ]
 }
 
-describe('checkers of replication and metadata', () => {
+describe('replication and metadata checkers', () => {
   for (const [checker, cases] of Object.entries({ replication: REPLICATION, metadata: METADATA })) {
     for (const [name, [breakRule, words]] of Object.entries(cases)) {
       it(`${checker}: reports ${name}`, () => {
@@ -380,7 +379,7 @@ describe('checkers of replication and metadata', () => {
     }
   }
 
-  it('allows the loss of records after bit rot and an unclean election, when it is logged', () => {
+  it('accepts logged data loss after lost writes and an unclean election', () => {
     const scene = settled()
     const {
       partition,
@@ -401,7 +400,7 @@ describe('checkers of replication and metadata', () => {
     expect(partition.violations).to.deep.equal([])
   })
 
-  it('reports nothing in 1,000 random histories that keep every rule', () => {
+  it('reports nothing for 1,000 random valid histories', () => {
     const reached = { elections: 0, cuts: 0, shrinks: 0, growths: 0, powerLosses: 0, highWatermarks: 0 }
     for (let seed = 0; seed < 1_000; seed++) {
       const scene = begin()
@@ -412,7 +411,7 @@ describe('checkers of replication and metadata', () => {
   })
 })
 
-/** Makes 400 random moves. Brokers learn of changes late, and deposed leaders go on. */
+/** Runs 400 random steps. Brokers apply metadata changes late, so deposed leaders keep acting as leaders. */
 function makeRandomMoves({ partition, brokers, check }: Scene, random: Random, reached: Record<string, number>): void {
   const note = (what: string) => {
     reached[what]!++

@@ -1,6 +1,6 @@
-// Checks the replication of partitions after every event on a broker. There is one leader in an epoch, which the
-// committed metadata names. High watermarks are within the log, never decrease, and cover only what every member of the
-// maximal ISR has on disk. No acknowledgement of another epoch counts, and flushed records survive a restart.
+// Checks partition replication after every event on a broker. Each epoch has one leader, which matches the committed
+// metadata. The high watermark is within the log, never decreases, and covers only records that are durable on every
+// member of the maximal ISR. Acknowledgments from other epochs are ignored, and flushed records survive a restart.
 
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { GroundTruth } from '../history.ts'
@@ -9,7 +9,7 @@ import { ReplicaLogReader } from './known-batches.ts'
 import { logDir, PartitionHistories, type PartitionHistory } from './partition-history.ts'
 import type { BrokerNode, Replica, ObservedCluster } from './observed-cluster.ts'
 
-/** The last known state of one replica since its broker started. */
+/** The last observed state of one replica. It is reset when the broker restarts. */
 interface Seen {
   image: Replica['image'] | undefined
   config: Replica['config'] | undefined
@@ -18,9 +18,9 @@ interface Seen {
   flushedOffset: number
   role: string
   logEndOffset: number
-  /** The ISR was too small for the high watermark to move. */
+  /** True if the ISR was smaller than min.insync.replicas, so that the high watermark could not advance. */
   frozen: boolean
-  /** Leader epoch in which its log was truncated last. */
+  /** The leader epoch in which the log was last truncated. */
   cutInEpoch: number
   readonly reader: ReplicaLogReader
 }
@@ -30,7 +30,7 @@ const CUT = 'truncating committed records from this replica'
 const REBUILT = "replica cannot resume from the leader's compacted log, rebuilding it"
 
 export class Replication implements GroundTruth {
-  /** Logs (`topic-partition`) that may have lost acknowledged records. */
+  /** The names (`topic-partition`) of the partitions that may have lost acknowledged records. */
   readonly lossy = new Set<string>()
   readonly #cluster: ObservedCluster
   readonly #byName = new Map<string, PartitionHistory>()
@@ -57,7 +57,7 @@ export class Replication implements GroundTruth {
     const { log, role, leaderEpoch, image, config } = partition
     const seen = this.#seen.get(partition) ?? this.#begin(node, partition)
     if (log.offline) {
-      // A change of the log may have been interrupted.
+      // The failure may have interrupted a change to the log, so the last flushed offset is no longer guaranteed.
       this.#histories.of(partition).kept.delete(node.id)
       return
     }
@@ -65,7 +65,7 @@ export class Replication implements GroundTruth {
     const cleanedOffset = log.compaction?.cleanedOffset ?? 0
     if (cleanedOffset > highWatermark) {
       this.#fail(
-        `${nameOf(node, partition)}: the log is compacted up to ${cleanedOffset}, its high watermark is ` +
+        `${nameOf(node, partition)}: the log is compacted up to ${cleanedOffset}, past the high watermark ` +
           String(highWatermark)
       )
     }
@@ -88,7 +88,7 @@ export class Replication implements GroundTruth {
     if (role === 'leader') this.#checkLeader(node, partition, seen, history)
     if (role === 'follower') history.followed.set(node.id, leaderEpoch)
     if (flushedOffset > seen.flushedOffset) {
-      this.#histories.checkDurable(node, partition, flushedOffset, 'says that it flushed')
+      this.#histories.checkDurable(node, partition, flushedOffset, 'reports having flushed')
     }
     if (isMoved && role === 'leader') this.#checkHighWatermark(node, partition, highWatermark, history)
     if ((isMoved || logEndOffset > seen.logEndOffset) && !mayBeCompacted(partition.topic)) {
@@ -106,7 +106,7 @@ export class Replication implements GroundTruth {
     seen.frozen = frozen
   }
 
-  /** First check since the broker started: what was flushed before must still be there. */
+  /** Starts tracking a replica after its broker has started, and checks that previously flushed records survived. */
   #begin(node: BrokerNode, partition: Replica): Seen {
     const { knownBatches, kept, gone } = this.#histories.of(partition)
     const name = nameOf(node, partition)
@@ -131,8 +131,8 @@ export class Replication implements GroundTruth {
     const isReported = node.disk.hasLostWrites && node.loggedProblems.has(LOST)
     if (!offline && logEndOffset < promised && !gone.has(node.id) && !isReported) {
       this.#fail(
-        `${name}: restarted with a log up to ${logEndOffset}, ${promised} was on its disk` +
-          (node.disk.hasLostWrites ? ', and logged no loss' : '')
+        `${name}: restarted with log end offset ${logEndOffset}, but had flushed up to ${promised}` +
+          (node.disk.hasLostWrites ? ', and did not log the data loss' : '')
       )
     }
     return seen
@@ -148,23 +148,23 @@ export class Replication implements GroundTruth {
     } = partition
     const name = nameOf(node, partition)
     if (highWatermark > logEndOffset) {
-      this.#fail(`${name}: high watermark ${highWatermark} is beyond the log end ${logEndOffset}`)
+      this.#fail(`${name}: high watermark ${highWatermark} is beyond the log end offset ${logEndOffset}`)
     }
     if (logStartOffset > highWatermark) {
-      this.#fail(`${name}: the log begins at ${logStartOffset}, its high watermark is ${highWatermark}`)
+      this.#fail(`${name}: log start offset ${logStartOffset} is beyond the high watermark ${highWatermark}`)
     }
-    // `#checkCandidate` makes sure that such a replica is not in the ISR.
+    // A follower may discard a compacted log to rebuild it. `#checkCandidate` verifies that it has left the ISR.
     const isCleared = role === 'follower' && mayBeCompacted(partition.topic) && logEndOffset === logStartOffset
     if (isCleared && node.loggedProblems.has(REBUILT)) return
     if (logEndOffset < seen.highWatermark && !(isLossy && node.loggedProblems.has(CUT))) {
       this.#fail(
-        `${name}: the log was truncated to ${logEndOffset}, its high watermark was ${seen.highWatermark}` +
-          (isLossy ? ', and logged no loss' : '')
+        `${name}: the log was truncated to ${logEndOffset}, below the high watermark ${seen.highWatermark}` +
+          (isLossy ? ', and did not log the data loss' : '')
       )
     }
     if (seen.leaderEpoch !== leaderEpoch) return
     if (highWatermark < seen.highWatermark && !isLossy) {
-      this.#fail(`${name}: the high watermark fell from ${seen.highWatermark} to ${highWatermark}`)
+      this.#fail(`${name}: the high watermark decreased from ${seen.highWatermark} to ${highWatermark}`)
     }
     if (role !== 'leader' || seen.role !== role) return
     if (logEndOffset < seen.logEndOffset) {
@@ -172,20 +172,20 @@ export class Replication implements GroundTruth {
     }
     if (image.isr.length < minIsr && seen.frozen && highWatermark > seen.highWatermark) {
       this.#fail(
-        `${name}: the high watermark moved to ${highWatermark} with ISR ${image.isr.join()} and ` +
+        `${name}: the high watermark advanced to ${highWatermark} with ISR ${image.isr.join()} and ` +
           `min.insync.replicas ${minIsr}`
       )
     }
   }
 
-  /** Every broker that may be elected has everything that was ever below a leader's high watermark (P7). */
+  /** Called for a replica that ends below the committed high watermark. Checks that it is not in the ISR (P7). */
   #checkCandidate(node: BrokerNode, partition: Replica, { committedHighWatermark, isLossy }: PartitionHistory): void {
     const committed = this.#committed(partition)
     if (committed?.isr.includes(node.id) !== true || node.disk.isFaulty || node.disk.hasLostWrites || isLossy) return
     const { topic, index, log } = partition
     this.#fail(
-      `${node.name} is in ISR ${committed.isr.join()} of ${topic}-${index} with a log up to ` +
-        `${log.logEndOffset}; a leader's high watermark was ${committedHighWatermark}`
+      `${node.name} is in ISR ${committed.isr.join()} of ${topic}-${index} with log end offset ` +
+        `${log.logEndOffset}, below the committed high watermark ${committedHighWatermark}`
     )
   }
 
@@ -196,29 +196,29 @@ export class Replication implements GroundTruth {
     const name = `${partition.topic}-${partition.index}`
     if (!history.leaders.has(leaderEpoch)) this.#leads(node, partition, history)
     const leader = history.leaders.get(leaderEpoch)!.name
-    if (leader !== node.name) this.#fail(`${leader} and ${node.name} both lead ${name} in epoch ${leaderEpoch}`)
+    if (leader !== node.name) this.#fail(`${leader} and ${node.name} are both leader of ${name} in epoch ${leaderEpoch}`)
     const committed = this.#committed(partition)
     if (seen.image !== image && committed !== undefined) {
       // M6, M7: brokers act on committed metadata only.
       if (committed.partitionEpoch < image.partitionEpoch) {
         this.#fail(
-          `${node.name} leads ${name} by partition epoch ${image.partitionEpoch}, committed is ` +
+          `${node.name} leads ${name} with partition epoch ${image.partitionEpoch}, but the committed epoch is ` +
             `${committed.partitionEpoch}`
         )
       }
       if (committed.leaderEpoch === leaderEpoch && committed.leader !== node.id) {
-        this.#fail(`${node.name} leads ${name} in epoch ${leaderEpoch}, which is that of ${committed.leader}`)
+        this.#fail(`${node.name} leads ${name} in epoch ${leaderEpoch}, but the elected leader is broker ${committed.leader}`)
       }
     }
     const { highWatermark, logEndOffset } = partition.log
     if (committed !== undefined && committed.leader !== node.id && highWatermark < logEndOffset) {
-      this.#cluster.world.coverage.reached('a deposed leader still waits for acknowledgements')
+      this.#cluster.world.coverage.reached('a deposed leader is still waiting for acknowledgments')
     }
     for (const { id, ackOffset } of partition.leader?.followers.values() ?? []) {
       if (ackOffset < 0 || (history.followed.get(id) ?? -1) >= leaderEpoch) continue
       this.#fail(
-        `${node.name} ${name}: counts an acknowledgement of ${id} in epoch ${leaderEpoch}, in which it has ` +
-          'not followed yet'
+        `${node.name} ${name}: counted an acknowledgment from broker ${id} in epoch ${leaderEpoch}, ` +
+          'before that broker became a follower in this epoch'
       )
     }
   }
@@ -229,17 +229,17 @@ export class Replication implements GroundTruth {
     history.leaders.set(leaderEpoch, { name: node.name, startOffset: log.logEndOffset })
     if (node.disk.hasLostWrites && log.logEndOffset < history.committedHighWatermark) this.#givesUp(partition)
     if (log.highWatermark < log.logEndOffset) {
-      coverage.reached('a leader begins with records that are not replicated yet')
+      coverage.reached('a new leader has records above its high watermark')
     }
     const believes = (other: BrokerNode) =>
       other !== node &&
       [...(other.broker?.replicas.partitions() ?? [])].some(
         (replica) => replica.topicId === topicId && replica.index === index && replica.role === 'leader'
       )
-    if (this.#cluster.brokers.some(believes)) coverage.reached('two brokers believe that they lead a partition')
+    if (this.#cluster.brokers.some(believes)) coverage.reached('two brokers act as leader of one partition')
   }
 
-  /** A leader lacks acknowledged records, so the other replicas will lose them too. */
+  /** Marks a partition as lossy. Its leader may lack acknowledged records, which the followers will then truncate. */
   #givesUp({ topicId, topic, index }: Pick<Replica, 'topicId' | 'topic' | 'index'>): void {
     const history = this.#histories.of({ topicId, index })
     if (history.isLossy) return
@@ -252,7 +252,7 @@ export class Replication implements GroundTruth {
     history.visibleHighWatermark = Math.max(history.visibleHighWatermark, highWatermark)
     this.#byName.set(`${partition.topic}-${partition.index}`, history)
     const committed = this.#committed(partition)
-    // A deposed leader cannot move its high watermark, but what was below it stays committed.
+    // Ignore a deposed leader. It cannot advance its high watermark, and the earlier value is already recorded.
     if (committed === undefined || committed.leaderEpoch !== partition.leaderEpoch) return
     history.committedHighWatermark = Math.max(history.committedHighWatermark, highWatermark)
     if (partition.config['flush.mode'] !== 'sync') return
@@ -263,7 +263,7 @@ export class Replication implements GroundTruth {
         partition,
         highWatermark,
         `is in the maximal ISR of leader ${node.name} (epoch ${partition.leaderEpoch}, high watermark ` +
-          `${highWatermark}) of`
+          `${highWatermark}) and must have`
       )
     }
   }
@@ -271,8 +271,8 @@ export class Replication implements GroundTruth {
   // ---- members --------------------------------------------------------------------------------------------
 
   /**
-   * After a change of the committed metadata: a new member of an ISR has everything that the leader began its epoch
-   * with (P8).
+   * Checks that each new ISR member has every record up to the start offset of the leader epoch (P8). Call it after
+   * each change of the committed metadata.
    */
   checkIsrMembers(): void {
     const { image } = this.#cluster
@@ -295,7 +295,7 @@ export class Replication implements GroundTruth {
             this.#broker(id),
             { topicId, topic, index },
             startOffset,
-            `joins the ISR of leader ${leader}, whose epoch ${leaderEpoch} began at ${startOffset}, with`
+            `joined the ISR of leader ${leader} (epoch ${leaderEpoch}, start offset ${startOffset}) and must have`
           )
         }
       }
@@ -310,13 +310,13 @@ export class Replication implements GroundTruth {
     return this.#cluster.image?.topics.get(topicId)?.partitions[index]
   }
 
-  /** Counts rare states. Called before `seen` is updated. */
+  /** Counts rare states for the coverage report. Must be called before `seen` is updated. */
   #note({ role, leader, leaderEpoch, log }: Replica, seen: Seen, frozen: boolean): void {
     const { coverage } = this.#cluster.world
     if (role === 'leader') {
       if (frozen && !seen.frozen) coverage.reached('the ISR is too small for acks=all')
       if (log.highWatermark > seen.highWatermark && seen.role === role && leader?.proposedIsr !== undefined) {
-        coverage.reached('the high watermark moves while the ISR is changed')
+        coverage.reached('the high watermark advances during an ISR change')
       }
     } else if (log.logEndOffset < seen.logEndOffset) {
       if (seen.cutInEpoch === leaderEpoch) coverage.reached('a log is truncated twice in one leader epoch')

@@ -1,4 +1,4 @@
-// Histories that keep or break the rules for the readers and writers of swarm seeds.
+// Tests the reader and writer checkers of swarm seeds with valid and invalid histories.
 
 import { expect } from 'chai'
 
@@ -8,7 +8,7 @@ import { WriteHistory, type Attempt } from './write-history.ts'
 
 const PRODUCER = 7
 
-describe('the checkers of swarm seeds', () => {
+describe('swarm checkers', () => {
   let logs: CommittedLog[]
   let failures: string[]
   const fail = (what: string) => {
@@ -84,7 +84,7 @@ describe('the checkers of swarm seeds', () => {
       expectFailure(/^W4: .* committed at t-0@2/)
     })
 
-    it('lets only compaction and the log start offset excuse a skipped record', () => {
+    it('accepts a skipped record only if it was compacted or is below the log start offset', () => {
       for (const log of [newLog('plain'), newLog('compacted', true)]) {
         append(log, 'old', { key: 'k' })
         const latest = append(log, 'new', { key: 'k' })
@@ -100,7 +100,7 @@ describe('the checkers of swarm seeds', () => {
       append(log, 'old', { key: 'k' })
       append(log, 'aborted', { key: 'k', producerId: PRODUCER })
       log.appendMarker(PRODUCER, 'ABORT')
-      expect(read([]).unread(['t'])).to.match(/lacks old/)
+      expect(read([]).unread(['t'])).to.match(/has not received old/)
     })
 
     it('reports a position that is carried over to a re-created topic', () => {
@@ -141,7 +141,7 @@ describe('the checkers of swarm seeds', () => {
       log.appendMarker(PRODUCER, marker)
     }
 
-    it('reports an acknowledgement for another offset, and a record that is written twice', () => {
+    it('reports an acknowledgment with the wrong offset, and a record that is written twice', () => {
       const log = newLog()
       const record = append(log, writes.add('w'))
       writes.acknowledged(record.id, record)
@@ -156,14 +156,14 @@ describe('the checkers of swarm seeds', () => {
       ['uncommitted', 'COMMIT'],
       ['committed', 'ABORT']
     ] as const) {
-      it(`reports ${marker} for a transaction that its producer knows as ${state}`, () => {
+      it(`reports a ${marker} marker for a transaction that its producer considers ${state}`, () => {
         transact(newLog(), { state }, marker)
         writes.check()
         expectFailure(/^W2: a record of a transaction/)
       })
     }
 
-    it('accepts either outcome of an unanswered commit, but not both', () => {
+    it('accepts either outcome of a commit without a response, but not both', () => {
       const attempt: Attempt = { state: 'committing' }
       transact(newLog('a'), attempt, 'ABORT')
       writes.check()

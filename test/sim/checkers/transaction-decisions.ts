@@ -1,4 +1,4 @@
-// Compares what partitions have of transactions with the replicated records of their coordinators.
+// Checks the transactional batches and markers in each partition against the committed records of the coordinators.
 
 import type { TransactionState } from '../../../broker/transaction/transaction-records.ts'
 import type { ProducerBatch } from './producer-fold.ts'
@@ -9,16 +9,16 @@ export class TransactionDecisions {
   readonly #fail: (what: string) => void
   readonly #registered = new Set<string>()
   readonly #decided = new Map<string, string>()
-  /** Epochs with their decisions, for transactions of the old protocol, which share an epoch. */
+  /** The decisions made in each producer epoch without KIP-890, where several transactions share an epoch. */
   readonly #sharedDecisions = new Set<string>()
-  /** Checked at the end: a batch may be looked at before the record that has allowed it. */
+  /** The batches to check at the end of the run, because a batch may be scanned before its coordinator record. */
   readonly #batches: { readonly log: string; readonly batch: ProducerBatch }[] = []
 
   constructor(fail: (what: string) => void) {
     this.#fail = fail
   }
 
-  /** A record below the high watermark of a coordinator's log. */
+  /** Records a transaction state that is below the high watermark of a coordinator's log. */
   replicated(
     state: Pick<TransactionState, 'producerId' | 'producerEpoch' | 'status' | 'partitions'> &
       Partial<Pick<TransactionState, 'bumpsEpoch' | 'startMs'>>
@@ -30,13 +30,13 @@ export class TransactionDecisions {
       const decision = state.status === 'PrepareCommit' ? 'COMMIT' : 'ABORT'
       const sharesEpoch = state.bumpsEpoch === false
       const key = sharesEpoch ? `${name} since ${state.startMs}` : name
-      if ((this.#decided.get(key) ?? decision) !== decision) this.#fail(`T4: ${key} is committed and aborted`)
+      if ((this.#decided.get(key) ?? decision) !== decision) this.#fail(`T4: ${key} is both committed and aborted`)
       this.#decided.set(key, decision)
       if (sharesEpoch) this.#sharedDecisions.add(`${name} ${decision}`)
     }
   }
 
-  /** A batch in the log of any leader, replicated or not. */
+  /** Records a batch in the log of any leader, whether or not it is replicated. */
   appended(log: string, batch: ProducerBatch): void {
     if (batch.kind !== 'idempotent') this.#batches.push({ log, batch })
   }
@@ -49,9 +49,9 @@ export class TransactionDecisions {
       const name = nameOf(producerId, epoch)
       if (kind === 'transactional') {
         if (this.#registered.has(`${name} ${log}`)) continue
-        this.#fail(`T10: ${log} at ${base} is in no transaction of ${name}`)
+        this.#fail(`T10: the batch at ${log}@${base} is in a partition not added to the transaction of ${name}`)
       } else if (this.#decided.get(name) !== kind && !this.#sharedDecisions.has(`${name} ${kind}`)) {
-        this.#fail(`T4: ${log} has ${kind} of ${name} at ${base}, decided is ${this.#decided.get(name) ?? 'nothing'}`)
+        this.#fail(`T4: ${log} has marker ${kind} for ${name} at ${base}, expected ${this.#decided.get(name) ?? 'none'}`)
       }
     }
   }

@@ -1,4 +1,4 @@
-// The checker of what transactions read and write, with one history for each anomaly, and random ones without any.
+// Tests the transaction history checker with one history for each anomaly, and with random valid histories.
 
 import { expect } from 'chai'
 
@@ -7,7 +7,10 @@ import { TransactionHistory } from './transaction-history.ts'
 
 const OUTCOMES = { '+': 'committed', '-': 'aborted', '?': 'unknown' } as const
 
-/** `a+ w1 r2; b- w2`: client a commits a write of 1 and a read of 2, client b aborts a write of 2. */
+/**
+ * Returns the anomalies of a history. In `a+ w1 r2; b- w2`, client a writes 1, reads 2 and commits, and client b writes
+ * 2 and aborts.
+ */
 function anomalies(text: string, final: string): readonly string[] {
   const history = new TransactionHistory()
   for (const [head, ...steps] of text.split('; ').map((one) => one.split(' '))) {
@@ -20,19 +23,19 @@ function anomalies(text: string, final: string): readonly string[] {
 
 describe('transaction history', () => {
   for (const [title, text, final, ...expected] of [
-    ['two that read each other (G1c)', 'a+ w1 r2; b+ w2 r1', '12', 'cycle: a0 after b1 after a0'],
-    ['a ring of three', 'd+ r1; a+ w1 r3; b+ w2 r1; c? w3 r2', '123', 'cycle: a1 after c3 after b2 after a1'],
-    ['a read of its own open write', 'a+ w1 r1', '1', 'cycle: a0 after a0'],
-    ['a read of what its client causes later', 'a+ r2; a+ w1; b+ r1 w2', '12', 'cycle: a0 after b2 after a1 after a0'],
-    ['a read of an aborted write (G1a)', 'a- w1; b+ r1', '', 'aborted read: b1 has read 1'],
-    ['an aborted write that stays', 'a- w1', '1', 'aborted write: a0 is there'],
-    ['half of a transaction', 'a? w1 w2', '2', 'torn: 1 of 2 writes of a0'],
-    ['a lost transaction', 'a+ w1 w2', '', 'lost: a0 is not there'],
-    ['a doubled write', 'a+ w1', '11', 'duplicate: 1 is there twice'],
-    ['a write of nobody', 'a+ w1', '12', 'stray write: 2 belongs to no transaction'],
+    ['two transactions that read each other\'s writes (G1c)', 'a+ w1 r2; b+ w2 r1', '12', 'cycle: a0 after b1 after a0'],
+    ['a cycle of three transactions', 'd+ r1; a+ w1 r3; b+ w2 r1; c? w3 r2', '123', 'cycle: a1 after c3 after b2 after a1'],
+    ['a read of the transaction\'s own uncommitted write', 'a+ w1 r1', '1', 'cycle: a0 after a0'],
+    ['a read of a value that depends on a later write of the same client', 'a+ r2; a+ w1; b+ r1 w2', '12', 'cycle: a0 after b2 after a1 after a0'],
+    ['a read of an aborted write (G1a)', 'a- w1; b+ r1', '', 'aborted read: b1 read 1'],
+    ['a visible aborted write', 'a- w1', '1', 'aborted write: the writes of a0 are visible'],
+    ['a partially visible transaction', 'a? w1 w2', '2', 'torn: only 1 of 2 writes of a0 are visible'],
+    ['a lost transaction', 'a+ w1 w2', '', 'lost: the writes of a0 are missing'],
+    ['a duplicate write', 'a+ w1', '11', 'duplicate: 1 appears twice'],
+    ['a value that no transaction wrote', 'a+ w1', '12', 'stray write: 2 belongs to no transaction'],
     ['interleaved writes (G0)', 'a+ w1 w4; b+ w2 w3', '1234'],
-    ['a reader that has one partition earlier than the other', 'a+ w1 w2; b+ r1; b+ r2', '12'],
-    ['either end of a commit without answer', 'a? w1 w2; b? w3 w4', '34']
+    ['a reader that sees one partition of a transaction before the other', 'a+ w1 w2; b+ r1; b+ r2', '12'],
+    ['either outcome of a commit without a response', 'a? w1 w2; b? w3 w4', '34']
   ] as const) {
     it(`${expected.length === 0 ? 'accepts' : 'reports'} ${title}`, () => {
       expect(anomalies(text, final)).to.deep.equal(expected)

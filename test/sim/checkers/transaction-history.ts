@@ -1,16 +1,16 @@
-// What transactions have read and written, judged against what is committed in the end. Every value is unique.
+// Checks the reads and writes of transactions against the final committed state. Every written value is unique.
 //
-// As in Kafka, transactions are not isolated from each other's writes, and read no snapshot. So cycles through the
-// order of two writes, or through a write that a reader has missed, are allowed. One in the flow of information is not.
+// As in Kafka, concurrent transactions may interleave their writes and do not read from a snapshot. Dependency cycles
+// with write-write or read-write edges are therefore allowed, but circular information flow (G1c) is not.
 
 export interface ObservedTransaction {
   readonly name: string
-  /** Its transactions follow each other. */
+  /** The client that ran the transaction. Each client runs one transaction at a time. */
   readonly client: string
-  /** Values that it was given as committed, before it asked for its own end. */
+  /** The values that the transaction read under read_committed before it requested its commit or abort. */
   readonly reads: string[]
   readonly writes: string[]
-  /** `aborted`: its client has never asked for a commit. `unknown`: it has, without success. */
+  /** `aborted` if the client never requested a commit, and `unknown` if its commit request did not succeed. */
   outcome: 'committed' | 'aborted' | 'unknown'
 }
 
@@ -31,28 +31,28 @@ export class TransactionHistory {
     return transaction
   }
 
-  /** `final`: what a reader of committed records gets from all partitions, once no transaction is open. */
+  /** Returns all anomalies. `final` holds the read_committed values of all partitions once no transaction is open. */
   anomalies(final: readonly string[]): readonly string[] {
     const found: string[] = []
     const writers = new Map(this.#all.flatMap((one) => one.writes.map((value) => [value, one] as const)))
     const kept = new Set<string>()
     for (const value of final) {
-      if (kept.has(value)) found.push(`duplicate: ${value} is there twice`)
+      if (kept.has(value)) found.push(`duplicate: ${value} appears twice`)
       if (!writers.has(value)) found.push(`stray write: ${value} belongs to no transaction`)
       kept.add(value)
     }
     for (const { name, outcome, reads, writes } of this.#all) {
       const there = writes.filter((value) => kept.has(value)).length
-      if (there > 0 && outcome === 'aborted') found.push(`aborted write: ${name} is there`)
-      else if (there > 0 && there < writes.length) found.push(`torn: ${there} of ${writes.length} writes of ${name}`)
-      else if (there < writes.length && outcome === 'committed') found.push(`lost: ${name} is not there`)
-      for (const value of reads) if (!kept.has(value)) found.push(`aborted read: ${name} has read ${value}`)
+      if (there > 0 && outcome === `aborted write: the writes of ${name} are visible`) found.push(`aborted write: ${name} is there`)
+      else if (there > 0 && there < writes.length) found.push(`torn: only ${there} of ${writes.length} writes of ${name} are visible`)
+      else if (there < writes.length && outcome === 'committed') found.push(`lost: the writes of ${name} are missing`)
+      for (const value of reads) if (!kept.has(value)) found.push(`aborted read: ${name} read ${value}`)
     }
     const cycle = findCycle(this.#dependencies(writers))
     return cycle === undefined ? found : [`cycle: ${cycle.map(({ name }) => name).join(' after ')}`, ...found]
   }
 
-  /** For each transaction, those that were over before it: whose writes it has read, and the last of its client. */
+  /** Maps each transaction to its predecessors: the writers of the values it read, and its client's previous one. */
   #dependencies(writers: ReadonlyMap<string, ObservedTransaction>): Graph {
     const latest = new Map<string, ObservedTransaction>()
     return new Map(
@@ -65,7 +65,7 @@ export class TransactionHistory {
   }
 }
 
-/** A path that ends where it begins; undefined when there is none. */
+/** Returns a cycle as a path whose first and last elements are equal, or undefined if the graph is acyclic. */
 function findCycle(graph: Graph): readonly ObservedTransaction[] | undefined {
   const done = new Set<ObservedTransaction>()
   const path: ObservedTransaction[] = []

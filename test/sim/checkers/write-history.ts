@@ -1,16 +1,16 @@
-// Checks what writers were promised against the history of the partitions: acknowledgements, atomic transactions, and
-// exactly one copy of each input record of a consume-transform-produce loop.
+// Checks the guarantees for writers against the partition histories: acknowledged records are durable, transactions are
+// atomic, and a consume-transform-produce loop copies each input record exactly once.
 
 import { isCommitted, type CommittedLog, type LoggedRecord } from './committed-log.ts'
 
-/** A transaction as its producer sees it. It is `committing` from the request to commit until that has succeeded. */
+/** The producer's view of a transaction. The state is `committing` from the commit request until it succeeds. */
 export interface Attempt {
   state: 'uncommitted' | 'committing' | 'committed'
 }
 
 interface Write {
   readonly attempt: Attempt | undefined
-  /** Id of the record of which this is a copy. */
+  /** The id of the input record, if this record is a copy. */
   readonly source: string | undefined
 }
 
@@ -36,7 +36,7 @@ export class WriteHistory {
     return id
   }
 
-  /** `offset` is -1 when the broker has recognized a retry but no longer knows its offset. */
+  /** Checks an acknowledgment. `offset` is -1 if the broker detected a duplicate but no longer knows its offset. */
   acknowledged(id: string, to: { readonly topic: string; readonly partition: number; readonly offset: number }): void {
     const { offset, partition, topic } = to
     this.acknowledgements++
@@ -48,20 +48,20 @@ export class WriteHistory {
     if (!isThere) this.#fail(`W1: an acknowledged record is not replicated: ${id} at ${topic}-${partition}@${offset}`)
   }
 
-  /** Checks the rules that hold at any time. */
+  /** Checks the invariants that must hold at any time during a run. */
   check(): void {
     const outcomes = new Map<Attempt, string>()
     for (const log of this.#logs) {
       const ids = new Set<string>()
       for (const { id, offset, transaction } of log.records.values()) {
         const what = `${id} at ${log.name}@${offset}`
-        if (ids.has(id)) this.#fail(`W1: a record is in its log twice: ${what}`)
+        if (ids.has(id)) this.#fail(`W1: a record appears in its log twice: ${what}`)
         ids.add(id)
         const attempt = this.#writes.get(id)?.attempt
         const outcome = transaction?.outcome ?? 'COMMIT'
         if (attempt === undefined || outcome === 'open') continue
         if (attempt.state === (outcome === 'COMMIT' ? 'uncommitted' : 'committed')) {
-          this.#fail(`W2: a record of a transaction that is ${attempt.state} ends with ${outcome}: ${what}`)
+          this.#fail(`W2: a record of a transaction that is ${attempt.state} has the marker ${outcome}: ${what}`)
         }
         if ((outcomes.get(attempt) ?? outcome) !== outcome) this.#fail(`W2: a transaction is partly committed: ${what}`)
         outcomes.set(attempt, outcome)
@@ -71,7 +71,7 @@ export class WriteHistory {
   }
 
   #checkCopies(): void {
-    // A retry may have written an input record to a deleted topic and to its successor.
+    // A retry may have written an input record to both a deleted topic and the re-created topic.
     const inputs = countBy(this.#records(isCommitted), ({ id }) => id)
     const copies = new Map(this.#records(isCommitted).map((record) => [record.id, record]))
     for (const [source, count] of countBy([...copies.values()], ({ id }) => this.#writes.get(id)?.source)) {
@@ -79,9 +79,9 @@ export class WriteHistory {
     }
   }
 
-  /** Describes a record of `topic` that has yet to be copied; undefined when there is none. */
+  /** Describes a record in `topic` that has not been copied yet, or returns undefined if there is none. */
   uncopied(topic: string): string | undefined {
-    // A deleted topic gets no marker, so the producer's view is all that is known.
+    // No markers are written to a deleted topic, so use the producer's view of the outcome instead.
     const copies = this.#records(
       (record, { isDeleted }) =>
         isCommitted(record) ||

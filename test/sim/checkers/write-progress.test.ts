@@ -1,4 +1,4 @@
-// Histories that keep or break the rules for progress during a fault.
+// Tests the write progress checker with valid and invalid histories.
 
 import { expect } from 'chai'
 
@@ -7,7 +7,7 @@ import { WriteProgress, type PartitionState, type Topology } from './write-progr
 const WITHIN_MS = 10_000
 const IN_SYNC: PartitionState = { replicas: ['b1', 'b2', 'b3'], isr: ['b1', 'b2', 'b3'], minIsr: 2 }
 
-/** A cut is written `b1|b2`; a name alone is a node that is down. */
+/** Builds a topology. `b1|b2` is a cut link between two nodes, and a single name is a node that is down. */
 function topologyWith(...faults: readonly string[]): Topology {
   return {
     controllers: ['c1', 'c2', 'c3'],
@@ -15,7 +15,7 @@ function topologyWith(...faults: readonly string[]): Topology {
   }
 }
 
-describe('the checker of progress during a fault', () => {
+describe('write progress checker', () => {
   let failures: string[]
   let progress: WriteProgress
 
@@ -37,7 +37,7 @@ describe('the checker of progress during a fault', () => {
     progress.succeeded(IN_SYNC)
   })
 
-  it('reports an isolated leader that stays, although it has shrunk the ISR to itself', () => {
+  it('reports an isolated leader that is not replaced, even if it has shrunk the ISR to itself', () => {
     const [topology, state] = [topologyWith('b1|b2', 'b1|b3', 'c1'), { ...IN_SYNC, isr: ['b1'] }]
     failWrites(0, WITHIN_MS, topology, state)
     expect(failures).to.deep.equal([])
@@ -62,7 +62,7 @@ describe('the checker of progress during a fault', () => {
     expect(failures).to.deep.equal([])
   })
 
-  it('expects no write from a replica that a move has deleted, until it is in the ISR again', () => {
+  it('expects no write from a replica that a reassignment has deleted, until it rejoins the ISR', () => {
     const movedBack = { replicas: ['b1', 'b2'], isr: ['b1'], minIsr: 1 }
     progress.replicasChanged({ ...movedBack, replicas: ['b1'] })
     progress.replicasChanged(movedBack)
@@ -80,7 +80,7 @@ describe('the checker of progress during a fault', () => {
     expect(failures[0]).to.match(/^L6: .* b2 reach each other/)
   })
 
-  it('reports a cluster that is healthy after 5 s without a write', () => {
+  it('fails a cluster that reports healthy after 5 s without a successful write', () => {
     failWrites(0, 5_000)
     report(5_000, true)
     failWrites(5_000, 5_500)

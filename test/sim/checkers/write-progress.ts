@@ -1,18 +1,18 @@
-// Checks the progress of one partition while faults last: writes resume when enough nodes can reach each other, and the
-// cluster does not call itself healthy while the partition takes no writes.
+// Checks the availability of one partition during a fault. Writes must resume if enough nodes can reach each other, and
+// the cluster must not report healthy while writes to the partition fail.
 
-/** After this long without a write the cluster must report a problem, ms. */
+/** The time without a successful write after which the cluster must report a problem. */
 export const HEALTH_WITHIN_MS = 5_000
 
 export interface Topology {
-  /** Names of all controllers. */
+  /** The names of all controllers. */
   readonly controllers: readonly string[]
-  /** Whether both nodes work and messages pass in both directions. For a node and itself: whether it works. */
+  /** Returns true if both nodes are up and connected in both directions. For a single node, true if it is up. */
   canTalk(one: string, other: string): boolean
 }
 
 export interface PartitionState {
-  /** Names of brokers. */
+  /** The names of the brokers that host the replicas. */
   readonly replicas: readonly string[]
   readonly isr: readonly string[]
   readonly minIsr: number
@@ -22,17 +22,17 @@ export class WriteProgress {
   readonly #name: string
   readonly #fail: (what: string) => void
   /**
-   * The ISR at the last write. One of these brokers has to lead. The current ISR would excuse a cluster that shrinks it
-   * to the wrong side of a network partition.
+   * The ISR at the last successful write, from which the leader must come. Using the current ISR would hide a bug that
+   * shrinks the ISR to the wrong side of a network partition.
    */
   #eligible: readonly string[] | undefined
   /** The eligible brokers whose replica a reassignment has deleted, until they rejoin the ISR. */
   readonly #deleted = new Set<string>()
-  /** When the first of the current series of failed writes began, ms. */
+  /** The start time of the first write in the current series of failures. */
   #failingSinceMs: number | undefined
-  /** Since when writes have been failing although they are possible, ms. */
+  /** The time since which writes have been failing although enough nodes are available. */
   #overdueSinceMs: number | undefined
-  /** When a report that began late in the current outage returned "healthy", ms. */
+  /** The time of the first healthy report among those requested `HEALTH_WITHIN_MS` or more into the current outage. */
   #healthyAtMs: number | undefined
   #hasFailedSinceHealthy = false
 
@@ -41,7 +41,7 @@ export class WriteProgress {
     this.#fail = fail
   }
 
-  /** True while writes fail although they are possible. */
+  /** True while writes fail although enough nodes are available. */
   get isOverdue(): boolean {
     return this.#overdueSinceMs !== undefined
   }
@@ -50,7 +50,9 @@ export class WriteProgress {
     return nowMs - (this.#failingSinceMs ?? nowMs) >= HEALTH_WITHIN_MS
   }
 
-  /** Call it for every change of the replicas, since a later move may bring a broker back with an empty log. */
+  /**
+   * Must be called for every replica set change, because a later reassignment can re-add a broker with an empty log.
+   */
   replicasChanged({ isr, replicas }: PartitionState): void {
     for (const broker of isr) this.#deleted.delete(broker)
     for (const broker of this.#eligible ?? []) if (!replicas.includes(broker)) this.#deleted.add(broker)
@@ -64,7 +66,7 @@ export class WriteProgress {
     this.#healthyAtMs = undefined
   }
 
-  /** `promise` is undefined while faults keep changing, so that no bound applies. */
+  /** Records a failed write. `promise` is undefined while the set of faults is changing and no deadline applies. */
   failed(
     write: { readonly beganMs: number; readonly endedMs: number },
     state: PartitionState,
@@ -79,12 +81,15 @@ export class WriteProgress {
     this.#overdueSinceMs = able && (this.#overdueSinceMs ?? write.beganMs)
     if (promise === undefined || able === undefined || write.endedMs - this.#overdueSinceMs! <= promise.withinMs) return
     this.#fail(
-      `L6: writes do not resume during a fault: ${this.#name} took none for ${promise.withinMs} ms, although ` +
+      `L6: writes did not resume during a fault: ${this.#name} accepted none for ${promise.withinMs} ms, although ` +
         `${able.join(', ')} reach each other (ISR ${state.isr.join()}, min.insync.replicas ${state.minIsr})`
     )
   }
 
-  /** One healthy report may mean that the outage has just ended, so it takes two with a failed write between them. */
+  /**
+   * Records a health report. A single healthy report may mean that the outage has just ended, so a violation requires
+   * two healthy reports with a failed write between them.
+   */
   reported(report: { readonly beganMs: number; readonly endedMs: number; readonly isHealthy: boolean }): void {
     if (!report.isHealthy || !this.needsHealthReport(report.beganMs)) {
       this.#healthyAtMs = undefined
@@ -93,14 +98,14 @@ export class WriteProgress {
       this.#hasFailedSinceHealthy = false
     } else if (this.#hasFailedSinceHealthy) {
       this.#fail(
-        `L8: the cluster reports no problem during an outage: ${this.#name} has taken no write for ` +
+        `L8: the cluster reports no problem during an outage: ${this.#name} has accepted no write for ` +
           `${Math.round(report.beganMs - this.#failingSinceMs!)} ms`
       )
     }
   }
 }
 
-/** A majority of the controllers and `minIsr` replicas, one of them in the ISR, that all reach each other. */
+/** Finds a fully connected set of a controller majority and `minIsr` replicas that includes an ISR member. */
 function findWritableSet({ isr, minIsr, replicas }: PartitionState, topology: Topology): readonly string[] | undefined {
   const majorities = subsets(topology.controllers, Math.floor(topology.controllers.length / 2) + 1)
   return subsets(replicas, minIsr)

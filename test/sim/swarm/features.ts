@@ -1,4 +1,4 @@
-// The features that a swarm seed mixes, and the table of how often each two of them met on one topic.
+// Lists the features that swarm seeds combine, and counts how often each pair was exercised on the same topic.
 
 export const FEATURES = [
   'compaction',
@@ -25,7 +25,7 @@ export const FEATURES = [
 ] as const
 export type Feature = (typeof FEATURES)[number]
 
-/** For each topic of a seed, the features that had an effect on it. Being drawn is not enough. */
+/** The features that actually had an effect on each topic of a seed. A feature that was only enabled is not listed. */
 export type FeatureUse = readonly (readonly string[])[]
 
 export class FeatureTable {
@@ -45,7 +45,7 @@ export class FeatureTable {
     }
   }
 
-  /** The pairs that met in no seed. */
+  /** The pairs of features that no seed has exercised together. */
   get emptyCells(): readonly string[] {
     return FEATURES.flatMap((one, row) =>
       FEATURES.slice(0, row + 1)

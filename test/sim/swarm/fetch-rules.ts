@@ -1,5 +1,5 @@
-// Turns the bytes of one partition in a Fetch response into records by the rules of Kafka's Java consumer. It knows
-// only what the response says: the list of aborted transactions, and the markers among the batches.
+// Decodes one partition of a Fetch response in the same way as Kafka's Java consumer. It uses only the information in
+// the response: the list of aborted transactions and the transaction markers.
 
 import {
   BATCH_HEADER_BYTES,
@@ -18,7 +18,7 @@ export interface AbortedEntry {
   readonly firstOffset: number
 }
 
-/** `aborted` is undefined for a `read_uncommitted` consumer. Throws where the Java consumer does. */
+/** Pass undefined as `aborted` for a `read_uncommitted` consumer. Throws in the same cases as the Java consumer. */
 export function applyFetchRules(
   bytes: Uint8Array,
   fetchOffset: number,
@@ -28,7 +28,7 @@ export function applyFetchRules(
   const abortedProducers = new Set<number>()
   const records: StoredRecord[] = []
   let nextOffset = fetchOffset
-  // A response may end with a part of a batch.
+  // A response may end with a partial batch.
   const isWhole = (at: number) => at + BATCH_HEADER_BYTES <= bytes.length && at + batchBytes(bytes, at) <= bytes.length
   if (bytes.length > 0 && !isWhole(0)) throw new Error('a fetch response has bytes, but no complete batch')
   for (let at = 0; isWhole(at); at += batchBytes(bytes, at)) {
@@ -43,7 +43,7 @@ export function applyFetchRules(
         if (record.offset > (records.at(-1)?.offset ?? fetchOffset - 1)) records.push(record)
       }
     }
-    // A response that ends before the fetch offset moves the consumer back.
+    // As in the Java consumer, a response that ends before the fetch offset moves the position backward.
     nextOffset = last + 1
   }
   return { records, nextOffset }

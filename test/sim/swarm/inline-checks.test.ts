@@ -1,4 +1,4 @@
-// Breaks each rule that a client or the log recorder of a swarm seed checks by itself, on a cluster without faults.
+// Tests the checks built into the swarm clients and the log recorder, by violating each on a cluster without faults.
 
 import { expect } from 'chai'
 
@@ -16,13 +16,13 @@ import { Swarm } from './swarm.ts'
 interface Stage {
   readonly swarm: Swarm
   readonly weir: Weir
-  /** Lets the recorder look at every node. */
+  /** Makes the recorder scan every node. */
   readonly observe: () => void
   /** Writes one record that the recorder has not seen yet. */
   readonly write: () => Promise<unknown>
 }
 
-/** Runs `act` with the topic `t`, no features and no ACLs. Resolves with the message of the violation. */
+/** Runs `act` on a cluster with topic `t`, no features and no ACLs. Resolves with the violation message. */
 async function violationOf(act: (stage: Stage) => Promise<unknown>): Promise<string> {
   const run = scenario(1, 2, async ({ cluster, weir, world }) => {
     const plan = drawSwarmPlan(1, new Script(1), 10_000)
@@ -47,10 +47,10 @@ function observeEveryEvent({ observe, swarm }: Stage): void {
 
 const trim = (weir: Weir) => weir.admin.trimPartition({ topic: 't', partition: 0 }, 1)
 
-describe('the checks in the clients and the recorder of swarm seeds', function () {
+describe('inline checks of the swarm clients and the log recorder', function () {
   this.timeout(60_000)
 
-  it('report a log start that moves without retention or a known trim', async () => {
+  it('report a log start offset that advances without retention or a known trim', async () => {
     expect(
       await violationOf(async ({ observe, weir, write }) => {
         await write()
@@ -68,7 +68,7 @@ describe('the checks in the clients and the recorder of swarm seeds', function (
         for (const { disk } of swarm.cluster.brokers) disk.names = () => []
         observe()
       })
-    ).to.match(/W1: a leader has no batch below its high watermark/)
+    ).to.match(/W1: a leader is missing a batch below its high watermark/)
   })
 
   it('report a record of the denied client in a log', async () => {
@@ -91,11 +91,11 @@ describe('the checks in the clients and the recorder of swarm seeds', function (
         await write()
         observe()
         swarm.writes.acknowledged = () => {
-          /* the recorder does not see its records */
+          /* Skip this check, because the recorder does not see these records. */
         }
         await Promise.race([trespass(swarm), swarm.world.sleep(10_000)])
       })
-    ).to.match(/W7: .* has used t-0/)
+    ).to.match(/W7: .* has accessed t-0/)
   })
 
   it('report a replica that cannot be read to its end', async () => {
@@ -106,6 +106,6 @@ describe('the checks in the clients and the recorder of swarm seeds', function (
         swarm.cluster.node('b1').kill()
         swarm.fail((await readReplicas(swarm, new KafkaConnections(swarm, 'last'))) ?? 'no problem')
       })
-    ).to.match(/t-0 is readable up to \w+ of 1/)
+    ).to.match(/t-0 is readable only up to \w+ of 1/)
   })
 })

@@ -1,4 +1,4 @@
-// The connections of one Kafka client of a swarm seed to the brokers.
+// The pool of broker connections of one Kafka client in a swarm seed.
 
 import type { Api } from '../../../src/kafka/api.ts'
 import type { Received, Sent, Shape } from '../../../src/kafka/schema.ts'
@@ -11,17 +11,17 @@ export class KafkaConnections {
   readonly #swarm: Swarm
   readonly #process: ClientProcess
   readonly #timeoutMs: number
-  /** By broker id. A request takes its connection out, so that concurrent requests use one each. */
+  /** The idle connections, keyed by broker id. Each request checks one out, so concurrent requests never share one. */
   readonly #idle = new Map<number, KafkaClient>()
 
-  /** `host` is also the client id. */
+  /** `host` is also used as the client id. */
   constructor(swarm: Swarm, host: string, timeoutMs = 3_000) {
     this.#swarm = swarm
     this.#process = { host, lifetime: new ProcessLifetime(host) }
     this.#timeoutMs = timeoutMs
   }
 
-  /** Rejects with NetworkError. */
+  /** Sends a request to a broker. Rejects with `NetworkError`. */
   async ask<Req extends Shape, Res extends Shape>(
     brokerId: number,
     api: Api<Req, Res>,

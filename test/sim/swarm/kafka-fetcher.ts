@@ -1,4 +1,4 @@
-// Reads one partition over Kafka's protocol as a `read_committed` consumer, from its leader or from a follower.
+// Reads one partition over the Kafka protocol as a `read_committed` consumer, from the leader or from a follower.
 
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { fetch, listOffsets } from '../../../src/kafka/messages/record-messages.ts'
@@ -19,9 +19,9 @@ export interface FetcherOptions {
   readonly log: CommittedLog
   readonly reading: Reading
   readonly random: Random
-  /** Default: the start of the log. */
+  /** The offset to start from. Default: the log start offset. */
   readonly offset?: number | undefined
-  /** The only broker to read from. Default: the leader, or the replica that it prefers. */
+  /** If set, only this broker is read from. Default: the leader, or the preferred read replica that it returns. */
   readonly brokerId?: number
 }
 
@@ -32,9 +32,9 @@ export class KafkaFetcher {
   readonly #version: number
   readonly #rackId: string
   #preferredReplica: number | undefined
-  /** Undefined until the start of the log is known. */
+  /** The next offset to fetch, or undefined until the log start offset has been looked up. */
   position: number | undefined
-  /** True when the last fetch has reached the last stable offset. */
+  /** True if the last fetch reached the last stable offset. */
   isAtEnd = false
 
   constructor(swarm: Swarm, connections: KafkaConnections, options: FetcherOptions) {
@@ -55,7 +55,7 @@ export class KafkaFetcher {
     this.#rackId = swarm.has('follower fetch') ? `r${pick(random, swarm.cluster.brokers).id}` : ''
   }
 
-  /** Sends one Fetch and checks its records. Rejects with Refused or NetworkError. */
+  /** Sends one Fetch request and checks the returned records. Rejects with `KafkaResponseError` or `NetworkError`. */
   async fetch(): Promise<readonly ReadRecord[]> {
     const { brokerId, log, random, reading } = this.#options
     const { partition, topic, topicId } = log.identity
@@ -88,7 +88,7 @@ export class KafkaFetcher {
     // A throttled response may be empty.
     if (result === undefined) return []
     if (result.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
-      // A follower may have deleted more than its leader. A client that can choose asks the leader next.
+      // A follower's log start offset may be ahead of the leader's. Unless pinned to a broker, retry on the leader.
       if (from === leader) this.position = undefined
       else if (from === brokerId) this.position = Math.max(fetchOffset, log.startOffset)
     }
@@ -120,7 +120,7 @@ export class KafkaFetcher {
     })
     const result = topics[0]!.partitions[0]!
     expectOk(result)
-    // ListOffsets has no topic id, so the response may be about another topic of this name.
+    // ListOffsets has no topic id, so the response may refer to a deleted or re-created topic with the same name.
     return Math.min(result.offset, this.#options.log.startOffset)
   }
 }

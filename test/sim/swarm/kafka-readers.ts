@@ -1,5 +1,5 @@
-// The Kafka consumers of a swarm seed: one that reads partitions from their start, group members of both protocols, and
-// one to which an ACL denies everything.
+// The Kafka consumers of a swarm seed: a reader of whole partitions, group members for both group protocols, and a
+// client that is denied all access by an ACL.
 
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { offsetCommit, offsetFetch } from '../../../src/kafka/messages/group-messages.ts'
@@ -21,7 +21,7 @@ const WHOLE_READING = { isolation: 'read_committed', delivery: 'exactly-once' } 
 const FETCHES_MAX = 30
 const GONE: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])
 
-/** Reads one partition after the other from its start, which is where compaction and retention work. */
+/** Repeatedly reads a random partition from its start, where compaction and retention take effect. */
 export function rereadPartitions(swarm: Swarm): Promise<void> {
   const connections = new KafkaConnections(swarm, 'rereader')
   return swarm.repeat('rereader', 1_200, async (random) => {
@@ -32,7 +32,7 @@ export function rereadPartitions(swarm: Swarm): Promise<void> {
   })
 }
 
-/** Reads every replica of the cluster at rest. Describes the first that is unreadable or has a deleted key. */
+/** Reads every replica of the idle cluster. Describes the first that is unreadable or still has a deleted key. */
 export async function readReplicas(swarm: Swarm, connections: KafkaConnections): Promise<string | undefined> {
   const random = swarm.plan.script.randomFor('last reader')
   for (const log of swarm.recorder.liveLogs) {
@@ -45,7 +45,7 @@ export async function readReplicas(swarm: Swarm, connections: KafkaConnections):
       }
       const problem =
         (fetcher.position ?? 0) < log.endOffset
-          ? `${log.name} is readable up to ${fetcher.position} of ${log.endOffset}`
+          ? `${log.name} is readable only up to ${fetcher.position} of ${log.endOffset}`
           : revivedKey(log, records)
       if (problem !== undefined) return `on b${brokerId} ${problem}`
     }
@@ -53,7 +53,7 @@ export async function readReplicas(swarm: Swarm, connections: KafkaConnections):
   return undefined
 }
 
-/** Tries to read and write on any replica. */
+/** Tries to read and write on any replica as a denied client, and fails the run if a request succeeds. */
 export function trespass(swarm: Swarm): Promise<void> {
   const connections = new KafkaConnections(swarm, OUTSIDER)
   return swarm.repeat(OUTSIDER, 1_500, async (random) => {
@@ -67,7 +67,7 @@ export function trespass(swarm: Swarm): Promise<void> {
         const fetcher = new KafkaFetcher(swarm, connections, { log, reading, random, brokerId, offset })
         if ((await fetcher.fetch()).length === 0) return
       }
-      swarm.fail(`W7: a client that an ACL denies has used ${log.name}`)
+      swarm.fail(`W7: a client that an ACL denies has accessed ${log.name}`)
     } catch (error) {
       if (!(error instanceof Refused) || error.code !== ErrorCode.TOPIC_AUTHORIZATION_FAILED) throw error
       swarm.used('ACLs', log.identity.topic)
@@ -81,17 +81,17 @@ interface Group {
   readonly reading: Reading
 }
 
-/** How far one fetch has moved a member, and whether it has returned records. */
+/** The member's position after one fetch, and whether the fetch returned records. */
 interface Progress {
   readonly log: CommittedLog
   readonly position: number
   readonly hasRead: boolean
 }
 
-/** Two members that read all topics, and commit what they have read. */
+/** Runs two group members that consume all topics and commit their offsets. */
 export async function runKafkaGroup(swarm: Swarm, groupId: Group['groupId']): Promise<void> {
   const history = new GroupHistory((rule, what) => {
-    // Assignments identify partitions by name, so that of a deleted topic and its successor would count as one.
+    // Assignments identify partitions by name, so the checker cannot distinguish a deleted topic from a re-created one.
     if (swarm.has('re-created topic') && (rule === 'two-owners' || rule === 'early-handover')) return
     swarm.world.fail('group', `${rule}: ${what}`)
   })
@@ -110,7 +110,7 @@ class Member {
   readonly #connections: KafkaConnections
   readonly #membership: Membership
   readonly #fetchers = new Map<CommittedLog, KafkaFetcher>()
-  /** The metadata with which it has joined. It joins again when the partitions change. */
+  /** The partitions that existed when the member joined. The member rejoins when they change. */
   #logs: readonly CommittedLog[] = []
   #image: MetadataImage | undefined
 
@@ -210,7 +210,7 @@ class Member {
     })
   }
 
-  /** The name of a partition in the history of committed offsets. */
+  /** Returns the key of a partition in the history of committed offsets. */
   #offsetKey({ identity, name }: CommittedLog): string {
     return this.#swarm.has('re-created topic') ? `${name} of ${identity.topicId}` : name
   }

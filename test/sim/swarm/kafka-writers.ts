@@ -1,4 +1,4 @@
-// Writes to the topics of a swarm seed over Kafka's protocol, with transactions of the old protocol and of KIP-890.
+// The Kafka producers of a swarm seed. They run transactions both with KIP-890 (`new`) and without it (`old`).
 
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { findCoordinator } from '../../../src/kafka/messages/group-messages.ts'
@@ -26,7 +26,7 @@ interface Producer {
 }
 
 interface BatchToWrite {
-  /** Also the transactional id. */
+  /** The name of the writer, which is also its transactional id. */
   readonly writer: string
   readonly log: CommittedLog
   readonly random: Random
@@ -35,7 +35,7 @@ interface BatchToWrite {
   readonly version?: number
 }
 
-/** Sends one batch with acks=all, without retries. Rejects with Refused or NetworkError. */
+/** Sends one batch with acks=all and no retries. Rejects with `KafkaResponseError` or `NetworkError`. */
 export async function produceBatch(swarm: Swarm, connections: KafkaConnections, what: BatchToWrite): Promise<void> {
   const { count = 1, log, random, transaction, version, writer } = what
   const { partition, topic } = log.identity
@@ -64,13 +64,16 @@ export async function produceBatch(swarm: Swarm, connections: KafkaConnections, 
   }
 }
 
-/** Commits, aborts, aborts with batches in flight, or exceeds its timeout. After any error it asks for a new epoch. */
+/**
+ * A transactional producer that randomly commits, aborts, aborts with batches in flight, or exceeds its transaction
+ * timeout. It requests a new epoch after any error.
+ */
 export class KafkaTransactions {
   readonly #swarm: Swarm
   readonly #protocol: 'old' | 'new'
   readonly #id: string
   readonly #connections: KafkaConnections
-  /** By `topic-partition`: the next sequence in this epoch. */
+  /** The next sequence number in the current epoch, keyed by `topic-partition`. */
   readonly #sequences = new Map<string, number>()
   #coordinator = -1
   #producer: Producer | undefined
@@ -109,7 +112,7 @@ export class KafkaTransactions {
     return { producerId, producerEpoch }
   }
 
-  /** Resolves with the producer of the next transaction. */
+  /** Runs one transaction. Resolves with the producer id and epoch for the next transaction. */
   async #transact(producer: Producer, random: Random, step: string): Promise<Producer> {
     const {
       plan: { script },
@@ -137,7 +140,7 @@ export class KafkaTransactions {
       )
     )
     if (committed) attempt.state = 'committed'
-    // Under the old protocol a batch that is still in flight could become a part of the next transaction.
+    // Wait for in-flight batches. Without KIP-890, they could become part of the next transaction.
     throwFirst(await writing)
     for (const { identity } of logs) this.#swarm.used(`${this.#protocol} transactions`, identity.topic)
     if (this.#protocol === 'old') return producer
@@ -172,7 +175,7 @@ export class KafkaTransactions {
     })
   }
 
-  /** Retries for a while as long as the markers of the previous transaction are being written. */
+  /** Retries up to ten times on CONCURRENT_TRANSACTIONS, while the markers of the previous transaction are written. */
   async #untilAccepted<T extends { readonly errorCode: number }>(ask: () => Promise<T>): Promise<T> {
     let response = await ask()
     for (let tries = 0; response.errorCode === ErrorCode.CONCURRENT_TRANSACTIONS && tries < 10; tries++) {

@@ -1,5 +1,5 @@
-// Copies each batch of the swarm's topics from its leader's disk into a `CommittedLog` in the event in which the high
-// watermark passes it, before compaction or retention can touch it.
+// Copies each batch of the swarm's topics from the leader's disk into a `CommittedLog`. The copy is made as soon as the
+// high watermark passes the batch, before compaction or retention can remove it.
 
 import type { Partition } from '../../../broker/replica/partition.ts'
 import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
@@ -23,13 +23,13 @@ import { contentOf, OUTSIDER, UNCOMPRESSED_WRITER } from './records.ts'
 import type { SwarmPlan } from './swarm-plan.ts'
 
 export class LogRecorder {
-  /** Including those of deleted topics. */
+  /** The logs of all partitions, including those of deleted topics. */
   readonly logs: CommittedLog[] = []
-  /** By id, including deleted topics. */
+  /** All topics, including deleted topics, keyed by topic id. */
   readonly topics = new Map<string, TopicImage>()
-  /** By `topic-partition`: the highest offset that a trim has asked for. */
+  /** The highest offset that any trim has requested, keyed by `topic-partition`. */
   readonly trimmed = new Map<string, number>()
-  /** Called after each change of the topics in the metadata. */
+  /** Called whenever the topics in the metadata change. */
   onTopicsChanged: (() => void) | undefined
   readonly #byTopicId = new Map<string, CommittedLog[]>()
   readonly #cluster: SimCluster
@@ -47,7 +47,7 @@ export class LogRecorder {
     return this.logs.filter(({ isDeleted }) => !isDeleted)
   }
 
-  /** Call it after every event on a node. */
+  /** Records the changes on a node. Must be called after every event on that node. */
   observe(node: SimNode): void {
     if (node.kind === 'controller') return this.#followMetadata()
     for (const replica of node.broker?.replicas.partitions() ?? []) {
@@ -111,7 +111,7 @@ export class LogRecorder {
     if (log.endOffset >= highWatermark) return
     this.#cluster.world.fail(
       'swarm',
-      `W1: a leader has no batch below its high watermark: ${node.name} ${log.name}@` + String(log.endOffset)
+      `W1: a leader is missing a batch below its high watermark: ${node.name} ${log.name}@` + String(log.endOffset)
     )
   }
 

@@ -1,4 +1,4 @@
-// What the administrator of a swarm seed does to its topics while clients use them.
+// The admin operations that a swarm seed runs on its topics while clients are using them.
 
 import { WeirError } from '../../../src/base/error-code.ts'
 import type { Admin, NewAcl } from '../../../src/client/types.ts'
@@ -25,7 +25,7 @@ export class Operations {
   readonly #swarm: Swarm
   readonly #admin: Admin
   readonly #undoCommands: (() => Promise<unknown>)[] = []
-  /** Each feature with an operation, and the mean time between two of them, ms. */
+  /** The feature, mean interval in milliseconds, and implementation of each operation. */
   readonly #operations: readonly (readonly [Feature, number, (step: Step) => Promise<void>])[] = [
     ['trim', 4_000, (step) => this.#trim(step)],
     ['quotas', 6_000, ({ random }) => this.#setQuotas(random)],
@@ -65,7 +65,7 @@ export class Operations {
     }
   }
 
-  /** Runs the operations of all features concurrently. Resolves when nothing hinders the clients any more. */
+  /** Runs the operations of all enabled features concurrently. Resolves after removing all temporary restrictions. */
   async run(): Promise<void> {
     const swarm = this.#swarm
     const { topics } = swarm.plan
@@ -89,7 +89,7 @@ export class Operations {
     await this.#insist(() => this.#admin.setQuota(ALL_CLIENTS, { producer_byte_rate: null, consumer_byte_rate: null }))
   }
 
-  /** Runs `command` now and again after the faults: a change that timed out may still take effect later. */
+  /** Runs `command` now and again after the faults, because a change that timed out may still take effect later. */
   #undo(command: () => Promise<unknown>): Promise<void> {
     this.#undoCommands.push(command)
     return this.#insist(command)
@@ -141,7 +141,7 @@ export class Operations {
     await this.#undo(() => this.#admin.removeAcls(acl))
   }
 
-  /** The value does not stay, since some, such as max.message.bytes=0, reject every record. */
+  /** Applies extreme settings only briefly, because some, such as max.message.bytes=0, reject every record. */
   async #setExtremeBriefly({ random, tell, topic: { configs, name } }: Step): Promise<void> {
     const settings = Object.fromEntries([1, 2, 3].map(() => drawExtremeSetting(this.#swarm.plan.features, random)))
     const keys = Object.keys(settings)
@@ -223,7 +223,7 @@ export class Operations {
     await this.#movePartitions(feature, moves)
   }
 
-  /** The feature counts as used once a broker that had no replica of a partition is in its ISR. */
+  /** Reassigns partitions. The feature counts as exercised once a newly added replica has joined the ISR. */
   async #movePartitions(feature: Feature, moves: Parameters<Admin['movePartitions']>[0]): Promise<void> {
     const { cluster, world } = this.#swarm
     for (const { partition, replicas, topic } of moves) {

@@ -1,4 +1,4 @@
-// One or two faults that begin together and last until the cluster has had to cope with them.
+// Injects an outage: one or two simultaneous faults that last long enough to force a failover or an ISR change.
 
 import type { Random } from '../../../src/ports.ts'
 import type { SimNode } from '../sim-node.ts'
@@ -16,15 +16,15 @@ const KINDS = [
   'cutPair',
   'diskStall'
 ] as const
-/** Longer than health may take to report an outage, ms. */
+/** The minimum duration of an outage. It exceeds the time within which the health check must report a problem. */
 const OUTAGE_MS = 8_500
-/** Enough for two passes of compaction, with delete.retention.ms between them, ms. */
+/** How long a replica stays offline. This covers two compaction passes with delete.retention.ms between them. */
 const ABSENCE_MS = 7_000
 
 interface Fault {
   readonly kind: (typeof KINDS)[number]
   readonly node: SimNode
-  /** The other end of `cutPair`. */
+  /** The other endpoint of a `cutPair` fault. */
   readonly peer: SimNode
 }
 
@@ -39,14 +39,14 @@ export async function runOutage(swarm: Swarm, prober: Prober, random: Random): P
       cluster.node(one).isUp && cluster.node(other).isUp && !links.isCut(one, other) && !links.isCut(other, one)
   }
   await world.sleep(OUTAGE_MS)
-  // The checker of progress ends the run when this takes too long.
+  // No timeout is needed, because the write progress checker fails the run if writes do not resume.
   await world.until(() => !prober.isWaiting, Infinity, 250)
   prober.topology = undefined
   world.note('nemesis', 'outage ends')
   for (const end of undo) end()
 }
 
-/** Keeps a broker down for longer than delete.retention.ms, unless the end of another fault starts it earlier. */
+/** Keeps a broker down for longer than delete.retention.ms, unless healing another fault restarts it earlier. */
 export async function keepReplicaAway(swarm: Swarm, random: Random): Promise<void> {
   const { cluster, recorder, world } = swarm
   const node = pick(
@@ -61,7 +61,7 @@ export async function keepReplicaAway(swarm: Swarm, random: Random): Promise<voi
   node.start()
 }
 
-/** Most faults strike the leader of a partition or the active controller. */
+/** Chooses a random fault. Most faults target a partition leader or the active controller. */
 function drawFault(swarm: Swarm, random: Random): Fault {
   const { activeController, brokers, nodes } = swarm.cluster
   const running = nodes.filter(({ isUp }) => isUp)
@@ -71,7 +71,7 @@ function drawFault(swarm: Swarm, random: Random): Fault {
   return { kind: pick(random, KINDS), node, peer: pick(random, running) }
 }
 
-/** Returns a function that ends the fault. */
+/** Injects the fault, and returns a function that heals it. */
 function startFault({ cluster, world }: Swarm, { kind, node, peer }: Fault, random: Random): () => void {
   const cutFrom = (others: readonly SimNode[]) => {
     const [names, way] = [others.map(({ name }) => name), pick(random, ['both', 'in', 'out'] as const)]
@@ -99,7 +99,7 @@ function startFault({ cluster, world }: Swarm, { kind, node, peer }: Fault, rand
       node.disk.stall(OUTAGE_MS)
       node.stores.stall(OUTAGE_MS)
       return () => {
-        /* it has ended by itself */
+        /* The stall expires by itself. */
       }
   }
 }

@@ -1,5 +1,5 @@
-// Writes to every partition of a swarm seed twice a second, asks for the cluster's health when one takes no writes, and
-// reports both to the checker of progress. No fault cuts the prober off from the cluster.
+// Writes to every partition of a swarm seed twice per second, and requests the cluster health when writes keep failing.
+// Both results go to the write progress checker. No fault isolates the prober from the cluster.
 
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { topicSetting } from '../../../src/config/keys.ts'
@@ -19,23 +19,23 @@ import type { Swarm } from './swarm.ts'
 const PROBE_EVERY_MS = 500
 const PROBE_TIMEOUT_MS = 1_000
 const RETRY_BACKOFF_MS = 100
-/** Writes must resume within this time plus replica.lag.time.max.ms, which a silent follower may use up, ms. */
+/** Writes must resume within this time plus replica.lag.time.max.ms, which covers removing a follower from the ISR. */
 const RESUME_WITHIN_MS = 10_000
-/** The partition works, and rejects the record because its administrator wants that. */
+/** The errors caused by a topic setting or an ACL. They do not indicate that the partition is unavailable. */
 const INTENDED_REJECTIONS: ReadonlySet<number> = new Set([
   ErrorCode.MESSAGE_TOO_LARGE,
   ErrorCode.RECORD_LIST_TOO_LARGE,
   ErrorCode.INVALID_TIMESTAMP,
   ErrorCode.TOPIC_AUTHORIZATION_FAILED
 ])
-/** These do not tell an operator that writes fail. */
+/** The health problems that do not explain failing writes. */
 const MINOR_PROBLEMS: ReadonlySet<string> = new Set(['under-replicated', 'controller-behind', 'controller-down'])
 
 export class Prober {
   readonly #swarm: Swarm
   readonly #withinMs: number
   readonly #progress = new Map<CommittedLog, WriteProgress>()
-  /** Set while the faults stay as they are. */
+  /** The current connectivity. It is set only during an outage, while the set of faults does not change. */
   topology: Topology | undefined
 
   constructor(swarm: Swarm) {
@@ -49,7 +49,7 @@ export class Prober {
     }
   }
 
-  /** True while a partition takes no writes although it could. */
+  /** True while writes to a partition fail although enough nodes are available. */
   get isWaiting(): boolean {
     return [...this.#progress.values()].some(({ isOverdue }) => isOverdue)
   }
@@ -92,10 +92,10 @@ export class Prober {
         () => true,
         (error: unknown) => {
           swarm.note(error)
-          // A connection to a broker that has restarted since would fail a write that the partition could take.
+          // Drop idle connections, because a stale connection to a restarted broker would fail the next write.
           connections.closeIdle()
           script.tell(`prober ${log.name}`, String(error))
-          // Over a slow link records are committed later than the prober waits.
+          // A log that has grown counts as progress, because over a slow link records commit after the probe times out.
           return log.endOffset > endOffset || (error instanceof Refused && INTENDED_REJECTIONS.has(error.code))
         }
       )
@@ -109,7 +109,7 @@ export class Prober {
     this.#progress.delete(log)
   }
 
-  /** Retries once if the leader has changed: the prober learns of a new leader before the leader itself does. */
+  /** Writes one record. Retries once after a leader change, because the prober sees new metadata before the broker. */
   async #write(connections: KafkaConnections, log: CommittedLog, random: Random): Promise<void> {
     const write = () => produceBatch(this.#swarm, connections, { writer: UNCOMPRESSED_WRITER, log, random })
     try {

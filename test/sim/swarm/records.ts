@@ -1,15 +1,15 @@
-// The records that the clients of a swarm seed write. A header identifies each, since a tombstone has no value.
+// Generates the records that swarm clients write. The record id is in a header, because a tombstone has no value.
 
 import type { ConsumedRecord } from '../../../src/client/types.ts'
 import type { Random } from '../../../src/ports.ts'
 import type { LoggedRecord } from '../checkers/committed-log.ts'
 import type { ReadRecord } from '../checkers/reading.ts'
 
-/** The client that probes each partition. It never compresses. */
+/** The name of the client that probes each partition. It never compresses its batches. */
 export const UNCOMPRESSED_WRITER = 'prober'
-/** The host that may neither read nor write in seeds with ACLs. */
+/** The host that is denied both reads and writes in seeds with ACLs. */
 export const OUTSIDER = 'outsider'
-/** Keys are reused for this long. After that their last value, or their deletion, has to last, ms. */
+/** Keys are reused for this long. Afterward their last value or tombstone must remain in effect. */
 const KEY_LIFE_MS = 5_000
 
 export interface NewContent {

@@ -1,5 +1,5 @@
-// Runs an SDK program of a swarm seed again and again, each time as a new process that may be slow, block its event
-// loop, and be told to close at any moment.
+// Runs an SDK program of a swarm seed repeatedly, each time as a new process. The process may be slow, block its event
+// loop, or be asked to close at any moment.
 
 import { connect } from '../../../src/client/index.ts'
 import type { Weir } from '../../../src/client/types.ts'
@@ -9,21 +9,21 @@ import { SimClock, timePorts } from '../sim-ports.ts'
 import { pick } from './swarm-plan.ts'
 import type { Swarm } from './swarm.ts'
 
-/** The shortest that the SDK allows, ms. */
+/** The minimum session timeout that the SDK allows. */
 export const SESSION_TIMEOUT_MS = 6_000
 
 export interface SdkProcess {
   readonly weir: Weir
   readonly random: Random
-  /** True once it has begun to close. */
+  /** True once the process has started closing. */
   readonly isClosing: boolean
-  /** Something that a signal handler may close before the connection. */
+  /** Registers a resource that the simulated signal handler may close instead of the connection, and returns it. */
   own<T extends { close(): Promise<void> }>(resource: T): T
-  /** Processes records: mostly at once, sometimes slowly or with the event loop blocked. */
+  /** Simulates record processing, which is usually instant but sometimes slow or blocks the event loop. */
   work(): Promise<void>
 }
 
-/** Connects without contacting a node. */
+/** Creates a lazy client, which does not contact any node until it is used. */
 export function connectProcess(swarm: Swarm, lifetime: ProcessLifetime, timeoutMs = 8_000): Promise<Weir> {
   const {
     cluster: { network, nodes },

@@ -1,4 +1,4 @@
-// The SDK programs of a swarm seed. Each process draws one of the shapes that the API allows.
+// The SDK programs of a swarm seed. Each process randomly picks one of the usage patterns that the API allows.
 
 import type {
   ConsumedRecord,
@@ -18,7 +18,7 @@ const POLL_MS = 400
 /** A batch must fit into the smallest segment. */
 const BATCH_BYTES = 1_024
 
-/** One member in four is static. The handlers for rebalances may be slow, or block. */
+/** Returns random member options. One in four members is static, and rebalance handlers may be slow or block. */
 function memberOptions(swarm: Swarm, name: string, process: SdkProcess): Partial<GroupConsumerOptions> {
   const isStatic = swarm.plan.script.randomFor(`static ${name}`).below(4) === 0
   return {
@@ -31,7 +31,7 @@ function memberOptions(swarm: Swarm, name: string, process: SdkProcess): Partial
   }
 }
 
-/** An idempotent producer that leaves the choice of partitions to the SDK. */
+/** Runs an idempotent producer that uses the SDK's default partitioner. */
 export function produceRecords(swarm: Swarm): Promise<void> {
   const { topics, world, writes } = swarm
   return runProcesses(swarm, 'writer', async (process) => {
@@ -58,7 +58,7 @@ export function produceRecords(swarm: Swarm): Promise<void> {
   })
 }
 
-/** A consumer without a group. Each process reads all topics from their start. */
+/** Runs a consumer without a group. Each process reads all topics from the start. */
 export function consumeAlone(swarm: Swarm): Promise<void> {
   return runProcesses(swarm, 'reader', (process) => {
     const isolation = pick(process.random, ['read_committed', 'read_committed', 'read_uncommitted'] as const)
@@ -71,7 +71,7 @@ export function consumeAlone(swarm: Swarm): Promise<void> {
   })
 }
 
-/** Two members of a group that commit automatically or by hand, and sometimes seek back. */
+/** Runs two group members that commit automatically or manually, and sometimes seek backward. */
 export async function consumeInGroup(swarm: Swarm): Promise<void> {
   const delivery = swarm.plan.script.randomFor('delivery').below(3) === 0 ? 'at-most-once' : 'at-least-once'
   const reading = swarm.reading('group sdk', { isolation: 'read_committed', delivery })
@@ -94,7 +94,7 @@ export async function consumeInGroup(swarm: Swarm): Promise<void> {
             autoCommit
           })
         )
-        // An offset of a deleted topic would skip records of its successor.
+        // Seeking to an offset from a deleted topic would skip records in the re-created topic.
         const maySeek = delivery === 'at-least-once' && !swarm.has('re-created topic')
         return consume(
           swarm,
@@ -116,8 +116,8 @@ export async function consumeInGroup(swarm: Swarm): Promise<void> {
 }
 
 /**
- * Iterates or polls, and sometimes pauses a partition. A process that is closing drops the records that it has not
- * handled yet. `afterHandling` gets the first of the records that were just handled.
+ * Consumes by iterating or polling, and sometimes pauses a partition. A closing process drops its unhandled records.
+ * `afterHandling` is called with the first record of each handled batch.
  */
 async function consume(
   swarm: Swarm,
@@ -166,15 +166,15 @@ async function pauseBriefly(
     await swarm.world.sleep(process.random.below(1_500))
     consumer.resume(topic, partition)
   } catch (error) {
-    // The partition was revoked, or the consumer closed.
+    // The partition was revoked or the consumer was closed.
     swarm.note(error)
   }
 }
 
-/** What the program throws to abort a transaction. */
+/** Thrown by the program to abort a transaction. */
 class GivenUp extends Error {}
 
-/** Two members of a group that copy each record of the first topic to the second one, exactly once. */
+/** Runs two group members that copy each record from the first topic to the second topic exactly once. */
 export async function copyExactlyOnce(swarm: Swarm): Promise<void> {
   const input = swarm.topics[0]!
   const reading = swarm.reading('group copy', { isolation: 'read_committed', delivery: 'at-least-once' })
@@ -211,7 +211,7 @@ export async function copyExactlyOnce(swarm: Swarm): Promise<void> {
           } catch (error) {
             swarm.plan.script.tell(`${name} aborts`, String(error))
             if (error instanceof GivenUp) continue
-            // The API allows both: to continue with the next transaction, and to start again.
+            // After an error, the API allows either restarting the process or continuing with the next transaction.
             if (random.below(4) === 0) throw error
             swarm.note(error)
             await swarm.world.sleep(200)
@@ -222,7 +222,7 @@ export async function copyExactlyOnce(swarm: Swarm): Promise<void> {
   )
 }
 
-/** The body of one transaction: up to four polls, with `commitOffsets` after each or only after the last. */
+/** Runs the body of one transaction: up to four polls, with `commitOffsets` after each poll or only after the last. */
 async function copyPolls(
   swarm: Swarm,
   copier: {

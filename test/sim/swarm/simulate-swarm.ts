@@ -1,5 +1,5 @@
-// Runs one swarm seed: clients and operations of a random subset of features share two topics, first through a lasting
-// outage and then through the faults of an ordinary seed.
+// Runs one swarm seed. The clients and admin operations of a random subset of features share two topics, first during a
+// long outage and then during the random faults of a regular seed.
 
 import { codecByName } from '../../../src/records/compression.ts'
 import { ClusterCheckers } from '../checkers/cluster-checkers.ts'
@@ -20,12 +20,12 @@ import { CODEC_NAMES, drawSwarmPlan } from './swarm-plan.ts'
 import { Swarm } from './swarm.ts'
 
 const WHOLE_WITHIN_MS = 15_000
-/** Covers a session, a rebalance and a transaction that time out one after the other, ms. */
+/** The time allowed for clients to catch up. It covers consecutive session, rebalance and transaction timeouts. */
 const CAUGHT_UP_WITHIN_MS = 40_000
 const CLOSED_WITHIN_MS = 40_000
 const READABLE_WITHIN_MS = 5_000
 
-/** The clients, each with the feature that it needs. */
+/** The name, required feature and entry point of each client. */
 const CLIENTS: readonly (readonly [string, Feature | undefined, (swarm: Swarm) => Promise<void>])[] = [
   ['writer', undefined, produceRecords],
   ['reader', undefined, consumeAlone],
@@ -39,9 +39,9 @@ const CLIENTS: readonly (readonly [string, Feature | undefined, (swarm: Swarm) =
   ['outsider', 'ACLs', trespass]
 ]
 
-/** `totalMs` defaults to 30000. */
+/** Runs one swarm seed. `totalMs` defaults to 30000. */
 export async function simulateSwarm(seed: number, options: Omit<SimulateOptions, 'plan'> = {}): Promise<Report> {
-  // Loading a library reads files, which simulated code may not do.
+  // Load the compression libraries now, because simulated code is not allowed to read files.
   for (const name of CODEC_NAMES) codecByName(name)!.compress(new Uint8Array(1))
   const world = new World(seed, { keepTrace: options.keepTrace ?? 2_000 })
   world.trace.onEvent = options.onEvent
@@ -58,7 +58,7 @@ export async function simulateSwarm(seed: number, options: Omit<SimulateOptions,
   })
   cluster.network.highWaterBytes = plan.highWaterBytes
   cluster.network.links.baseMs = plan.latencyMs
-  // With a low limit a broker accepts only a few Kafka connections.
+  // Remove the open file limit, because a low limit lets a broker accept only a few Kafka connections.
   for (const { disk } of cluster.brokers) disk.openFilesMax = Infinity
   const nemesis = new Nemesis(cluster, plan)
   const swarm = new Swarm(cluster, plan)
@@ -94,7 +94,7 @@ async function runPhases(swarm: Swarm, nemesis: Nemesis): Promise<void> {
   world.note('swarm', 'features', [...plan.features].join(', '))
   const first = [...cluster.controllers, ...cluster.brokers.slice(0, 3)]
   for (const node of first) node.start()
-  await expectSoon(cluster, 'every node serves', () => first.every(({ isServing }) => isServing), WHOLE_WITHIN_MS)
+  await expectSoon(cluster, 'every node is serving', () => first.every(({ isServing }) => isServing), WHOLE_WITHIN_MS)
   const operations = new Operations(swarm, (await cluster.connect({ name: 'operator1', timeoutMs: 5_000 })).admin)
   await operations.setUp()
   const prober = new Prober(swarm)
@@ -114,27 +114,27 @@ async function runPhases(swarm: Swarm, nemesis: Nemesis): Promise<void> {
   if (swarm.has('absent replica')) start('absence', () => keepReplicaAway(swarm, script.randomFor('absence')))
   await nemesis.run()
   nemesis.heal()
-  await expectSoon(cluster, 'every node serves after the healing', () => cluster.isWhole, WHOLE_WITHIN_MS)
+  await expectSoon(cluster, 'every node is serving after the faults', () => cluster.isWhole, WHOLE_WITHIN_MS)
   await resumeAll(cluster)
   swarm.phase = 'draining'
   swarm.writes.check()
-  await expectNo(swarm, 'the administrator finishes', CAUGHT_UP_WITHIN_MS, () =>
+  await expectNo(swarm, 'all admin operations have finished', CAUGHT_UP_WITHIN_MS, () =>
     running.has('admin') ? '' : undefined
   )
   await expectNo(swarm, 'every replica is in sync', WHOLE_WITHIN_MS, () => outOfSync(cluster))
   await expectNo(
     swarm,
-    'every client catches up',
+    'every client has caught up',
     CAUGHT_UP_WITHIN_MS,
     () => openTransaction(swarm) ?? [...swarm.goals.values()].map((goal) => goal()).find((left) => left !== undefined)
   )
   swarm.phase = 'stopping'
-  await expectNo(swarm, 'every client closes', CLOSED_WITHIN_MS, () =>
+  await expectNo(swarm, 'every client has closed', CLOSED_WITHIN_MS, () =>
     running.size > 0 ? [...running].join() : undefined
   )
-  await expectNo(swarm, 'every transaction ends', CLOSED_WITHIN_MS, () => openTransaction(swarm))
+  await expectNo(swarm, 'every transaction has completed', CLOSED_WITHIN_MS, () => openTransaction(swarm))
   swarm.writes.check()
-  // A reading that overlaps with a compaction may miss a tombstone, so only a lasting problem counts.
+  // A read that overlaps with compaction may miss a tombstone, so only a persistent difference is a violation.
   const connections = new KafkaConnections(swarm, 'last')
   await expectNo(swarm, 'every replica has the same content', READABLE_WITHIN_MS, () =>
     readReplicas(swarm, connections)
@@ -166,6 +166,6 @@ async function expectNo(
 ): Promise<void> {
   let problem: string | undefined
   if (await world.until(async () => (problem = await findProblem()) === undefined, limitMs, 250)) return
-  world.fail('liveness', `not within ${limitMs} ms: ${goal}: ${problem} (${cluster.detail})`)
+  world.fail('liveness', `timed out after ${limitMs} ms waiting until ${goal}: ${problem} (${cluster.detail})`)
   await world.sleep(0)
 }

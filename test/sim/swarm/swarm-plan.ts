@@ -1,4 +1,4 @@
-// What a swarm seed determines in addition to an ordinary one: its features, and the settings that they need.
+// Extends the plan of a regular seed with the features of a swarm seed and the settings that they require.
 
 import { TOPIC_KEYS, type Key } from '../../../src/config/keys.ts'
 import type { Random } from '../../../src/ports.ts'
@@ -8,21 +8,21 @@ import type { Script } from '../script.ts'
 import { FEATURES, type Feature } from './features.ts'
 
 /**
- * Left to ordinary seeds. The first two alter records on disk, from which the history of each partition is read.
- * Replicas move only as a feature.
+ * The faults that only regular seeds inject. The first two modify the files from which the partition histories are
+ * recorded, and swarm seeds reassign replicas only through their features.
  */
 const OMITTED_FAULTS: ReadonlySet<FaultName> = new Set(['lostWrites', 'bitRot', 'movePartitions'])
-/** The bytes that gzip produces depend on the release of Node.js, and a seed must replay on all. */
+/** Excludes gzip, because its output depends on the Node.js version and a seed must replay on every version. */
 export const CODEC_NAMES = ['snappy', 'lz4', 'zstd'] as const
 
-/** Settings that only their feature may touch. */
+/** The settings that may be changed only if the corresponding feature is enabled. */
 const OWNERS: Readonly<Record<string, Feature>> = {
   'cleanup.policy': 'compaction',
   'retention.ms': 'retention',
   'retention.bytes': 'retention',
   'compression.type': 'recompression'
 }
-/** Their other value allows the loss of acknowledged records. */
+/** The settings that are never changed, because their non-default value can lose acknowledged records. */
 const LOSSY_SETTINGS: ReadonlySet<string> = new Set(['flush.mode', 'unclean.leader.election.enable'])
 
 export interface SwarmPlan extends Plan {
@@ -77,7 +77,7 @@ function drawTopic(name: string, features: ReadonlySet<Feature>, random: Random)
   return { name, partitions: 1 + random.below(2), configs }
 }
 
-/** A value at one end of the range of any numeric topic setting, or any value of another one. */
+/** Picks a random topic setting, with its minimum or maximum if it is numeric and otherwise with any valid value. */
 export function drawExtremeSetting(features: ReadonlySet<Feature>, random: Random): readonly [string, string] {
   const [name, key] = pick(
     random,
@@ -97,7 +97,7 @@ export function drawExtremeSetting(features: ReadonlySet<Feature>, random: Rando
   ]
 }
 
-/** An everyday change of a topic's settings. */
+/** Returns a random change of a topic's settings within their normal ranges. */
 export function drawSettings(name: string, features: ReadonlySet<Feature>, random: Random): Record<string, string> {
   const { configs } = drawTopic(name, features, random)
   return Object.fromEntries(Object.entries(configs).filter(() => random.below(2) === 0))

@@ -1,4 +1,4 @@
-// Runs a few swarm seeds in every run of the suite, and tests the parts of the swarm that need no cluster.
+// Runs a few swarm seeds as part of the test suite, and tests the swarm components that need no cluster.
 
 import { expect } from 'chai'
 
@@ -11,7 +11,7 @@ describe('swarm seeds', function () {
   this.timeout(600_000)
 
   for (const seed of [1, 2]) {
-    it(`seed ${seed} keeps every promise`, async () => {
+    it(`seed ${seed} violates no invariant`, async () => {
       const { acknowledged, featureUse, reads, violation } = await simulateSwarm(seed)
       expect(violation?.message, `make sim SWARM=1 SEED=${seed}`).to.equal(undefined)
       expect(Math.min(acknowledged, reads)).to.be.above(50)
@@ -19,14 +19,14 @@ describe('swarm seeds', function () {
     })
   }
 
-  it('the same seed gives the same run', async () => {
+  it('produces the same run for the same seed', async () => {
     const { hash } = await simulateSwarm(5, { totalMs: 5_000 })
     expect((await simulateSwarm(5, { totalMs: 5_000 })).hash).to.equal(hash)
   })
 })
 
-describe('the table of features', () => {
-  it('counts two features only where they met on one topic', () => {
+describe('feature table', () => {
+  it('counts a pair of features only if both affected the same topic', () => {
     const table = new FeatureTable()
     table.add([
       ['compaction', 'trim'],
@@ -39,7 +39,7 @@ describe('the table of features', () => {
   })
 })
 
-describe('the rules of a Kafka consumer', () => {
+describe('applyFetchRules', () => {
   const producer = { producerId: 7, producerEpoch: 0 }
   const data = (baseOffset: number) =>
     buildBatch([{ key: null, value: null, headers: [], timestamp: 0 }], {
@@ -57,7 +57,7 @@ describe('the rules of a Kafka consumer', () => {
     expect(offsetsIn(data(0), marker(1, 'ABORT'), data(2), marker(3, 'COMMIT'))).to.deep.equal([2])
   })
 
-  it('drops committed records as well when the abort marker is gone', () => {
+  it('also drops committed records when the abort marker is missing', () => {
     expect(offsetsIn(data(2), marker(3, 'COMMIT'), data(4))).to.deep.equal([])
   })
 

@@ -1,4 +1,4 @@
-// What the clients of a swarm seed share: the plan, the histories that they report to, and the phase of the run.
+// The state that the clients of a swarm seed share: the plan, the recorded histories, and the phase of the run.
 
 import { WeirError, weirError } from '../../../src/base/error-code.ts'
 import type { PartitionImage } from '../../../src/metadata/image.ts'
@@ -20,10 +20,10 @@ export class Swarm {
   readonly topics: readonly string[]
   readonly recorder: LogRecorder
   readonly writes: WriteHistory
-  /** By the name of a client. Each describes what it has yet to do after the healing; undefined: nothing. */
+  /** A function per client that describes its remaining work, or returns undefined once the client has caught up. */
   readonly goals = new Map<string, () => string | undefined>()
   readonly errors = new Map<string, number>()
-  /** While `draining`, nobody writes new records, and programs neither stall nor close. */
+  /** In the `draining` phase, clients write no new records, and SDK programs neither stall nor close. */
   phase: 'running' | 'draining' | 'stopping' = 'running'
   reads = 0
   readonly #used: ReadonlyMap<string, Set<Feature>>
@@ -56,7 +56,7 @@ export class Swarm {
     return this.plan.features.has(feature)
   }
 
-  /** The feature has had an effect on the topic, or on all topics. */
+  /** Records that the feature had an effect on `topic`, or on all topics if `topic` is omitted. */
   used(feature: Feature, topic?: string): void {
     for (const name of topic === undefined ? this.topics : [topic]) this.#used.get(name)?.add(feature)
   }
@@ -65,10 +65,10 @@ export class Swarm {
     this.world.fail('swarm', what)
   }
 
-  /** Counts an error of the cluster or the network. Any other is a violation. */
+  /** Counts a cluster or network error. Any other type of error is reported as a violation. */
   readonly note = (error: unknown): void => {
     if (!(error instanceof WeirError || error instanceof NetworkError || error instanceof Refused)) {
-      return this.world.fail('client', `rejected with ${String(error)}`, error)
+      return this.world.fail('client', `unexpected client error: ${String(error)}`, error)
     }
     const name = error instanceof Refused ? error.message : error.name
     this.errors.set(name, (this.errors.get(name) ?? 0) + 1)
@@ -80,19 +80,19 @@ export class Swarm {
     })
   }
 
-  /** Throws WeirError while every topic is being re-created. */
+  /** Returns a random partition. Throws `WeirError` if all topics are currently deleted. */
   pickLog(random: Random): CommittedLog {
     const { liveLogs } = this.recorder
     if (liveLogs.length === 0) throw weirError('UNKNOWN_TOPIC_OR_PARTITION', 'no partition exists')
     return pick(random, liveLogs)
   }
 
-  /** Undefined once the topic is deleted. */
+  /** Returns the partition's metadata, or undefined if its topic has been deleted. */
   stateOf({ identity: { partition, topicId } }: CommittedLog): PartitionImage | undefined {
     return this.cluster.image?.topics.get(topicId)?.partitions[partition]
   }
 
-  /** Runs one step after the other, `meanMs` apart, until the end of the `running` phase. Errors are counted. */
+  /** Runs `act` repeatedly, about `meanMs` apart, until the `running` phase ends. Errors are passed to `note`. */
   async repeat(client: string, meanMs: number, act: (random: Random, step: string) => Promise<void>): Promise<void> {
     const { script } = this.plan
     for (let round = 0; this.isRunning; round++) {

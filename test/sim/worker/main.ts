@@ -1,4 +1,4 @@
-// A worker process that runs seeds of both simulators.
+// The entry point of the worker processes that run simulator seeds.
 
 import { serve } from '../../support/worker-pool.ts'
 import { runSeed } from '../run-seed.ts'
