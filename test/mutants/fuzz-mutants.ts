@@ -19,7 +19,7 @@ export const FUZZ_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 301,
-    title: 'the length of a group member\'s client id is not validated before it is stored',
+    title: "the length of a group member's client id is not validated before it is stored",
     breaks: 'no internal error',
     tool: 'fuzz',
     budget: 40,

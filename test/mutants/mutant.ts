@@ -1,7 +1,7 @@
 // Defines a mutant: a deliberate bug that a test tool must detect, written as a small patch of the production code.
 
 /** A text replacement. `find` must occur exactly once in `file`, ignoring whitespace. */
-export interface Edit {
+export interface SourceEdit {
   readonly file: string
   readonly find: string
   readonly replace: string
@@ -16,7 +16,7 @@ export interface Mutant {
   readonly tool: 'cluster' | 'swarm' | 'raft' | 'differential' | 'fuzz'
   /** The number of seeds within which the mutant must be killed. */
   readonly budget: number
-  readonly edits: readonly Edit[]
+  readonly edits: readonly SourceEdit[]
   /** Background on the bug, such as how the patch differs from its textbook form. */
   readonly note?: string
   /** The reason why the mutant has no observable effect. If set, the mutant is allowed to survive. */

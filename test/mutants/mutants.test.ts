@@ -4,19 +4,20 @@ import { expect } from 'chai'
 
 import { runMutant } from './run-mutant.ts'
 import { MUTANTS } from './mutants.ts'
-import { compiled, patched, plant } from './plant.ts'
+import { compileSource, patchSources, plant } from './plant.ts'
 
 describe('mutants', () => {
   for (const { id, title, edits } of MUTANTS) {
     it(`${id}, ${title}: matches the sources`, () => {
-      for (const [file, source] of patched(edits)) expect(compiled(source, file)).to.not.match(/from ['"][.].*[.]ts/)
+      for (const [file, source] of patchSources(edits))
+        expect(compileSource(source, file)).to.not.match(/from ['"][.].*[.]ts/)
     })
   }
 
   it('rejects an edit that does not match exactly once', () => {
     const edit = { file: 'controller/raft/log.ts', find: 'no such line', replace: '' }
-    expect(() => patched([edit])).to.throw('found 0')
-    expect(() => patched([{ ...edit, find: 'return' }])).to.throw('expected exactly one match')
+    expect(() => patchSources([edit])).to.throw('found 0')
+    expect(() => patchSources([{ ...edit, find: 'return' }])).to.throw('expected exactly one match')
   })
 
   it('kills a mutant with seeds that pass on the unmodified build', async () => {

@@ -143,7 +143,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     breaks: 'R1',
     tool: 'raft',
     budget: 50,
-    note: 'requires five voters: with three, the first response and the candidate\'s own vote are already a majority',
+    note: "requires five voters: with three, the first response and the candidate's own vote are already a majority",
     edits: [
       {
         file: `${RAFT}/candidate.ts`,

@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'nod
 import { dirname, join, resolve } from 'node:path'
 import { transformSync } from '@swc/core'
 
-import type { Edit, Mutant } from './mutant.ts'
+import type { SourceEdit, Mutant } from './mutant.ts'
 
 /** Returns a pattern that matches `code` regardless of whitespace and line breaks. */
 function ignoringWhitespace(code: string): RegExp {
@@ -14,13 +14,13 @@ function ignoringWhitespace(code: string): RegExp {
 }
 
 /** Returns the patched content of each file. Throws if an edit does not match exactly once. */
-export function patched(edits: readonly Edit[], root = '.'): ReadonlyMap<string, string> {
+export function patchSources(edits: readonly SourceEdit[], root = '.'): ReadonlyMap<string, string> {
   const sources = new Map<string, string>()
   for (const { file, find, replace } of edits) {
     const source = sources.get(file) ?? readFileSync(join(root, file), 'utf8')
     const pattern = ignoringWhitespace(find)
-    const places = source.match(pattern)?.length ?? 0
-    if (places !== 1) throw new Error(`expected exactly one match in ${file}, found ${places}:\n${find}`)
+    const matches = source.match(pattern)?.length ?? 0
+    if (matches !== 1) throw new Error(`expected exactly one match in ${file}, found ${matches}:\n${find}`)
     sources.set(
       file,
       source.replace(pattern, () => replace)
@@ -30,7 +30,7 @@ export function patched(edits: readonly Edit[], root = '.'): ReadonlyMap<string,
 }
 
 /** Compiles TypeScript with the same settings as the build. Throws on a syntax error. */
-export function compiled(source: string, file: string): string {
+export function compileSource(source: string, file: string): string {
   const { code } = transformSync(source, {
     filename: file,
     jsc: { target: 'es2022', parser: { syntax: 'typescript' } },
@@ -46,12 +46,12 @@ export function plant(mutant: Mutant): string {
   mkdirSync(tree, { recursive: true })
   execFileSync('cp', ['-al', 'dist', 'package.json', 'proto', tree])
   for (const shared of ['node_modules', 'test']) symlinkSync(resolve(shared), join(tree, shared))
-  for (const [file, source] of patched(mutant.edits)) {
+  for (const [file, source] of patchSources(mutant.edits)) {
     const target = join(tree, 'dist', file.replace(/[.]ts$/, '.js'))
     mkdirSync(dirname(target), { recursive: true })
     // Remove the file first, because writing through the hard link would modify the original build.
     rmSync(target, { force: true })
-    writeFileSync(target, compiled(source, file))
+    writeFileSync(target, compileSource(source, file))
   }
   // The fuzzer runs nodes as child processes from the bundles, so the bundles must be rebuilt.
   if (mutant.tool === 'fuzz') execFileSync(process.execPath, ['dist/src/tools/bundle/main.js'], { cwd: tree })

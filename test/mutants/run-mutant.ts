@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url'
 
 import { runBatch } from '../support/batch-run.ts'
 import { WorkerPool } from '../support/worker-pool.ts'
-import type { Failure } from '../sim/run-seed.ts'
+import type { SeedFailure } from '../sim/run-seed.ts'
 import type { Mutant } from './mutant.ts'
 
 /** The wall-clock timeout of a seed. A seed that times out also kills the mutant. */
@@ -27,7 +27,7 @@ export interface MutantTask {
   readonly seed: number
 }
 export interface MutantOutcome {
-  readonly failure: Failure | undefined
+  readonly failure: SeedFailure | undefined
 }
 
 export interface MutantResult {
@@ -59,7 +59,7 @@ async function runSeeds(mutant: Mutant, tree: string, first: number, seeds: numb
   const worker = pathToFileURL(resolve(tree, 'dist/test', WORKERS[mutant.tool]))
   const pool = new WorkerPool<MutantTask, MutantOutcome>(worker, SEED_LIMIT_MS)
   let next = first
-  let killer: { readonly seed: number; readonly failure: Failure } | undefined
+  let killer: { readonly seed: number; readonly failure: SeedFailure } | undefined
   try {
     const { seconds } = await runBatch(pool, {
       what: `mutant ${mutant.id}`,

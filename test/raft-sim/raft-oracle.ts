@@ -8,7 +8,7 @@ import { decodeState, type StoreState } from '../../controller/store/log-codec.t
 import { assert } from '../../src/base/assert.ts'
 
 /** The content of a store as of its last acknowledged write. Snapshots are expanded, so the log starts at index 1. */
-export interface PromisedState {
+export interface PersistedState {
   term: number
   vote: number
   voterState: VoterState
@@ -18,11 +18,11 @@ export interface PromisedState {
 }
 
 /** The state of a node that the oracle inspects. */
-export interface Watched {
+export interface ObservedVoter {
   readonly id: number
-  readonly promised: PromisedState
+  readonly persisted: PersistedState
   /** The wiped stores of this node. Their acknowledgments may still be in flight and count toward a quorum. */
-  readonly emptiedStores: readonly PromisedState[]
+  readonly wipedStores: readonly PersistedState[]
   readonly status:
     | { readonly term: number; readonly role: string; readonly commit: number; readonly applied: number }
     | undefined
@@ -34,7 +34,7 @@ export interface Watched {
   durableState(): Uint8Array | undefined
 }
 
-export interface Applied {
+export interface AppliedState {
   readonly index: number
   readonly hash: number
 }
@@ -42,7 +42,7 @@ export interface Applied {
 const TERMS = 2 ** 16
 
 export class RaftOracle {
-  readonly #nodes: readonly Watched[]
+  readonly #nodes: readonly ObservedVoter[]
   readonly #majority: number
   /** The append-only committed log. Position 0 holds log index 1. Each hash covers all entries up to its index. */
   readonly #terms: number[] = []
@@ -56,7 +56,7 @@ export class RaftOracle {
   /** The candidate that received the vote, keyed by store and term. */
   readonly #votes = new Map<string, number>()
 
-  constructor(nodes: readonly Watched[]) {
+  constructor(nodes: readonly ObservedVoter[]) {
     this.#nodes = nodes
     this.#majority = Math.floor(nodes.length / 2) + 1
   }
@@ -70,17 +70,19 @@ export class RaftOracle {
 
   // ---- after each event -------------------------------------------------------------------------------------
 
-  check(node: Watched): void {
-    const { status, seen, promised, id } = node
+  check(node: ObservedVoter): void {
+    const { status, seen, persisted, id } = node
     if (status === undefined) return
     const { commit, applied, term, role } = status
-    // R7
     assert(
       commit >= seen.commit && applied >= seen.applied && applied <= commit,
       () => `R7: node ${id} regressed from commit ${seen.commit}, applied ${seen.applied} to ${commit}, ${applied}`
     )
     node.seen = { commit, applied }
-    assert(term >= promised.term, () => `R9: node ${id} is in term ${term}, below its persisted term ${promised.term}`)
+    assert(
+      term >= persisted.term,
+      () => `R9: node ${id} is in term ${term}, below its persisted term ${persisted.term}`
+    )
     if (role === 'leader') {
       this.#checkLeader(node, term)
       if (commit > this.#terms.length) this.#checkCommit(node, commit, term)
@@ -92,7 +94,7 @@ export class RaftOracle {
   }
 
   /** Checks that the term has one leader (R1) and that a new leader has all committed entries (R4). */
-  #checkLeader({ id, promised }: Watched, term: number): void {
+  #checkLeader({ id, persisted }: ObservedVoter, term: number): void {
     const known = this.#leaders.get(term)
     assert(known === undefined || known === id, () => `R1: nodes ${known} and ${id} are both leader in term ${term}`)
     if (known !== undefined) return
@@ -104,17 +106,19 @@ export class RaftOracle {
     )
     for (let at = 0; at < this.#terms.length; at++) {
       assert(
-        promised.terms[at] === this.#terms[at] && promised.values[at] === this.#values[at],
+        persisted.terms[at] === this.#terms[at] && persisted.values[at] === this.#values[at],
         () => `R4: leader ${id} of term ${term} lacks the committed entry ${at + 1}/${this.#terms[at]}`
       )
     }
   }
 
   /** Checks that the entry at a leader's commit index has the leader's term and is durable on a majority (R2, R8). */
-  #checkCommit({ id }: Watched, commit: number, term: number): void {
+  #checkCommit({ id }: ObservedVoter, commit: number, term: number): void {
     const at = commit - 1
-    const holds = ({ voterState, terms }: PromisedState) => voterState.canVote && terms[at] === term
-    const holders = this.#nodes.flatMap(({ promised, emptiedStores }) => [promised, ...emptiedStores].find(holds) ?? [])
+    const holds = ({ voterState, terms }: PersistedState) => voterState.canVote && terms[at] === term
+    const holders = this.#nodes.flatMap(
+      ({ persisted, wipedStores: emptiedStores }) => [persisted, ...emptiedStores].find(holds) ?? []
+    )
     assert(
       holders.length >= this.#majority,
       () => `R2, R8: node ${id} committed index ${commit} in term ${term}, but it is on only ${holders.length} voters`
@@ -123,64 +127,64 @@ export class RaftOracle {
     for (let next = this.#terms.length; next < commit; next++) {
       this.#terms.push(terms[next]!)
       this.#values.push(values[next]!)
-      this.#hashes.push(chained(this.#hashes.at(-1) ?? 0, terms[next]!, values[next]!))
+      this.#hashes.push(chainHash(this.#hashes.at(-1) ?? 0, terms[next]!, values[next]!))
     }
   }
 
   // ---- disks ------------------------------------------------------------------------------------------------
 
   /** Called before a write. Checks R5, R6 and R9. */
-  saving({ id, promised, status }: Watched, { hardState, entries, voterState }: StoreUpdate): void {
+  beforeSave({ id, persisted, status }: ObservedVoter, { hardState, entries, voterState }: StoreUpdate): void {
     if (hardState !== undefined) {
       const { term } = hardState
-      assert(term >= promised.term, () => `R9: node ${id} writes term ${term} after ${promised.term}`)
+      assert(term >= persisted.term, () => `R9: node ${id} writes term ${term} after ${persisted.term}`)
     }
     assert(
-      voterState?.storeId === undefined || voterState.storeId === promised.voterState.storeId,
+      voterState?.storeId === undefined || voterState.storeId === persisted.voterState.storeId,
       () => `R14: node ${id} changes its store id to ${voterState?.storeId}`
     )
     const first = entries[0]?.index
     if (first === undefined || status === undefined) return
-    for (let at = first - 1; at < Math.min(promised.terms.length, this.#terms.length); at++) {
+    for (let at = first - 1; at < Math.min(persisted.terms.length, this.#terms.length); at++) {
       assert(
-        promised.terms[at] !== this.#terms[at] || entries[at + 1 - first]?.term === promised.terms[at],
-        () => `R5: node ${id} overwrites ${at + 1}/${promised.terms[at]}, which is committed`
+        persisted.terms[at] !== this.#terms[at] || entries[at + 1 - first]?.term === persisted.terms[at],
+        () => `R5: node ${id} overwrites ${at + 1}/${persisted.terms[at]}, which is committed`
       )
     }
     assert(
-      status.role !== 'leader' || first > promised.terms.length || entries[0]!.term < status.term,
-      () => `R6: leader ${id} overwrites its own log at index ${first} (last index ${promised.terms.length})`
+      status.role !== 'leader' || first > persisted.terms.length || entries[0]!.term < status.term,
+      () => `R6: leader ${id} overwrites its own log at index ${first} (last index ${persisted.terms.length})`
     )
   }
 
   /** Called when a write is acknowledged. */
-  saved(node: Watched, change: StoreUpdate): void {
-    this.#apply(node.promised, change, node.id)
+  afterSave(node: ObservedVoter, change: StoreUpdate): void {
+    this.#apply(node.persisted, change, node.id)
   }
 
-  #apply(promised: PromisedState, { hardState, entries, snapshot, voterState }: StoreUpdate, id: number): void {
+  #apply(persisted: PersistedState, { hardState, entries, snapshot, voterState }: StoreUpdate, id: number): void {
     if (hardState !== undefined) {
-      promised.term = hardState.term
-      promised.vote = hardState.vote
+      persisted.term = hardState.term
+      persisted.vote = hardState.vote
     }
-    if (voterState !== undefined) promised.voterState = voterState
-    if (promised.vote !== 0) this.#checkVote(id, promised.voterState, promised.term, promised.vote)
+    if (voterState !== undefined) persisted.voterState = voterState
+    if (persisted.vote !== 0) this.#checkVote(id, persisted.voterState, persisted.term, persisted.vote)
     if (snapshot !== undefined) {
-      const matches = promised.terms[snapshot.index - 1] === snapshot.term
+      const matches = persisted.terms[snapshot.index - 1] === snapshot.term
       this.#checkSnapshot(snapshot.index, snapshot.term, id)
-      const keep = matches ? promised.terms.length : snapshot.index
-      promised.terms = [...this.#terms.slice(0, snapshot.index), ...promised.terms.slice(snapshot.index, keep)]
-      promised.values = [...this.#values.slice(0, snapshot.index), ...promised.values.slice(snapshot.index, keep)]
+      const keep = matches ? persisted.terms.length : snapshot.index
+      persisted.terms = [...this.#terms.slice(0, snapshot.index), ...persisted.terms.slice(snapshot.index, keep)]
+      persisted.values = [...this.#values.slice(0, snapshot.index), ...persisted.values.slice(snapshot.index, keep)]
     }
-    for (const entry of entries) this.#put(promised, entry, id)
+    for (const entry of entries) this.#put(persisted, entry, id)
   }
 
   /** Adds an entry, and checks that entries with the same index and term have equal values and previous terms (R3). */
-  #put(promised: PromisedState, { index, term, data }: LogEntry, id: number): void {
-    promised.terms.length = index - 1
-    promised.values.length = index - 1
+  #put(persisted: PersistedState, { index, term, data }: LogEntry, id: number): void {
+    persisted.terms.length = index - 1
+    persisted.values.length = index - 1
     const value = valueOf(data)
-    const previous = promised.terms[index - 2] ?? 0
+    const previous = persisted.terms[index - 2] ?? 0
     const key = index * TERMS + term
     const slot = this.#slots.get(key)
     if (slot === undefined) this.#slots.set(key, { value, previous })
@@ -192,8 +196,8 @@ export class RaftOracle {
           JSON.stringify(slot)
       )
     }
-    promised.terms.push(term)
-    promised.values.push(value)
+    persisted.terms.push(term)
+    persisted.values.push(value)
   }
 
   #checkSnapshot(index: number, term: number, id: number): void {
@@ -207,55 +211,55 @@ export class RaftOracle {
    * Called after a store is opened. Checks that the store contains all acknowledged writes, and that the pending write
    * was applied either completely or not at all.
    */
-  opened(
-    node: Watched,
+  checkOpened(
+    node: ObservedVoter,
     { hardState, voterState, snapshot, entries }: LoadedStore,
     pending: StoreUpdate | undefined
   ): void {
-    const { id, promised } = node
+    const { id, persisted } = node
     const begin = entries[0]?.index ?? (snapshot?.index ?? 0) + 1
     if (snapshot !== undefined) this.#checkSnapshot(snapshot.index, snapshot.term, id)
     assert(
       begin <= (snapshot?.index ?? 0) + 1,
       () => `R10: the log of node ${id} starts at index ${begin}, leaving a gap after its snapshot`
     )
-    const fits = (wanted: PromisedState) =>
-      hardState.term === wanted.term &&
-      hardState.vote === wanted.vote &&
-      voterState.storeId === wanted.voterState.storeId &&
-      voterState.canVote === wanted.voterState.canVote &&
-      begin + entries.length - 1 === wanted.terms.length &&
-      (snapshot?.index ?? 0) <= wanted.terms.length &&
+    const matches = (expected: PersistedState) =>
+      hardState.term === expected.term &&
+      hardState.vote === expected.vote &&
+      voterState.storeId === expected.voterState.storeId &&
+      voterState.canVote === expected.voterState.canVote &&
+      begin + entries.length - 1 === expected.terms.length &&
+      (snapshot?.index ?? 0) <= expected.terms.length &&
       entries.every(
-        ({ index, term, data }) => wanted.terms[index - 1] === term && wanted.values[index - 1] === valueOf(data)
+        ({ index, term, data }) => expected.terms[index - 1] === term && expected.values[index - 1] === valueOf(data)
       )
-    if (fits(promised)) return
+    if (matches(persisted)) return
     assert(
       pending !== undefined,
       () =>
         `R2: node ${id} restarted with ${summary(hardState, entries)}, but had persisted ` +
-        `term ${promised.term}, vote ${promised.vote}, last ${promised.terms.length}/${promised.terms.at(-1)}`
+        `term ${persisted.term}, vote ${persisted.vote}, last ${persisted.terms.length}/${persisted.terms.at(-1)}`
     )
-    this.#apply(promised, pending, id)
+    this.#apply(persisted, pending, id)
     assert(
-      fits(promised),
+      matches(persisted),
       () =>
         `R2: node ${id} restarted with ${summary(hardState, entries)}, which is neither the state before nor after ` +
-        `the pending write of term ${promised.term}, vote ${promised.vote}, last ${promised.terms.length}`
+        `the pending write of term ${persisted.term}, vote ${persisted.vote}, last ${persisted.terms.length}`
     )
   }
 
   // ---- messages ---------------------------------------------------------------------------------------------
 
   /** Called when a message is sent. Checks that the state it reports is durable (R2, R9, R13, R14). */
-  leaves(node: Watched, message: Message): void {
+  checkSent(node: ObservedVoter, message: Message): void {
     const { kind, from, to, term, index, reject, nonVoting } = message
-    const { promised } = node
+    const { persisted } = node
     assert(!node.failed, () => `R13: ${rendered(message)} was sent after a failed write`)
     if (kind === 'bootstrap-probe') return
-    const answers = kind === 'append-reply' || kind === 'heartbeat-reply' || kind === 'snapshot-reply'
-    const follows = answers && (nonVoting || reject || index === 0)
-    assert(promised.voterState.canVote || follows, () => `R14: ${rendered(message)} was sent by a non-voting store`)
+    const isReply = kind === 'append-reply' || kind === 'heartbeat-reply' || kind === 'snapshot-reply'
+    const follows = isReply && (nonVoting || reject || index === 0)
+    assert(persisted.voterState.canVote || follows, () => `R14: ${rendered(message)} was sent by a non-voting store`)
     if (reject || kind === 'pre-vote' || kind === 'pre-vote-reply') return
     const bytes = node.durableState()
     const state = bytes === undefined ? undefined : stateOf(bytes)
@@ -269,12 +273,12 @@ export class RaftOracle {
         state.hardState.term > term || state.hardState.vote === candidate,
         () => `R2: ${rendered(message)} was sent with a vote for ${state.hardState.vote} on disk`
       )
-      this.#checkVote(from, promised.voterState, term, candidate)
+      this.#checkVote(from, persisted.voterState, term, candidate)
       this.#grantsOf(term, candidate).add(from)
     }
     if (kind === 'append-reply' || kind === 'snapshot-reply') {
       assert(
-        state.hardState.term > term || (state.lastIndex >= index && promised.terms.length >= index),
+        state.hardState.term > term || (state.lastIndex >= index && persisted.terms.length >= index),
         () => `R2: ${rendered(message)} was sent with entries up to ${state.lastIndex} on disk`
       )
     }
@@ -298,7 +302,7 @@ export class RaftOracle {
   // ---- state machine ----------------------------------------------------------------------------------------
 
   /** Checks that only committed entries are applied, each exactly once and in order (R5, R7). */
-  applied(id: number, before: Applied, { index, term, data }: LogEntry): Applied {
+  applied(id: number, before: AppliedState, { index, term, data }: LogEntry): AppliedState {
     assert(index === before.index + 1, () => `R7: node ${id} applies ${index} after ${before.index}`)
     const value = valueOf(data)
     assert(
@@ -307,10 +311,10 @@ export class RaftOracle {
         `R5: node ${id} applies ${index}/${term} ${value}, but the committed entry is ${this.#terms[index - 1]} ` +
         `${this.#values[index - 1]}`
     )
-    return { index, hash: chained(before.hash, term, value) }
+    return { index, hash: chainHash(before.hash, term, value) }
   }
 
-  restored(id: number, { index, hash }: Applied): void {
+  restored(id: number, { index, hash }: AppliedState): void {
     assert(
       hash === (this.#hashes[index - 1] ?? 0),
       () => `R5, R10: node ${id} restored an incorrect state at index ${index}`
@@ -318,7 +322,7 @@ export class RaftOracle {
   }
 
   /** Checks that a read observes everything that was committed when it started (R12). */
-  read(id: number, floor: number, { index }: Applied): void {
+  read(id: number, floor: number, { index }: AppliedState): void {
     assert(
       index >= floor,
       () => `R12: stale read on node ${id}: saw index ${index}, but ${floor} was already committed`
@@ -339,7 +343,7 @@ export function dataOf(value: number, bytes: number): Uint8Array {
   return data
 }
 
-function chained(hash: number, term: number, value: number): number {
+function chainHash(hash: number, term: number, value: number): number {
   return Math.imul(Math.imul(hash ^ term, 0x9e3779b1) ^ value, 0x85ebca6b) | 0
 }
 

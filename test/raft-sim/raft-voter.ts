@@ -11,7 +11,7 @@ import type { SeededRandom } from '../../src/base/seeded-random.ts'
 import { DiskError, type Logger, type Metrics, type Timers } from '../../src/ports.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { memoryStores, type MemoryStores } from '../../src/testing/memory-kv.ts'
-import type { Applied, RaftOracle, PromisedState, Watched } from './raft-oracle.ts'
+import type { AppliedState, RaftOracle, PersistedState, ObservedVoter } from './raft-oracle.ts'
 
 export interface VoterSettings {
   readonly voters: readonly number[]
@@ -28,7 +28,7 @@ export interface VoterDependencies {
   /** Counts an event for the coverage report. */
   cover(what: string): void
   /** Fails the run. Used in callbacks, where a thrown error would be lost. */
-  broken(error: unknown): void
+  fail(error: unknown): void
 }
 
 const DIR = '/data'
@@ -43,17 +43,17 @@ const NO_VOTER_STATE: VoterState = { storeId: 0, canVote: false, initialVoters: 
 const silent: Logger = { debug: noop, info: noop, warn: noop, error: noop, with: () => silent }
 const noMetrics: Metrics = { count: noop, gauge: noop, observe: noop }
 
-export class SimVoter implements Watched {
+export class SimVoter implements ObservedVoter {
   readonly id: number
   readonly #deps: VoterDependencies
   #disk!: MemoryDisk
   #stores!: MemoryStores
   #driver: RaftDriver | undefined
-  promised: PromisedState = nothingPromised()
-  readonly emptiedStores: PromisedState[] = []
+  persisted: PersistedState = emptyState()
+  readonly wipedStores: PersistedState[] = []
   seen = { commit: 0, applied: 0 }
   failed = false
-  machine: Applied = { index: 0, hash: 0 }
+  machine: AppliedState = { index: 0, hash: 0 }
   /** The process state. `opening` means that the store is still being opened. */
   state: 'down' | 'opening' | 'up' = 'down'
   /**
@@ -64,12 +64,12 @@ export class SimVoter implements Watched {
   #outdated = false
   /** The sequence number of the last acknowledged write. */
   #acknowledged = 0
-  #life = 0
+  #incarnation = 0
   #pending: StoreUpdate | undefined
   /** The completion callbacks of pending disk and LevelDB operations, oldest first. */
   #diskIo: (() => void)[] = []
   #kvIo: (() => void)[] = []
-  #turns: (() => void)[] = []
+  #callbacks: (() => void)[] = []
   #tick: (() => void) | undefined
   #ticksLeft = 0
 
@@ -81,7 +81,7 @@ export class SimVoter implements Watched {
 
   /** True if the node may vote and its store was not restored from an older copy. */
   get trusted(): boolean {
-    return this.promised.voterState.canVote && !this.#restored
+    return this.persisted.voterState.canVote && !this.#restored
   }
   get driver(): RaftDriver | undefined {
     return this.#driver
@@ -92,8 +92,8 @@ export class SimVoter implements Watched {
   get pendingIo(): number {
     return this.#diskIo.length + this.#kvIo.length
   }
-  get pendingTurns(): number {
-    return this.#turns.length
+  get pendingCallbacks(): number {
+    return this.#callbacks.length
   }
 
   durableState(): Uint8Array | undefined {
@@ -114,8 +114,8 @@ export class SimVoter implements Watched {
         this.#kvIo.push(done)
       }
     })
-    if (this.promised.voterState.canVote) this.emptiedStores.push(this.promised)
-    this.promised = nothingPromised()
+    if (this.persisted.voterState.canVote) this.wipedStores.push(this.persisted)
+    this.persisted = emptyState()
     this.#pending = undefined
     this.#restored = false
     this.#outdated = false
@@ -124,7 +124,7 @@ export class SimVoter implements Watched {
 
   /** Starts opening the store. The node is up once `RaftWorld` has completed the required I/O. */
   start(): void {
-    const life = ++this.#life
+    const incarnation = ++this.#incarnation
     const { settings, random } = this.#deps
     this.state = 'opening'
     this.failed = false
@@ -143,14 +143,14 @@ export class SimVoter implements Watched {
     })
     opening
       .then((store) => {
-        if (life === this.#life) this.#run(store, life)
+        if (incarnation === this.#incarnation) this.#run(store, incarnation)
       })
       .catch((error: unknown) => {
-        if (life === this.#life) this.#refused(error)
+        if (incarnation === this.#incarnation) this.#onStartFailed(error)
       })
   }
 
-  #refused(error: unknown): void {
+  #onStartFailed(error: unknown): void {
     const expected = this.#restored && error instanceof WeirError && error.name === 'KAFKA_STORAGE_ERROR'
     if (error instanceof DiskError && error.code !== 'EBUSY') {
       // The process exits after an injected disk error.
@@ -159,7 +159,7 @@ export class SimVoter implements Watched {
       return
     }
     if (!expected) {
-      this.#deps.broken(error)
+      this.#deps.fail(error)
       return
     }
     this.#deps.cover('refused')
@@ -167,14 +167,14 @@ export class SimVoter implements Watched {
     this.wipe()
   }
 
-  #run(store: RaftStore, life: number): void {
+  #run(store: RaftStore, incarnation: number): void {
     const { settings, random } = this.#deps
     if (this.#outdated) throw new Error(`R14: node ${this.id} started with an outdated store`)
-    if (this.promised.voterState.storeId === 0) this.promised.voterState = store.loaded.voterState
+    if (this.persisted.voterState.storeId === 0) this.persisted.voterState = store.loaded.voterState
     this.#restored = false
-    this.#deps.oracle().opened(this, store.loaded, this.#pending)
+    this.#deps.oracle().checkOpened(this, store.loaded, this.#pending)
     this.#pending = undefined
-    this.#record(store, life)
+    this.#record(store, incarnation)
     this.#driver = new RaftDriver(
       {
         nodeId: this.id,
@@ -191,7 +191,7 @@ export class SimVoter implements Watched {
         tuning: settings.tuning ?? {},
         send: (messages) => {
           for (const message of messages) {
-            this.#deps.oracle().leaves(this, message)
+            this.#deps.oracle().checkSent(this, message)
             this.#deps.sent(message)
           }
         },
@@ -199,7 +199,7 @@ export class SimVoter implements Watched {
           if (cause instanceof DiskError) {
             this.#deps.cover('failedWrites')
             this.failed = true
-          } else this.#deps.broken(cause)
+          } else this.#deps.fail(cause)
         }
       },
       {
@@ -214,7 +214,7 @@ export class SimVoter implements Watched {
           return { index: this.machine.index, data: new TextEncoder().encode(JSON.stringify(this.machine)) }
         },
         restore: (_index, data) => {
-          this.machine = JSON.parse(new TextDecoder().decode(data)) as Applied
+          this.machine = JSON.parse(new TextDecoder().decode(data)) as AppliedState
           this.#deps.oracle().restored(this.id, this.machine)
         }
       }
@@ -224,34 +224,34 @@ export class SimVoter implements Watched {
   }
 
   /** Wraps `store.save` to notify the oracle before each write starts and after it completes. */
-  #record(store: RaftStore, life: number): void {
+  #record(store: RaftStore, incarnation: number): void {
     const save = store.save.bind(store)
     store.save = async (change) => {
       if (this.#pending !== undefined)
         throw new Error(`node ${this.id} started a write while another write was pending`)
-      this.#deps.oracle().saving(this, change)
+      this.#deps.oracle().beforeSave(this, change)
       this.#pending = change
       await save(change)
-      if (life !== this.#life) return
+      if (incarnation !== this.#incarnation) return
       this.#pending = undefined
       this.#acknowledged = this.#sequence()
       if (change.snapshot !== undefined) this.#deps.cover('installed')
-      if ((change.entries[0]?.index ?? Infinity) <= this.promised.terms.length) this.#deps.cover('replaced')
+      if ((change.entries[0]?.index ?? Infinity) <= this.persisted.terms.length) this.#deps.cover('replaced')
       const { canVote, initialVoters = [] } = change.voterState ?? {}
       if (canVote === true) this.#deps.cover(initialVoters.length > 0 ? 'bootstrapped' : 'promoted')
-      this.#deps.oracle().saved(this, change)
+      this.#deps.oracle().afterSave(this, change)
     }
   }
 
   /** Crashes the node. A kill preserves all written data, and a power loss preserves only synced data. */
   crash(how: 'kill' | 'power'): void {
-    this.#life++
+    this.#incarnation++
     if (this.#pending !== undefined) this.#deps.cover('lostWrites')
     this.#driver = undefined
     this.state = 'down'
     this.#diskIo = []
     this.#kvIo = []
-    this.#turns = []
+    this.#callbacks = []
     this.#tick = undefined
     if (how === 'kill') {
       this.#disk.kill()
@@ -301,8 +301,8 @@ export class SimVoter implements Watched {
     fire?.()
   }
 
-  runTurns(): void {
-    for (const turn of this.#turns.splice(0)) turn()
+  runCallbacks(): void {
+    for (const callback of this.#callbacks.splice(0)) callback()
   }
 
   /** Completes the oldest pending disk (0) or LevelDB (1) operation. Falls back to the other queue if it is empty. */
@@ -316,16 +316,16 @@ export class SimVoter implements Watched {
     const { driver } = this
     const oracle = this.#deps.oracle()
     const floor = oracle.committed
-    const life = this.#life
+    const incarnation = this.#incarnation
     driver
       ?.readBarrier()
       .then(() => {
-        if (life !== this.#life) return
+        if (incarnation !== this.#incarnation) return
         this.#deps.cover('reads')
         oracle.read(this.id, floor, this.machine)
       }, noop)
       .catch((error: unknown) => {
-        this.#deps.broken(error)
+        this.#deps.fail(error)
       })
   }
 
@@ -336,19 +336,19 @@ export class SimVoter implements Watched {
         if (delayMs <= SLEEP_TICKS_MAX * TICK_MS) {
           this.#tick = fire
           this.#ticksLeft = Math.ceil(delayMs / TICK_MS)
-        } else if (delayMs < READ_TIMEOUT_MS) this.#turns.push(fire)
+        } else if (delayMs < READ_TIMEOUT_MS) this.#callbacks.push(fire)
         return { id: fire }
       },
       cancel: ({ id }) => {
         if (this.#tick === id) this.#tick = undefined
       },
       soon: (run) => {
-        this.#turns.push(run)
+        this.#callbacks.push(run)
       }
     }
   }
 }
 
-function nothingPromised(): PromisedState {
+function emptyState(): PersistedState {
   return { term: 0, vote: 0, voterState: NO_VOTER_STATE, terms: [], values: [] }
 }

@@ -30,7 +30,7 @@ export class RaftWorld {
   readonly #nodes: readonly SimVoter[]
   readonly #coverage = new Map<string, number>()
   readonly #trace: string[] | undefined
-  #wire: Message[] = []
+  #inFlight: Message[] = []
   /** Delayed messages, which are delivered in a later step. */
   readonly #delayed: Message[] = []
   /** The node to wipe at the end of this step, right after it has sent a vote or an acknowledgment. */
@@ -69,7 +69,7 @@ export class RaftWorld {
           cover: (event) => {
             this.#cover(event)
           },
-          broken: (error) => {
+          fail: (error) => {
             this.#failure ??= error instanceof Error ? error : new Error(String(error))
           }
         })
@@ -105,11 +105,11 @@ export class RaftWorld {
     if (this.#chance(profile.proposals)) this.#propose(this.#someLeader())
     // Read more often during a network partition, because an isolated leader could serve a stale read.
     if (this.#chance(this.#cut.size > 0 ? 15 : 5)) for (const node of this.#leaders()) node.read()
-    await this.#rare(random.below(1000))
+    await this.#injectFault(random.below(1000))
     const busy = new Set<SimVoter>()
     for (const node of this.#nodes) {
-      if (node.pendingTurns > 0 && this.#chance(85)) {
-        node.runTurns()
+      if (node.pendingCallbacks > 0 && this.#chance(85)) {
+        node.runCallbacks()
         busy.add(node)
       }
       if (node.pendingIo > 0 && this.#chance(profile.io)) {
@@ -119,10 +119,10 @@ export class RaftWorld {
     }
     if (busy.size > 0) await this.#flush()
     for (const node of busy) this.#oracle.check(node)
-    if (this.#toWipe !== undefined) await this.#wipeAfterPromise(this.#toWipe)
+    if (this.#toWipe !== undefined) await this.#wipeAfterAck(this.#toWipe)
   }
 
-  async #rare(drawn: number): Promise<void> {
+  async #injectFault(drawn: number): Promise<void> {
     const { crashes, partitions, wipes, diskFaults, transfers, linkReports, leaderIsolations } = this.#profile
     let edge = 0
     const within = (width: number) => {
@@ -244,7 +244,7 @@ export class RaftWorld {
     }
   }
 
-  async #wipeAfterPromise(node: SimVoter): Promise<void> {
+  async #wipeAfterAck(node: SimVoter): Promise<void> {
     this.#toWipe = undefined
     if (!this.#canLoseStore(node) || node.state === 'down') return
     node.crash('power')
@@ -289,18 +289,18 @@ export class RaftWorld {
   }
 
   #post(message: Message): void {
-    if (!this.#noFaults && this.#wire.length >= this.#profile.wireMax) {
-      this.#wire.splice(this.#random.below(this.#wire.length), 1)
+    if (!this.#noFaults && this.#inFlight.length >= this.#profile.wireMax) {
+      this.#inFlight.splice(this.#random.below(this.#inFlight.length), 1)
     }
-    this.#wire.push(message)
+    this.#inFlight.push(message)
   }
 
   #deliver(): void {
     const { loss, duplicates, reorders } = this.#profile
-    if (this.#wire.length === 0) return
-    const at = this.#random.below(100) < reorders ? this.#random.below(this.#wire.length) : 0
-    const message = this.#wire[at]!
-    if (this.#random.below(100) >= duplicates) this.#wire.splice(at, 1)
+    if (this.#inFlight.length === 0) return
+    const at = this.#random.below(100) < reorders ? this.#random.below(this.#inFlight.length) : 0
+    const message = this.#inFlight[at]!
+    if (this.#random.below(100) >= duplicates) this.#inFlight.splice(at, 1)
     if (this.#random.below(100) < loss) return
     this.#arrive(message)
   }
@@ -349,12 +349,12 @@ export class RaftWorld {
         if (node.state === 'down') await this.#startQuickly(node)
         node.tick()
       }
-      for (const message of this.#wire.splice(0)) this.#arrive(message)
+      for (const message of this.#inFlight.splice(0)) this.#arrive(message)
       const late = this.#delayed.shift()
       if (late !== undefined) this.#post(late)
-      for (let left = 6; left > 0 && this.#nodes.some((node) => node.pendingTurns + node.pendingIo > 0); left--) {
+      for (let left = 6; left > 0 && this.#nodes.some((node) => node.pendingCallbacks + node.pendingIo > 0); left--) {
         for (const node of this.#nodes) {
-          node.runTurns()
+          node.runCallbacks()
           for (let io = node.pendingIo; io > 0; io--) node.completeIo(0)
         }
         await this.#flush()
@@ -362,11 +362,11 @@ export class RaftWorld {
       }
       if (done(round)) return
     }
-    const states = this.#nodes.map(({ state, status, pendingIo, promised }) => ({
+    const states = this.#nodes.map(({ state, status, pendingIo, persisted }) => ({
       state,
       pendingIo,
       ...status,
-      voterState: promised.voterState
+      voterState: persisted.voterState
     }))
     assert(false, `liveness: the nodes did not converge after ${SETTLE_ROUNDS} rounds: ${JSON.stringify(states)}`)
   }

@@ -110,7 +110,7 @@ export class SimCluster {
   }
 
   /** True if every node is serving, a controller is active, and no broker is fenced. */
-  get isWhole(): boolean {
+  get isFullyUp(): boolean {
     const { image } = this
     return (
       this.nodes.every((node) => node.isServing) &&
@@ -129,9 +129,12 @@ export class SimCluster {
    * Cuts the links between the hosts in `some` and the hosts in `others`, in one or both directions. Returns a function
    * that restores the links.
    */
-  split(some: readonly string[], others: readonly string[], way: 'both' | 'out' | 'in' = 'both'): () => void {
+  split(some: readonly string[], others: readonly string[], direction: 'both' | 'out' | 'in' = 'both'): () => void {
     const pairs = some.flatMap((a) => others.map((b) => [a, b] as const)).filter(([a, b]) => a !== b)
-    const ways = [...(way === 'in' ? [] : pairs), ...(way === 'out' ? [] : pairs.map(([a, b]) => [b, a] as const))]
+    const ways = [
+      ...(direction === 'in' ? [] : pairs),
+      ...(direction === 'out' ? [] : pairs.map(([a, b]) => [b, a] as const))
+    ]
     for (const [from, to] of ways) this.network.links.cut(from, to)
     let healed = false
     return () => {

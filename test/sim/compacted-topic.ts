@@ -4,9 +4,9 @@
 import type { WeirError } from '../../src/base/error-code.ts'
 import type { ConsumedRecord, Weir } from '../../src/client/types.ts'
 import { recordsIn } from '../../src/records/record.ts'
-import { COMPACTED_TOPIC, KeyedHistory, type Reading } from './checkers/keyed-history.ts'
+import { COMPACTED_TOPIC, KeyedHistory, type CompactedRead } from './checkers/keyed-history.ts'
 import { LogScanner } from './checkers/log-scanner.ts'
-import type { WorkloadDependencies } from './workload-needs.ts'
+import type { WorkloadDependencies } from './workload-dependencies.ts'
 
 const KEYS = 4
 const RECORDS_AT_ONCE = 10
@@ -116,7 +116,7 @@ export class CompactedTopic {
   /** Checks the log on each broker's disk. The cluster must be idle. */
   checkReplicas(): void {
     for (const { disk, dir } of this.#deps.cluster.brokers) {
-      const reading: Reading = { found: new Map(), end: 0 }
+      const reading: CompactedRead = { found: new Map(), end: 0 }
       new LogScanner(disk, `${dir}/${COMPACTED_TOPIC}-0`, false).advance(Infinity, ({ bytes }) => {
         for (const record of recordsIn(bytes)) see(reading, record)
       })
@@ -125,13 +125,13 @@ export class CompactedTopic {
   }
 
   /** Reads the whole topic once. Resolves with undefined if the read fails or the workload stops. */
-  async #readOnce(weir: Weir, pauseMs: number): Promise<Reading | undefined> {
+  async #readOnce(weir: Weir, pauseMs: number): Promise<CompactedRead | undefined> {
     const {
       cluster: { world },
       isStopping,
       note
     } = this.#deps
-    const reading: Reading = { found: new Map(), end: 0 }
+    const reading: CompactedRead = { found: new Map(), end: 0 }
     while (!isStopping()) {
       const consumer = weir.consumer({
         partitions: [{ topic: COMPACTED_TOPIC, partition: 0, from: reading.end }],
@@ -153,7 +153,7 @@ export class CompactedTopic {
   }
 }
 
-function see(reading: Reading, { key, offset }: Pick<ConsumedRecord, 'key' | 'offset'>): void {
+function see(reading: CompactedRead, { key, offset }: Pick<ConsumedRecord, 'key' | 'offset'>): void {
   reading.found.set(Buffer.from(key!).toString(), offset)
   reading.end = offset + 1
 }

@@ -89,7 +89,7 @@ export class Connection {
   }
 
   /** Handles a kill of the process at `end`. Data that it already wrote is still delivered, followed by a reset. */
-  killed(end: ConnectionEnd): void {
+  onKilled(end: ConnectionEnd): void {
     if (!end.open) return
     end.open = false
     end.exchanges.clear()
@@ -97,17 +97,17 @@ export class Connection {
   }
 
   /** Handles a power loss at `end`. Nothing more is sent, not even a FIN or a reset. */
-  vanished(end: ConnectionEnd): void {
+  onPowerLoss(end: ConnectionEnd): void {
     if (!end.open) return
     end.open = false
     end.exchanges.clear()
     this.#direction(end).severed = true
     if (this.#direction(end).stalled) this.#direction(end).queue.length = 0
-    this.#impatient(this.other(end), () => true)
+    this.#armKeepalive(this.other(end), () => true)
   }
 
   /** Sends `end` a reset, because the remote machine has rebooted and no longer knows this connection. */
-  forgotten(end: ConnectionEnd): void {
+  onPeerRebooted(end: ConnectionEnd): void {
     const { world, links } = this.#network
     world.after(links.retransmitMs(), end.lifetime, 'rst', () => {
       this.#lost(end, 'connection reset by peer')
@@ -140,7 +140,7 @@ export class Connection {
     const concerned = this.#endOn(from, to)
     if (concerned === undefined) return
     const cut = ++this.#cuts
-    for (const end of [this.client, this.server]) this.#impatient(end, () => this.#cuts === cut)
+    for (const end of [this.client, this.server]) this.#armKeepalive(end, () => this.#cuts === cut)
   }
 
   /** Handles a healed link, by either retransmitting the delayed frames or resetting the connection. */
@@ -159,7 +159,7 @@ export class Connection {
       () => {
         if (links.isCut(from, to)) return
         direction.stalled = false
-        for (; direction.missed > 0; direction.missed--) this.#fly(end, 'again', from)
+        for (; direction.missed > 0; direction.missed--) this.#scheduleArrival(end, 'again', from)
       },
       `${from}>${to}`
     )
@@ -167,12 +167,12 @@ export class Connection {
 
   // ---------------------------------------------------------------------------------------------------------
 
-  #fin(from: ConnectionEnd, why: string): void {
+  #fin(from: ConnectionEnd, reason: string): void {
     this.#push(from, {
       kind: 'fin',
       detail: '',
       deliver: () => {
-        this.#lost(this.other(from), why)
+        this.#lost(this.other(from), reason)
       },
       sum: 0
     })
@@ -182,11 +182,11 @@ export class Connection {
     const direction = this.#direction(from)
     if (direction.severed || !this.other(from).open) return
     direction.queue.push(frame)
-    this.#fly(from, frame.kind, frame.detail, frame.sum)
+    this.#scheduleArrival(from, frame.kind, frame.detail, frame.sum)
   }
 
   /** Schedules an event that delivers the oldest queued frame. */
-  #fly(from: ConnectionEnd, kind: string, detail: string, sum = 0): void {
+  #scheduleArrival(from: ConnectionEnd, kind: string, detail: string, sum = 0): void {
     const to = this.other(from)
     const direction = this.#direction(from)
     const { world, links } = this.#network
@@ -208,18 +208,18 @@ export class Connection {
     )
   }
 
-  #impatient(end: ConnectionEnd, still: () => boolean): void {
+  #armKeepalive(end: ConnectionEnd, still: () => boolean): void {
     const { world, random } = this.#network
     world.after(KEEPALIVE_MS * (1 + unit(random)), end.lifetime, 'keepalive', () => {
       if (still()) this.close(end, `keepalive timed out after ${KEEPALIVE_MS} ms`)
     })
   }
 
-  #lost(end: ConnectionEnd, why: string): void {
+  #lost(end: ConnectionEnd, reason: string): void {
     if (!end.open) return
     end.open = false
     this.#network.forget(this)
-    const error = new NetworkError('UNAVAILABLE', `lost the connection to ${this.other(end).host}: ${why}`)
+    const error = new NetworkError('UNAVAILABLE', `lost the connection to ${this.other(end).host}: ${reason}`)
     const exchanges = [...end.exchanges]
     end.exchanges.clear()
     for (const exchange of exchanges) exchange.connectionLost(error)

@@ -23,7 +23,7 @@ function resetConnections({ cluster }: Pick<Scenario, 'cluster'>, client: string
 }
 
 describe('consumer scenarios', () => {
-  it('does not rewind a member when a deposed leader\'s log ends before the committed offset', () =>
+  it("does not rewind a member when a deposed leader's log ends before the committed offset", () =>
     scenario(21, 2, async ({ world, cluster, weir, leader }) => {
       await write(weir, 2)
       const first = weir.consumer(MEMBER)
@@ -49,9 +49,9 @@ describe('consumer scenarios', () => {
       expect(await second.poll(3_000)).to.deep.equal([])
     }))
 
-  it('rejects the commit of an expired member that reconnects twice, and resumes it at the group\'s offset', () =>
-    scenario(22, 2, async (stage) => {
-      const { cluster, weir, world } = stage
+  it("rejects the commit of an expired member that reconnects twice, and resumes it at the group's offset", () =>
+    scenario(22, 2, async (fixture) => {
+      const { cluster, weir, world } = fixture
       await write(weir, 2)
       const away = await cluster.connect({ name: 'away' })
       const slow = away.consumer(MEMBER)
@@ -67,7 +67,7 @@ describe('consumer scenarios', () => {
           () => 'committed',
           (error: unknown) => (error as Error).name
         )
-      resetConnections(stage, 'away')
+      resetConnections(fixture, 'away')
       const heal = cluster.split(
         ['away'],
         cluster.brokers.map(({ name }) => name)
@@ -79,7 +79,7 @@ describe('consumer scenarios', () => {
       await other.close()
       heal()
       await world.sleep(8_000)
-      resetConnections(stage, 'away')
+      resetConnections(fixture, 'away')
       await world.sleep(2_000)
       work.resolve()
       expect(await outcome).to.equal('STALE_MEMBER_EPOCH')
@@ -114,8 +114,8 @@ describe('consumer scenarios', () => {
     }))
 
   it('reassigns a partition that was revoked during a reconnect when no other member remains', () =>
-    scenario(23, 2, async (stage) => {
-      const { cluster, weir, world } = stage
+    scenario(23, 2, async (fixture) => {
+      const { cluster, weir, world } = fixture
       await weir.admin.createTopic({ name: 'two', partitions: 2 })
       const work = deferred<void>()
       const options = { ...MEMBER, topics: ['two'] }
@@ -124,7 +124,7 @@ describe('consumer scenarios', () => {
       const other = weir.consumer(options)
       await world.sleep(1_000)
       await other.close()
-      resetConnections(stage, 'slow')
+      resetConnections(fixture, 'slow')
       await world.sleep(1_000)
       work.resolve()
       await world.sleep(10_000)

@@ -13,8 +13,8 @@ function termOf({ cluster }: Scenario): number {
 describe('an active controller that brokers cannot reach', () => {
   for (const [seed, way] of (['both', 'in', 'out'] as const).entries()) {
     it(`is replaced, and writes resume (cut: ${way})`, () =>
-      scenario(70 + seed, 2, async (stage) => {
-        const { cluster, leader, weir, world } = stage
+      scenario(70 + seed, 2, async (fixture) => {
+        const { cluster, leader, weir, world } = fixture
         cluster.split(
           [cluster.activeController!.name],
           cluster.brokers.map(({ name }) => name),
@@ -27,7 +27,7 @@ describe('an active controller that brokers cannot reach', () => {
         oldLeader.start()
         await world.sleep(RECOVERY_MS)
         await weir.producer({ deliveryTimeoutMs: 3_000 }).send({ topic: 't', value: 'after' })
-        expect(cluster.isWhole).to.equal(true)
+        expect(cluster.isFullyUp).to.equal(true)
       }))
   }
 
@@ -62,7 +62,7 @@ describe('an active controller that brokers cannot reach', () => {
     scenario(73, 2, async ({ cluster, world }) => {
       cluster.split([cluster.activeController!.name], ['b1'])
       await world.sleep(RECOVERY_MS)
-      expect(cluster.isWhole).to.equal(true)
+      expect(cluster.isFullyUp).to.equal(true)
     }))
 
   it('is replaced when only its responses are lost', () =>
@@ -75,29 +75,29 @@ describe('an active controller that brokers cannot reach', () => {
       )
       await world.sleep(RECOVERY_MS)
       expect(cluster.activeController?.name).to.not.equal(old.name)
-      expect(cluster.isWhole).to.equal(true)
+      expect(cluster.isFullyUp).to.equal(true)
     }))
 
   it('is not replaced endlessly when each controller is unreachable from one broker', () =>
-    scenario(74, 2, async (stage) => {
-      const { cluster, world } = stage
+    scenario(74, 2, async (fixture) => {
+      const { cluster, world } = fixture
       for (const id of [1, 2, 3]) cluster.split([`c${id}`], [`b${id}`])
       await world.sleep(4 * RECOVERY_MS)
-      const term = termOf(stage)
+      const term = termOf(fixture)
       await world.sleep(2 * RECOVERY_MS)
-      expect(termOf(stage)).to.equal(term)
+      expect(termOf(fixture)).to.equal(term)
     }))
 
   it('is replaced with increasing backoff when the links to all controllers are slow', () =>
-    scenario(77, 2, async (stage) => {
-      const { cluster, world } = stage
+    scenario(77, 2, async (fixture) => {
+      const { cluster, world } = fixture
       for (const { name } of cluster.controllers) {
         for (const broker of cluster.brokers) cluster.network.links.slow(name, broker.name, 1_500)
       }
       await world.sleep(180_000)
-      const term = termOf(stage)
+      const term = termOf(fixture)
       await world.sleep(60_000)
-      expect(termOf(stage) - term).to.be.at.most(5)
+      expect(termOf(fixture) - term).to.be.at.most(5)
       cluster.network.links.healAll()
       await world.sleep(70_000)
       const old = cluster.activeController!
@@ -110,9 +110,9 @@ describe('an active controller that brokers cannot reach', () => {
     }))
 
   it('is not replaced when a broker keeps restarting or can reach no controller at all', () =>
-    scenario(75, 2, async (stage) => {
-      const { cluster, world } = stage
-      const term = termOf(stage)
+    scenario(75, 2, async (fixture) => {
+      const { cluster, world } = fixture
+      const term = termOf(fixture)
       cluster.split(
         ['b2'],
         cluster.controllers.map(({ name }) => name)
@@ -122,6 +122,6 @@ describe('an active controller that brokers cannot reach', () => {
         cluster.node('b1').start()
         await world.sleep(1_000)
       }
-      expect(termOf(stage)).to.equal(term)
+      expect(termOf(fixture)).to.equal(term)
     }))
 })

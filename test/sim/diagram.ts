@@ -1,6 +1,6 @@
 // Renders a trace as a text diagram with one row per event and one column per node. The violation is the last row.
 
-export interface Line {
+export interface TraceLine {
   readonly atMs: number
   readonly node: string
   readonly kind: string
@@ -11,7 +11,7 @@ const LANES = ['c1', 'c2', 'c3', 'c4', 'c5', 'b1', 'b2', 'b3', 'b4', 'b5']
 const LEGEND = '(| serving, L active controller, : starting or fenced, . down, X exits, * subject of the row)'
 
 /** The events that change a node's symbol. The first matching pattern applies. */
-const TURNS: readonly (readonly [RegExp, string])[] = [
+const TRANSITIONS: readonly (readonly [RegExp, string])[] = [
   [/^(KILL|POWER LOSS|DIED|STOPPED) /, '.'],
   [/^START /, ':'],
   [/^info Raft role changed: role=leader/, 'L'],
@@ -19,18 +19,18 @@ const TURNS: readonly (readonly [RegExp, string])[] = [
   [/^info broker state/, ':']
 ]
 /** Frequent log messages, which are shown only if they change the node's symbol. */
-const ECHO = /^info (Raft role changed: role=follower|controller became a voter|broker state)/
+const NOISY_MESSAGES = /^info (Raft role changed: role=follower|controller became a voter|broker state)/
 
-export function diagram(lines: readonly Line[]): string {
+export function diagram(lines: readonly TraceLine[]): string {
   const lanes = new Map(LANES.filter((lane) => lines.some(({ node }) => node === lane)).map((lane) => [lane, ':']))
   const rows = [`${'ms'.padStart(11)}  ${[...lanes.keys()].join(' ')}  ${LEGEND}`]
-  const isVerdict = ({ kind }: Line) => kind === 'VIOLATION'
-  for (const line of [...lines.filter((one) => !isVerdict(one)), ...lines.filter(isVerdict)]) {
+  const isViolation = ({ kind }: TraceLine) => kind === 'VIOLATION'
+  for (const line of [...lines.filter((one) => !isViolation(one)), ...lines.filter(isViolation)]) {
     const { atMs, node, kind, detail } = line
     const what = `${kind} ${detail}`
     const before = lanes.get(node)
-    const now = TURNS.find(([pattern]) => pattern.test(what))?.[1] ?? before
-    if (before === now && ECHO.test(what)) continue
+    const now = TRANSITIONS.find(([pattern]) => pattern.test(what))?.[1] ?? before
+    if (before === now && NOISY_MESSAGES.test(what)) continue
     const symbols = [...lanes].map(([lane, state]) =>
       (lane !== node ? state : now === before ? '*' : now === '.' ? 'X' : now!).padEnd(lane.length)
     )

@@ -6,12 +6,12 @@ import type { Random } from '../../src/ports.ts'
 import type { SimCluster } from './cluster.ts'
 import { power, unit } from './links.ts'
 import type { FaultName } from './plan.ts'
-import { flipBit, loseWrites } from './disk-damage.ts'
+import { flipBit, loseWrites } from './disk-corruption.ts'
 import type { SimNode } from './sim-node.ts'
 
 const CLIENTS = ['setup', 'pa', 'pb', 'p1', 'p0', 'tail', 'reread', 'admin']
 /** The RPC paths that carry acknowledgments or state changes. A crash right after such a message is most revealing. */
-const PROMISE_PATHS = [
+const CRASH_POINT_PATHS = [
   '/weir.v1.Raft/Exchange',
   '/weir.v1.Replica/FetchStream',
   '/weir.v1.Replica/FetchStream<',
@@ -37,7 +37,7 @@ const METADATA_PATH = '/weir.v1.BrokerLink/Watch'
 
 /** The phase of a run during which faults are injected. All faults are healed when it ends. */
 export interface FaultPhase {
-  readonly isOver: boolean
+  readonly hasEnded: boolean
   /** Calls `undo` after `ms`, or at the end of the phase. */
   undoAfter(ms: number, undo: () => void): void
 }
@@ -58,27 +58,27 @@ export class FaultActions {
     const { brokers, controllers, nodes } = this.#cluster
     switch (name) {
       case 'kill':
-        return this.#down([this.#any(brokers)], kill)
+        return this.#takeDown([this.#pick(brokers)], kill)
       case 'killController':
-        return this.#down([this.#any(controllers)], kill)
+        return this.#takeDown([this.#pick(controllers)], kill)
       case 'killAll':
-        return this.#down(this.#random.below(2) === 0 ? nodes : brokers, kill)
+        return this.#takeDown(this.#random.below(2) === 0 ? nodes : brokers, kill)
       case 'powerLoss':
-        return this.#down([this.#any(nodes)], losePower)
+        return this.#takeDown([this.#pick(nodes)], losePower)
       case 'powerLossAll':
-        return this.#down(this.#any([nodes, brokers, controllers]), losePower)
+        return this.#takeDown(this.#pick([nodes, brokers, controllers]), losePower)
       case 'stop':
-        return this.#stop(this.#any(nodes))
+        return this.#stop(this.#pick(nodes))
       case 'isolate':
-        return this.#cut([this.#any(nodes).name], this.#everybody(), 'both')
+        return this.#cut([this.#pick(nodes).name], this.#allHosts(), 'both')
       case 'oneWayCut':
-        return this.#cut([this.#any(nodes).name], this.#everybody(), this.#random.below(2) === 0 ? 'in' : 'out')
+        return this.#cut([this.#pick(nodes).name], this.#allHosts(), this.#random.below(2) === 0 ? 'in' : 'out')
       case 'cutPair':
-        return this.#cut([this.#any(nodes).name], [this.#any(nodes).name], 'both')
+        return this.#cut([this.#pick(nodes).name], [this.#pick(nodes).name], 'both')
       case 'splitControllers':
-        return this.#cut([this.#any(controllers).name], namesOf(controllers), 'both')
+        return this.#cut([this.#pick(controllers).name], namesOf(controllers), 'both')
       case 'cutLeaderFromController':
-        return this.#cut([this.#any(brokers).name], namesOf(controllers), 'both')
+        return this.#cut([this.#pick(brokers).name], namesOf(controllers), 'both')
       case 'cutBrokerFromBrokers':
         return this.#cutBrokerFromBrokers()
       case 'slowLink':
@@ -86,32 +86,32 @@ export class FaultActions {
       case 'reset':
         return this.#reset()
       case 'diskStall':
-        return this.#stall(this.#any(nodes))
+        return this.#stall(this.#pick(nodes))
       case 'clockJump':
-        return this.#jumpClock(this.#any(nodes))
+        return this.#jumpClock(this.#pick(nodes))
       case 'crashAtSend':
         return this.#crashAtSend()
       case 'moveLeaders':
-        return this.#drainAndResume(this.#any(brokers))
+        return this.#drainAndResume(this.#pick(brokers))
       case 'transferLeadership':
-        return this.#transferLeadership(this.#any(controllers))
+        return this.#transferLeadership(this.#pick(controllers))
       case 'movePartitions':
         return this.#movePartitions()
       case 'failedSync':
       case 'fullDisk':
         return this.#failDisk(name)
       case 'crashAtDisk':
-        return this.#crashAtDisk(this.#any([...brokers, ...nodes]))
+        return this.#crashAtDisk(this.#pick([...brokers, ...nodes]))
       case 'lostMetadata':
-        return this.#loseMetadata(this.#any(brokers))
+        return this.#loseMetadata(this.#pick(brokers))
       case 'leaderChurn':
         return void this.#leaderChurn()
       case 'processPause':
-        return this.#any(nodes).pause(this.#duration())
+        return this.#pick(nodes).pause(this.#duration())
       case 'emptyController':
         return this.#emptyController()
       case 'lostWrites':
-        return this.#loseWrites(this.#any(brokers))
+        return this.#loseWrites(this.#pick(brokers))
       case 'bitRot':
         return this.#rot(brokers[0]!)
     }
@@ -119,8 +119,8 @@ export class FaultActions {
 
   #cutBrokerFromBrokers(): void {
     const { brokers } = this.#cluster
-    const way = this.#any(['both', 'in', 'out'] as const)
-    this.#cut([this.#any(brokers).name], namesOf(brokers), way)
+    const direction = this.#pick(['both', 'in', 'out'] as const)
+    this.#cut([this.#pick(brokers).name], namesOf(brokers), direction)
   }
 
   #jumpClock(node: SimNode): void {
@@ -132,7 +132,7 @@ export class FaultActions {
     this.#runAdminCommand('moveLeaders', `off b${id}`, async ({ admin }) => {
       await admin.drainBroker(id).catch(async (error: unknown) => {
         // A request that timed out may still arrive until shortly after the fault phase.
-        await this.#cluster.world.until(() => this.#phase.isOver, Infinity, 200)
+        await this.#cluster.world.until(() => this.#phase.hasEnded, Infinity, 200)
         await this.#cluster.world.sleep(1_000)
         await admin.resumeBroker(id)
         throw error
@@ -145,11 +145,11 @@ export class FaultActions {
     this.#runAdminCommand('transferLeadership', `to c${id}`, ({ admin }) => admin.transferLeadership(id))
   }
 
-  #any<T>(of: readonly T[]): T {
+  #pick<T>(of: readonly T[]): T {
     return of[this.#random.below(of.length)]!
   }
 
-  #everybody(): readonly string[] {
+  #allHosts(): readonly string[] {
     return [...this.#cluster.nodes.map(({ name }) => name), ...CLIENTS]
   }
 
@@ -162,7 +162,7 @@ export class FaultActions {
     this.#phase.undoAfter(this.#duration(), undo)
   }
 
-  #down(nodes: readonly SimNode[], how: (node: SimNode) => void): void {
+  #takeDown(nodes: readonly SimNode[], how: (node: SimNode) => void): void {
     for (const node of nodes) {
       how(node)
       this.#later(() => {
@@ -180,18 +180,22 @@ export class FaultActions {
     })
   }
 
-  #cut(some: readonly string[], others: readonly string[], way: 'both' | 'in' | 'out'): void {
-    this.#cluster.world.note('nemesis', 'cut', `${some.join()} | ${others.length > 6 ? 'all' : others.join()} ${way}`)
-    const heal = this.#cluster.split(some, others, way)
+  #cut(some: readonly string[], others: readonly string[], direction: 'both' | 'in' | 'out'): void {
+    this.#cluster.world.note(
+      'nemesis',
+      'cut',
+      `${some.join()} | ${others.length > 6 ? 'all' : others.join()} ${direction}`
+    )
+    const heal = this.#cluster.split(some, others, direction)
     this.#later(() => {
-      this.#cluster.world.note('nemesis', 'heal', `${some.join()} ${way}`)
+      this.#cluster.world.note('nemesis', 'heal', `${some.join()} ${direction}`)
       heal()
     })
   }
 
   #slow(): void {
     const { links } = this.#cluster.network
-    const [from, to] = [this.#any(this.#everybody()), this.#any(this.#cluster.nodes).name]
+    const [from, to] = [this.#pick(this.#allHosts()), this.#pick(this.#cluster.nodes).name]
     const ms = 5 * power(300, unit(this.#random))
     this.#cluster.world.note('nemesis', 'slow', `${from}>${to} ${ms.toFixed(0)} ms`)
     links.slow(from, to, ms)
@@ -201,7 +205,7 @@ export class FaultActions {
   }
 
   #reset(): void {
-    const [a, b] = [this.#any(this.#everybody()), this.#any(this.#cluster.nodes).name]
+    const [a, b] = [this.#pick(this.#allHosts()), this.#pick(this.#cluster.nodes).name]
     this.#cluster.world.note('nemesis', 'reset', `${a} ${b}`)
     this.#cluster.network.reset(a, b)
   }
@@ -213,11 +217,11 @@ export class FaultActions {
     node.stores.stall(ms)
   }
 
-  /** Kills a node or cuts its power within 3 ms after it sends a message on one of `PROMISE_PATHS`. */
+  /** Kills a node or cuts its power within 3 ms after it sends a message on one of `CRASH_POINT_PATHS`. */
   #crashAtSend(): void {
     const { network, world } = this.#cluster
-    const target = this.#any(this.#cluster.nodes)
-    const path = this.#any(PROMISE_PATHS)
+    const target = this.#pick(this.#cluster.nodes)
+    const path = this.#pick(CRASH_POINT_PATHS)
     let countdown = 1 + this.#random.below(20)
     const losesPower = this.#random.below(2) === 0
     const delayMs = this.#random.below(2) === 0 ? 0 : 3 * unit(this.#random)
@@ -225,9 +229,9 @@ export class FaultActions {
       if (host !== target.name || sent !== path || --countdown > 0) return
       network.onSend = undefined
       world.after(delayMs, undefined, 'crash', () => {
-        if (this.#phase.isOver) return
+        if (this.#phase.hasEnded) return
         world.note('nemesis', 'crash at send', `${target.name} ${path}`)
-        this.#down([target], (node) => {
+        this.#takeDown([target], (node) => {
           if (losesPower) node.losePower()
           else node.kill()
         })
@@ -238,7 +242,7 @@ export class FaultActions {
   /** Cuts the power of a machine during disk operations, up to five times. */
   #crashAtDisk(target: SimNode): void {
     const { world } = this.#cluster
-    const [op, path] = this.#any(DISK_WORK)
+    const [op, path] = this.#pick(DISK_WORK)
     let times = 1 + this.#random.below(5)
     let countdown = 1 + this.#random.below(5)
     target.disk.onBegin = (begun, at) => {
@@ -247,9 +251,9 @@ export class FaultActions {
       if (--times === 0) target.disk.onBegin = undefined
       const delayMs = this.#random.below(2) === 0 ? 0 : target.disk.syncMs * unit(this.#random)
       world.after(delayMs, undefined, 'crash', () => {
-        if (this.#phase.isOver) return
+        if (this.#phase.hasEnded) return
         world.note('nemesis', 'crash at disk', `${target.name} ${op}`)
-        this.#down([target], (node) => {
+        this.#takeDown([target], (node) => {
           node.losePower()
         })
       })
@@ -276,12 +280,12 @@ export class FaultActions {
     const { brokers, world } = this.#cluster
     const names = brokers.map(({ name }) => name)
     const heal = this.#cluster.split(names, names)
-    for (let left = 3 + this.#random.below(4); left > 0 && !this.#phase.isOver; left--) {
+    for (let left = 3 + this.#random.below(4); left > 0 && !this.#phase.hasEnded; left--) {
       const leaders = brokers.filter(({ broker }) =>
         [...(broker?.replicas.partitions() ?? [])].some(({ role }) => role === 'leader')
       )
       if (leaders.length > 0) {
-        const leader = this.#any(leaders)
+        const leader = this.#pick(leaders)
         leader.kill()
         repair(leader)
       }
@@ -296,8 +300,8 @@ export class FaultActions {
    */
   #emptyController(): void {
     const { controllers } = this.#cluster
-    if (controllers.some(({ emptied, isServing }) => emptied || !isServing)) return
-    this.#down([this.#any(controllers)], (node) => {
+    if (controllers.some(({ wasWiped: emptied, isServing }) => emptied || !isServing)) return
+    this.#takeDown([this.#pick(controllers)], (node) => {
       node.loseDisks()
     })
   }
@@ -308,7 +312,7 @@ export class FaultActions {
       ({ config, image }) => image.replicas.length > 1 && !config['unclean.leader.election.enable']
     )
     if (hosted.length === 0) return
-    const replica = this.#any(hosted)
+    const replica = this.#pick(hosted)
     const { image, index, log, topic, topicId } = replica
     const endOffset = Math.min(
       ...this.#cluster.brokers
@@ -321,7 +325,7 @@ export class FaultActions {
     if (!flipBit(node, replica, { endOffset, hasGaps: log.compaction.cleanedOffset >= 0 }, this.#random)) return
     this.#cluster.world.note(node.name, 'BIT ROT', `${topic}-${index}`)
     if (this.#random.below(3) === 0)
-      this.#down([node], () => {
+      this.#takeDown([node], () => {
         node.losePower()
       })
   }
@@ -330,8 +334,8 @@ export class FaultActions {
     const hosted = [...(node.broker?.replicas.partitions() ?? [])]
     // At most one disk loses writes. Skip a stopping broker, because a clean shutdown would bypass log recovery.
     if (hosted.length === 0 || node.isStopping || this.#cluster.brokers.some(({ disk }) => disk.hasLostWrites)) return
-    const { topic, index } = this.#any(hosted)
-    this.#down([node], () => {
+    const { topic, index } = this.#pick(hosted)
+    this.#takeDown([node], () => {
       node.losePower()
     })
     if (!loseWrites(node, { topic, index }, this.#random)) return
@@ -374,7 +378,7 @@ export class FaultActions {
   }
 
   #failDisk(what: 'failedSync' | 'fullDisk'): void {
-    const node = this.#any(this.#cluster.nodes)
+    const node = this.#pick(this.#cluster.nodes)
     const peers = node.kind === 'broker' ? this.#cluster.brokers : this.#cluster.controllers
     if (peers.some(({ disk, stores }) => disk.isFaulty || stores.isFaulty)) return
     this.#cluster.world.note(node.name, what)

@@ -9,10 +9,10 @@ import type { SimCluster } from './cluster.ts'
 import { KafkaClient } from './kafka-client.ts'
 import { ProcessLifetime } from './process-lifetime.ts'
 
-export const ANSWER_MS = 2_000
+export const RESPONSE_TIMEOUT_MS = 2_000
 
 /** Thrown when a Kafka response contains an error code. */
-export class Refused extends Error {
+export class KafkaResponseError extends Error {
   readonly code: number
   constructor(code: number) {
     super(errorName(code))
@@ -21,7 +21,7 @@ export class Refused extends Error {
 }
 
 export function expectOk({ errorCode }: { readonly errorCode: number }): void {
-  if (errorCode !== 0) throw new Refused(errorCode)
+  if (errorCode !== 0) throw new KafkaResponseError(errorCode)
 }
 
 export class CoordinatorClient {
@@ -41,14 +41,14 @@ export class CoordinatorClient {
   }
 
   /** Sends a request to the coordinator, connecting first if necessary. Rejects with `NetworkError`. */
-  async ask<Req extends Shape, Res extends Shape>(
+  async send<Req extends Shape, Res extends Shape>(
     api: Api<Req, Res>,
     request: Sent<Req>,
-    timeoutMs = ANSWER_MS,
+    timeoutMs = RESPONSE_TIMEOUT_MS,
     version = api.last
   ): Promise<Received<Res>> {
     this.#connection ??= await this.#connect()
-    return this.#connection.ask(api, request, timeoutMs, version)
+    return this.#connection.send(api, request, timeoutMs, version)
   }
 
   async #connect(): Promise<KafkaClient> {
@@ -58,7 +58,7 @@ export class CoordinatorClient {
     try {
       const {
         coordinators: [found]
-      } = await any.ask(findCoordinator, { coordinatorKeys: [this.#groupId] }, 2 * ANSWER_MS)
+      } = await any.send(findCoordinator, { coordinatorKeys: [this.#groupId] }, 2 * RESPONSE_TIMEOUT_MS)
       expectOk(found!)
       return await KafkaClient.connect(network, from, `${found!.host}:${found!.port}`)
     } finally {
@@ -73,7 +73,7 @@ export class CoordinatorClient {
   }
 
   /** Disconnects if the error indicates that the coordinator may have moved to another broker. */
-  lookAgainAfter({ code }: Refused): void {
+  disconnectIfMoved({ code }: KafkaResponseError): void {
     if (code === ErrorCode.NOT_COORDINATOR || code === ErrorCode.COORDINATOR_NOT_AVAILABLE) this.disconnect()
   }
 

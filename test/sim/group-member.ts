@@ -5,7 +5,7 @@ import { ErrorCode, errorName } from '../../src/base/error-code.ts'
 import { offsetCommit, offsetFetch } from '../../src/kafka/messages/group-messages.ts'
 import { NetworkError, type Random } from '../../src/ports.ts'
 import type { SimCluster } from './cluster.ts'
-import { ANSWER_MS, CoordinatorClient, expectOk, Refused } from './group-coordinator-client.ts'
+import { RESPONSE_TIMEOUT_MS, CoordinatorClient, expectOk, KafkaResponseError } from './group-coordinator-client.ts'
 import {
   ClassicMembership,
   ConsumerMembership,
@@ -20,9 +20,13 @@ const ROUND_MS = 400
 /** The last version of OffsetCommit and OffsetFetch that identifies topics by name instead of by id. */
 const BY_NAME = 9
 /** The error codes that mean that the member is no longer in the group. */
-const GONE: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])
+const NOT_A_MEMBER: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])
 /** The error codes for a commit from a member with a stale generation or epoch. */
-const OUTDATED: ReadonlySet<number> = new Set([...GONE, ErrorCode.ILLEGAL_GENERATION, ErrorCode.STALE_MEMBER_EPOCH])
+const OUTDATED: ReadonlySet<number> = new Set([
+  ...NOT_A_MEMBER,
+  ErrorCode.ILLEGAL_GENERATION,
+  ErrorCode.STALE_MEMBER_EPOCH
+])
 
 export interface GroupDependencies extends Omit<MembershipDependencies, 'coordinator' | 'image'> {
   readonly cluster: SimCluster
@@ -66,9 +70,9 @@ export class GroupMember {
     this.servedAtMs = 0
     while (!this.#deps.isStopping()) {
       try {
-        await this.#live()
+        await this.#participate()
       } catch (error) {
-        if (error instanceof Refused) this.#refused(error)
+        if (error instanceof KafkaResponseError) this.#handleError(error)
         else if (error instanceof NetworkError) this.#coordinator.disconnect()
         else throw error
       }
@@ -81,64 +85,64 @@ export class GroupMember {
     this.#coordinator.disconnect()
   }
 
-  #refused(error: Refused): void {
-    if (GONE.has(error.code)) this.#membership.forget()
-    this.#coordinator.lookAgainAfter(error)
+  #handleError(error: KafkaResponseError): void {
+    if (NOT_A_MEMBER.has(error.code)) this.#membership.forget()
+    this.#coordinator.disconnectIfMoved(error)
   }
 
   #pause(meanMs: number, random = this.#deps.script.randomFor(`${this.name} pause ${this.#rounds}`)): Promise<void> {
     return this.#deps.cluster.world.sleep(meanMs * (0.5 + unit(random)))
   }
 
-  async #live(): Promise<void> {
+  async #participate(): Promise<void> {
     const { script } = this.#deps
     // Other members may have committed offsets for these partitions in the meantime.
     this.#offsets.clear()
-    await this.#own(await this.#membership.join())
+    await this.#applyAssignment(await this.#membership.join())
     while (!this.#deps.isStopping() && this.#membership.memberId !== '') {
       const step = `${this.name} ${++this.#rounds}`
       const random = script.randomFor(step)
       await this.#pause(ROUND_MS, random)
       if (script.take(step))
         await this.#act(random, (what) => {
-          script.tell(step, what)
+          script.trace(step, what)
         })
-      if (this.#membership.memberId !== '') await this.#own(await this.#membership.heartbeat())
+      if (this.#membership.memberId !== '') await this.#applyAssignment(await this.#membership.heartbeat())
     }
   }
 
-  async #act(random: Random, tell: (what: string) => void): Promise<void> {
+  async #act(random: Random, trace: (what: string) => void): Promise<void> {
     const what = random.below(60)
     if (what === 0) {
-      tell('crashes')
+      trace('crashes')
       this.#coordinator.crash()
       this.#membership.forget()
     } else if (what === 1) {
-      tell('leaves')
+      trace('leaves')
       await this.#membership.leave()
     } else {
       // Stall until the partitions have been reassigned, so that the following commit must be rejected.
       if (what === 2) {
-        tell('stalls')
+        trace('stalls')
         await this.#deps.cluster.world.sleep(2 * SESSION_MS)
       }
       // Simulate a delayed request from the previous generation.
       const isLate = what === 3 && this.#deps.protocol === 'classic'
-      await this.#commit(tell, this.#membership.epoch - Number(isLate))
+      await this.#commit(trace, this.#membership.epoch - Number(isLate))
     }
   }
 
   // ---- offsets ----------------------------------------------------------------------------------------------
 
   /** Applies an assignment, and fetches the committed offsets of the newly assigned partitions. */
-  async #own(owned: readonly string[]): Promise<void> {
+  async #applyAssignment(owned: readonly string[]): Promise<void> {
     for (const partition of this.owned) if (!owned.includes(partition)) this.#offsets.delete(partition)
     if (owned.every((partition) => this.#offsets.has(partition))) return
     const { groupId, history, partitions } = this.#deps
     const fetched = history.fetching(this.name)
     const {
       groups: [group]
-    } = await this.#coordinator.ask(
+    } = await this.#coordinator.send(
       offsetFetch,
       {
         groups: [
@@ -150,7 +154,7 @@ export class GroupMember {
         ],
         requireStable: true
       },
-      ANSWER_MS,
+      RESPONSE_TIMEOUT_MS,
       BY_NAME
     )
     expectOk(group!)
@@ -165,14 +169,14 @@ export class GroupMember {
     }
   }
 
-  async #commit(tell: (what: string) => void, epoch: number): Promise<void> {
+  async #commit(trace: (what: string) => void, epoch: number): Promise<void> {
     const { cluster, groupId, history, partitions, protocol } = this.#deps
     const { memberId } = this.#membership
     const offsets = new Map<string, number>(this.#offsets)
     const acknowledge = history.committing(memberId, protocol === 'classic' ? epoch : undefined, offsets)
     if (offsets.size > 0) {
-      tell(`commits ${[...offsets].map(([partition, offset]) => `${partition}@${offset}`).join(', ')}`)
-      const { topics } = await this.#coordinator.ask(
+      trace(`commits ${[...offsets].map(([partition, offset]) => `${partition}@${offset}`).join(', ')}`)
+      const { topics } = await this.#coordinator.send(
         offsetCommit,
         {
           groupId,
@@ -191,12 +195,13 @@ export class GroupMember {
                 ]
           })
         },
-        ANSWER_MS,
+        RESPONSE_TIMEOUT_MS,
         BY_NAME
       )
       const errorCode = topics.flatMap((topic) => topic.partitions).find((one) => one.errorCode !== 0)?.errorCode ?? 0
-      if (errorCode !== 0) tell(`commit rejected: ${errorName(errorCode)}`)
-      if (OUTDATED.has(errorCode)) cluster.world.coverage.reached('an offset commit with a stale generation is rejected')
+      if (errorCode !== 0) trace(`commit rejected: ${errorName(errorCode)}`)
+      if (OUTDATED.has(errorCode))
+        cluster.world.coverage.reached('an offset commit with a stale generation is rejected')
       expectOk({ errorCode })
       acknowledge()
     }

@@ -1,5 +1,6 @@
 // Implements the client side of group membership for the classic protocol and the consumer protocol (KIP-848).
 
+import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
 import type { GroupHistory } from './checkers/group-history.ts'
 import {
@@ -16,21 +17,16 @@ import {
 } from '../../src/kafka/messages/group-messages.ts'
 import type { Received } from '../../src/kafka/schema.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
-import { ANSWER_MS, expectOk, type CoordinatorClient } from './group-coordinator-client.ts'
+import { RESPONSE_TIMEOUT_MS, expectOk, type CoordinatorClient } from './group-coordinator-client.ts'
 
 export const SESSION_MS = 2_000
 const REBALANCE_MS = 3_000
 const PROTOCOL = { protocolType: 'consumer', protocolName: 'sim' } as const
 
-export interface Share {
-  readonly topic: string
-  readonly partition: number
-}
-
 export interface MembershipDependencies {
   readonly groupId: string
   /** All partitions of the subscribed topics. */
-  readonly partitions: readonly Share[]
+  readonly partitions: readonly TopicPartition[]
   readonly history: GroupHistory
   readonly coordinator: CoordinatorClient
   image(): MetadataImage
@@ -65,7 +61,7 @@ export class ClassicMembership implements Membership {
     const joined = await this.#joined()
     this.epoch = joined.generationId
     const { coordinator, groupId, history } = this.#deps
-    const { assignment, errorCode } = await coordinator.ask(
+    const { assignment, errorCode } = await coordinator.send(
       syncGroup,
       {
         groupId,
@@ -75,7 +71,7 @@ export class ClassicMembership implements Membership {
         ...PROTOCOL,
         assignments: this.#assign(joined)
       },
-      REBALANCE_MS + ANSWER_MS
+      REBALANCE_MS + RESPONSE_TIMEOUT_MS
     )
     expectOk({ errorCode })
     const share = readConsumerAssignment(assignment)
@@ -93,7 +89,7 @@ export class ClassicMembership implements Membership {
     const metadata = writeConsumerSubscription({ topics, userData: null, ownedPartitions: [], rackId: null })
     for (;;) {
       const joined = history.joining(this.memberId)
-      const answer = await coordinator.ask(
+      const response = await coordinator.send(
         joinGroup,
         {
           groupId,
@@ -105,13 +101,13 @@ export class ClassicMembership implements Membership {
           reason: null,
           protocols: [{ name: PROTOCOL.protocolName, metadata }]
         },
-        2 * REBALANCE_MS + ANSWER_MS
+        2 * REBALANCE_MS + RESPONSE_TIMEOUT_MS
       )
-      if (answer.errorCode !== ErrorCode.MEMBER_ID_REQUIRED) expectOk(answer)
-      this.memberId = answer.memberId
-      if (answer.errorCode !== 0) continue
-      joined(answer.generationId)
-      return answer
+      if (response.errorCode !== ErrorCode.MEMBER_ID_REQUIRED) expectOk(response)
+      this.memberId = response.memberId
+      if (response.errorCode !== 0) continue
+      joined(response.generationId)
+      return response
     }
   }
 
@@ -133,7 +129,7 @@ export class ClassicMembership implements Membership {
   async heartbeat(): Promise<readonly string[]> {
     const { coordinator, groupId } = this.#deps
     expectOk(
-      await coordinator.ask(heartbeat, {
+      await coordinator.send(heartbeat, {
         groupId,
         generationId: this.epoch,
         memberId: this.memberId,
@@ -147,7 +143,7 @@ export class ClassicMembership implements Membership {
     const { memberId } = this
     this.forget()
     const { coordinator, groupId } = this.#deps
-    await coordinator.ask(leaveGroup, { groupId, members: [{ memberId, groupInstanceId: null, reason: null }] })
+    await coordinator.send(leaveGroup, { groupId, members: [{ memberId, groupInstanceId: null, reason: null }] })
   }
 
   forget(): void {
@@ -180,7 +176,7 @@ export class ConsumerMembership implements Membership {
     const { topicIdByName, topics } = this.#deps.image()
     const isFirst = this.epoch === 0
     const accepted = history.heartbeating(this.memberId, this.#owned)
-    const answer = await coordinator.ask(consumerGroupHeartbeat, {
+    const response = await coordinator.send(consumerGroupHeartbeat, {
       groupId,
       memberId: this.memberId,
       memberEpoch: this.epoch,
@@ -194,10 +190,10 @@ export class ConsumerMembership implements Membership {
         .filter(({ partition, topic }) => this.#owned.includes(`${topic}-${partition}`))
         .map(({ partition, topic }) => ({ topicId: topicIdByName.get(topic)!, partitions: [partition] }))
     })
-    expectOk(answer)
-    this.epoch = answer.memberEpoch
-    if (answer.assignment !== null) {
-      this.#owned = answer.assignment.topicPartitions.flatMap(({ partitions: assigned, topicId }) =>
+    expectOk(response)
+    this.epoch = response.memberEpoch
+    if (response.assignment !== null) {
+      this.#owned = response.assignment.topicPartitions.flatMap(({ partitions: assigned, topicId }) =>
         assigned.map((partition) => `${topics.get(topicId)!.name}-${partition}`)
       )
     }
@@ -209,7 +205,7 @@ export class ConsumerMembership implements Membership {
     const { memberId } = this
     this.forget()
     const { coordinator, groupId } = this.#deps
-    await coordinator.ask(consumerGroupHeartbeat, {
+    await coordinator.send(consumerGroupHeartbeat, {
       groupId,
       memberId,
       memberEpoch: -1,

@@ -5,7 +5,7 @@ import { ReadBack, type RecordLocation, type SentRecord } from '../../src/drill/
 import { Readers } from '../support/readers.ts'
 import type { World } from './world.ts'
 
-export interface Sent extends SentRecord {
+export interface TrackedSend extends SentRecord {
   /** The first word of the record's value, which is unique within a run. */
   readonly value: string
   /** The partition name, formatted as `topic-partition`. */
@@ -27,7 +27,7 @@ export interface GroundTruth {
 
 export class History {
   groundTruth: GroundTruth | undefined
-  readonly sent = new Map<string, Sent>()
+  readonly sent = new Map<string, TrackedSend>()
   readonly #world: Pick<World, 'fail' | 'coverage'>
   readonly #readers: Readers
   readonly errors = new Map<string, number>()
@@ -58,10 +58,10 @@ export class History {
     readonly partition: number
     readonly producer: string
     readonly number: number
-    readonly acks: Sent['acks']
-  }): Sent {
+    readonly acks: TrackedSend['acks']
+  }): TrackedSend {
     const log = `${topic}-${partition}`
-    const sent: Sent = {
+    const sent: TrackedSend = {
       value: `${producer}#${number}`,
       log,
       sequence: `${producer} to ${log}`,
@@ -75,14 +75,14 @@ export class History {
     return sent
   }
 
-  delivered(sent: Sent, { offset, timestamp }: Delivery): void {
+  delivered(sent: TrackedSend, { offset, timestamp }: Delivery): void {
     sent.state = 'acknowledged'
     sent.location = { log: sent.log, offset }
     sent.timestamp = timestamp
     this.acknowledged++
   }
 
-  failed(sent: Sent, error: unknown): void {
+  failed(sent: TrackedSend, error: unknown): void {
     sent.state = 'failed'
     this.error(error)
   }
@@ -118,13 +118,13 @@ export class History {
    * Checks a lookup of the timestamp of `sent`, after which the consumer read `first`. The result must not be after
    * `sent`. It may be earlier, because a deposed leader that lacks the record returns its log end offset.
    */
-  foundByTime({ log, location: place, timestamp }: Sent, first: ConsumedRecord): void {
-    if (this.groundTruth?.lossy.has(log) === true || place === undefined) return
-    if (first.offset <= place.offset) return
+  foundByTime({ log, location: target, timestamp }: TrackedSend, first: ConsumedRecord): void {
+    if (this.groundTruth?.lossy.has(log) === true || target === undefined) return
+    if (first.offset <= target.offset) return
     this.#world.fail(
       'readers',
       `wrong-time: the lookup of timestamp ${timestamp} in ${log} returned offset ${first.offset}, but a ` +
-        `record with that timestamp is at offset ${place.offset}`
+        `record with that timestamp is at offset ${target.offset}`
     )
   }
 
@@ -133,10 +133,10 @@ export class History {
     const log = logOf({ topic, partition })
     if (this.groundTruth?.lossy.has(log) === true) return
     this.#readers.ended(log, (records.at(-1)?.offset ?? -1) + 1)
-    const found = new ReadBack<Sent>((promise, what) => {
+    const found = new ReadBack<TrackedSend>((promise, what) => {
       this.#world.fail('acked-is-durable', `${promise}: ${what}`)
     })
-    const there = new Set<Sent>()
+    const there = new Set<TrackedSend>()
     for (const { offset, value } of records) {
       const sent = this.#identify(textOf(value))
       if (sent !== undefined) there.add(sent)
@@ -154,7 +154,7 @@ export class History {
     found.end([...this.sent.values()].filter((sent) => sent.log === log && sent.acks === 'all'))
   }
 
-  #identify(text: string): Sent | undefined {
+  #identify(text: string): TrackedSend | undefined {
     return this.sent.get(text.split(' ', 1)[0]!)
   }
 }

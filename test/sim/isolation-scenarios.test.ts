@@ -44,14 +44,14 @@ function startWriting({ weir, world }: Scenario): () => Promise<number> {
 }
 
 /** Asserts that the partition's metadata does not change for `ms`. */
-async function expectStable(stage: Scenario, ms: number): Promise<void> {
-  const before = partitionOf(stage)
-  await stage.world.sleep(ms)
-  expect(partitionOf(stage)).to.deep.equal(before)
+async function expectStable(fixture: Scenario, ms: number): Promise<void> {
+  const before = partitionOf(fixture)
+  await fixture.world.sleep(ms)
+  expect(partitionOf(fixture)).to.deep.equal(before)
 }
 
-async function expectFullIsr(stage: Scenario): Promise<void> {
-  expect(await stage.world.until(() => partitionOf(stage).isr.length === 3, 15_000), 'full ISR').to.equal(true)
+async function expectFullIsr(fixture: Scenario): Promise<void> {
+  expect(await fixture.world.until(() => partitionOf(fixture).isr.length === 3, 15_000), 'full ISR').to.equal(true)
 }
 
 describe('brokers that cannot reach each other', () => {
@@ -61,17 +61,17 @@ describe('brokers that cannot reach each other', () => {
         scenario(
           40 + seed,
           minIsr,
-          async (stage) => {
-            const { cluster, leader, world } = stage
-            const stopWriting = startWriting(stage)
+          async (fixture) => {
+            const { cluster, leader, world } = fixture
+            const stopWriting = startWriting(fixture)
             await world.sleep(1_000)
             const old = leader()
-            const heal = cluster.split([old.name], otherBrokers(stage, old.name), way)
+            const heal = cluster.split([old.name], otherBrokers(fixture, old.name), way)
             expect(await world.until(() => leader() !== old, FAILOVER_MS), 'new leader').to.equal(true)
-            expect(partitionOf(stage).isr).to.have.length(2).and.not.include(old.id)
-            await expectStable(stage, minIsr === 2 ? LONG_CUT_MS : 5_000)
+            expect(partitionOf(fixture).isr).to.have.length(2).and.not.include(old.id)
+            await expectStable(fixture, minIsr === 2 ? LONG_CUT_MS : 5_000)
             heal()
-            await expectFullIsr(stage)
+            await expectFullIsr(fixture)
             expect(await stopWriting()).to.be.below(FAILOVER_MS)
           },
           DEFAULT_LAG_MS
@@ -82,19 +82,19 @@ describe('brokers that cannot reach each other', () => {
       scenario(
         43 + seed,
         2,
-        async (stage) => {
-          const { cluster, leader, world } = stage
-          const stopWriting = startWriting(stage)
+        async (fixture) => {
+          const { cluster, leader, world } = fixture
+          const stopWriting = startWriting(fixture)
           await world.sleep(1_000)
-          const { leaderEpoch } = partitionOf(stage)
-          const follower = otherBrokers(stage, leader().name)[0]!
-          const heal = cluster.split([follower], otherBrokers(stage, follower), way)
+          const { leaderEpoch } = partitionOf(fixture)
+          const follower = otherBrokers(fixture, leader().name)[0]!
+          const heal = cluster.split([follower], otherBrokers(fixture, follower), way)
           await world.sleep(FAILOVER_MS)
-          expect(partitionOf(stage).isr).to.have.length(2).and.not.include(cluster.node(follower).id)
-          await expectStable(stage, 15_000)
+          expect(partitionOf(fixture).isr).to.have.length(2).and.not.include(cluster.node(follower).id)
+          await expectStable(fixture, 15_000)
           heal()
-          await expectFullIsr(stage)
-          expect(partitionOf(stage).leaderEpoch).to.equal(leaderEpoch)
+          await expectFullIsr(fixture)
+          expect(partitionOf(fixture).leaderEpoch).to.equal(leaderEpoch)
           expect(await stopWriting()).to.be.below(FAILOVER_MS)
         },
         DEFAULT_LAG_MS
@@ -104,18 +104,18 @@ describe('brokers that cannot reach each other', () => {
       scenario(
         46 + seed,
         2,
-        async (stage) => {
-          const { cluster, leader, weir, world } = stage
+        async (fixture) => {
+          const { cluster, leader, weir, world } = fixture
           await weir.admin.createTopic({ name: 'spread', partitions: 6 })
           await world.sleep(1_000)
           const old = leader()
-          const heal = cluster.split([old.name], otherBrokers(stage, old.name), way)
+          const heal = cluster.split([old.name], otherBrokers(fixture, old.name), way)
           expect(await world.until(() => leader() !== old, FAILOVER_MS), 'new leader').to.equal(true)
           await weir.admin.createTopic({ name: 'late', partitions: 3 })
-          await expectStable(stage, 15_000)
+          await expectStable(fixture, 15_000)
           for (const { isr } of await weir.admin.listPartitions()) expect(isr).to.have.length(2).and.not.include(old.id)
           heal()
-          await expectFullIsr(stage)
+          await expectFullIsr(fixture)
         },
         DEFAULT_LAG_MS
       ))
@@ -125,12 +125,12 @@ describe('brokers that cannot reach each other', () => {
     scenario(
       50,
       2,
-      async (stage) => {
-        const { cluster, leader, world } = stage
-        const stopWriting = startWriting(stage)
+      async (fixture) => {
+        const { cluster, leader, world } = fixture
+        const stopWriting = startWriting(fixture)
         await world.sleep(1_000)
         const old = leader()
-        cluster.split([old.name], otherBrokers(stage, old.name))
+        cluster.split([old.name], otherBrokers(fixture, old.name))
         expect(await world.until(() => leader() !== old, FAILOVER_MS), 'new leader').to.equal(true)
         expect(await stopWriting()).to.be.below(FAILOVER_MS)
       },
@@ -141,14 +141,14 @@ describe('brokers that cannot reach each other', () => {
     scenario(
       51,
       2,
-      async (stage) => {
-        const { cluster, leader, world } = stage
+      async (fixture) => {
+        const { cluster, leader, world } = fixture
         const old = leader()
-        cluster.split([old.name], otherBrokers(stage, old.name))
+        cluster.split([old.name], otherBrokers(fixture, old.name))
         await world.sleep(1_200)
         cluster.activeController!.kill()
         expect(await world.until(() => leader() !== old, FAILOVER_MS), 'new leader').to.equal(true)
-        await expectStable(stage, 15_000)
+        await expectStable(fixture, 15_000)
       },
       DEFAULT_LAG_MS
     ))
@@ -157,14 +157,14 @@ describe('brokers that cannot reach each other', () => {
     scenario(
       52,
       3,
-      async (stage) => {
-        const { cluster, leader, world } = stage
-        const stopWriting = startWriting(stage)
+      async (fixture) => {
+        const { cluster, leader, world } = fixture
+        const stopWriting = startWriting(fixture)
         await world.sleep(1_000)
-        const [cutOff, bridge] = otherBrokers(stage, leader().name)
+        const [cutOff, bridge] = otherBrokers(fixture, leader().name)
         cluster.split([leader().name], [cutOff!])
         expect(await world.until(() => leader().name === bridge, FAILOVER_MS), 'new leader').to.equal(true)
-        await expectStable(stage, LONG_CUT_MS)
+        await expectStable(fixture, LONG_CUT_MS)
         expect(await stopWriting()).to.be.below(FAILOVER_MS)
       },
       DEFAULT_LAG_MS
@@ -174,17 +174,17 @@ describe('brokers that cannot reach each other', () => {
     scenario(
       53,
       2,
-      async (stage) => {
-        const { cluster, weir, world } = stage
+      async (fixture) => {
+        const { cluster, weir, world } = fixture
         await world.sleep(1_000)
         const names = cluster.brokers.map(({ name }) => name)
         const heal = cluster.split(names, names, 'out')
         await weir.producer({ acks: 1 }).send({ topic: 't', value: 'uncommitted' })
         await world.sleep(13_000)
-        expect(partitionOf(stage).isr).to.have.length(1)
-        await expectStable(stage, 15_000)
+        expect(partitionOf(fixture).isr).to.have.length(1)
+        await expectStable(fixture, 15_000)
         heal()
-        await expectFullIsr(stage)
+        await expectFullIsr(fixture)
       },
       DEFAULT_LAG_MS
     ))
@@ -193,15 +193,15 @@ describe('brokers that cannot reach each other', () => {
     scenario(
       54,
       2,
-      async (stage) => {
-        const { cluster, leader, weir, world } = stage
+      async (fixture) => {
+        const { cluster, leader, weir, world } = fixture
         await weir.producer().send({ topic: 't', value: 'before' })
-        for (const name of otherBrokers(stage, leader().name)) cluster.node(name).disk.stall(30_000)
+        for (const name of otherBrokers(fixture, leader().name)) cluster.node(name).disk.stall(30_000)
         await weir.producer({ acks: 1 }).send({ topic: 't', value: 'uncommitted' })
         await world.sleep(13_000)
-        expect(partitionOf(stage).isr).to.have.length(1)
-        await expectStable(stage, 15_000)
-        await expectFullIsr(stage)
+        expect(partitionOf(fixture).isr).to.have.length(1)
+        await expectStable(fixture, 15_000)
+        await expectFullIsr(fixture)
       },
       DEFAULT_LAG_MS
     ))
@@ -210,12 +210,12 @@ describe('brokers that cannot reach each other', () => {
     scenario(
       55,
       2,
-      async (stage) => {
-        const { cluster, leader, world } = stage
+      async (fixture) => {
+        const { cluster, leader, world } = fixture
         await world.sleep(1_000)
-        const heal = cluster.split([leader().name], otherBrokers(stage, leader().name))
+        const heal = cluster.split([leader().name], otherBrokers(fixture, leader().name))
         world.after(500, undefined, 'heal', heal)
-        await expectStable(stage, 5_000)
+        await expectStable(fixture, 5_000)
       },
       DEFAULT_LAG_MS
     ))

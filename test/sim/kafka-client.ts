@@ -19,7 +19,7 @@ export class KafkaClient implements ConnectionHandlers {
   readonly #frames = new FrameReader()
   #socket: Connection | undefined
   #requests = 0
-  #answer: ((frame: Uint8Array | NetworkError) => void) | undefined
+  #onResponse: ((frame: Uint8Array | NetworkError) => void) | undefined
 
   private constructor(network: SimNetwork, process: ClientProcess) {
     this.#network = network
@@ -34,7 +34,7 @@ export class KafkaClient implements ConnectionHandlers {
   }
 
   /** Sends a request. Rejects with `NetworkError` on connection loss or timeout. A timeout closes the connection. */
-  async ask<Req extends Shape, Res extends Shape>(
+  async send<Req extends Shape, Res extends Shape>(
     api: Api<Req, Res>,
     request: Sent<Req>,
     timeoutMs: number,
@@ -48,10 +48,10 @@ export class KafkaClient implements ConnectionHandlers {
         this.close()
         this.#settle(new NetworkError('TIMEOUT', `${api.name}: no response within ${timeoutMs} ms`))
       })
-      this.#answer = (answer) => {
+      this.#onResponse = (response) => {
         deadline.cancelled = true
-        if (answer instanceof NetworkError) reject(answer)
-        else resolve(answer)
+        if (response instanceof NetworkError) reject(response)
+        else resolve(response)
       }
       socket.write(writeRequest(api, { version, correlationId: ++this.#requests, clientId }, request))
     })
@@ -75,9 +75,9 @@ export class KafkaClient implements ConnectionHandlers {
     this.#settle(new NetworkError('UNAVAILABLE', 'the connection was lost'))
   }
 
-  #settle(answer: Uint8Array | NetworkError): void {
-    const settle = this.#answer
-    this.#answer = undefined
-    settle?.(answer)
+  #settle(response: Uint8Array | NetworkError): void {
+    const settle = this.#onResponse
+    this.#onResponse = undefined
+    settle?.(response)
   }
 }

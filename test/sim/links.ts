@@ -46,14 +46,14 @@ export class Links {
   cut(from: string, to: string): void {
     const link = this.#link(from, to)
     if (link.cuts++ > 0) return
-    for (const tell of this.onCut) tell(from, to)
+    for (const listener of this.onCut) listener(from, to)
   }
 
   /** Undoes one call of `cut`. The link is restored when all cuts have been undone. */
   heal(from: string, to: string): void {
     const link = this.#link(from, to)
     if (link.cuts === 0 || --link.cuts > 0) return
-    for (const tell of this.onHealed) tell(from, to)
+    for (const listener of this.onHealed) listener(from, to)
   }
 
   /** Adds up to `ms` to the latency of each packet. Pass 0 to restore the normal latency. */
@@ -66,7 +66,7 @@ export class Links {
       link.slowMs = 0
       if (link.cuts === 0) continue
       link.cuts = 0
-      for (const tell of this.onHealed) tell(link.from, link.to)
+      for (const listener of this.onHealed) listener(link.from, link.to)
     }
   }
 

@@ -27,8 +27,8 @@ async function expire({ cluster, world }: Scenario): Promise<void> {
 describe('a member whose session has expired', () => {
   for (const delivery of ['at-least-once', 'at-most-once'] as const) {
     it(`does not overwrite the commits of the new owner: ${delivery}`, () =>
-      scenario(2, 2, async (stage) => {
-        const { weir } = stage
+      scenario(2, 2, async (fixture) => {
+        const { weir } = fixture
         await produce(weir, 't', numbered('v', 5))
         const member = weir.consumer({
           ...MEMBER,
@@ -38,7 +38,7 @@ describe('a member whose session has expired', () => {
           onCommitError: () => {}
         })
         await member[Symbol.asyncIterator]().next()
-        await expire(stage)
+        await expire(fixture)
         expect(await drain(member)).to.deep.equal([])
         await member.close()
         expect(await drain(weir.consumer(MEMBER))).to.deep.equal([])
@@ -46,8 +46,8 @@ describe('a member whose session has expired', () => {
   }
 
   it('does not fail an at-most-once poll whose commit is rejected', () =>
-    scenario(4, 2, async (stage) => {
-      const { cluster, weir, world } = stage
+    scenario(4, 2, async (fixture) => {
+      const { cluster, weir, world } = fixture
       await produce(weir, 't', ['a'])
       const member = weir.consumer({
         ...MEMBER,
@@ -69,8 +69,8 @@ describe('a member whose session has expired', () => {
     }))
 
   it('keeps consuming when a commit in onRevoked is rejected', () =>
-    scenario(72, 2, async (stage) => {
-      const { cluster, weir, world } = stage
+    scenario(72, 2, async (fixture) => {
+      const { cluster, weir, world } = fixture
       await produce(weir, 't', ['a'])
       const member: GroupConsumer = weir.consumer({
         ...MEMBER,

@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 
 import { MUTANTS } from '../mutants/mutants.ts'
 import { plant } from '../mutants/plant.ts'
-import { caseText, type Case } from './case.ts'
+import { caseText, type SimCase } from './sim-case.ts'
 import { runSeedBatch } from './seed-batch.ts'
 import { runSeed } from './run-seed.ts'
 import { parseSteps } from './script.ts'
@@ -20,14 +20,14 @@ function numberOf(name: string): number | undefined {
   return text === undefined || text === '' ? undefined : Number(text)
 }
 
-function treeOf({ mutant, simulator }: Case): string {
+function treeOf({ mutant, simulator }: SimCase): string {
   if (mutant === undefined) return '.'
   const found = MUTANTS.find(({ id, tool }) => id === mutant && tool === simulator)
   if (found === undefined) throw new Error(`unknown mutant ${mutant} for the ${simulator} simulator`)
   return plant(found)
 }
 
-async function one(what: Case, tree: string): Promise<boolean> {
+async function one(what: SimCase, tree: string): Promise<boolean> {
   const { simulator, seed, ms, steps } = what
   const { failure, hash, summary, trace } = await runSeed({
     simulator,
@@ -46,12 +46,13 @@ async function one(what: Case, tree: string): Promise<boolean> {
   console.log(`\nseed ${seed}: ${failure === undefined ? 'ok' : 'FAILED'}, ${summary}`)
   if (failure !== undefined) console.log(failure.message)
   console.log(`trace hash ${hash}; the diagram is in ${file}`)
-  if (failure !== undefined && steps === undefined) console.log(`to minimize the failure, run: make sim-shrink ${caseText(what)}`)
+  if (failure !== undefined && steps === undefined)
+    console.log(`to minimize the failure, run: make sim-shrink ${caseText(what)}`)
   return failure === undefined
 }
 
 const given = process.env['STEPS'] ?? ''
-const what: Case = {
+const what: SimCase = {
   simulator: process.env['SWARM'] === '1' ? 'swarm' : 'cluster',
   seed: numberOf('SEED') ?? 1,
   ms: numberOf('MS'),

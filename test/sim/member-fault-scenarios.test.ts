@@ -40,9 +40,9 @@ describe('an SDK consumer under faults', () => {
     ['consumer without a group', {}]
   ] as const) {
     it(`reads the other partitions while one has no leader, and reads that partition after recovery: ${kind}`, () =>
-      scenario(61, 2, async (stage) => {
-        const restart = await loseLeader(stage)
-        const consumer = stage.weir.consumer({ ...group, topics: ['single'], from: 'start' })
+      scenario(61, 2, async (fixture) => {
+        const restart = await loseLeader(fixture)
+        const consumer = fixture.weir.consumer({ ...group, topics: ['single'], from: 'start' })
         expect((await drain(consumer)).sort()).to.deep.equal(['p1', 'p2'])
         expect(await consumer.poll(12_000)).to.deep.equal([])
         restart()
@@ -51,16 +51,16 @@ describe('an SDK consumer under faults', () => {
   }
 
   it('hands over a leaderless partition, and does not finish before that partition is read', () =>
-    scenario(62, 2, async (stage) => {
-      const restart = await loseLeader(stage)
-      const join = () => stage.weir.consumer({ group: 'g', topics: ['single'], until: 'end' })
+    scenario(62, 2, async (fixture) => {
+      const restart = await loseLeader(fixture)
+      const join = () => fixture.weir.consumer({ group: 'g', topics: ['single'], until: 'end' })
       const first = join()
       expect((await drain(first)).sort()).to.deep.equal(['p1', 'p2'])
       expect(first.finished).to.equal(false)
       const members = [first, join(), join()]
-      await stage.world.sleep(3_000)
+      await fixture.world.sleep(3_000)
       restart()
-      await stage.world.sleep(8_000)
+      await fixture.world.sleep(8_000)
       expect((await Promise.all(members.map(drain))).flat()).to.deep.equal(['p0'])
       expect(members.map(({ assignment }) => assignment.length)).to.deep.equal([1, 1, 1])
     }))
@@ -85,27 +85,27 @@ describe('an SDK consumer under faults', () => {
     ['static', { instanceId: 'i' }]
   ] as const) {
     it(`keeps its partitions while it is unresponsive for 50 s: ${kind} member`, () =>
-      scenario(64, 2, async (stage) => {
-        await produce(stage.weir, 't', ['a'])
-        const member = stage.weir.consumer({ ...MEMBER, ...instance, onCommitError: () => {} })
+      scenario(64, 2, async (fixture) => {
+        await produce(fixture.weir, 't', ['a'])
+        const member = fixture.weir.consumer({ ...MEMBER, ...instance, onCommitError: () => {} })
         expect(valuesOf(await member.poll(10_000))).to.deep.equal(['a'])
-        const heal = silence(stage)
-        await stage.world.sleep(50_000)
+        const heal = silence(fixture)
+        await fixture.world.sleep(50_000)
         heal()
-        await stage.world.sleep(8_000)
+        await fixture.world.sleep(8_000)
         expect(await drain(member)).to.deep.equal([])
       }))
   }
 
   it('loses its partitions when it is unresponsive for sessionTimeoutMs', () =>
-    scenario(65, 2, async (stage) => {
-      await produce(stage.weir, 't', ['a'])
-      const member = stage.weir.consumer({ ...MEMBER, sessionTimeoutMs: 6_000, autoCommit: false })
+    scenario(65, 2, async (fixture) => {
+      await produce(fixture.weir, 't', ['a'])
+      const member = fixture.weir.consumer({ ...MEMBER, sessionTimeoutMs: 6_000, autoCommit: false })
       expect(valuesOf(await member.poll(10_000))).to.deep.equal(['a'])
-      const weir = await stage.cluster.connect()
+      const weir = await fixture.cluster.connect()
       const other = weir.consumer(MEMBER)
       expect(await other.poll(8_000)).to.deep.equal([])
-      silence(stage)
+      silence(fixture)
       expect(await other.poll(4_500)).to.deep.equal([])
       expect(valuesOf(await other.poll(3_000))).to.deep.equal(['a'])
       expect((await weir.admin.describeGroup('g')).rebalances.at(-1)).to.include({ cause: 'timed out' })
@@ -143,13 +143,13 @@ describe('an SDK consumer under faults', () => {
     }))
 
   it('is replaced by a new process with its instanceId once its connection is closed', () =>
-    scenario(66, 2, async (stage) => {
-      await produce(stage.weir, 't', ['a'])
+    scenario(66, 2, async (fixture) => {
+      await produce(fixture.weir, 't', ['a'])
       const options = { ...MEMBER, instanceId: 'i', autoCommit: false }
-      expect(valuesOf(await stage.weir.consumer(options).poll(10_000))).to.deep.equal(['a'])
-      silence(stage)
-      await stage.world.sleep(25_000)
-      expect(await drain((await stage.cluster.connect()).consumer(options))).to.deep.equal(['a'])
+      expect(valuesOf(await fixture.weir.consumer(options).poll(10_000))).to.deep.equal(['a'])
+      silence(fixture)
+      await fixture.world.sleep(25_000)
+      expect(await drain((await fixture.cluster.connect()).consumer(options))).to.deep.equal(['a'])
     }))
 
   it('emits one warning while automatic commits fail, if there is no onCommitError', async () => {
@@ -158,11 +158,11 @@ describe('an SDK consumer under faults', () => {
       if (code === 'WEIR_COMMIT_FAILED') warnings.push(message)
     }
     process.on('warning', listener)
-    await scenario(69, 2, async (stage) => {
-      await produce(stage.weir, 't', ['a'])
-      const member = stage.weir.consumer(MEMBER)
+    await scenario(69, 2, async (fixture) => {
+      await produce(fixture.weir, 't', ['a'])
+      const member = fixture.weir.consumer(MEMBER)
       await member.poll(10_000)
-      const heal = silence(stage)
+      const heal = silence(fixture)
       await member.poll(20_000)
       heal()
     }).finally(() => process.off('warning', listener))
@@ -171,21 +171,21 @@ describe('an SDK consumer under faults', () => {
   })
 
   it('reports an automatic commit that fails, and commits later', () =>
-    scenario(67, 2, async (stage) => {
-      await produce(stage.weir, 't', ['a'])
+    scenario(67, 2, async (fixture) => {
+      await produce(fixture.weir, 't', ['a'])
       const errors: WeirError[] = []
-      const member = stage.weir.consumer({
+      const member = fixture.weir.consumer({
         ...MEMBER,
         onCommitError: (error) => {
           errors.push(error)
         }
       })
       expect(valuesOf(await member.poll(10_000))).to.deep.equal(['a'])
-      const heal = silence(stage)
+      const heal = silence(fixture)
       await member.poll(8_000)
       expect(errors.map(({ retriable }) => retriable)).to.deep.equal([true])
       heal()
       await member.poll(15_000)
-      expect((await stage.weir.admin.describeGroup('g')).partitions[0]).to.include({ offset: 1 })
+      expect((await fixture.weir.admin.describeGroup('g')).partitions[0]).to.include({ offset: 1 })
     }))
 })

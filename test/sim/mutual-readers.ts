@@ -4,7 +4,7 @@
 import type { Weir } from '../../src/client/types.ts'
 import type { TransactionHistory } from './checkers/transaction-history.ts'
 import { textOf } from './history.ts'
-import type { WorkloadDependencies } from './workload-needs.ts'
+import type { WorkloadDependencies } from './workload-dependencies.ts'
 
 export const MUTUAL_TOPIC = 'txmutual'
 const TRANSACTION_MS = 4_000
@@ -54,7 +54,7 @@ export async function readMutually(
     } catch (error) {
       if (!(error instanceof TypeError)) note(error)
     }
-    script.tell(step, `${observed.name} has read [${observed.reads.join(', ')}]: ${observed.outcome}`)
+    script.trace(step, `${observed.name} has read [${observed.reads.join(', ')}]: ${observed.outcome}`)
   }
   await weir.close()
 }

@@ -8,7 +8,7 @@ export class Nemesis implements FaultPhase {
   readonly #cluster: SimCluster
   readonly #plan: Plan
   readonly #undo = new Set<() => void>()
-  isOver = false
+  hasEnded = false
   faults = 0
 
   constructor(cluster: SimCluster, plan: Plan) {
@@ -29,13 +29,13 @@ export class Nemesis implements FaultPhase {
       new FaultActions(this.#cluster, random, this).start(kind)
     }
     await until(this.#plan.faultsMs)
-    this.isOver = true
+    this.hasEnded = true
   }
 
   /** Heals all faults and starts every node. */
   heal(): void {
     const { world, network, nodes } = this.#cluster
-    this.isOver = true
+    this.hasEnded = true
     world.note('nemesis', 'HEAL')
     network.onSend = undefined
     network.loses = undefined

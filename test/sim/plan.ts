@@ -150,7 +150,7 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
   }
 }
 
-export interface Fault {
+export interface PlannedFault {
   /** The name of the fault's step in the script. */
   readonly name: string
   /** The time since the start of the fault phase. */
@@ -161,8 +161,8 @@ export interface Fault {
 }
 
 /** Returns all faults in chronological order. They are independent, except that each time is relative to the last. */
-export function drawFaults({ faultsMs, faultEveryMs, script, weights }: Plan): readonly Fault[] {
-  const faults: Fault[] = []
+export function drawFaults({ faultsMs, faultEveryMs, script, weights }: Plan): readonly PlannedFault[] {
+  const faults: PlannedFault[] = []
   const sum = weights.reduce((total, [, weight]) => total + weight, 0)
   for (let atMs = 0; ; ) {
     const name = `fault ${faults.length}`

@@ -21,18 +21,18 @@ async function create({ cluster }: Scenario, values: readonly string[], partitio
   await weir.close()
 }
 
-async function recreate(stage: Scenario): Promise<void> {
-  await stage.weir.admin.deleteTopic('r')
-  await stage.world.sleep(100)
-  await create(stage, NEW)
+async function recreate(fixture: Scenario): Promise<void> {
+  await fixture.weir.admin.deleteTopic('r')
+  await fixture.world.sleep(100)
+  await create(fixture, NEW)
 }
 
 /** Re-creates the topic while the scenario's client cannot reach any broker. */
-async function recreateUnnoticed(stage: Scenario): Promise<void> {
-  const { cluster } = stage
+async function recreateUnnoticed(fixture: Scenario): Promise<void> {
+  const { cluster } = fixture
   const brokers = cluster.brokers.map(({ name }) => name)
   const heal = cluster.split(['x1'], brokers)
-  await recreate({ ...stage, weir: await cluster.connect() })
+  await recreate({ ...fixture, weir: await cluster.connect() })
   heal()
   for (const name of brokers) cluster.network.reset('x1', name)
 }
@@ -43,37 +43,37 @@ describe('a re-created topic', () => {
     [' after a lost connection', recreateUnnoticed]
   ] as const) {
     it(`is read from its start by a member that was processing a record of the old one${how}`, () =>
-      scenario(41, 2, async (stage) => {
-        await create(stage, OLD)
-        const member = stage.weir.consumer(MEMBER)
+      scenario(41, 2, async (fixture) => {
+        await create(fixture, OLD)
+        const member = fixture.weir.consumer(MEMBER)
         expect(valuesOf(await member.poll(10_000))).to.deep.equal(OLD)
-        await replace(stage)
-        await stage.world.sleep(7_000)
+        await replace(fixture)
+        await fixture.world.sleep(7_000)
         await member.commit()
-        const { partitions } = await stage.weir.admin.describeGroup('g')
+        const { partitions } = await fixture.weir.admin.describeGroup('g')
         expect(partitions.filter(({ offset }) => offset > 0)).to.deep.equal([])
         expect(await drain(member)).to.deep.equal(NEW)
       }))
   }
 
   it('does not inherit an offset from a transaction that read the old topic', () =>
-    scenario(42, 2, async (stage) => {
-      const { weir } = stage
-      await create(stage, OLD)
+    scenario(42, 2, async (fixture) => {
+      const { weir } = fixture
+      await create(fixture, OLD)
       const member = weir.consumer({ ...MEMBER, autoCommit: false })
       expect(valuesOf(await member.poll(10_000))).to.deep.equal(OLD)
       await weir.producer({ transactionalId: 'copier' }).transaction(async (transaction) => {
         transaction.commitOffsets(member)
-        await recreate(stage)
+        await recreate(fixture)
       })
       await member.close()
       expect(await drain(weir.consumer(MEMBER))).to.deep.equal(NEW)
     }))
 
   it('does not inherit an offset from a gRPC member that commits by topic name on revocation', () =>
-    scenario(43, 2, async (stage) => {
-      const { cluster, weir, world } = stage
-      await create(stage, OLD)
+    scenario(43, 2, async (fixture) => {
+      const { cluster, weir, world } = fixture
+      await create(fixture, OLD)
       await weir.admin.resetGroup('g', 'start', { partitions: [{ topic: 'r' }], execute: true })
       const { coordinator } = await weir.admin.describeGroup('g')
       const peer = cluster.clientPorts('raw').network.dial(cluster.node(`b${coordinator}`).address)
@@ -99,7 +99,7 @@ describe('a re-created topic', () => {
         }
       })
       expect(await world.until(() => responses.some(({ assigned }) => assigned.length > 0), 5_000)).to.equal(true)
-      await recreate(stage)
+      await recreate(fixture)
       await world.sleep(1_000)
       const { partitions } = await peer.call(
         methods.groups.commitOffsets,
@@ -114,11 +114,11 @@ describe('a re-created topic', () => {
     }))
 
   it('rejects gRPC requests that carry the old topic id', () =>
-    scenario(44, 2, async (stage) => {
-      const { cluster, weir } = stage
-      await create(stage, OLD)
+    scenario(44, 2, async (fixture) => {
+      const { cluster, weir } = fixture
+      await create(fixture, OLD)
       const oldId = cluster.image!.topicIdByName.get('r')!
-      await recreate(stage)
+      await recreate(fixture)
       const {
         partitions: [found]
       } = await weir.admin.describeTopic('r')
@@ -166,19 +166,19 @@ describe('a re-created topic', () => {
   }
   for (const [what, options] of Object.entries(standalone)) {
     it(`is read from its start by a consumer of ${what} without a group`, () =>
-      scenario(45, 2, async (stage) => {
-        await create(stage, OLD, 2)
-        const consumer = stage.weir.consumer(options)
+      scenario(45, 2, async (fixture) => {
+        await create(fixture, OLD, 2)
+        const consumer = fixture.weir.consumer(options)
         expect(await drain(consumer)).to.deep.equal(OLD)
-        await recreateUnnoticed(stage)
+        await recreateUnnoticed(fixture)
         expect(await drain(consumer)).to.deep.equal(NEW)
       }))
   }
 
   it('is read by new consumers of a connection that has cached the old one', () =>
-    scenario(49, 2, async (stage) => {
-      const { weir } = stage
-      await create(stage, OLD, 3)
+    scenario(49, 2, async (fixture) => {
+      const { weir } = fixture
+      await create(fixture, OLD, 3)
       const read: readonly [ConsumerOptions, readonly string[]][] = [
         [{ topics: ['r'], from: 2 }, NEW.slice(2)],
         [{ topics: ['r'], from: 'end' }, []],
@@ -187,39 +187,39 @@ describe('a re-created topic', () => {
       ]
       for (const [options, expected] of read) {
         await weir.admin.offsets('r', 'end', [0])
-        await recreate(stage)
+        await recreate(fixture)
         await using consumer = weir.consumer(options)
         expect(await drain(consumer), JSON.stringify(options)).to.deep.equal(expected)
       }
     }))
 
   it('fails a consumer that started at an explicit offset, until it seeks', () =>
-    scenario(46, 2, async (stage) => {
-      await create(stage, OLD)
-      const consumer = stage.weir.consumer({ partitions: [{ topic: 'r', partition: 0, from: 1 }] })
+    scenario(46, 2, async (fixture) => {
+      await create(fixture, OLD)
+      const consumer = fixture.weir.consumer({ partitions: [{ topic: 'r', partition: 0, from: 1 }] })
       expect(await drain(consumer)).to.deep.equal(OLD.slice(1))
-      await recreateUnnoticed(stage)
+      await recreateUnnoticed(fixture)
       expect(await failureOf(drain(consumer))).to.include({ name: 'OFFSET_OUT_OF_RANGE' })
       await consumer.seek('r', 0, 'start')
       expect(await drain(consumer)).to.deep.equal(NEW)
     }))
 
   it('fails a consumer that has not reached `until` in the old one', () =>
-    scenario(47, 2, async (stage) => {
-      await create(stage, OLD)
-      const consumer = stage.weir.consumer({ topics: ['r'], from: 'start', until: 4 })
+    scenario(47, 2, async (fixture) => {
+      await create(fixture, OLD)
+      const consumer = fixture.weir.consumer({ topics: ['r'], from: 'start', until: 4 })
       expect(await drain(consumer)).to.deep.equal(OLD)
-      await recreateUnnoticed(stage)
+      await recreateUnnoticed(fixture)
       expect(await failureOf(drain(consumer))).to.include({ name: 'UNKNOWN_TOPIC_ID' })
     }))
 
   it('accepts the records of a producer that wrote to the old one', () =>
-    scenario(48, 2, async (stage) => {
-      await create(stage, [])
-      const producer = stage.weir.producer()
+    scenario(48, 2, async (fixture) => {
+      await create(fixture, [])
+      const producer = fixture.weir.producer()
       for (const value of OLD) await producer.send({ topic: 'r', value })
-      await recreateUnnoticed(stage)
+      await recreateUnnoticed(fixture)
       await producer.send({ topic: 'r', value: 'last' })
-      expect(await drain(stage.weir.consumer({ topics: ['r'], from: 'start' }))).to.deep.equal([...NEW, 'last'])
+      expect(await drain(fixture.weir.consumer({ topics: ['r'], from: 'start' }))).to.deep.equal([...NEW, 'last'])
     }))
 })

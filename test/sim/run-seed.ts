@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
 import type { runRaftSeed } from '../raft-sim/raft-world.ts'
-import type { Report, simulate } from './simulate.ts'
+import type { SimReport, simulate } from './simulate.ts'
 import type { FeatureUse } from './swarm/features.ts'
 import type { simulateSwarm } from './swarm/simulate-swarm.ts'
 
@@ -23,13 +23,13 @@ export interface SeedTask {
   readonly traced?: boolean
 }
 
-export interface Failure {
+export interface SeedFailure {
   readonly checker: string
   readonly message: string
 }
 
 /** The result of a seed. It is serializable, so a worker process can return it. */
-export interface Outcome {
+export interface SeedOutcome {
   /** A fingerprint of the run, for detecting nondeterminism. */
   readonly hash: string
   readonly virtualMs: number
@@ -41,13 +41,13 @@ export interface Outcome {
   readonly featureUse?: FeatureUse | undefined
   /** A one-line summary of the run. */
   readonly summary: string
-  readonly failure: Failure | undefined
+  readonly failure: SeedFailure | undefined
   /** The script steps that were executed. Empty unless the run failed. */
   readonly steps: readonly string[]
   readonly trace: string
 }
 
-export function runSeed(task: SeedTask): Promise<Outcome> {
+export function runSeed(task: SeedTask): Promise<SeedOutcome> {
   return task.simulator === 'raft' ? runRaft(task) : runCluster(task)
 }
 
@@ -55,7 +55,7 @@ async function load<T>({ tree }: SeedTask, file: string): Promise<T> {
   return (await import(pathToFileURL(resolve(tree, 'dist/test', file)).href)) as T
 }
 
-async function runCluster(task: SeedTask): Promise<Outcome> {
+async function runCluster(task: SeedTask): Promise<SeedOutcome> {
   const run =
     task.simulator === 'swarm'
       ? (await load<{ readonly simulateSwarm: typeof simulateSwarm }>(task, 'sim/swarm/simulate-swarm.js'))
@@ -83,7 +83,7 @@ async function runCluster(task: SeedTask): Promise<Outcome> {
   }
 }
 
-function summaryOf({ acknowledged, errors, events, faults, reads, sent, virtualMs }: Report): string {
+function summaryOf({ acknowledged, errors, events, faults, reads, sent, virtualMs }: SimReport): string {
   const rejections = Object.entries(errors)
     .map(([name, count]) => `, ${name}×${count}`)
     .join('')
@@ -93,7 +93,7 @@ function summaryOf({ acknowledged, errors, events, faults, reads, sent, virtualM
   )
 }
 
-async function runRaft(task: SeedTask): Promise<Outcome> {
+async function runRaft(task: SeedTask): Promise<SeedOutcome> {
   const module = await load<{ readonly runRaftSeed: typeof runRaftSeed }>(task, 'raft-sim/raft-world.js')
   const { failure, coverage, trace } = await module.runRaftSeed(task.seed, task.length)
   const counts = Object.fromEntries(coverage)

@@ -25,7 +25,7 @@ export async function scenario(
     const cluster = new SimCluster(world, { brokerConfig: { 'replica.lag.time.max.ms': String(lagMaxMs) } })
     const checkers = new ClusterCheckers(cluster)
     cluster.start()
-    await world.until(() => cluster.isWhole, 10_000)
+    await world.until(() => cluster.isFullyUp, 10_000)
     const weir = await cluster.connect()
     await weir.admin.createTopic({ name: 't', partitions: 1, configs: { 'min.insync.replicas': String(minIsr) } })
     await weir.admin.waitForTopic('t', 10_000)

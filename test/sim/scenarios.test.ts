@@ -45,7 +45,7 @@ describe('scenarios', () => {
       await sent
       expect(leader()).to.not.equal(old)
       heal()
-      expect(await world.until(() => cluster.isWhole, 10_000)).to.equal(true)
+      expect(await world.until(() => cluster.isFullyUp, 10_000)).to.equal(true)
       await world.sleep(1_000)
       expect((await readAll(weir)).filter((value) => value !== 'alone')).to.deep.equal(['before', 'safe'])
     }))
@@ -97,7 +97,7 @@ describe('scenarios', () => {
       old.kill()
       old.disk.heal()
       old.start()
-      expect(await world.until(() => cluster.isWhole, 10_000)).to.equal(true)
+      expect(await world.until(() => cluster.isFullyUp, 10_000)).to.equal(true)
       await world.sleep(1_000)
       for (const node of cluster.nodes) node.losePower()
       await world.sleep(100)
@@ -107,7 +107,7 @@ describe('scenarios', () => {
 
   // Found by seed 100. Raft appends an empty entry before a wiped store becomes a voter again. If the state machine
   // counts only the entries that it proposed, every later offset is one too low and responses precede the commit.
-  it('the active controller responds only after the commit, even after a wiped controller has become a voter again', () =>
+  it('the active controller responds only after the commit, even after a wiped controller has rejoined', () =>
     scenario(16, 1, async ({ world, cluster, weir }) => {
       const active = cluster.activeController!
       const emptied = cluster.controllers.find((node) => node !== active)!
@@ -120,12 +120,12 @@ describe('scenarios', () => {
         [active.name],
         cluster.controllers.map(({ name }) => name)
       )
-      let isTold = false
+      let hasResponded = false
       const creation = weir.admin.createTopic({ name: 'u', partitions: 1 }).then(() => {
-        isTold = true
+        hasResponded = true
       })
       await world.sleep(100)
-      expect(isTold).to.equal(false)
+      expect(hasResponded).to.equal(false)
       heal()
       await creation
     }))
@@ -264,7 +264,7 @@ describe('scenarios', () => {
         active.kill()
         expect(await creation).to.equal('TOPIC_ALREADY_EXISTS')
         active.start()
-        expect(await world.until(() => cluster.isWhole, 10_000)).to.equal(true)
+        expect(await world.until(() => cluster.isFullyUp, 10_000)).to.equal(true)
       }
     }))
 })

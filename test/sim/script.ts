@@ -31,7 +31,7 @@ export class Script {
   }
 
   /** Adds a client's action or its result to the trace. */
-  tell(step: string, what: string): void {
+  trace(step: string, what: string): void {
     if (this.#note === undefined) return
     const [client, which] = step.split(' ') as [string, string]
     this.#note(client, `${which} ${what}`)

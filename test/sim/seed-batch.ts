@@ -2,13 +2,13 @@
 
 import { runBatch, type BatchCost } from '../support/batch-run.ts'
 import { WorkerPool, type TaskOutcome } from '../support/worker-pool.ts'
-import type { Failure, Outcome, SeedTask } from './run-seed.ts'
+import type { SeedFailure, SeedOutcome, SeedTask } from './run-seed.ts'
 import { FeatureTable } from './swarm/features.ts'
 
 /** The wall-clock time after which a seed is considered hung. A seed takes a few seconds on an idle core. */
 const SEED_LIMIT_MS = 600_000
 /** One in this many seeds is run twice, and both runs must produce the same trace hash. */
-const AGAIN_ONE_IN = 100
+const RERUN_ONE_IN = 100
 /** A batch with at least this many seeds must reach every rare state. */
 const ENOUGH_RUNS = 1_000
 /** A batch with at least this many swarm seeds must exercise every pair of features. */
@@ -24,7 +24,7 @@ export interface SeedBatchOptions extends Pick<SeedTask, 'simulator' | 'tree' | 
   readonly commands: (seed: number) => readonly string[]
 }
 
-interface Failed extends Failure {
+interface FailedSeed extends SeedFailure {
   readonly seed: number
   readonly commands: readonly string[]
 }
@@ -32,27 +32,27 @@ interface Failed extends Failure {
 /** Resolves with true if all seeds passed and the coverage requirements were met. */
 export async function runSeedBatch(options: SeedBatchOptions): Promise<boolean> {
   const { json, runs, simulator } = options
-  const pool = new WorkerPool<SeedTask, Outcome>(new URL('./worker/main.js', import.meta.url), SEED_LIMIT_MS)
+  const pool = new WorkerPool<SeedTask, SeedOutcome>(new URL('./worker/main.js', import.meta.url), SEED_LIMIT_MS)
   const tally = new Tally(options)
   try {
     const cost = await runBatch(pool, {
       what: `${simulator} seeds`,
-      total: runs + Math.ceil(runs / AGAIN_ONE_IN),
+      total: runs + Math.ceil(runs / RERUN_ONE_IN),
       next: () => tally.next(),
-      onOutcome: (task, answer) => {
-        tally.take(task, answer)
+      onOutcome: (task, response) => {
+        tally.take(task, response)
       }
     })
     console.log(json ? JSON.stringify(tally.report(cost)) : tally.text(cost))
   } finally {
     pool.close()
   }
-  return tally.isGood
+  return tally.hasPassed
 }
 
 class Tally {
   readonly #options: SeedBatchOptions
-  readonly #failed: Failed[] = []
+  readonly #failed: FailedSeed[] = []
   readonly #coverage = new Map<string, number>()
   readonly #features = new FeatureTable()
   /** The trace hash from the first run of each seed that is run twice. */
@@ -68,7 +68,7 @@ class Tally {
     this.#next = options.from
   }
 
-  get isGood(): boolean {
+  get hasPassed(): boolean {
     return this.#failed.length === 0 && this.#neverReached.length === 0
   }
 
@@ -85,16 +85,20 @@ class Tally {
     return seed === undefined ? undefined : { simulator, tree, length, seed }
   }
 
-  take({ seed }: SeedTask, answer: TaskOutcome<Outcome>): void {
-    if ('lost' in answer) return this.#fail(seed, { checker: answer.lost, message: answer.why })
-    const { failure, hash, coverage, featureUse, virtualMs } = answer.result
+  take({ seed }: SeedTask, response: TaskOutcome<SeedOutcome>): void {
+    if ('lost' in response) return this.#fail(seed, { checker: response.lost, message: response.why })
+    const { failure, hash, coverage, featureUse, virtualMs } = response.result
     const before = this.#hashes.get(seed)
     if (before !== undefined) {
       if (before === hash) this.#same++
-      else this.#fail(seed, { checker: `nondeterministic run: trace hash ${before}, then ${hash}`, message: `the trace hash was ${before}, then ${hash}` })
+      else
+        this.#fail(seed, {
+          checker: 'replay',
+          message: `nondeterministic run: trace hash ${before}, then ${hash}`
+        })
       return
     }
-    if ((seed - this.#options.from) % AGAIN_ONE_IN === 0) {
+    if ((seed - this.#options.from) % RERUN_ONE_IN === 0) {
       this.#hashes.set(seed, hash)
       this.#again.push(seed)
     }
@@ -107,7 +111,7 @@ class Tally {
     else this.#fail(seed, failure)
   }
 
-  #fail(seed: number, failure: Failure): void {
+  #fail(seed: number, failure: SeedFailure): void {
     const failed = { seed, ...failure, commands: this.#options.commands(seed) }
     this.#failed.push(failed)
     if (!this.#options.json) console.log([`seed ${seed} FAILED: ${failure.message}`, ...failed.commands].join('\n  '))

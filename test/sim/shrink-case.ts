@@ -2,8 +2,8 @@
 // command that replays them.
 
 import { WorkerPool, type TaskOutcome } from '../support/worker-pool.ts'
-import { caseText, type Case } from './case.ts'
-import type { Failure, Outcome, SeedTask } from './run-seed.ts'
+import { caseText, type SimCase } from './sim-case.ts'
+import type { SeedFailure, SeedOutcome, SeedTask } from './run-seed.ts'
 import { shrink } from './shrink.ts'
 
 /** The time after which shrinking stops with its best result. Swarm failures involve more clients and take longer. */
@@ -13,7 +13,7 @@ const RUN_LIMIT_MS = 120_000
 const WORDS = 8
 
 /** Shrinks a run of the build in `tree`. Resolves with false if the run does not fail or does not finish. */
-export async function shrinkCase(what: Case, tree: string): Promise<boolean> {
+export async function shrinkCase(what: SimCase, tree: string): Promise<boolean> {
   const shrinker = new Shrinker(what, tree)
   try {
     return await shrinker.run()
@@ -23,14 +23,14 @@ export async function shrinkCase(what: Case, tree: string): Promise<boolean> {
 }
 
 class Shrinker {
-  readonly #given: Case
+  readonly #given: SimCase
   readonly #tree: string
-  readonly #pool = new WorkerPool<SeedTask, Outcome>(new URL('./worker/main.js', import.meta.url), RUN_LIMIT_MS)
+  readonly #pool = new WorkerPool<SeedTask, SeedOutcome>(new URL('./worker/main.js', import.meta.url), RUN_LIMIT_MS)
   readonly #endMs: number
   #invariant = ''
   #runs = 0
 
-  constructor(given: Case, tree: string) {
+  constructor(given: SimCase, tree: string) {
     this.#given = given
     this.#tree = tree
     this.#endMs = performance.now() + LIMIT_MS[given.simulator]
@@ -41,12 +41,12 @@ class Shrinker {
   }
 
   async run(): Promise<boolean> {
-    const answer = await this.#try(this.#given)
-    if ('lost' in answer) {
-      console.log(`seed ${this.#given.seed} cannot be shrunk, because its run did not finish: ${answer.why}`)
+    const response = await this.#try(this.#given)
+    if ('lost' in response) {
+      console.log(`seed ${this.#given.seed} cannot be shrunk, because its run did not finish: ${response.why}`)
       return false
     }
-    const first = answer.result
+    const first = response.result
     if (first.failure === undefined) {
       console.log(`seed ${this.#given.seed} does not fail: there is nothing to shrink`)
       return false
@@ -70,7 +70,7 @@ class Shrinker {
   }
 
   /** Looks for a shorter fault phase that still fails, because shorter runs are faster and have fewer steps. */
-  async #shorten(first: Outcome): Promise<{ readonly ms: number | undefined; readonly steps: readonly string[] }> {
+  async #shorten(first: SeedOutcome): Promise<{ readonly ms: number | undefined; readonly steps: readonly string[] }> {
     let best = { ms: this.#given.ms, steps: first.steps }
     for (let wholeMs = first.virtualMs; ; ) {
       const lengths = [0.25, 0.5, 0.75].map((part) => Math.round(part * wholeMs))
@@ -82,20 +82,20 @@ class Shrinker {
     }
   }
 
-  async #failsAlike(what: Case): Promise<Outcome | undefined> {
-    const answer = await this.#try(what)
-    const outcome = 'lost' in answer ? undefined : answer.result
+  async #failsAlike(what: SimCase): Promise<SeedOutcome | undefined> {
+    const response = await this.#try(what)
+    const outcome = 'lost' in response ? undefined : response.result
     return outcome?.failure !== undefined && invariantOf(outcome.failure) === this.#invariant ? outcome : undefined
   }
 
-  #try({ ms, seed, simulator, steps }: Case): Promise<TaskOutcome<Outcome>> {
+  #try({ ms, seed, simulator, steps }: SimCase): Promise<TaskOutcome<SeedOutcome>> {
     this.#runs++
     return this.#pool.do({ simulator, tree: this.#tree, seed, length: ms, only: steps })
   }
 }
 
 /** Returns a key for the violated invariant, built from the checker and its message without names and numbers. */
-export function invariantOf({ checker, message }: Failure): string {
+export function invariantOf({ checker, message }: SeedFailure): string {
   const words = message
     .split('\n', 1)[0]!
     .split(/[\s:,()]+/)

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { caseText } from './case.ts'
+import { caseText } from './sim-case.ts'
 import { diagram } from './diagram.ts'
 import { drawFaults, drawPlan } from './plan.ts'
 import { parseSteps, Script, stepsText } from './script.ts'

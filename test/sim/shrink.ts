@@ -2,7 +2,7 @@
 // as it fails in the same way. Each attempt omits the steps that are least likely to be needed, choosing their number
 // to maximize the expected reduction.
 
-export interface Shrinking {
+export interface ShrinkOptions {
   /** Runs only `steps`. Resolves with the executed steps if the same failure occurs, and otherwise with undefined. */
   readonly fails: (steps: readonly string[]) => Promise<readonly string[] | undefined>
   /** The number of concurrent runs. */
@@ -17,18 +17,18 @@ const NEEDED = 4
 const DOUBT = 0.1
 
 /** Removes steps until no more can be removed or time is up, and returns the shortest failing run. */
-export async function shrink(steps: readonly string[], shrinking: Shrinking): Promise<readonly string[]> {
-  let best = await fewClients(steps, shrinking)
-  for (let before = Infinity; best.length < before && !shrinking.isTimeUp(); ) {
+export async function shrink(steps: readonly string[], options: ShrinkOptions): Promise<readonly string[]> {
+  let best = await fewClients(steps, options)
+  for (let before = Infinity; best.length < before && !options.isTimeUp(); ) {
     // Repeat, because removing some steps can make other steps unnecessary.
     before = best.length
-    best = await reduce(best, shrinking)
+    best = await reduce(best, options)
   }
   return best
 }
 
 /** Returns the shortest failing run with all faults and at most one client, or `steps` if there is no such run. */
-async function fewClients(steps: readonly string[], { fails, onBetter }: Shrinking): Promise<readonly string[]> {
+async function fewClients(steps: readonly string[], { fails, onBetter }: ShrinkOptions): Promise<readonly string[]> {
   const clients = steps.filter((step) => step.startsWith('client ')).map((step) => step.split(' ')[1]!)
   const results = await Promise.all(
     [undefined, ...clients].map((client) => {
@@ -44,17 +44,17 @@ async function fewClients(steps: readonly string[], { fails, onBetter }: Shrinki
 }
 
 /** Removes steps until each remaining step is needed for the failure. */
-async function reduce(steps: readonly string[], shrinking: Shrinking): Promise<readonly string[]> {
+async function reduce(steps: readonly string[], options: ShrinkOptions): Promise<readonly string[]> {
   let best = steps
   /** The estimated probability that each step is needed. */
   const needed = new Map(steps.map((step) => [step, Math.min(0.5, NEEDED / steps.length)]))
-  while (!shrinking.isTimeUp()) {
-    const groups = promising(best, needed, shrinking.width)
+  while (!options.isTimeUp()) {
+    const groups = promising(best, needed, options.width)
     if (groups.length === 0) return best
     const results = await Promise.all(
       groups.map((group) => {
         const left = new Set(group)
-        return shrinking.fails(best.filter((step) => !left.has(step)))
+        return options.fails(best.filter((step) => !left.has(step)))
       })
     )
     for (const [index, taken] of results.entries()) {
@@ -71,7 +71,7 @@ async function reduce(steps: readonly string[], shrinking: Shrinking): Promise<r
       .reduce((one, other) => (other.length < one.length ? other : one), best)
     if (shortest === best) continue
     best = shortest
-    shrinking.onBetter?.(best)
+    options.onBetter?.(best)
   }
   return best
 }

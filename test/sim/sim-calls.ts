@@ -17,15 +17,15 @@ function digest(bytes: Uint8Array): number {
 }
 
 /** Returns the trace name for responses on `path`. The strings are interned to speed up the trace's checksum cache. */
-function answerOf(path: string): string {
-  let name = ANSWERS.get(path)
-  if (name === undefined) ANSWERS.set(path, (name = `${path}<`))
+function responseNameOf(path: string): string {
+  let name = RESPONSE_NAMES.get(path)
+  if (name === undefined) RESPONSE_NAMES.set(path, (name = `${path}<`))
   return name
 }
 
-const ANSWERS = new Map<string, string>()
+const RESPONSE_NAMES = new Map<string, string>()
 
-function surprised(network: CallNetwork, path: string, error: unknown): WeirError {
+function toWeirError(network: CallNetwork, path: string, error: unknown): WeirError {
   if (error instanceof WeirError) return new WeirError(error.fault())
   if (!(error instanceof DiskError)) {
     network.world.fail('handler', `${path} failed with ${error instanceof Error ? error.stack : String(error)}`, error)
@@ -147,7 +147,7 @@ class IncomingCall implements Exchange {
   readonly #service: Service
   readonly #method: AnyMethod
   #caller: SimCaller | undefined
-  #over = false
+  #isFinished = false
 
   constructor(network: CallNetwork, connection: Connection, service: Service, method: AnyMethod) {
     this.#network = network
@@ -161,7 +161,7 @@ class IncomingCall implements Exchange {
   }
 
   cancelled(): void {
-    if (this.#over) return
+    if (this.#isFinished) return
     this.#end()
     this.#caller?.gone()
   }
@@ -174,12 +174,12 @@ class IncomingCall implements Exchange {
     const { server } = this.#connection
     const { path } = this.#method
     const handler = this.#service.handlers.get(path)
-    const answer = (error: Error | undefined, response?: Uint8Array) => {
-      if (this.#over) return
+    const respond = (error: Error | undefined, response?: Uint8Array) => {
+      if (this.#isFinished) return
       this.#end()
       this.#connection.send(
         server,
-        answerOf(path),
+        responseNameOf(path),
         error?.name ?? '',
         () => {
           settle(error, response)
@@ -189,15 +189,15 @@ class IncomingCall implements Exchange {
     }
     this.#service.running++
     server.exchanges.add(this)
-    if (!this.#service.accepting) return answer(new NetworkError('UNAVAILABLE', `${from.dialled} is shutting down`))
-    if (handler?.kind !== 'unary') return answer(weirError('UNSUPPORTED_VERSION', `${path} is not served`))
+    if (!this.#service.accepting) return respond(new NetworkError('UNAVAILABLE', `${from.dialled} is shutting down`))
+    if (handler?.kind !== 'unary') return respond(weirError('UNSUPPORTED_VERSION', `${path} is not served`))
     const caller = new SimCaller(from.peer, from.dialled, from.timeoutMs, (abort) => {
       this.#network.world.after(
         from.timeoutMs,
         server.lifetime,
         'expired',
         () => {
-          if (!this.#over) abort()
+          if (!this.#isFinished) abort()
         },
         path
       )
@@ -208,10 +208,10 @@ class IncomingCall implements Exchange {
     run(this.#method.decodeRequest(bytes), caller)
       .then(
         (response) => {
-          if (server.lifetime.alive) answer(undefined, this.#method.encodeResponse(response))
+          if (server.lifetime.alive) respond(undefined, this.#method.encodeResponse(response))
         },
         (error: unknown) => {
-          if (server.lifetime.alive) answer(surprised(this.#network, path, error))
+          if (server.lifetime.alive) respond(toWeirError(this.#network, path, error))
         }
       )
       .catch((error: unknown) => {
@@ -220,7 +220,7 @@ class IncomingCall implements Exchange {
   }
 
   #end(): void {
-    this.#over = true
+    this.#isFinished = true
     this.#service.running--
     this.#connection.server.exchanges.delete(this)
   }
@@ -245,13 +245,13 @@ export function startStream(peer: CallingPeer, method: AnyMethod): AnyStream {
       client.flush()
     }
   }
-  client.onOver = () => {
+  client.onClosed = () => {
     peer.withdraw(exchange)
   }
   const alarm = network.world.after(OPEN_TIMEOUT_MS, lifetime, 'open-timeout', () => {
     client.abandon(new NetworkError('UNAVAILABLE', `${peer.address} did not respond within ${OPEN_TIMEOUT_MS} ms`))
   })
-  client.onAnswered = () => {
+  client.onAccepted = () => {
     alarm.cancelled = true
   }
   peer.submit(exchange)
@@ -269,15 +269,15 @@ function accept(
   const handler = service.handlers.get(path)
   server.join(connection, connection.server, client)
   service.running++
-  server.onOver = () => {
+  server.onClosed = () => {
     service.running--
   }
   if (!service.accepting || handler?.kind !== 'stream') {
-    server.refuse(weirError('UNSUPPORTED_VERSION', `${path} is not served`))
+    server.reject(weirError('UNSUPPORTED_VERSION', `${path} is not served`))
     return
   }
   connection.send(connection.server, 'answer', path, () => {
-    client.onAnswered?.()
+    client.onAccepted?.()
   })
   const caller = new SimCaller(connection.client.host, service.address, Infinity, () => {})
   server.caller = caller
@@ -285,18 +285,19 @@ function accept(
   server.guarded(() => {
     run(server, caller)
   })
-  if (!server.handled && !server.over) network.world.fail('handler', `${path}: the server did not attach stream handlers synchronously`)
+  if (!server.handled && !server.isClosed)
+    network.world.fail('handler', `${path}: the server did not attach stream handlers synchronously`)
 }
 
-type Item = Uint8Array | 'end'
+type StreamItem = Uint8Array | 'end'
 
 export class StreamEnd implements AnyStream, Exchange {
   readonly method: AnyMethod
   lifetime!: ConnectionEnd['lifetime']
   caller: SimCaller | undefined
-  onOver: (() => void) | undefined
-  onAnswered: (() => void) | undefined
-  over = false
+  onClosed: (() => void) | undefined
+  onAccepted: (() => void) | undefined
+  isClosed = false
   readonly #network: CallNetwork
   readonly #isServer: boolean
   #connection: Connection | undefined
@@ -304,9 +305,9 @@ export class StreamEnd implements AnyStream, Exchange {
   #other: StreamEnd | undefined
   #handlers: StreamHandlers<unknown> | undefined
   /** The items that were sent before the connection was established. */
-  #early: Item[] = []
+  #early: StreamItem[] = []
   /** The items that have arrived but have not been handled yet. */
-  readonly #inbox: Item[] = []
+  readonly #inbox: StreamItem[] = []
   /** The number of bytes that were sent but not yet handled by the peer. */
   #bufferedBytes = 0
   #full = false
@@ -338,7 +339,7 @@ export class StreamEnd implements AnyStream, Exchange {
   // ---- MessageStream --------------------------------------------------------------------------------------
 
   send(message: unknown, whenSent?: () => void): boolean {
-    if (this.over || this.#sendEnded || !this.lifetime.alive) return true
+    if (this.isClosed || this.#sendEnded || !this.lifetime.alive) return true
     const bytes = this.#isServer ? this.method.encodeResponse(message) : this.method.encodeRequest(message)
     if (bytes.length > MESSAGE_BYTES_MAX) {
       this.abandon(new NetworkError('OVERSIZE', `a message of ${bytes.length} bytes exceeds the size limit`))
@@ -353,7 +354,7 @@ export class StreamEnd implements AnyStream, Exchange {
   }
 
   end(): void {
-    if (this.over || this.#sendEnded || !this.lifetime.alive) return
+    if (this.isClosed || this.#sendEnded || !this.lifetime.alive) return
     this.#sendEnded = true
     this.#transmit('end')
     // The whole call finishes when the server ends its side of the stream.
@@ -388,7 +389,7 @@ export class StreamEnd implements AnyStream, Exchange {
 
   /** Closes the stream locally and notifies the peer. */
   abandon(error: NetworkError): void {
-    if (this.over) return
+    if (this.isClosed) return
     const other = this.#other
     this.#connection?.send(this.#end!, 'cancel', this.method.path, () => {
       other?.closed(
@@ -403,8 +404,8 @@ export class StreamEnd implements AnyStream, Exchange {
   }
 
   /** Closes the stream from the server side with an error. */
-  refuse(error: WeirError): void {
-    if (this.over) return
+  reject(error: WeirError): void {
+    if (this.isClosed) return
     const other = this.#other
     this.#connection?.send(this.#end!, 'refuse', this.method.path, () => {
       other?.closed(
@@ -416,13 +417,13 @@ export class StreamEnd implements AnyStream, Exchange {
 
   /** Closes the stream locally. The `close` handler is called asynchronously. */
   closed(error: NetworkError | undefined): void {
-    if (this.over) return
-    this.over = true
+    if (this.isClosed) return
+    this.isClosed = true
     this.#inbox.length = 0
     this.#early.length = 0
     this.#end?.exchanges.delete(this)
-    this.onAnswered?.()
-    this.onOver?.()
+    this.onAccepted?.()
+    this.onClosed?.()
     this.#network.world.after(
       0,
       this.lifetime,
@@ -441,7 +442,7 @@ export class StreamEnd implements AnyStream, Exchange {
     try {
       run()
     } catch (error) {
-      if (this.#isServer && error instanceof WeirError) this.refuse(error)
+      if (this.#isServer && error instanceof WeirError) this.reject(error)
       else {
         const what = error instanceof Error ? error.stack : String(error)
         this.#network.world.fail('handler', `${this.method.path}: ${what}`, error)
@@ -449,7 +450,7 @@ export class StreamEnd implements AnyStream, Exchange {
     }
   }
 
-  #transmit(item: Item): void {
+  #transmit(item: StreamItem): void {
     if (this.#connection === undefined) {
       this.#early.push(item)
       return
@@ -459,10 +460,10 @@ export class StreamEnd implements AnyStream, Exchange {
     const { path } = this.method
     this.#connection.send(
       this.#end!,
-      this.#isServer ? answerOf(path) : path,
+      this.#isServer ? responseNameOf(path) : path,
       detail,
       () => {
-        if (other.over) return
+        if (other.isClosed) return
         if (item !== 'end' && this.#network.loses?.(other.lifetime.node, path) === true) return this.#taken(item.length)
         other.#inbox.push(item)
         other.#pump()
@@ -473,7 +474,7 @@ export class StreamEnd implements AnyStream, Exchange {
 
   /** Handles one received item, and schedules a separate event for the next item. */
   #pump(): void {
-    if (this.over || this.#paused || this.#handlers === undefined) return
+    if (this.isClosed || this.#paused || this.#handlers === undefined) return
     const item = this.#inbox.shift()
     if (item === undefined) return
     if (item === 'end') {
@@ -517,7 +518,7 @@ export class StreamEnd implements AnyStream, Exchange {
       this.lifetime,
       'drain',
       () => {
-        if (!this.over) this.guarded(() => this.#handlers?.drain?.())
+        if (!this.isClosed) this.guarded(() => this.#handlers?.drain?.())
       },
       this.method.path
     )

@@ -3,23 +3,23 @@
 import type { Random } from '../../src/ports.ts'
 import type { SimFile } from './sim-file.ts'
 
-export type Entry = SimFile | SimDirectory
+export type DirectoryEntry = SimFile | SimDirectory
 
 /** An atomic change to one or more entries. A rename between two directories is pending in both. */
-interface Change {
-  readonly edits: readonly Edit[]
+interface DirectoryChange {
+  readonly edits: readonly DirectoryEdit[]
   done: boolean
 }
-interface Edit {
+interface DirectoryEdit {
   readonly directory: SimDirectory
   readonly name: string
-  readonly entry: Entry | undefined
+  readonly entry: DirectoryEntry | undefined
 }
 
 export class SimDirectory {
-  readonly live = new Map<string, Entry>()
-  #durable = new Map<string, Entry>()
-  #pending: Change[] = []
+  readonly live = new Map<string, DirectoryEntry>()
+  #durable = new Map<string, DirectoryEntry>()
+  #pending: DirectoryChange[] = []
   #names: readonly string[] | undefined
 
   /** The sorted names of the entries in `live`. */
@@ -31,8 +31,8 @@ export class SimDirectory {
     return this.#durable.get(name) === this.live.get(name)
   }
 
-  static change(edits: readonly Edit[]): void {
-    const change: Change = { edits, done: false }
+  static change(edits: readonly DirectoryEdit[]): void {
+    const change: DirectoryChange = { edits, done: false }
     for (const directory of new Set(edits.map((edit) => edit.directory))) directory.#pending.push(change)
     for (const { directory, name, entry } of edits) {
       directory.#names = undefined
@@ -41,16 +41,16 @@ export class SimDirectory {
     }
   }
 
-  set(name: string, entry: Entry | undefined): void {
+  set(name: string, entry: DirectoryEntry | undefined): void {
     SimDirectory.change([{ directory: this, name, entry }])
   }
 
   /** Starts a sync, and returns the pending changes that `endSync` will make durable. */
-  beginSync(): readonly Change[] {
+  beginSync(): readonly DirectoryChange[] {
     return [...this.#pending]
   }
 
-  endSync(covered: readonly Change[]): void {
+  endSync(covered: readonly DirectoryChange[]): void {
     for (const change of covered) commit(change)
     this.#pending = this.#pending.filter(({ done }) => !done)
   }
@@ -65,13 +65,13 @@ export class SimDirectory {
     for (const entry of this.live.values()) entry.losePower(random)
   }
 
-  static commit(edit: Edit): void {
+  static commit(edit: DirectoryEdit): void {
     if (edit.entry === undefined) edit.directory.#durable.delete(edit.name)
     else edit.directory.#durable.set(edit.name, edit.entry)
   }
 }
 
-function commit(change: Change): void {
+function commit(change: DirectoryChange): void {
   if (change.done) return
   change.done = true
   for (const edit of change.edits) SimDirectory.commit(edit)

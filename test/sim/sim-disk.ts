@@ -3,7 +3,7 @@
 
 import { DiskError, type Disk, type DiskFile, type DiskLock, type Random } from '../../src/ports.ts'
 import { power, unit } from './links.ts'
-import { SimDirectory, type Entry } from './sim-directory.ts'
+import { SimDirectory, type DirectoryEntry } from './sim-directory.ts'
 import { SimFile } from './sim-file.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
 import type { World } from './world.ts'
@@ -31,7 +31,7 @@ interface PendingOperation {
   finish(): void
 }
 
-interface Fault {
+interface InjectedDiskError {
   readonly op: DiskOperation
   readonly path: RegExp
   readonly code: string
@@ -45,8 +45,8 @@ export class SimDisk {
   readonly #random: Random
   #root = new SimDirectory()
   readonly #locks = new Map<string, ProcessLifetime>()
-  #faults: Fault[] = []
-  readonly #identities = new WeakMap<Entry, string>()
+  #faults: InjectedDiskError[] = []
+  readonly #identities = new WeakMap<DirectoryEntry, string>()
   #lastIdentity = 0
   #stalledUntilMs = 0
   /** The free space on the volume. It is unlimited until `fill` is called. */
@@ -228,7 +228,7 @@ export class SimDisk {
       sync: () => {
         if (closed) return Promise.reject(failure('EBADF', path, 'sync: the handle is closed'))
         if (isUnsure) {
-          this.#world.fail(`${lifetime.node} retried a failed sync of ${path}, which does not make it durable`, `${lifetime.node} syncs ${path} again after it failed: that proves nothing`)
+          this.#world.fail('disk', `${lifetime.node} retried a failed sync of ${path}, which does not make it durable`)
         }
         const covered = file.beginSync()
         return this.#later(
@@ -357,21 +357,21 @@ export class SimDisk {
 
   #mayFail(op: DiskOperation, path: string): void {
     if (this.#faults.length === 0) return
-    const index = this.#faults.findIndex((planted) => planted.op === op && planted.path.test(path))
-    const planted = this.#faults[index]
-    if (planted === undefined) return
-    if (planted.once) this.#faults.splice(index, 1)
-    throw failure(planted.code, path, `${op}: injected fault`)
+    const index = this.#faults.findIndex((injected) => injected.op === op && injected.path.test(path))
+    const injected = this.#faults[index]
+    if (injected === undefined) return
+    if (injected.once) this.#faults.splice(index, 1)
+    throw failure(injected.code, path, `${op}: injected fault`)
   }
 
-  #find(path: string): Entry | undefined {
+  #find(path: string): DirectoryEntry | undefined {
     const names = steps(path)
     return this.#walk(names, names.length)
   }
 
   /** Returns the entry at the first `count` path components. */
-  #walk(names: readonly string[], count: number): Entry | undefined {
-    let entry: Entry | undefined = this.#root
+  #walk(names: readonly string[], count: number): DirectoryEntry | undefined {
+    let entry: DirectoryEntry | undefined = this.#root
     for (let at = 0; at < count; at++) entry = entry instanceof SimDirectory ? entry.live.get(names[at]!) : undefined
     return entry
   }
@@ -413,7 +413,7 @@ export class SimDisk {
   }
 }
 
-function bytesOf(entry: Entry | undefined): number {
+function bytesOf(entry: DirectoryEntry | undefined): number {
   if (entry instanceof SimDirectory) return [...entry.live.values()].reduce((sum, one) => sum + bytesOf(one), 0)
   return entry?.size ?? 0
 }

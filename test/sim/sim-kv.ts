@@ -7,41 +7,41 @@ import type { ProcessLifetime } from './process-lifetime.ts'
 import { copyOf } from './slab.ts'
 import type { World } from './world.ts'
 
-interface Undo {
+interface UndoRecord {
   readonly key: string
   readonly old: Uint8Array | undefined
 }
 
 /** A put, or a delete if `value` is undefined. The store owns the value's buffer. */
-interface Edit {
+interface KeyEdit {
   readonly key: string
   readonly value: Uint8Array | undefined
 }
 
 /** An open store. */
-interface Handle {
+interface StoreHandle {
   readonly lifetime: ProcessLifetime
   readonly path: string
-  readonly content: Content
+  readonly content: StoreContent
 }
 
 /** The content of one store. Keys are latin1 strings, which sort in the same order as their bytes. */
-class Content {
+class StoreContent {
   readonly values = new Map<string, Uint8Array>()
   /** The keys in ascending order, or undefined if they must be sorted again. */
   sorted: string[] | undefined = []
-  handle: Handle | undefined
+  handle: StoreHandle | undefined
   /** The undo records of the batches that a power loss may drop, oldest first. */
-  unsynced: Undo[][] = []
+  unsynced: UndoRecord[][] = []
 
-  apply(batch: readonly Edit[]): Undo[] {
+  apply(batch: readonly KeyEdit[]): UndoRecord[] {
     const undo = batch.map(({ key }) => ({ key, old: this.values.get(key) }))
     for (const { key, value } of batch) this.set(key, value)
     this.unsynced.push(undo)
     return undo
   }
 
-  endSync(upTo: Undo[]): void {
+  endSync(upTo: UndoRecord[]): void {
     const index = this.unsynced.indexOf(upTo)
     if (index >= 0) this.unsynced.splice(0, index + 1)
   }
@@ -77,7 +77,7 @@ class Content {
 export class SimStores {
   readonly #world: World
   readonly #random: Random
-  readonly #contents = new Map<string, Content>()
+  readonly #contents = new Map<string, StoreContent>()
   #stalledUntilMs = 0
   #failing: string | undefined
   #isFull = false
@@ -93,7 +93,7 @@ export class SimStores {
   port(lifetime: ProcessLifetime): OpenKeyValueStore {
     return (path) =>
       this.#later(lifetime, 'open', 0.5, () => {
-        const content = this.#contents.get(path) ?? new Content()
+        const content = this.#contents.get(path) ?? new StoreContent()
         this.#contents.set(path, content)
         if (content.handle?.lifetime.alive === true) throw failure('EBUSY', path, 'open the store: it is already open')
         if (this.#isFull) throw failure('ENOSPC', path, 'open the store')
@@ -149,7 +149,7 @@ export class SimStores {
     return content?.values.get(name)
   }
 
-  #store(handle: Handle): KeyValueStore {
+  #store(handle: StoreHandle): KeyValueStore {
     const { lifetime, content } = handle
     return {
       get: (key) =>
@@ -176,7 +176,7 @@ export class SimStores {
     }
   }
 
-  async #write(handle: Handle, batch: readonly KvOp[], durability: 'sync' | 'lazy'): Promise<void> {
+  async #write(handle: StoreHandle, batch: readonly KvOp[], durability: 'sync' | 'lazy'): Promise<void> {
     const { lifetime, path, content } = handle
     const copied = batch.map((op) => ({ key: text(op.key), value: op.kind === 'put' ? copyOf(op.value) : undefined }))
     const undo = await this.#later(lifetime, 'put', 0.02, () => {
@@ -209,7 +209,7 @@ export class SimStores {
   }
 }
 
-function enter(handle: Handle, tried: string): void {
+function enter(handle: StoreHandle, tried: string): void {
   if (handle.content.handle !== handle) throw failure('EBADF', handle.path, `${tried}: the store is closed`)
 }
 

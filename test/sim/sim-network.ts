@@ -56,7 +56,7 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
   }
 
   /** Assigns an address to a host, so that the host is known even while no process listens on the address. */
-  place(address: string, host: string): void {
+  assignAddress(address: string, host: string): void {
     this.#hostOf.set(address, host)
   }
 
@@ -94,7 +94,7 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
   kill(lifetime: ProcessLifetime): void {
     this.#unlisten(lifetime)
     this.#each(lifetime, (connection, end) => {
-      connection.killed(end)
+      connection.onKilled(end)
     })
   }
 
@@ -103,7 +103,7 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
     this.#off.add(host)
     this.#unlisten(lifetime)
     this.#each(lifetime, (connection, end) => {
-      connection.vanished(end)
+      connection.onPowerLoss(end)
     })
   }
 
@@ -111,7 +111,7 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
     if (!this.#off.delete(host)) return
     for (const connection of this.#connections) {
       for (const end of [connection.client, connection.server]) {
-        if (end.host === host && !end.open) connection.forgotten(connection.other(end))
+        if (end.host === host && !end.open) connection.onPeerRebooted(connection.other(end))
       }
     }
   }

@@ -17,16 +17,16 @@ import { SimStores } from './sim-kv.ts'
 import { ProcessLifetime } from './process-lifetime.ts'
 import { type World } from './world.ts'
 
-export interface BrokerInside {
+export interface BrokerInternals {
   readonly replicas: ReplicaManager
   readonly metadata: MetadataLoader
 }
-export interface ControllerInside {
+export interface ControllerInternals {
   readonly controller: ActiveController
   readonly driver: RaftDriver
 }
 
-export type Program =
+export type NodeProgram =
   | { readonly kind: 'broker'; readonly config: BrokerConfig }
   | { readonly kind: 'controller'; readonly config: ControllerConfig }
 
@@ -44,21 +44,21 @@ export class SimNode {
   readonly clock: SimClock
   readonly #world: World
   readonly #network: SimNetwork
-  readonly #program: Program
+  readonly #program: NodeProgram
   #startCount = 0
   #lifetime: ProcessLifetime | undefined
   #server: RunningBroker | RunningController | undefined
-  broker: BrokerInside | undefined
-  controller: ControllerInside | undefined
+  broker: BrokerInternals | undefined
+  controller: ControllerInternals | undefined
   /** The reason why the last process crashed or failed to start. */
   failure: string | undefined
   /** The messages of all warnings and errors that the node has logged, without their fields. */
   readonly loggedProblems = new Set<string>()
   /** True if the node's disks were ever wiped. Its earlier acknowledgments may still count toward a quorum. */
-  emptied = false
+  wasWiped = false
   #stopping = false
 
-  constructor(world: World, network: SimNetwork, name: string, program: Program) {
+  constructor(world: World, network: SimNetwork, name: string, program: NodeProgram) {
     const { config } = program
     this.#world = world
     this.#network = network
@@ -72,8 +72,8 @@ export class SimNode {
     this.disk = new SimDisk(world, name)
     this.stores = new SimStores(world, name)
     this.clock = new SimClock(world, world.random.fork(`clock ${name}`))
-    network.place(this.address, name)
-    network.place(this.kafkaAddress, name)
+    network.assignAddress(this.address, name)
+    network.assignAddress(this.kafkaAddress, name)
   }
 
   get lifetime(): ProcessLifetime | undefined {
@@ -151,7 +151,7 @@ export class SimNode {
     this.losePower()
     this.disk.wipe()
     this.stores.wipe()
-    this.emptied = true
+    this.wasWiped = true
     this.#world.note(this.name, 'EMPTIED')
   }
 
@@ -201,7 +201,7 @@ export class SimNode {
   #logger(lifetime: ProcessLifetime): Logger {
     return traceLogger(this.#world, lifetime, (level, text) => {
       if (level !== 'info') this.loggedProblems.add(text)
-      if (this.emptied && text === 'controller became a voter') {
+      if (this.wasWiped && text === 'controller became a voter') {
         this.#world.coverage.reached('a wiped controller becomes a voter again')
       }
     })
@@ -230,14 +230,14 @@ export class SimNode {
     if (program.kind === 'broker') {
       return startBroker(program.config, ports, {
         recompress: simRecompression(world, lifetime),
-        observe: (inside) => {
-          if (lifetime.alive) this.broker = inside
+        observe: (internals) => {
+          if (lifetime.alive) this.broker = internals
         }
       })
     }
     return startController(program.config, ports, {
-      observe: (inside) => {
-        if (lifetime.alive) this.controller = inside
+      observe: (internals) => {
+        if (lifetime.alive) this.controller = internals
       }
     })
   }

@@ -5,7 +5,7 @@ import { type Connection, ConnectionEnd } from './connection.ts'
 import type { CallNetwork, CallingPeer, Service, PendingExchange } from './call-network.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
 import { power, unit } from './links.ts'
-import { reach } from './reach.ts'
+import { findListener } from './tcp-handshake.ts'
 import { startCall, startStream } from './sim-calls.ts'
 
 const BACKOFF_MS = 50
@@ -21,7 +21,7 @@ export class SimPeer implements Peer, CallingPeer {
   readonly #waiting = new Set<PendingExchange>()
   #connecting = false
   #attempts = 0
-  #refusedUntilMs = 0
+  #backoffUntilMs = 0
   #closed = false
 
   constructor(network: CallNetwork, host: string, lifetime: ProcessLifetime, address: string) {
@@ -64,7 +64,7 @@ export class SimPeer implements Peer, CallingPeer {
       exchange.begin(this.#connection, this.#service!)
       return
     }
-    if (this.#closed || world.nowMs < this.#refusedUntilMs) {
+    if (this.#closed || world.nowMs < this.#backoffUntilMs) {
       const why = this.#closed ? 'the peer was closed locally' : 'the last attempt to connect failed'
       world.after(0, this.#lifetime, 'refused', () => {
         exchange.connectionLost(new NetworkError('UNAVAILABLE', `${this.address}: ${why}`))
@@ -83,8 +83,8 @@ export class SimPeer implements Peer, CallingPeer {
     this.#connecting = true
     const { address } = this
     const isWaiting = () => !this.#closed
-    reach(this.#network, { host: this.#host, lifetime: this.#lifetime, address, isWaiting }, (found) => {
-      if (typeof found === 'string') this.#refused(found)
+    findListener(this.#network, { host: this.#host, lifetime: this.#lifetime, address, isWaiting }, (found) => {
+      if (typeof found === 'string') this.#onConnectFailed(found)
       else this.#connected(found)
     })
   }
@@ -104,11 +104,11 @@ export class SimPeer implements Peer, CallingPeer {
     for (const exchange of waiting) exchange.begin(connection, service)
   }
 
-  #refused(why: string): void {
+  #onConnectFailed(why: string): void {
     const { world, random } = this.#network
     this.#connecting = false
     const backoffMs = Math.min(BACKOFF_MS * power(1.6, this.#attempts++), BACKOFF_MS_MAX)
-    this.#refusedUntilMs = world.nowMs + backoffMs * (0.8 + 0.4 * unit(random))
+    this.#backoffUntilMs = world.nowMs + backoffMs * (0.8 + 0.4 * unit(random))
     this.#fail(why)
   }
 

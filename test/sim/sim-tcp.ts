@@ -1,4 +1,4 @@
-// Plain TCP between simulated hosts, for the Kafka listener and its clients.
+// Simulates plain TCP between hosts, for the Kafka listener and its clients.
 
 import { ANONYMOUS, userPrincipal, type Principal } from '../../src/base/principal.ts'
 import {
@@ -11,7 +11,7 @@ import {
 import { crc32c } from '../../src/records/crc32c.ts'
 import { type Connection, ConnectionEnd } from './connection.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
-import { reach } from './reach.ts'
+import { findListener } from './tcp-handshake.ts'
 import type { SimNetwork } from './sim-network.ts'
 
 /** Returns the `Tcp` port for one process. */
@@ -30,9 +30,11 @@ export function dialTcp(
 ): Promise<Socket> {
   const { host, lifetime } = from
   return new Promise((resolve, reject) => {
-    reach(network, { host, lifetime, address, isWaiting: () => true }, (found) => {
+    findListener(network, { host, lifetime, address, isWaiting: () => true }, (found) => {
       if (typeof found === 'string' || found.accept === undefined) {
-        return reject(new NetworkError('UNAVAILABLE', typeof found === 'string' ? found : `${address} is not a TCP port`))
+        return reject(
+          new NetworkError('UNAVAILABLE', typeof found === 'string' ? found : `${address} is not a TCP port`)
+        )
       }
       const { accept } = found
       const connection = network.connect(new ConnectionEnd(host, lifetime), found)
@@ -58,7 +60,7 @@ class SimSocket implements Socket {
   /** Delivers bytes to the peer socket. */
   #deliver: ((bytes: Uint8Array) => void) | undefined
   /** The number of bytes that were written but not yet delivered. */
-  #underWay = 0
+  #bytesInFlight = 0
   #isBlocked = false
   #isPaused = false
   readonly #held: Uint8Array[] = []
@@ -84,8 +86,8 @@ class SimSocket implements Socket {
 
   write(parts: readonly Uint8Array[], whenSent?: () => void): boolean {
     const bytes = Buffer.concat(parts)
-    this.#underWay += bytes.length
-    this.#isBlocked = this.#underWay > this.#network.highWaterBytes
+    this.#bytesInFlight += bytes.length
+    this.#isBlocked = this.#bytesInFlight > this.#network.highWaterBytes
     this.#connection.send(
       this.#end,
       'tcp',
@@ -102,9 +104,9 @@ class SimSocket implements Socket {
   }
 
   #sent(length: number, whenSent?: () => void): void {
-    this.#underWay -= length
+    this.#bytesInFlight -= length
     whenSent?.()
-    if (!this.#isBlocked || this.#underWay > this.#network.highWaterBytes) return
+    if (!this.#isBlocked || this.#bytesInFlight > this.#network.highWaterBytes) return
     this.#isBlocked = false
     this.#handlers!.drain()
   }

@@ -63,7 +63,7 @@ describe('simulated world', () => {
     expect(fired).to.equal(false)
   })
 
-  it('defers the events of a paused process in order, and drops events that are canceled during the pause', async () => {
+  it('defers the events of a paused process in order, and drops those canceled during the pause', async () => {
     const world = new World(1)
     const lifetime = new ProcessLifetime('n')
     const seen: string[] = []
@@ -243,7 +243,7 @@ describe('simulated network', () => {
     let ended = 'open'
     let isServed = true
     await world.run(async () => {
-      network.place('m:1', 'm')
+      network.assignAddress('m:1', 'm')
       await network.port('m', new ProcessLifetime('m')).listen('m:1', [
         stream(method, (incoming) => {
           incoming.handle({

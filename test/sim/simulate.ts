@@ -4,7 +4,7 @@ import type { ConsumedRecord } from '../../src/client/types.ts'
 import { LogScanner } from './checkers/log-scanner.ts'
 import { ClusterCheckers } from './checkers/cluster-checkers.ts'
 import { SimCluster } from './cluster.ts'
-import { unrepaired } from './disk-damage.ts'
+import { findUnrepaired } from './disk-corruption.ts'
 import { Nemesis } from './nemesis.ts'
 import { drawPlan, type Plan } from './plan.ts'
 import { Script } from './script.ts'
@@ -13,9 +13,9 @@ import { Workload } from './workload.ts'
 import { Violation, World } from './world.ts'
 
 /** The time allowed for every node to start serving, and then for every replica to rejoin the ISR. */
-const WHOLE_WITHIN_MS = 15_000
+const RECOVERED_WITHIN_MS = 15_000
 const REPAIRED_WITHIN_MS = 15_000
-const ANSWERED_WITHIN_MS = 10_000
+const SETTLED_WITHIN_MS = 10_000
 /** The time allowed for the group to recover. A rebalance can wait for the session of a crashed member to expire. */
 const GROUP_WORKS_WITHIN_MS = 15_000
 /** The time allowed for metadata to converge. Disks may still be busy with operations that a fault delayed. */
@@ -24,7 +24,7 @@ const SAME_METADATA_WITHIN_MS = 10_000
 const LATE_COMMANDS_MS = 3_500
 const AT_REST_WITHIN_MS = 5_000
 
-export interface Report {
+export interface SimReport {
   readonly seed: number
   readonly hash: string
   readonly events: number
@@ -55,7 +55,7 @@ export interface SimulateOptions {
   readonly onEvent?: World['trace']['onEvent']
 }
 
-export async function simulate(seed: number, options: SimulateOptions = {}): Promise<Report> {
+export async function simulate(seed: number, options: SimulateOptions = {}): Promise<SimReport> {
   const world = new World(seed, { keepTrace: options.keepTrace ?? 2_000 })
   world.trace.onEvent = options.onEvent
   // Trace client actions only when a subset of steps runs. In a full run they would drown out the faults.
@@ -101,28 +101,28 @@ async function runPhases(cluster: SimCluster, plan: Plan, nemesis: Nemesis, work
   workload.history.groundTruth = checkers.replication
   workload.group.groundTruth = checkers.replication
   cluster.start()
-  await expectSoon(cluster, 'every node is serving', () => cluster.isWhole, WHOLE_WITHIN_MS)
+  await expectSoon(cluster, 'every node is serving', () => cluster.isFullyUp, RECOVERED_WITHIN_MS)
   await workload.start()
   await world.sleep(plan.warmupMs)
   await nemesis.run()
   nemesis.heal()
   const healedMs = world.nowMs
-  await expectSoon(cluster, 'every node is serving after the faults', () => cluster.isWhole, WHOLE_WITHIN_MS)
+  await expectSoon(cluster, 'every node is serving after the faults', () => cluster.isFullyUp, RECOVERED_WITHIN_MS)
   await resumeAll(cluster)
   await expectSoon(
     cluster,
     'every replica is in sync',
-    () => outOfSync(cluster) === undefined,
-    WHOLE_WITHIN_MS,
-    () => outOfSync(cluster)
+    () => findUnderReplicated(cluster) === undefined,
+    RECOVERED_WITHIN_MS,
+    () => findUnderReplicated(cluster)
   )
-  const groupTrouble = () => workload.group.troubleSince(healedMs)
+  const groupProblem = () => workload.group.problemSince(healedMs)
   await expectSoon(
     cluster,
     'the consumer group has recovered',
-    () => groupTrouble() === undefined,
+    () => groupProblem() === undefined,
     GROUP_WORKS_WITHIN_MS,
-    groupTrouble
+    groupProblem
   )
   await stopWorkload(cluster, plan, workload)
   await expectSoon(
@@ -134,7 +134,7 @@ async function runPhases(cluster: SimCluster, plan: Plan, nemesis: Nemesis, work
   )
   if (world.nowMs > healedMs + LATE_COMMANDS_MS) checkers.forbidElections()
   await readBack(cluster, plan, workload)
-  const rot = () => unrepaired(cluster.brokers[0]!)
+  const rot = () => findUnrepaired(cluster.brokers[0]!)
   await expectSoon(cluster, 'all bit rot is repaired', () => rot() === undefined, REPAIRED_WITHIN_MS, rot)
   await expectSoon(
     cluster,
@@ -156,7 +156,10 @@ export async function expectSoon(
   why: () => string | undefined = () => undefined
 ): Promise<void> {
   if (await cluster.world.until(holds, limitMs)) return
-  cluster.world.fail('liveness', `timed out after ${limitMs} ms waiting until ${what}: ${why() ?? ''} (${cluster.detail})`)
+  cluster.world.fail(
+    'liveness',
+    `timed out after ${limitMs} ms waiting until ${what}: ${why() ?? ''} (${cluster.detail})`
+  )
   await cluster.world.sleep(0)
 }
 
@@ -171,24 +174,28 @@ export async function resumeAll(cluster: SimCluster): Promise<void> {
 async function stopWorkload(cluster: SimCluster, plan: Plan, workload: Workload): Promise<void> {
   const { history } = workload
   const weir = await cluster.connect({ name: 'probe' })
-  const producer = weir.producer({ deliveryTimeoutMs: ANSWERED_WITHIN_MS })
-  const places = plan.topics.flatMap(({ name: topic, partitions }) =>
+  const producer = weir.producer({ deliveryTimeoutMs: SETTLED_WITHIN_MS })
+  const targets = plan.topics.flatMap(({ name: topic, partitions }) =>
     Array.from({ length: partitions }, (_, partition) => ({ topic, partition }))
   )
   await Promise.all(
-    places.map(async (place, number) => {
-      const sent = history.send({ ...place, producer: 'probe', number, acks: 'all' })
+    targets.map(async (target, number) => {
+      const sent = history.send({ ...target, producer: 'probe', number, acks: 'all' })
       try {
-        history.delivered(sent, await producer.send({ ...place, value: sent.value }))
+        history.delivered(sent, await producer.send({ ...target, value: sent.value }))
       } catch (error) {
-        cluster.world.fail('liveness', `${place.topic}-${place.partition} does not accept writes: ${String(error)}`, error)
+        cluster.world.fail(
+          'liveness',
+          `${target.topic}-${target.partition} does not accept writes: ${String(error)}`,
+          error
+        )
       }
     })
   )
   await weir.close()
   await workload.stop()
   const { waiting } = workload.history
-  if (waiting > 0) cluster.world.fail(`${waiting} sends neither succeeded nor failed`, `${waiting} records were never answered`)
+  if (waiting > 0) cluster.world.fail('liveness', `${waiting} sends neither succeeded nor failed`)
 }
 
 async function readBack(cluster: SimCluster, plan: Plan, workload: Workload): Promise<void> {
@@ -196,9 +203,9 @@ async function readBack(cluster: SimCluster, plan: Plan, workload: Workload): Pr
   const weir = await cluster.connect({ name: 'final' })
   for (const { name, partitions } of plan.topics) {
     const found = new Map<number, ConsumedRecord[]>()
-    const see = workload.history.reader('the last reader', 0)
+    const see = workload.history.reader('final reader', 0)
     const consumer = weir.consumer({ topics: [name], from: 'start', until: 'end' })
-    const deadlineMs = world.nowMs + ANSWERED_WITHIN_MS
+    const deadlineMs = world.nowMs + SETTLED_WITHIN_MS
     while (!consumer.finished && world.nowMs < deadlineMs) {
       for (const record of await consumer.poll(200)) {
         see(record)
@@ -207,14 +214,14 @@ async function readBack(cluster: SimCluster, plan: Plan, workload: Workload): Pr
         records.push(record)
       }
     }
-    if (!consumer.finished) world.fail('liveness', `${name} could not be read to its end in ${ANSWERED_WITHIN_MS} ms`)
+    if (!consumer.finished) world.fail('liveness', `${name} could not be read to its end in ${SETTLED_WITHIN_MS} ms`)
     await consumer.close()
     for (let index = 0; index < partitions; index++) workload.history.checkFinal(name, index, found.get(index) ?? [])
   }
   await weir.close()
 }
 
-export function outOfSync(cluster: SimCluster): string | undefined {
+export function findUnderReplicated(cluster: SimCluster): string | undefined {
   const { image } = cluster
   if (image === undefined) return 'no image'
   for (const topic of image.topics.values()) {

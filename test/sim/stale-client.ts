@@ -1,6 +1,7 @@
 // A client that sends stale and duplicate requests. Brokers must reject requests with an old leader epoch, which
 // simulate network delays, and must append an idempotent batch only once however often it is sent.
 
+import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import { WeirError } from '../../src/base/error-code.ts'
 import type { Delivery } from '../../src/client/types.ts'
 import { partitionOf } from '../../src/metadata/image.ts'
@@ -8,7 +9,7 @@ import { NetworkError, type Network, type Peer, type Random } from '../../src/po
 import { buildBatch } from '../../src/records/builder.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { SimCluster } from './cluster.ts'
-import type { History, Sent } from './history.ts'
+import type { History, TrackedSend } from './history.ts'
 import { WALL_EPOCH_MS } from './sim-ports.ts'
 
 /**
@@ -23,13 +24,8 @@ const FORM_BATCHES = 1
 /** The number of recent leader epochs to choose from. Recent epochs are the most likely to expose off-by-one errors. */
 const RECENT_EPOCHS = 4
 
-export interface Place {
-  readonly topic: string
-  readonly partition: number
-}
-
 /** The current leader of a partition, together with a stale leader epoch. */
-interface OldEpoch extends Place {
+interface OldEpoch extends TopicPartition {
   readonly topicId: string
   readonly leaderId: number
   readonly address: string
@@ -51,11 +47,11 @@ export class StaleClient {
   }
 
   /** Sends one stale or duplicate request, and resolves when it has completed or failed. */
-  async sendOne(place: Place, random: Random): Promise<void> {
-    const old = this.#oldEpochOf(place, random)
+  async sendOne(target: TopicPartition, random: Random): Promise<void> {
+    const old = this.#oldEpochOf(target, random)
     const action = random.below(4)
     try {
-      if (old === undefined || action === 0) await this.#repeat(place, random)
+      if (old === undefined || action === 0) await this.#repeat(target, random)
       else if (action === 1) await this.#fetch(old)
       else if (action === 2) await this.#produce(old)
       else await this.#follow(old, random)
@@ -64,7 +60,7 @@ export class StaleClient {
     }
   }
 
-  #oldEpochOf({ topic, partition: index }: Place, random: Random): OldEpoch | undefined {
+  #oldEpochOf({ topic, partition: index }: TopicPartition, random: Random): OldEpoch | undefined {
     const { image, brokers } = this.#cluster
     const topicId = image?.topicIdByName.get(topic)
     const leaderId = topicId === undefined ? -1 : (partitionOf(image!, topicId, index)?.leader ?? -1)
@@ -86,7 +82,7 @@ export class StaleClient {
 
   async #fetch(old: OldEpoch): Promise<void> {
     const { topic, partition, leaderEpoch } = old
-    const { partitions } = await this.#ask(old.address, (peer) =>
+    const { partitions } = await this.#withPeer(old.address, (peer) =>
       peer.call(
         methods.data.fetch,
         {
@@ -104,7 +100,7 @@ export class StaleClient {
 
   async #produce(old: OldEpoch): Promise<void> {
     const { topic, partition, leaderEpoch } = old
-    const { partitions } = await this.#ask(old.address, (peer) =>
+    const { partitions } = await this.#withPeer(old.address, (peer) =>
       peer.call(
         methods.data.produce,
         {
@@ -123,7 +119,7 @@ export class StaleClient {
     const others = this.#cluster.brokers.filter(({ id }) => id !== old.leaderId)
     const { id: replicaId } = others[random.below(others.length)]!
     const { logEndOffset, lastEpoch } = old
-    return this.#ask(
+    return this.#withPeer(
       old.address,
       (peer) =>
         new Promise((resolve) => {
@@ -167,21 +163,21 @@ export class StaleClient {
   }
 
   /** Sends one idempotent batch several times, each time to the current leader. */
-  async #repeat(place: Place, random: Random): Promise<void> {
-    const { producerId, producerEpoch } = await this.#ask(this.#anyBroker(random), (peer) =>
+  async #repeat(target: TopicPartition, random: Random): Promise<void> {
+    const { producerId, producerEpoch } = await this.#withPeer(this.#anyBroker(random), (peer) =>
       peer.call(methods.transactions.initProducerId, { transactionalId: '', timeoutMs: 0 }, TIMEOUT_MS)
     )
-    const sent = this.#history.send({ ...place, producer: STALE_CLIENT, number: ++this.#batches, acks: 'all' })
+    const sent = this.#history.send({ ...target, producer: STALE_CLIENT, number: ++this.#batches, acks: 'all' })
     const batch = this.#batch(sent.value, { producerId, producerEpoch, baseSequence: 0 })
     for (let left = 2 + random.below(3); left > 0; left--) {
-      const offset = await this.#send(place, batch.slice(), random)
-      if (offset !== undefined) this.#acknowledged(sent, { ...place, offset, timestamp: -1 })
+      const offset = await this.#send(target, batch.slice(), random)
+      if (offset !== undefined) this.#acknowledged(sent, { ...target, offset, timestamp: -1 })
       await this.#cluster.world.sleep(random.below(2) === 0 ? 0 : random.below(1_000))
     }
     if (sent.location === undefined) this.#history.failed(sent, new NetworkError('TIMEOUT', 'no response'))
   }
 
-  #acknowledged(sent: Sent, delivery: Delivery): void {
+  #acknowledged(sent: TrackedSend, delivery: Delivery): void {
     const { world } = this.#cluster
     const { offset } = delivery
     if (sent.location === undefined) this.#history.delivered(sent, delivery)
@@ -191,14 +187,14 @@ export class StaleClient {
     }
   }
 
-  async #send({ topic, partition }: Place, batch: Uint8Array, random: Random): Promise<number | undefined> {
+  async #send({ topic, partition }: TopicPartition, batch: Uint8Array, random: Random): Promise<number | undefined> {
     const { image, brokers } = this.#cluster
     const topicId = image?.topicIdByName.get(topic) ?? ''
     const leader = brokers.find(({ id }) => id === partitionOf(image!, topicId, partition)?.leader)
     try {
       const {
         partitions: [result]
-      } = await this.#ask(leader?.address ?? this.#anyBroker(random), (peer) =>
+      } = await this.#withPeer(leader?.address ?? this.#anyBroker(random), (peer) =>
         peer.call(
           methods.data.produce,
           {
@@ -221,10 +217,10 @@ export class StaleClient {
     return brokers[random.below(brokers.length)]!.address
   }
 
-  async #ask<T>(address: string, question: (peer: Peer) => Promise<T>): Promise<T> {
+  async #withPeer<T>(address: string, call: (peer: Peer) => Promise<T>): Promise<T> {
     const peer = this.#network.dial(address)
     try {
-      return await question(peer)
+      return await call(peer)
     } finally {
       peer.close()
     }

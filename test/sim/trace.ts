@@ -1,6 +1,6 @@
 // The trace of a run. It hashes every event, and keeps the most recent lines for the diagram.
 
-import { diagram, type Line } from './diagram.ts'
+import { diagram, type TraceLine } from './diagram.ts'
 
 /** The maximum number of cached string checksums. Event kinds, node names and paths repeat constantly. */
 const KNOWN_TEXTS_MAX = 10_000
@@ -9,7 +9,7 @@ export class Trace {
   readonly #keep: number
   #high = 0x811c9dc5
   #low = 0x9747b28c
-  #lines: Line[] = []
+  #lines: TraceLine[] = []
   readonly #sums = new Map<string, number>()
   /** A debugging hook that is called for every event. */
   onEvent: ((atMs: number, node: string, kind: string, detail: string, sum: number) => void) | undefined

@@ -1,30 +1,31 @@
 // The main workload of a seed. SDK clients produce unique values, consume them from several starting positions, and
 // create and delete topics until the workload is stopped.
 
+import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import { WeirError } from '../../src/base/error-code.ts'
 import type { ConsumedRecord, Consumer, Producer, ProducerOptions, Weir } from '../../src/client/types.ts'
 import type { Random } from '../../src/ports.ts'
 import type { SimCluster } from './cluster.ts'
 import { CompactedTopic } from './compacted-topic.ts'
-import { GroupUnderTest } from './group.ts'
+import { GroupWorkload } from './group-workload.ts'
 import { History, textOf } from './history.ts'
 import { unit } from './links.ts'
 import type { Plan } from './plan.ts'
-import { TransactionsUnderTest } from './transactions.ts'
-import { STALE_CLIENT, StaleClient, type Place } from './stale-client.ts'
+import { TransactionWorkload } from './transaction-workload.ts'
+import { STALE_CLIENT, StaleClient } from './stale-client.ts'
 import { ZOMBIE } from './zombie-producer.ts'
 
 /** Longer than most faults, so that most sends succeed. */
 const DELIVERY_TIMEOUT_MS = 15_000
-const UNANSWERED_MAX = 200
+const IN_FLIGHT_MAX = 200
 /** The number of records in a producer's occasional burst. */
 const BURST = 20
 
 export class Workload {
   readonly history: History
-  readonly group: GroupUnderTest
+  readonly group: GroupWorkload
   readonly compacted: CompactedTopic
-  readonly transactions: TransactionsUnderTest
+  readonly transactions: TransactionWorkload
   readonly #cluster: SimCluster
   readonly #plan: Plan
   readonly #running: Promise<void>[] = []
@@ -44,8 +45,8 @@ export class Workload {
       }
     }
     this.compacted = new CompactedTopic(deps)
-    this.transactions = new TransactionsUnderTest(deps)
-    this.group = new GroupUnderTest(cluster, plan, () => this.#stopping)
+    this.transactions = new TransactionWorkload(deps)
+    this.group = new GroupWorkload(cluster, plan, () => this.#stopping)
   }
 
   /** Creates the topics and starts the clients. */
@@ -63,7 +64,7 @@ export class Workload {
     this.#run('tail', (random) => this.#tail(random))
     this.#run('reread', (random) => this.#reread(random))
     this.#run('bytime', (random) => this.#byTime(random), 2)
-    this.#run('admin', () => this.#makeTopics(), 2)
+    this.#run('admin', () => this.#cycleTopics(), 2)
     this.#run(STALE_CLIENT, () => this.#sendStaleRequests(), 2)
     if (this.#plan.isCompacting) {
       this.#run('keys', async () => {
@@ -133,11 +134,12 @@ export class Workload {
   }
 
   #note(error: unknown): void {
-    if (!(error instanceof WeirError)) this.#cluster.world.fail('client', `unexpected client error: ${String(error)}`, error)
+    if (!(error instanceof WeirError))
+      this.#cluster.world.fail('client', `unexpected client error: ${String(error)}`, error)
     this.history.error(error)
   }
 
-  get #places(): readonly Place[] {
+  get #partitions(): readonly TopicPartition[] {
     return this.#plan.topics.flatMap(({ name: topic, partitions }) =>
       Array.from({ length: partitions }, (_, partition) => ({ topic, partition }))
     )
@@ -149,7 +151,7 @@ export class Workload {
     const until = this.#schedule()
     const weir = await this.#connect(name)
     const producer = weir.producer({ deliveryTimeoutMs: DELIVERY_TIMEOUT_MS, ...options })
-    const partitions = this.#places
+    const partitions = this.#partitions
     const open = { count: 0 }
     const { recordsPerSecond, script } = this.#plan
     for (let round = 0; !this.#stopping; round++) {
@@ -158,13 +160,13 @@ export class Workload {
       const burst = pace.below(20) === 0 ? BURST : 1
       for (let number = round * BURST; number < round * BURST + burst; number++) {
         const step = `${name} ${number}`
-        if (open.count >= UNANSWERED_MAX || !script.take(step)) continue
+        if (open.count >= IN_FLIGHT_MAX || !script.take(step)) continue
         const random = script.randomFor(step)
-        const place = partitions[random.below(partitions.length)]!
-        this.#send(producer, { ...place, producer: name, number, acks: options.acks ?? 'all' }, open, random)
+        const target = partitions[random.below(partitions.length)]!
+        this.#send(producer, { ...target, producer: name, number, acks: options.acks ?? 'all' }, open, random)
       }
     }
-    await this.#ended(producer.close(), name)
+    await this.#awaitClose(producer.close(), name)
     await weir.close()
   }
 
@@ -172,25 +174,25 @@ export class Workload {
     const sent = this.history.send(of)
     const { script } = this.#plan
     const step = `${of.producer} ${of.number}`
-    script.tell(step, `to ${sent.log}`)
+    script.trace(step, `to ${sent.log}`)
     const padding = '.'.repeat(random.below(100) === 0 ? 1_500 : random.below(120))
     open.count++
     producer.send({ topic: of.topic, partition: of.partition, value: `${sent.value} ${padding}` }).then(
       (delivery) => {
         open.count--
-        script.tell(step, `acknowledged at ${sent.log}@${delivery.offset}`)
+        script.trace(step, `acknowledged at ${sent.log}@${delivery.offset}`)
         this.history.delivered(sent, delivery)
       },
       (error: unknown) => {
         open.count--
-        script.tell(step, `failed: ${String(error)}`)
+        script.trace(step, `failed: ${String(error)}`)
         this.history.failed(sent, error)
         this.#note(error)
       }
     )
   }
 
-  async #ended(closing: Promise<void>, name: string): Promise<void> {
+  async #awaitClose(closing: Promise<void>, name: string): Promise<void> {
     let done = false
     const settled = () => {
       done = true
@@ -262,19 +264,19 @@ export class Workload {
 
   async #sendStaleRequests(): Promise<void> {
     const staleClient = new StaleClient(this.#cluster, this.history)
-    const places = this.#places
+    const targets = this.#partitions
     for (let round = 0; !this.#stopping; round++) {
       const step = `${STALE_CLIENT} ${round}`
       const random = this.#plan.script.randomFor(step)
       await this.#pause(1_000, random)
-      if (this.#plan.script.take(step)) await staleClient.sendOne(places[random.below(places.length)]!, random)
+      if (this.#plan.script.take(step)) await staleClient.sendOne(targets[random.below(targets.length)]!, random)
     }
   }
 
   // ---- topics ---------------------------------------------------------------------------------------------
 
   /** Creates and deletes topics with the same few names. A re-created topic must never contain the old records. */
-  async #makeTopics(): Promise<void> {
+  async #cycleTopics(): Promise<void> {
     const until = this.#schedule()
     const weir = await this.#connect('admin')
     for (let round = 0; !this.#stopping; round++) {
@@ -282,10 +284,10 @@ export class Workload {
       const random = this.#plan.script.randomFor(step)
       await until(1_500, random)
       if (!this.#plan.script.take(step)) continue
-      this.#plan.script.tell(step, 'creates, uses and deletes a topic')
+      this.#plan.script.trace(step, 'creates, uses and deletes a topic')
       try {
         if (random.below(3) === 0) await this.#configure(weir, random)
-        else await this.#makeTopic(weir, `x${random.below(2)}`, round, random)
+        else await this.#cycleTopic(weir, `x${random.below(2)}`, round, random)
       } catch (error) {
         this.#note(error)
       }
@@ -313,7 +315,7 @@ export class Workload {
     )
   }
 
-  async #makeTopic(weir: Weir, topic: string, round: number, random: Random): Promise<void> {
+  async #cycleTopic(weir: Weir, topic: string, round: number, random: Random): Promise<void> {
     const { topicId } = await weir.admin.createTopic({ name: topic, partitions: 1 })
     const producer = weir.producer({ deliveryTimeoutMs: 3_000 })
     try {

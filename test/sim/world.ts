@@ -13,7 +13,7 @@ import { TimeBasedRandom } from './time-based-random.ts'
 import { Trace } from './trace.ts'
 
 /** The number of events between two iterations of the real event loop, in which Node reports unhandled rejections. */
-const EVENTS_PER_TURN = 2_000
+const EVENTS_PER_ITERATION = 2_000
 /** More events than this at the same virtual time are reported as an infinite loop. */
 const STUCK_EVENTS = 200_000
 const SOON_PER_EVENT = 10_000_000
@@ -130,7 +130,7 @@ export class World {
   /** Runs `main` and processes events until it settles. Rejects with a `Violation` or with the error from `main`. */
   async run<T>(main: () => Promise<T>): Promise<T> {
     let outcome: { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: unknown } | undefined
-    const restore = this.#catchStrays()
+    const restore = this.#catchUnhandled()
     try {
       await new Promise<void>((resolve) => {
         this.#finish = resolve
@@ -154,7 +154,8 @@ export class World {
       restore()
     }
     if (this.#violation !== undefined) throw this.#violation
-    if (outcome === undefined) throw new Violation('world', 'deadlock: the run has not finished, but no events are pending', this.#nowMs)
+    if (outcome === undefined)
+      throw new Violation('world', 'deadlock: the run has not finished, but no events are pending', this.#nowMs)
     if (!outcome.ok) throw outcome.error
     return outcome.value
   }
@@ -179,7 +180,7 @@ export class World {
       this.#nowMs = event.atMs
       this.#eventsAtThisTime = 0
     } else if (++this.#eventsAtThisTime > STUCK_EVENTS) {
-      this.fail(`virtual time did not advance for ${STUCK_EVENTS} events, last: ${event.kind} ${event.detail}`, `${STUCK_EVENTS} events without any time passing, the last one: ${event.kind} ${event.detail}`)
+      this.fail('world', `virtual time did not advance for ${STUCK_EVENTS} events, last: ${event.kind} ${event.detail}`)
     }
     const node = event.lifetime?.node ?? ''
     this.#lastNode = node
@@ -190,7 +191,7 @@ export class World {
     } catch (error) {
       this.fail('uncaught', `${event.kind} ${event.detail} of ${node} threw ${String(error)}`, error)
     }
-    if (++this.#events % EVENTS_PER_TURN === 0) {
+    if (++this.#events % EVENTS_PER_ITERATION === 0) {
       void SETTLED.then(() => {
         process.nextTick(() => {
           this.#hostApiGuard.off()
@@ -216,7 +217,7 @@ export class World {
   }
 
   /** Makes unhandled errors fail the run instead of crashing the process. Returns a function that undoes this. */
-  #catchStrays(): () => void {
+  #catchUnhandled(): () => void {
     const caught = ['unhandledRejection', 'uncaughtException'] as const
     const before = caught.map((name) => process.listeners(name as 'uncaughtException'))
     const handlers = caught.map((name) => (error: unknown) => {

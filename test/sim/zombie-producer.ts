@@ -10,7 +10,7 @@ import { faultOf } from '../../src/rpc/status-codec.ts'
 import type { ObservedTransaction, TransactionHistory } from './checkers/transaction-history.ts'
 import { MUTUAL_TOPIC } from './mutual-readers.ts'
 import { WALL_EPOCH_MS } from './sim-ports.ts'
-import type { WorkloadDependencies } from './workload-needs.ts'
+import type { WorkloadDependencies } from './workload-dependencies.ts'
 
 /** The client name and transactional id of this producer. */
 export const ZOMBIE = 'zombie'
@@ -19,7 +19,7 @@ const CALL_MS = 2_000
 /** The maximum number of batches that a producer may have in flight. */
 const WINDOW = 5
 
-interface Producer {
+interface ZombieSession {
   readonly producerId: number
   readonly producerEpoch: number
 }
@@ -81,33 +81,33 @@ export class ZombieProducer {
   }
 
   /** Writes `WINDOW` batches, and then checks that a retry of the oldest batch is detected as a duplicate. */
-  async #writeWindow(producer: Producer, observed: ObservedTransaction): Promise<void> {
+  async #writeWindow(producer: ZombieSession, observed: ObservedTransaction): Promise<void> {
     const offset = await this.#write(producer, observed, 0, 0)
     for (let sequence = 1; sequence < WINDOW; sequence++) await this.#write(producer, observed, 0, sequence)
     const again = await outcomeOf(this.#send(producer, 0, 0, observed.writes[0]!))
     if (again instanceof Error ? again.name === 'OUT_OF_ORDER_SEQUENCE_NUMBER' : again !== offset) {
-      this.#fail(`a retry of the batch at offset ${offset} returned ${String(again)}`, `the batch at ${offset} is sent again, and the answer is ${String(again)}`)
+      this.#fail('I3', `a retry of the batch at offset ${offset} returned ${String(again)}`)
     }
   }
 
-  #write(producer: Producer, observed: ObservedTransaction, partition: number, sequence: number): Promise<number> {
+  #write(producer: ZombieSession, observed: ObservedTransaction, partition: number, sequence: number): Promise<number> {
     const value = `${observed.name}.${observed.writes.length}`
     observed.writes.push(value)
     return this.#send(producer, partition, sequence, value)
   }
 
-  async #finish(producer: Producer, observed: ObservedTransaction, commit: boolean): Promise<Producer> {
+  async #finish(producer: ZombieSession, observed: ObservedTransaction, commit: boolean): Promise<ZombieSession> {
     if (commit) observed.outcome = 'unknown'
     const next = await this.#end(producer, commit)
     if (commit) observed.outcome = 'committed'
     return next
   }
 
-  #initialize(): Promise<Producer> {
+  #initialize(): Promise<ZombieSession> {
     return this.#call(0, methods.transactions.initProducerId, { transactionalId: ZOMBIE, timeoutMs: TRANSACTION_MS })
   }
 
-  #end(producer: Producer, commit: boolean): Promise<Producer> {
+  #end(producer: ZombieSession, commit: boolean): Promise<ZombieSession> {
     return this.#call(0, methods.transactions.endTransaction, {
       transaction: { transactionalId: ZOMBIE, ...producer },
       commit
@@ -115,7 +115,7 @@ export class ZombieProducer {
   }
 
   /** Sends one transactional batch, and resolves with its offset. */
-  async #send(producer: Producer, partition: number, baseSequence: number, value: string): Promise<number> {
+  async #send(producer: ZombieSession, partition: number, baseSequence: number, value: string): Promise<number> {
     const timestamp = WALL_EPOCH_MS + Math.floor(this.#deps.cluster.world.nowMs)
     const batch = buildBatch([{ key: null, value: Buffer.from(value), headers: [], timestamp }], {
       ...producer,
@@ -130,8 +130,8 @@ export class ZombieProducer {
       transaction: { transactionalId: ZOMBIE, ...producer },
       partitions: [{ topic: MUTUAL_TOPIC, partition, leaderEpoch: -1, batch }]
     })
-    const refused = faultOf(result!.status)
-    if (refused !== undefined) throw new WeirError(refused)
+    const fault = faultOf(result!.status)
+    if (fault !== undefined) throw new WeirError(fault)
     return result!.baseOffset
   }
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import type { Outcome, SeedTask } from '../sim/run-seed.ts'
+import type { SeedOutcome, SeedTask } from '../sim/run-seed.ts'
 import { WorkerPool, type TaskOutcome } from './worker-pool.ts'
 
 const PROGRAM = new URL('../sim/worker/main.js', import.meta.url)
@@ -10,9 +10,9 @@ const raft = (seed: number, tree = '.'): SeedTask => ({ simulator: 'raft', tree,
 
 describe('WorkerPool', () => {
   it('runs every task once, and continues after a task crashes its worker', async () => {
-    const pool = new WorkerPool<SeedTask, Outcome>(PROGRAM, 50_000, 2)
+    const pool = new WorkerPool<SeedTask, SeedOutcome>(PROGRAM, 50_000, 2)
     const tasks = [1, 2, 3, 4, 5, 6].map((seed) => raft(seed, seed === 2 ? 'nowhere' : '.'))
-    const outcomes = new Map<number, TaskOutcome<Outcome>>()
+    const outcomes = new Map<number, TaskOutcome<SeedOutcome>>()
     try {
       await pool.all(
         () => tasks.shift(),

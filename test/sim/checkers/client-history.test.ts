@@ -7,7 +7,7 @@ import type { ConsumedRecord } from '../../../src/client/types.ts'
 import { Ledger } from '../../../src/drill/ledger.ts'
 import type { Random } from '../../../src/ports.ts'
 import { bytes } from '../../support/bytes.ts'
-import { History, type Sent } from '../history.ts'
+import { History, type TrackedSend } from '../history.ts'
 import { Coverage } from '../coverage.ts'
 
 const at = (offset: number, value: string, partition = 0): ConsumedRecord => ({
@@ -21,19 +21,19 @@ const at = (offset: number, value: string, partition = 0): ConsumedRecord => ({
 })
 
 /** Returns the names of the anomalies that the checker reports for a history. */
-function violations(tell: (history: History) => void): string[] {
+function violations(record: (history: History) => void): string[] {
   const names = new Set<string>()
   const fail = (_checker: string, what: string) => {
     names.add(what.slice(0, what.indexOf(':')))
   }
-  tell(new History({ coverage: new Coverage(), fail }))
+  record(new History({ coverage: new Coverage(), fail }))
   return [...names]
 }
 
 /** Builds a history from the offset of each sent record (undefined if unacknowledged) and the final log content. */
-function story(checkSent: readonly (number | undefined)[], log: readonly string[]) {
+function writeHistory(ackedOffsets: readonly (number | undefined)[], log: readonly string[]) {
   return (history: History): void => {
-    for (const [number, offset] of checkSent.entries()) {
+    for (const [number, offset] of ackedOffsets.entries()) {
       const sent = history.send({ topic: 't', partition: 0, producer: 'p', number, acks: 'all' })
       if (offset !== undefined) history.delivered(sent, { topic: 't', partition: 0, offset, timestamp: 0 })
     }
@@ -46,7 +46,7 @@ function story(checkSent: readonly (number | undefined)[], log: readonly string[
 }
 
 /** Builds a history in which three records are sent, and each reader in turn reads the given offsets and values. */
-function reading(...readers: readonly (readonly (readonly [number, string])[])[]) {
+function readHistory(...readers: readonly (readonly (readonly [number, string])[])[]) {
   return (history: History): void => {
     for (const number of [0, 1, 2]) history.send({ topic: 't', partition: 0, producer: 'p', number, acks: 'all' })
     for (const records of readers) {
@@ -57,37 +57,37 @@ function reading(...readers: readonly (readonly (readonly [number, string])[])[]
 }
 
 const GOLDEN: Readonly<Record<string, (history: History) => void>> = {
-  'lost-write': story([0, 1, undefined], ['p#0', 'p#2']),
-  unseen: story([0, 1, 2], ['p#0', 'p#1']),
-  duplicate: story([0, 1], ['p#0', 'p#1', 'p#0']),
-  reordered: story([0, undefined, 1], ['p#0', 'p#2', 'p#1']),
-  'inconsistent-offsets': story([0, 2], ['p#0', 'p#1']),
-  'nonmonotonic-send': story([-1, 2, 1], ['p#0', 'p#1', 'p#2']),
-  phantom: story([0], ['p#0', 'q#0']),
+  'lost-write': writeHistory([0, 1, undefined], ['p#0', 'p#2']),
+  unseen: writeHistory([0, 1, 2], ['p#0', 'p#1']),
+  duplicate: writeHistory([0, 1], ['p#0', 'p#1', 'p#0']),
+  reordered: writeHistory([0, undefined, 1], ['p#0', 'p#2', 'p#1']),
+  'inconsistent-offsets': writeHistory([0, 2], ['p#0', 'p#1']),
+  'nonmonotonic-send': writeHistory([-1, 2, 1], ['p#0', 'p#1', 'p#2']),
+  phantom: writeHistory([0], ['p#0', 'q#0']),
   vanished: (history) => {
-    reading([
+    readHistory([
       [0, 'p#0'],
       [1, 'p#1']
     ])(history)
     history.checkFinal('t', 0, [at(0, 'p#0')])
   },
-  'poll-skip': reading([
+  'poll-skip': readHistory([
     [0, 'p#0'],
     [2, 'p#2']
   ]),
-  'nonmonotonic-poll': reading([
+  'nonmonotonic-poll': readHistory([
     [1, 'p#1'],
     [0, 'p#0']
   ]),
-  'changed-value': reading([[0, 'p#0 ...']], [[0, 'p#0 ..,']])
+  'changed-value': readHistory([[0, 'p#0 ...']], [[0, 'p#0 ..,']])
 }
 
 describe('client history checker', () => {
-  for (const [name, tell] of Object.entries(GOLDEN)) {
+  for (const [name, record] of Object.entries(GOLDEN)) {
     // Decreasing acknowledged offsets are also inconsistent with the log.
     const also = name === 'nonmonotonic-send' ? ['inconsistent-offsets'] : []
     it(`reports ${name}`, () => {
-      expect(violations(tell)).to.have.members([name, ...also])
+      expect(violations(record)).to.have.members([name, ...also])
     })
   }
 
@@ -95,7 +95,7 @@ describe('client history checker', () => {
     const lossy = new Set<string>()
     const read = (history: History) => {
       history.groundTruth = { lossy, highWatermarkOf: () => 1 }
-      reading([
+      readHistory([
         [0, 'p#0'],
         [1, 'p#1']
       ])(history)
@@ -117,7 +117,7 @@ describe('client history checker', () => {
   })
 
   it('reports a record that no client sent to the partition', () => {
-    expect(violations(reading([[0, 'x#0']]))).to.deep.equal(['phantom'])
+    expect(violations(readHistory([[0, 'x#0']]))).to.deep.equal(['phantom'])
     expect(
       violations((history) => {
         history.send({ topic: 't', partition: 1, producer: 'p', number: 0, acks: 'all' })
@@ -126,7 +126,7 @@ describe('client history checker', () => {
     ).to.deep.equal(['phantom'])
     expect(
       violations((history) => {
-        reading()(history)
+        readHistory()(history)
         history.reader('r', 0)(at(1, 'p#1'))
       })
     ).to.deep.equal(['poll-skip'])
@@ -137,7 +137,7 @@ describe('client history checker', () => {
     for (let seed = 0; seed < 1_000; seed++) {
       expect(
         violations((history) => {
-          new KeptPromises(history, seededRandom(seed), kinds).tell()
+          new ValidHistoryGenerator(history, seededRandom(seed), kinds).generate()
         }),
         `seed ${seed}`
       ).to.deep.equal([])
@@ -181,14 +181,14 @@ describe('client history checker', () => {
 })
 
 /** Models one partition of a correct cluster, in which records below the high watermark never change. */
-class KeptPromises {
+class ValidHistoryGenerator {
   readonly #history: History
   readonly #random: Random
   readonly #kinds: Map<string, number>
-  readonly #log: Sent[] = []
+  readonly #log: TrackedSend[] = []
   #highWatermark = 0
   /** The records that are appended but not yet acknowledged, oldest first. */
-  #open: { readonly sent: Sent; readonly offset: number }[] = []
+  #open: { readonly sent: TrackedSend; readonly offset: number }[] = []
   readonly #readers: { readonly see: (record: ConsumedRecord) => void; next: number }[] = []
 
   constructor(history: History, random: Random, kinds: Map<string, number>) {
@@ -197,8 +197,8 @@ class KeptPromises {
     this.#kinds = kinds
   }
 
-  tell(): void {
-    const turns = [
+  generate(): void {
+    const actions = [
       () => {
         this.#send()
       },
@@ -224,7 +224,7 @@ class KeptPromises {
         this.#read()
       }
     ]
-    for (let turn = 0; turn < 60; turn++) turns[this.#random.below(turns.length)]!()
+    for (let turn = 0; turn < 60; turn++) actions[this.#random.below(actions.length)]!()
     this.#history.checkFinal(
       't',
       0,

@@ -74,7 +74,7 @@ export class ClusterCheckers {
   checkAtEnd(): void {
     this.#producers.checkAtEnd()
     if (this.#stableTerm !== undefined && this.#term !== this.#stableTerm) {
-      this.#cluster.world.fail(`unexpected controller election in term ${this.#term} with no fault active`, `controllers were elected in term ${this.#term} although all were well`)
+      this.#cluster.world.fail('liveness', `unexpected controller election in term ${this.#term} with no fault active`)
     }
     for (const node of this.#cluster.nodes) {
       const image = node.broker?.metadata.image ?? node.controller?.controller.image

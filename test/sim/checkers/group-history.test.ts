@@ -4,11 +4,11 @@ import { expect } from 'chai'
 
 import { GroupHistory, type CommittedOffsets } from './group-history.ts'
 
-function violations(tell: (history: GroupHistory) => void): string[] {
+function violations(record: (history: GroupHistory) => void): string[] {
   const found: string[] = []
-  tell(
-    new GroupHistory((promise) => {
-      found.push(promise)
+  record(
+    new GroupHistory((anomaly) => {
+      found.push(anomaly)
     })
   )
   return found
@@ -45,9 +45,9 @@ const GOLDEN: Readonly<Record<string, (history: GroupHistory) => void>> = {
 }
 
 describe('consumer group checker', () => {
-  for (const [promise, tell] of Object.entries(GOLDEN)) {
-    it(`reports ${promise}`, () => {
-      expect(violations(tell)).to.deep.equal([promise])
+  for (const [anomaly, record] of Object.entries(GOLDEN)) {
+    it(`reports ${anomaly}`, () => {
+      expect(violations(record)).to.deep.equal([anomaly])
     })
   }
 
@@ -72,11 +72,11 @@ describe('consumer group checker', () => {
     expect(
       violations((history) => {
         history.heartbeating('a', [])(['t-0'])
-        const toldA = history.heartbeating('a', ['t-0'])
-        toldA([])
-        const givenUp = history.heartbeating('a', [])
+        const respondToA = history.heartbeating('a', ['t-0'])
+        respondToA([])
+        const respondToRelease = history.heartbeating('a', [])
         history.heartbeating('b', [])(['t-0'])
-        givenUp([])
+        respondToRelease([])
         history.committing('b', undefined, offsets(1))()
       })
     ).to.deep.equal([])

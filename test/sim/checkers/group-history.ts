@@ -1,7 +1,7 @@
 // Checks the generations, partition assignments and committed offsets that a group coordinator returns to members. The
 // checker assumes that members commit increasing offsets and that no other client commits for the group.
 
-export type BrokenGroupPromise =
+export type GroupAnomaly =
   /** Two members own the same partition in the same generation. */
   | 'two-owners'
   /** A member joined a generation older than the one that was current when it sent its request. */
@@ -25,7 +25,7 @@ interface Handover {
 }
 
 export class GroupHistory {
-  readonly #blame: (promise: BrokenGroupPromise, what: string) => void
+  readonly #report: (anomaly: GroupAnomaly, message: string) => void
   #generation = 0
   readonly #owners = new Map<string, string>()
   /** The current assignments in the consumer protocol, keyed by member and then by partition. */
@@ -34,8 +34,8 @@ export class GroupHistory {
   readonly #acknowledged = new Map<string, number>()
   readonly #attempted = new Map<string, number>()
 
-  constructor(blame: (promise: BrokenGroupPromise, what: string) => void) {
-    this.#blame = blame
+  constructor(report: (anomaly: GroupAnomaly, message: string) => void) {
+    this.#report = report
   }
 
   /** The latest generation in which a member has received an assignment, or 0 if there is none. */
@@ -51,7 +51,7 @@ export class GroupHistory {
     const before = this.#generation
     return (generation) => {
       if (generation >= before) return
-      this.#blame(`${member} joined generation ${generation}, but ${before} had already started`, `${member} joined generation ${generation} when ${before} was in force`)
+      this.#report('old-generation', `${member} joined generation ${generation}, but ${before} had already started`)
     }
   }
 
@@ -61,7 +61,7 @@ export class GroupHistory {
       const share = `${partition} in generation ${generation}`
       const owner = this.#owners.get(share)
       if (owner === undefined) this.#owners.set(share, member)
-      else if (owner !== member) this.#blame('two-owners', `${owner} and ${member} both own ${share}`)
+      else if (owner !== member) this.#report('two-owners', `${owner} and ${member} both own ${share}`)
     }
   }
 
@@ -87,14 +87,14 @@ export class GroupHistory {
   }
 
   /** Checks an accepted request. Fails if `partition` had moved from `member` to another member before `sentAt`. */
-  #checkOwner(promise: BrokenGroupPromise, member: string, partition: string, sentAt: number): void {
+  #checkOwner(anomaly: GroupAnomaly, member: string, partition: string, sentAt: number): void {
     const since = this.#holdings.get(member)?.get(partition)
     if (since === undefined) return
     for (const [other, held] of this.#holdings) {
       const handover = held.get(partition)
       if (other === member || handover === undefined) continue
       if (handover.sentAt > since.gotAt && handover.gotAt < sentAt) {
-        this.#blame(promise, `${partition} was assigned to ${other}, but ${member} is still accepted as its owner`)
+        this.#report(anomaly, `${partition} was assigned to ${other}, but ${member} is still accepted as its owner`)
       }
     }
   }
@@ -104,13 +104,16 @@ export class GroupHistory {
    * when the commit is acknowledged.
    */
   committing(member: string, generation: number | undefined, offsets: CommittedOffsets): () => void {
-    const inForce = this.#generation
+    const currentGeneration = this.#generation
     const sentAt = ++this.#events
     for (const [partition, offset] of offsets) raise(this.#attempted, partition, offset)
     return () => {
       for (const partition of offsets.keys()) this.#checkOwner('stale-commit', member, partition, sentAt)
-      if (generation !== undefined && generation < inForce) {
-        this.#blame(`${member} committed in generation ${generation} after ${inForce} had started`, `${member} committed in generation ${generation} when ${inForce} was in force`)
+      if (generation !== undefined && generation < currentGeneration) {
+        this.#report(
+          'stale-commit',
+          `${member} committed in generation ${generation} after ${currentGeneration} had started`
+        )
       }
       for (const [partition, offset] of offsets) raise(this.#acknowledged, partition, offset)
     }
@@ -124,9 +127,15 @@ export class GroupHistory {
         const least = acknowledged.get(partition) ?? -1
         const most = this.#attempted.get(partition) ?? -1
         if (offset < least) {
-          this.#blame(`${member} fetched offset ${offset} for ${partition}, but ${least} was acknowledged`, `${member} is told ${offset} for ${partition}, ${least} was acknowledged`)
+          this.#report(
+            'lost-commit',
+            `${member} fetched offset ${offset} for ${partition}, but ${least} was acknowledged`
+          )
         } else if (offset > most) {
-          this.#blame(`${member} fetched offset ${offset} for ${partition}, but the highest commit is ${most}`, `${member} is told ${offset} for ${partition}, nobody committed past ${most}`)
+          this.#report(
+            'phantom-commit',
+            `${member} fetched offset ${offset} for ${partition}, but the highest commit is ${most}`
+          )
         }
       }
     }

@@ -8,7 +8,7 @@ export function mayBeCompacted(topic: string): boolean {
 }
 
 /** One write of a key. Each key has at most one write in flight, and its writes are numbered in order. */
-export interface Write {
+export interface KeyWrite {
   readonly key: string
   readonly number: number
   readonly isDeletion: boolean
@@ -17,7 +17,7 @@ export interface Write {
 }
 
 /** The result of reading the topic from its start up to `end`. */
-export interface Reading {
+export interface CompactedRead {
   /** The offset of the last record of each key. */
   readonly found: Map<string, number>
   /** The offset after the last record that was read. */
@@ -26,7 +26,7 @@ export interface Reading {
 
 export class KeyedHistory {
   readonly #fail: (what: string) => void
-  readonly #writes = new Map<string, Write[]>()
+  readonly #writes = new Map<string, KeyWrite[]>()
   /** The number of times that the key of each writer slot has been retired. */
   readonly #generations = new Map<number, number>()
 
@@ -34,27 +34,27 @@ export class KeyedHistory {
     this.#fail = fail
   }
 
-  write(slot: number, isDeletion: boolean): Write {
+  write(slot: number, isDeletion: boolean): KeyWrite {
     const key = `k${slot}.${this.#generations.get(slot) ?? 0}`
     const writes = this.#writes.get(key) ?? []
     this.#writes.set(key, writes)
-    const written: Write = { key, number: writes.length, isDeletion, offset: undefined }
+    const written: KeyWrite = { key, number: writes.length, isDeletion, offset: undefined }
     writes.push(written)
     return written
   }
 
-  acknowledged(written: Write, offset: number): void {
+  acknowledged(written: KeyWrite, offset: number): void {
     written.offset = offset
   }
 
   /** Ensures that the key is never written again. Later writes of the same slot use a new key. */
-  retire({ key }: Write): void {
+  retire({ key }: KeyWrite): void {
     const [slot, generation] = key.slice(1).split('.').map(Number)
     this.#generations.set(slot!, generation! + 1)
   }
 
   /** Checks a read. Set `seesDeletions` if it took less than delete.retention.ms, so it cannot miss a tombstone. */
-  check({ end, found }: Reading, seesDeletions: boolean): void {
+  check({ end, found }: CompactedRead, seesDeletions: boolean): void {
     for (const [key, writes] of this.#writes) {
       const last = writes.at(-1)!
       // Skip the key if its last write is beyond the read, because compaction may have removed the earlier records.

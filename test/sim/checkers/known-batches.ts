@@ -6,7 +6,7 @@ import { crc32c } from '../../../src/records/crc32c.ts'
 import { LogScanner, type BatchView } from './log-scanner.ts'
 import type { DiskView } from './observed-cluster.ts'
 
-interface Batch {
+interface BatchSummary {
   readonly base: number
   readonly next: number
   readonly epoch: number
@@ -20,33 +20,33 @@ const EPOCHS = 2 ** 20
 export class KnownBatches {
   readonly #fail: (what: string) => void
   /** Every batch that was ever in any replica's log, keyed by offset and epoch. */
-  readonly #written = new Map<number, Batch>()
+  readonly #written = new Map<number, BatchSummary>()
   /** Every batch that was ever below a high watermark, keyed by offset. */
-  readonly #committed = new Map<number, Batch>()
+  readonly #committed = new Map<number, BatchSummary>()
 
   constructor(fail: (what: string) => void) {
     this.#fail = fail
   }
 
-  addWritten(batch: Batch): void {
-    const who = batch.from
+  addWritten(batch: BatchSummary): void {
+    const replica = batch.from
     const key = batch.base * EPOCHS + batch.epoch
     const known = this.#written.get(key)
     if (known === undefined) this.#written.set(key, batch)
     else if (known.sum !== batch.sum) {
       this.#fail(
-        `${who}: the batch at offset ${batch.base} in epoch ${batch.epoch} differs from the batch on ${known.from}`
+        `${replica}: the batch at offset ${batch.base} in epoch ${batch.epoch} differs from the batch on ${known.from}`
       )
     }
   }
 
-  addCommitted(batch: Batch): void {
-    const who = batch.from
+  addCommitted(batch: BatchSummary): void {
+    const replica = batch.from
     const known = this.#committed.get(batch.base)
     if (known === undefined) this.#committed.set(batch.base, batch)
     else if (known.sum !== batch.sum || known.next !== batch.next) {
       this.#fail(
-        `${who}: the batch at offset ${batch.base} (next offset ${batch.next}) differs from the committed batch ` +
+        `${replica}: the batch at offset ${batch.base} (next offset ${batch.next}) differs from the committed batch ` +
           `on ${known.from} (next offset ${known.next})`
       )
     }
@@ -55,19 +55,19 @@ export class KnownBatches {
 
 /** Incrementally reads the log of one replica. Each restart of the broker gets a new reader. */
 export class ReplicaLogReader {
-  readonly #who: string
-  readonly #walk: LogScanner
+  readonly #replica: string
+  readonly #scanner: LogScanner
   readonly #knownBatches: KnownBatches
   readonly #fail: (what: string) => void
   /** The batches that are not yet below the high watermark. */
-  #uncommitted: Batch[] = []
+  #uncommitted: BatchSummary[] = []
   #epoch = -1
   /** True until the first read has finished. Checksums are verified only in that read, which follows log recovery. */
   #isFirst = true
 
-  constructor(who: string, disk: DiskView, dir: string, knownBatches: KnownBatches, fail: (what: string) => void) {
-    this.#who = who
-    this.#walk = new LogScanner(disk, dir, false)
+  constructor(replica: string, disk: DiskView, dir: string, knownBatches: KnownBatches, fail: (what: string) => void) {
+    this.#replica = replica
+    this.#scanner = new LogScanner(disk, dir, false)
     this.#knownBatches = knownBatches
     this.#fail = fail
   }
@@ -88,14 +88,14 @@ export class ReplicaLogReader {
     },
     isLossy: boolean
   ): void {
-    if (this.#walk.isStale) {
+    if (this.#scanner.isStale) {
       this.#uncommitted = []
       this.#epoch = -1
     }
-    this.#walk.advance(end, (batch) => {
-      this.#take(batch)
+    this.#scanner.advance(end, (batch) => {
+      this.#addBatch(batch)
     })
-    if (this.#isFirst) this.#recovered(end)
+    if (this.#isFirst) this.#checkRecovered(end)
     let count = 0
     for (; count < this.#uncommitted.length && this.#uncommitted[count]!.next <= highWatermark; count++) {
       const batch = this.#uncommitted[count]!
@@ -104,12 +104,13 @@ export class ReplicaLogReader {
     if (count > 0) this.#uncommitted.splice(0, count)
   }
 
-  #take({ bytes, base, next }: BatchView): void {
-    const unsound = this.#isFirst ? checkBatch(bytes, 0, bytes.length) : undefined
-    if (unsound !== undefined) this.#fail(`${this.#who}: restarted with a corrupt batch at offset ${base}: ${unsound}`)
-    const batch = { base, next, epoch: partitionLeaderEpoch(bytes), sum: crc32c(bytes), from: this.#who }
+  #addBatch({ bytes, base, next }: BatchView): void {
+    const corruption = this.#isFirst ? checkBatch(bytes, 0, bytes.length) : undefined
+    if (corruption !== undefined)
+      this.#fail(`${this.#replica}: restarted with a corrupt batch at offset ${base}: ${corruption}`)
+    const batch = { base, next, epoch: partitionLeaderEpoch(bytes), sum: crc32c(bytes), from: this.#replica }
     if (batch.epoch < this.#epoch) {
-      this.#fail(`${this.#who}: the leader epoch decreased from ${this.#epoch} to ${batch.epoch} at offset ${base}`)
+      this.#fail(`${this.#replica}: the leader epoch decreased from ${this.#epoch} to ${batch.epoch} at offset ${base}`)
     }
     this.#epoch = batch.epoch
     this.#knownBatches.addWritten(batch)
@@ -117,12 +118,13 @@ export class ReplicaLogReader {
   }
 
   /** Checks that after recovery the files contain complete batches up to the log end offset and nothing else. */
-  #recovered(end: number): void {
+  #checkRecovered(end: number): void {
     this.#isFirst = false
-    const { next, rest } = this.#walk
+    const { next, rest } = this.#scanner
     if (next === end && rest === 0) return
     this.#fail(
-      `${this.#who}: restarted with log end offset ${end}, but its files end at ${next} with ${rest} trailing bytes`
+      `${this.#replica}: restarted with log end offset ${end}, but its files end at ${next} ` +
+        `with ${rest} trailing bytes`
     )
   }
 }

@@ -6,7 +6,7 @@ import type { ControllerNode, ObservedCluster } from './observed-cluster.ts'
 /** Hashing an image is slow, so only every n-th offset is hashed, plus the final images. */
 const HASH_ONE_IN = 10
 
-interface Seen {
+interface LastImage {
   readonly startCount: number
   readonly image: MetadataImage
 }
@@ -16,7 +16,7 @@ export class MetadataImages {
   /** The image hashes, keyed by metadata offset. */
   readonly #hashes = new Map<number, string>()
   /** The last image of each node, keyed by node name. */
-  readonly #seen = new Map<string, Seen>()
+  readonly #seen = new Map<string, LastImage>()
 
   constructor(cluster: ObservedCluster) {
     this.#cluster = cluster

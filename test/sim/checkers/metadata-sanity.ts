@@ -19,14 +19,15 @@ export class MetadataSanity {
     const previous = this.#image
     if (next === undefined || next === previous || next.offset <= (previous?.offset ?? -1)) return
     this.#image = next
-    if (next.nextProducerId < (previous?.nextProducerId ?? 0)) this.#fail('the next producer id decreased, so producer ids are reused')
+    if (next.nextProducerId < (previous?.nextProducerId ?? 0))
+      this.#fail('the next producer id decreased, so producer ids are reused')
     if (next.brokers !== previous?.brokers) this.#checkBrokers(previous, next)
     if (next.brokers !== previous?.brokers || next.topics !== previous.topics) this.#checkMembers(previous, next)
     if (next.topics === previous?.topics) return
     for (const [id, topic] of next.topics) {
       const before = previous?.topics.get(id)
       if (before === topic) continue
-      if (before === undefined) this.#made(id, topic.name)
+      if (before === undefined) this.#checkNewTopic(id, topic.name)
       topic.partitions.forEach((partition, index) => {
         this.#check(`${topic.name}-${index}`, before?.partitions[index], partition)
         // Check only consecutive images, because the ISR may have expanded and shrunk in between.
@@ -71,7 +72,7 @@ export class MetadataSanity {
     }
   }
 
-  #made(id: string, name: string): void {
+  #checkNewTopic(id: string, name: string): void {
     if (this.#ids.has(id)) this.#fail(`topic id ${id} is reused for topic ${name}`)
     if (this.#names.has(name)) this.#reached('a topic is re-created')
     this.#ids.add(id)

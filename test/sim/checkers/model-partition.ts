@@ -8,7 +8,7 @@ import { buildBatch } from '../../../src/records/builder.ts'
 import type { Random } from '../../../src/ports.ts'
 import { Coverage } from '../coverage.ts'
 import { SimFile } from '../sim-file.ts'
-import type { BrokerNode, Replica, ObservedCluster } from './observed-cluster.ts'
+import type { BrokerNode, ObservedReplica, ObservedCluster } from './observed-cluster.ts'
 
 const TOPIC = { id: 'T', name: 't' }
 const SEGMENT = '00000000000000000000.log'
@@ -16,9 +16,9 @@ const BATCH_BYTES = batch(0, 0, 0).length
 const MIN_ISR = 2
 
 type Writable<T> = { -readonly [K in keyof T]: T[K] }
-type ModelReplica = Omit<Writable<Replica>, 'leader' | 'log'> & {
-  readonly leader: Writable<NonNullable<Replica['leader']>>
-  readonly log: Writable<Replica['log']>
+type ModelReplica = Omit<Writable<ObservedReplica>, 'leader' | 'log'> & {
+  readonly leader: Writable<NonNullable<ObservedReplica['leader']>>
+  readonly log: Writable<ObservedReplica['log']>
   /** The log end offset at the start of the current leader epoch. */
   epochStart: number
 }

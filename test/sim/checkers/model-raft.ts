@@ -12,12 +12,18 @@ import { encodeEntry, encodeState, entryKey, STATE_KEY } from '../../../controll
 import { EMPTY_IMAGE, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { RaftEnvelope } from '../../../src/rpc/messages.ts'
 import { Coverage } from '../coverage.ts'
-import { dataOf, RaftOracle, type Applied, type PromisedState, type Watched } from '../../raft-sim/raft-oracle.ts'
+import {
+  dataOf,
+  RaftOracle,
+  type AppliedState,
+  type PersistedState,
+  type ObservedVoter
+} from '../../raft-sim/raft-oracle.ts'
 import { MetadataImages } from './metadata-images.ts'
 import { RaftSafety } from './raft-safety.ts'
 import type { ControllerNode, ObservedCluster } from './observed-cluster.ts'
 
-interface Save {
+interface ModelUpdate {
   readonly hardState?: HardState
   readonly entries?: readonly LogEntry[]
   readonly snapshot?: Snapshot
@@ -25,23 +31,23 @@ interface Save {
 
 const MAJORITY = 2
 
-export class ModelVoter implements ControllerNode, Watched {
+export class ModelVoter implements ControllerNode, ObservedVoter {
   readonly id: number
   readonly name: string
   readonly dir: string
-  readonly emptiedStores: readonly PromisedState[] = []
-  readonly promised: PromisedState
+  readonly wipedStores: readonly PersistedState[] = []
+  readonly persisted: PersistedState
   startCount = 1
   status = { term: 0, role: 'follower', commit: 0, applied: 0 }
   seen = { commit: 0, applied: 0 }
   failed = false
   hardState: HardState = { term: 0, vote: 0, commit: 0 }
   log: LogEntry[] = []
-  machine: Applied = { index: 0, hash: 0 }
+  machine: AppliedState = { index: 0, hash: 0 }
   image: MetadataImage = EMPTY_IMAGE
   readonly #live = new Map<string, Uint8Array>()
   #durable: ReadonlyMap<string, Uint8Array> = new Map()
-  readonly emptied = false
+  readonly wasWiped = false
   readonly stores: ControllerNode['stores'] = {
     peek: (_path, key) => this.#live.get(String(key)),
     peekDurable: (_path, key) => this.#durable.get(String(key))
@@ -52,7 +58,7 @@ export class ModelVoter implements ControllerNode, Watched {
     this.name = `c${id}`
     this.dir = `/${this.name}`
     const voterState = { storeId: id, canVote: true, initialVoters: [] }
-    this.promised = { term: 0, vote: 0, voterState, terms: [], values: [] }
+    this.persisted = { term: 0, vote: 0, voterState, terms: [], values: [] }
     this.store([])
     this.sync()
   }
@@ -124,18 +130,18 @@ export class ModelRaft implements ObservedCluster {
     this.oracle.check(voter)
   }
 
-  save(voter: ModelVoter, { hardState, entries = [], snapshot }: Save): void {
+  save(voter: ModelVoter, { hardState, entries = [], snapshot }: ModelUpdate): void {
     const change = { hardState, entries, snapshot }
-    this.oracle.saving(voter, change)
+    this.oracle.beforeSave(voter, change)
     if (hardState !== undefined) voter.hardState = hardState
     voter.store(entries)
     voter.sync()
-    this.oracle.saved(voter, change)
+    this.oracle.afterSave(voter, change)
   }
 
   send(from: ModelVoter, message: Message): void {
     this.safety.checkSent(from, { messages: [message] } as unknown as RaftEnvelope)
-    this.oracle.leaves(from, message)
+    this.oracle.checkSent(from, message)
   }
 
   /** Makes the voter a follower in `term` and persists `vote`. */
@@ -215,9 +221,9 @@ export class ModelRaft implements ObservedCluster {
 
   /** Restarts a voter from its disk. */
   restart(voter: ModelVoter): void {
-    const { hardState, log, promised } = voter
-    const { voterState } = promised
-    this.oracle.opened(voter, { hardState, voterState, snapshot: undefined, entries: log }, undefined)
+    const { hardState, log, persisted } = voter
+    const { voterState } = persisted
+    this.oracle.checkOpened(voter, { hardState, voterState, snapshot: undefined, entries: log }, undefined)
     voter.startCount++
     voter.status = { term: hardState.term, role: 'follower', commit: 0, applied: 0 }
     voter.seen = { commit: 0, applied: 0 }

@@ -15,7 +15,7 @@ export interface ObservedCluster {
   readonly image: MetadataImage | undefined
 }
 
-interface Node {
+interface ObservedNode {
   readonly name: string
   readonly id: number
   /** The data directory. */
@@ -24,9 +24,9 @@ interface Node {
   readonly startCount: number
 }
 
-export interface ControllerNode extends Node {
+export interface ControllerNode extends ObservedNode {
   /** True if the node's disks were ever wiped. Its earlier acknowledgments may still count toward a quorum. */
-  readonly emptied: boolean
+  readonly wasWiped: boolean
   /** Undefined while the node is down. */
   readonly controller:
     | {
@@ -40,10 +40,10 @@ export interface ControllerNode extends Node {
   }
 }
 
-export interface BrokerNode extends Node {
+export interface BrokerNode extends ObservedNode {
   readonly broker:
     | {
-        readonly replicas: { partitions(): Iterable<Replica> }
+        readonly replicas: { partitions(): Iterable<ObservedReplica> }
         readonly metadata: { readonly image: MetadataImage }
       }
     | undefined
@@ -52,7 +52,7 @@ export interface BrokerNode extends Node {
   readonly disk: DiskView & { readonly isFaulty: boolean; readonly hasLostWrites: boolean }
 }
 
-export type Replica = Pick<
+export type ObservedReplica = Pick<
   Partition,
   'topicId' | 'topic' | 'index' | 'role' | 'leaderEpoch' | 'image' | 'minIsr' | 'config'
 > & {

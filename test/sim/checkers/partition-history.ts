@@ -3,17 +3,17 @@
 import { mayBeCompacted } from './keyed-history.ts'
 import { KnownBatches } from './known-batches.ts'
 import { LogScanner } from './log-scanner.ts'
-import type { BrokerNode, Replica, ObservedCluster } from './observed-cluster.ts'
+import type { BrokerNode, ObservedReplica, ObservedCluster } from './observed-cluster.ts'
 
 export interface PartitionHistory {
   /** The leader of each epoch and its log end offset at the start of the epoch, keyed by leader epoch. */
   readonly leaders: Map<number, { readonly name: string; readonly startOffset: number }>
   /** The latest leader epoch in which each broker was a follower, keyed by broker id. */
-  readonly followed: Map<number, number>
+  readonly followerEpochs: Map<number, number>
   /** The flushed offset of each replica, keyed by broker id. The log must still reach it after a restart. */
-  readonly kept: Map<number, number>
+  readonly flushedOffsets: Map<number, number>
   /** The brokers that were removed from the replica set. Their logs were deleted, including flushed records. */
-  readonly gone: Set<number>
+  readonly removedReplicas: Set<number>
   readonly knownBatches: KnownBatches
   /** The scanners that read the durable part of each replica's log, keyed by broker id. */
   readonly durable: Map<number, LogScanner>
@@ -38,7 +38,7 @@ export class PartitionHistories {
     this.#cluster.world.fail('replication', what)
   }
 
-  of({ topicId, index }: Pick<Replica, 'topicId' | 'index'>): PartitionHistory {
+  of({ topicId, index }: Pick<ObservedReplica, 'topicId' | 'index'>): PartitionHistory {
     let ofTopic = this.#histories.get(topicId)
     if (ofTopic === undefined) this.#histories.set(topicId, (ofTopic = []))
     let history = ofTopic[index]
@@ -48,9 +48,9 @@ export class PartitionHistories {
       })
       history = {
         leaders: new Map(),
-        followed: new Map(),
-        kept: new Map(),
-        gone: new Set(),
+        followerEpochs: new Map(),
+        flushedOffsets: new Map(),
+        removedReplicas: new Set(),
         knownBatches,
         durable: new Map(),
         committedHighWatermark: 0,
@@ -65,9 +65,9 @@ export class PartitionHistories {
   /** Checks that the log is durable on the broker's disk up to `offset`, ignoring records before the log start. */
   checkDurable(
     node: BrokerNode,
-    partition: Pick<Replica, 'topicId' | 'topic' | 'index'>,
+    partition: Pick<ObservedReplica, 'topicId' | 'topic' | 'index'>,
     offset: number,
-    says: string
+    claim: string
   ): void {
     const { topic, index } = partition
     // Compaction rewrites files and batches, so `KeyedHistory` checks compacted topics for missing records instead.
@@ -80,10 +80,12 @@ export class PartitionHistories {
     }
     durable.advance(offset)
     if (durable.next >= offset) return
-    this.fail(`${node.name} ${says} ${topic}-${index} up to ${offset}, but its log is durable only up to ${durable.next}`)
+    this.fail(
+      `${node.name} ${claim} ${topic}-${index} up to ${offset}, but its log is durable only up to ${durable.next}`
+    )
   }
 }
 
-export function logDir(node: BrokerNode, { topic, index }: Pick<Replica, 'topic' | 'index'>): string {
+export function logDir(node: BrokerNode, { topic, index }: Pick<ObservedReplica, 'topic' | 'index'>): string {
   return `${node.dir}/${topic}-${index}`
 }

@@ -9,21 +9,21 @@ import { mayBeCompacted } from './keyed-history.ts'
 import { LogScanner, type BatchView } from './log-scanner.ts'
 import type { BrokerNode, ObservedCluster } from './observed-cluster.ts'
 import { logDir } from './partition-history.ts'
-import { ProducerFold, type ProducerBatch } from './producer-fold.ts'
+import { ProducerStateModel, type ProducerBatch } from './producer-state-model.ts'
 import { TransactionDecisions } from './transaction-decisions.ts'
 
 /** The scan state for the log of one leader in one epoch. */
-interface Reading {
+interface LeaderLogScan {
   readonly leaderEpoch: number
   readonly scanner: LogScanner
-  readonly fold: ProducerFold
+  readonly fold: ProducerStateModel
   highWatermark: number
 }
 
 export class ProducerLogs {
   readonly #world: ObservedCluster['world']
   readonly #lossy: ReadonlySet<string>
-  readonly #readings = new WeakMap<Partition, Reading>()
+  readonly #readings = new WeakMap<Partition, LeaderLogScan>()
   readonly #decisions = new TransactionDecisions((what) => {
     this.#fail('', what)
   })
@@ -60,7 +60,7 @@ export class ProducerLogs {
         leaderEpoch,
         highWatermark: -1,
         scanner: new LogScanner(node.disk, logDir(node, partition), false),
-        fold: new ProducerFold((what) => {
+        fold: new ProducerStateModel((what) => {
           this.#fail(name, `${what} (${name} on ${node.name})`)
         })
       }
@@ -72,7 +72,7 @@ export class ProducerLogs {
       if (topic === TRANSACTIONS_TOPIC) this.#takeStates(view)
       if (producerId(view.bytes) < 0) return
       const batch = producerBatch(view)
-      fold.take(batch)
+      fold.add(batch)
       this.#decisions.appended(name, batch)
     })
     // The producer state is incomplete during a repair, when the log rejects batches and blocks read_committed readers.

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { ProducerFold, type ProducerBatch, type ProducerKnowledge } from './producer-fold.ts'
+import { ProducerStateModel, type ProducerBatch, type BrokerProducerState } from './producer-state-model.ts'
 import { TransactionDecisions } from './transaction-decisions.ts'
 
 const KINDS = { i: 'idempotent', t: 'transactional', c: 'COMMIT', a: 'ABORT' } as const
@@ -22,7 +22,7 @@ const batchesOf = (text: string) =>
   )
 
 /** Returns the comma-separated ids of the invariants that `run` reports as violated. */
-function broken(run: (fail: (what: string) => void) => void): string {
+function violatedInvariants(run: (fail: (what: string) => void) => void): string {
   const rules: string[] = []
   run((what) => {
     rules.push(what.split(':')[0]!)
@@ -30,16 +30,16 @@ function broken(run: (fail: (what: string) => void) => void): string {
   return rules.join()
 }
 
-const inLog = (text: string, known?: ProducerKnowledge) =>
-  broken((fail) => {
-    const fold = new ProducerFold(fail)
-    for (const batch of batchesOf(text)) fold.take(batch)
+const inLog = (text: string, known?: BrokerProducerState) =>
+  violatedInvariants((fail) => {
+    const fold = new ProducerStateModel(fail)
+    for (const batch of batchesOf(text)) fold.add(batch)
     if (known !== undefined) fold.compare(known)
   })
 
 /** Checks batches against coordinator records for t-0. Each word of `states` is a status and an epoch. */
-const beside = (states: string, text: string, log = 't-0') =>
-  broken((fail) => {
+const withCoordinator = (states: string, text: string, log = 't-0') =>
+  violatedInvariants((fail) => {
     const decisions = new TransactionDecisions(fail)
     for (const batch of batchesOf(text)) decisions.appended(log, batch)
     for (const [status, epoch] of states.split(' ')) {
@@ -56,7 +56,7 @@ const beside = (states: string, text: string, log = 't-0') =>
 describe('transactions without KIP-890 epoch bumps', () => {
   /** Checks batches against coordinator decisions in epoch 0. Each word of `states` is a status and a start time. */
   const sharing = (states: string, text: string) =>
-    broken((fail) => {
+    violatedInvariants((fail) => {
       const decisions = new TransactionDecisions(fail)
       for (const batch of batchesOf(text)) decisions.appended('t-0', batch)
       for (const [status, startMs] of states.split(' ')) {
@@ -81,7 +81,7 @@ describe('producer checkers', () => {
   const LOG = 't00 a1 t10 c2 t20'
   const producer = { producerId: 7, producerEpoch: 2, lastSequence: 0, currentTxnStartOffset: 4 }
   const first = [{ producerId: 7, firstOffset: 0, lastOffset: 1, lastStableOffset: 2 }]
-  const knowing = (other: Partial<ProducerKnowledge>) =>
+  const withBrokerState = (other: Partial<BrokerProducerState>) =>
     inLog(LOG, {
       highWatermark: 5,
       lastStableOffset: 4,
@@ -93,32 +93,40 @@ describe('producer checkers', () => {
   it('accept valid logs', () => {
     expect([
       inLog('i03 i04 i10'),
-      knowing({}),
-      knowing({ highWatermark: 3, lastStableOffset: 2 }),
-      beside('o0 a1 o1 c2 o2', LOG)
+      withBrokerState({}),
+      withBrokerState({ highWatermark: 3, lastStableOffset: 2 }),
+      withCoordinator('o0 a1 o1 c2 o2', LOG)
     ]).to.deep.equal(['', '', '', ''])
   })
 
   for (const [rule, title, run] of [
-    ['a duplicate batch', 'a batch that is there twice', () => inLog('i00 i01 i01')],
-    ['a sequence gap', 'a gap', () => inLog('i00 i02')],
-    ['an epoch that does not start at sequence 0', 'an epoch without its first batch', () => inLog('i00 i11')],
-    ['a producer that is missing from the state', 'a forgotten producer', () => knowing({ activeProducers: [] })],
+    ['I1', 'a duplicate batch', () => inLog('i00 i01 i01')],
+    ['I2', 'a sequence gap', () => inLog('i00 i02')],
+    ['I2', 'an epoch that does not start at sequence 0', () => inLog('i00 i11')],
+    ['I4', 'a producer that is missing from the state', () => withBrokerState({ activeProducers: [] })],
     [
       'I4',
       'a producer that is not in the log',
-      () => knowing({ activeProducers: [producer, { ...producer, producerId: 8 }] })
+      () => withBrokerState({ activeProducers: [producer, { ...producer, producerId: 8 }] })
     ],
-    ['I4', 'a sequence that is not in the log', () => knowing({ activeProducers: [{ ...producer, lastSequence: 1 }] })],
-    ['a batch with a stale epoch', 'a batch of a former epoch', () => inLog('t00 a1 t00')],
-    ['a last stable offset past an open transaction', 'a stable offset behind an open transaction', () => knowing({ lastStableOffset: 5 })],
-    ['a marker that takes effect before it is replicated', 'a marker that counts before it is replicated', () => knowing({ highWatermark: 3, lastStableOffset: 3 })],
-    ['conflicting decisions', 'two decisions', () => beside('o0 c1 a1', 't00')],
-    ['a marker that contradicts the decision', 'a marker against the decision', () => beside('o0 a1', 't00 c1')],
-    ['T4', 'a marker without a decision', () => beside('o0', 't00 c1')],
+    [
+      'I4',
+      'a sequence that is not in the log',
+      () => withBrokerState({ activeProducers: [{ ...producer, lastSequence: 1 }] })
+    ],
+    ['I5', 'a batch with a stale epoch', () => inLog('t00 a1 t00')],
+    ['T3', 'a last stable offset past an open transaction', () => withBrokerState({ lastStableOffset: 5 })],
+    [
+      'T3',
+      'a marker that takes effect before it is replicated',
+      () => withBrokerState({ highWatermark: 3, lastStableOffset: 3 })
+    ],
+    ['T4', 'conflicting decisions', () => withCoordinator('o0 c1 a1', 't00')],
+    ['T4', 'a marker that contradicts the decision', () => withCoordinator('o0 a1', 't00 c1')],
+    ['T4', 'a marker without a decision', () => withCoordinator('o0', 't00 c1')],
     ['T6', 'two transactions without a marker between them', () => inLog('t00 t10')],
-    ['an aborted transaction that fetches do not list', 'an aborted transaction that readers are not told', () => knowing({ aborted: { within: () => [] } })],
-    ['T10', 'a batch in a partition that was never added', () => beside('o0', 't00', 't-1')]
+    ['T9', 'an aborted transaction that fetches do not list', () => withBrokerState({ aborted: { within: () => [] } })],
+    ['T10', 'a batch in a partition that was never added', () => withCoordinator('o0', 't00', 't-1')]
   ] as const)
     it(`report ${title} (${rule})`, () => {
       expect(run()).to.equal(rule)

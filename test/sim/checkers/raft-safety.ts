@@ -6,27 +6,27 @@ import { decodeEntry, decodeState, entryKey, STATE_KEY } from '../../../controll
 import type { RaftEnvelope } from '../../../src/rpc/messages.ts'
 import type { ControllerNode, ObservedCluster } from './observed-cluster.ts'
 
-interface Seen {
+interface LastRaftState {
   startCount: number
   term: number
   commit: number
   checkedTo: number
 }
 
-interface Durable {
+interface DurableRaftState {
   readonly hardState: HardState
   readonly lastIndex: number
 }
 
-const NOTHING: Durable = { hardState: { term: 0, vote: 0, commit: 0 }, lastIndex: 0 }
+const NOTHING: DurableRaftState = { hardState: { term: 0, vote: 0, commit: 0 }, lastIndex: 0 }
 
 export class RaftSafety {
   /** A cache of decoded state records, because the same bytes are read after every event. */
-  readonly #decoded = new WeakMap<Uint8Array, Durable>()
+  readonly #decoded = new WeakMap<Uint8Array, DurableRaftState>()
   readonly #cluster: ObservedCluster
   readonly #leaders = new Map<number, string>()
   readonly #committed = new Map<number, { readonly value: Uint8Array; readonly by: string }>()
-  readonly #seen = new Map<string, Seen>()
+  readonly #seen = new Map<string, LastRaftState>()
 
   constructor(cluster: ObservedCluster) {
     this.#cluster = cluster
@@ -47,7 +47,7 @@ export class RaftSafety {
     }
     if (term < seen.term) this.#fail(`the term of ${node.name} decreased from ${seen.term} to ${term}`)
     if (role === 'leader') {
-      if (!this.#leaders.has(term)) this.#begins(node, term)
+      if (!this.#leaders.has(term)) this.#recordLeader(node, term)
       const leader = this.#leaders.get(term)!
       if (leader !== node.name) this.#fail(`${leader} and ${node.name} are both leader in term ${term}`)
     }
@@ -60,7 +60,7 @@ export class RaftSafety {
     if (seen.checkedTo < applied) this.#compareLog(node, seen, applied)
   }
 
-  #begins(node: ControllerNode, term: number): void {
+  #recordLeader(node: ControllerNode, term: number): void {
     const { coverage } = this.#cluster.world
     if (term > 1 && !this.#leaders.has(term - 1)) coverage.reached('a term ends without an elected leader')
     const others = this.#cluster.controllers.filter((other) => other !== node)
@@ -95,13 +95,13 @@ export class RaftSafety {
 
   /** Checks that the entries that a leader commits are durable on a majority. */
   #checkCommit(node: ControllerNode, commit: number): void {
-    const having = this.#cluster.controllers.filter((one) => one.emptied || this.#durable(one).lastIndex >= commit)
+    const having = this.#cluster.controllers.filter((one) => one.wasWiped || this.#durable(one).lastIndex >= commit)
     if (having.length * 2 > this.#cluster.controllers.length) return
     const names = having.map(({ name }) => name).join(', ')
     this.#fail(`${node.name} committed entry ${commit}, which is durable only on ${names}`)
   }
 
-  #durable(node: ControllerNode): Durable {
+  #durable(node: ControllerNode): DurableRaftState {
     const bytes = node.stores.peekDurable(`${node.dir}/meta`, STATE_KEY)
     if (bytes === undefined) return NOTHING
     let known = this.#decoded.get(bytes)
@@ -113,7 +113,7 @@ export class RaftSafety {
     return known
   }
 
-  #compareLog(node: ControllerNode, seen: Seen, applied: number): void {
+  #compareLog(node: ControllerNode, seen: LastRaftState, applied: number): void {
     const state = decodeState(node.stores.peek(`${node.dir}/meta`, STATE_KEY)!)
     // Entries before the first index are about to be deleted.
     const first = state.ok ? state.value.firstIndex : 1
@@ -134,7 +134,7 @@ export class RaftSafety {
     seen.checkedTo = applied
   }
 
-  #seenOf(node: ControllerNode): Seen {
+  #seenOf(node: ControllerNode): LastRaftState {
     let seen = this.#seen.get(node.name)
     if (seen === undefined) {
       seen = { startCount: node.startCount, term: 0, commit: 0, checkedTo: 0 }

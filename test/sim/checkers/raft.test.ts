@@ -9,15 +9,15 @@ import type { Random } from '../../../src/ports.ts'
 import { dataOf } from '../../raft-sim/raft-oracle.ts'
 import { ModelRaft, type ModelVoter } from './model-raft.ts'
 
-interface Scene {
+interface RaftFixture {
   readonly raft: ModelRaft
   readonly voters: readonly [ModelVoter, ModelVoter, ModelVoter]
 }
 
 /** Returns a cluster led by voter 1 in term 1. Two entries are committed, and only the leader has the third. */
-function settled(): Scene {
+function settled(): RaftFixture {
   const raft = new ModelRaft()
-  const [one, two, three] = raft.controllers as Scene['voters']
+  const [one, two, three] = raft.controllers as RaftFixture['voters']
   raft.campaign(one, [two, three])
   raft.append(one)
   for (const turn of [1, 2]) {
@@ -42,7 +42,9 @@ const entry = (index: number, term: number): LogEntry => ({ index, term, data: d
  * Each case has a function that violates an invariant, followed by the expected messages of the cluster checker and of
  * the oracle. A message is undefined if that checker does not cover the invariant.
  */
-const GOLDEN: Readonly<Record<string, readonly [(scene: Scene) => void, RegExp | undefined, RegExp | undefined]>> = {
+const GOLDEN: Readonly<
+  Record<string, readonly [(fixture: RaftFixture) => void, RegExp | undefined, RegExp | undefined]>
+> = {
   'two leaders in a term': [
     ({ voters: [, two] }) => {
       two.status = { ...two.status, role: 'leader' }
@@ -140,7 +142,7 @@ const GOLDEN: Readonly<Record<string, readonly [(scene: Scene) => void, RegExp |
         raft.follow(voter, 2, 2)
         raft.send(voter, plainMessage('vote-reply', voter.id, 2, 2))
       }
-      two.promised.terms.pop()
+      two.persisted.terms.pop()
       two.status = { ...two.status, role: 'leader' }
     },
     undefined,
@@ -179,7 +181,7 @@ const GOLDEN: Readonly<Record<string, readonly [(scene: Scene) => void, RegExp |
   ],
   'an acknowledgment from a non-voting store': [
     ({ raft, voters: [, two] }) => {
-      two.promised.voterState = { ...two.promised.voterState, canVote: false }
+      two.persisted.voterState = { ...two.persisted.voterState, canVote: false }
       raft.send(two, plainMessage('append-reply', 2, 1, 1, { index: 2 }))
     },
     undefined,
@@ -190,7 +192,7 @@ const GOLDEN: Readonly<Record<string, readonly [(scene: Scene) => void, RegExp |
       raft.save(two, { snapshot: { index: 3, term: 1, data: new Uint8Array(0) } })
     },
     undefined,
-    /R10: node 2 has a snapshot 3\/1/
+    /R10: node 2 has snapshot 3\/1/
   ],
   'a stale read': [
     ({ raft }) => {
@@ -219,17 +221,17 @@ const GOLDEN: Readonly<Record<string, readonly [(scene: Scene) => void, RegExp |
 describe('Raft checkers', () => {
   for (const [name, [breakRule, ofCluster, ofCore]] of Object.entries(GOLDEN)) {
     it(`reports ${name}`, () => {
-      const scene = settled()
+      const fixture = settled()
       let thrown = ''
       try {
-        breakRule(scene)
-        for (const voter of scene.voters) scene.raft.safety.check(voter)
-        for (const voter of scene.voters) scene.raft.oracle.check(voter)
+        breakRule(fixture)
+        for (const voter of fixture.voters) fixture.raft.safety.check(voter)
+        for (const voter of fixture.voters) fixture.raft.oracle.check(voter)
       } catch (error) {
         thrown = (error as Error).message
       }
       if (ofCluster !== undefined) {
-        expect(scene.raft.violations[0])
+        expect(fixture.raft.violations[0])
           .to.match(/^(raft-safety|images): /)
           .and.to.match(ofCluster)
       }

@@ -9,14 +9,14 @@ import { ModelPartition, type ModelBroker } from './model-partition.ts'
 import { MetadataSanity } from './metadata-sanity.ts'
 import { Replication } from './replication.ts'
 
-interface Scene {
+interface ReplicationFixture {
   readonly partition: ModelPartition
   readonly brokers: readonly [ModelBroker, ModelBroker, ModelBroker]
   /** Runs the checkers as the simulator does after an event on these brokers. */
   readonly check: (...brokers: readonly ModelBroker[]) => void
 }
 
-function begin(): Scene {
+function begin(): ReplicationFixture {
   const partition = new ModelPartition()
   const replication = new Replication(partition)
   const metadata = new MetadataSanity(partition)
@@ -30,9 +30,9 @@ function begin(): Scene {
 }
 
 /** Returns a partition with three batches that are committed on every replica. */
-function settled(): Scene {
-  const scene = begin()
-  const { partition, brokers, check } = scene
+function settled(): ReplicationFixture {
+  const fixture = begin()
+  const { partition, brokers, check } = fixture
   for (let count = 0; count < 3; count++) partition.append(brokers[0])
   for (let turn = 0; turn < 5; turn++) {
     for (const broker of brokers) {
@@ -44,10 +44,10 @@ function settled(): Scene {
   }
   expect(brokers.map(({ replica: { log } }) => log.highWatermark)).to.deep.equal([3, 3, 3])
   expect(partition.violations).to.deep.equal([])
-  return scene
+  return fixture
 }
 
-type BreakRule = (scene: Scene) => void
+type BreakRule = (fixture: ReplicationFixture) => void
 
 const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
   'a high watermark beyond the log end': [
@@ -188,7 +188,7 @@ const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
       check(leader, second)
       partition.commit({ isr: [1, 2, 3] })
     },
-    /b3 joined the ISR of leader 1 \(epoch 1, start offset 4\) and must have t-0 up to 4, but its log is durable only up to 3/
+    /b3 joined the ISR of leader 1 \(epoch 1, start offset 4\) and must have t-0 up to 4, .* durable only up to 3/
   ],
   'a restart that lost flushed records': [
     ({ partition, brokers: [, second] }) => {
@@ -263,7 +263,7 @@ const brokerOf = (epoch: number, more: Partial<BrokerImage> = {}): BrokerImage =
 })
 
 /** Commits an image in which `broker` is the only registered broker. */
-function register({ partition, check }: Scene, broker: BrokerImage): void {
+function register({ partition, check }: ReplicationFixture, broker: BrokerImage): void {
   const { image } = partition
   partition.image = { ...image, offset: image.offset + 1, brokers: new Map([[1, broker]]) }
   check()
@@ -277,35 +277,35 @@ const METADATA: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
     /the leader epoch decreased/
   ],
   'a broker epoch that decreases': [
-    (scene) => {
-      for (const epoch of [5, 4]) register(scene, brokerOf(epoch))
+    (fixture) => {
+      for (const epoch of [5, 4]) register(fixture, brokerOf(epoch))
     },
     /the epoch of broker 1 decreased/
   ],
   'two incarnations with one broker epoch': [
-    (scene) => {
-      for (const incarnationId of ['x', 'y']) register(scene, brokerOf(5, { incarnationId }))
+    (fixture) => {
+      for (const incarnationId of ['x', 'y']) register(fixture, brokerOf(5, { incarnationId }))
     },
     /two incarnations of broker 1 have epoch 5/
   ],
   'a restarted broker that stays in an ISR': [
-    (scene) => {
-      for (const epoch of [4, 5]) register(scene, brokerOf(epoch))
+    (fixture) => {
+      for (const epoch of [4, 5]) register(fixture, brokerOf(epoch))
     },
     /broker 1 restarted but is still in an ISR of t that has other members/
   ],
   'a fenced broker that leads': [
-    (scene) => {
-      register(scene, brokerOf(1, { fenced: true }))
+    (fixture) => {
+      register(fixture, brokerOf(1, { fenced: true }))
     },
     /broker 1 is fenced, but t-0 has leader 1 and ISR 1,2,3/
   ],
   'a fenced broker that joins an ISR': [
-    (scene) => {
-      scene.partition.elect(2, [2, 3])
-      scene.check()
-      scene.partition.commit({ isr: [1, 2, 3] })
-      scene.partition.image = { ...scene.partition.image, brokers: new Map([[1, brokerOf(1, { fenced: true })]]) }
+    (fixture) => {
+      fixture.partition.elect(2, [2, 3])
+      fixture.check()
+      fixture.partition.commit({ isr: [1, 2, 3] })
+      fixture.partition.image = { ...fixture.partition.image, brokers: new Map([[1, brokerOf(1, { fenced: true })]]) }
     },
     /broker 1 is fenced, but t-0 has leader 2 and ISR 1,2,3/
   ],
@@ -371,21 +371,21 @@ describe('replication and metadata checkers', () => {
   for (const [checker, cases] of Object.entries({ replication: REPLICATION, metadata: METADATA })) {
     for (const [name, [breakRule, words]] of Object.entries(cases)) {
       it(`${checker}: reports ${name}`, () => {
-        const scene = settled()
-        breakRule(scene)
-        scene.check(...scene.brokers)
-        expect(scene.partition.violations.join('\n')).to.match(new RegExp(`^${checker}: .*${words.source}`, 'm'))
+        const fixture = settled()
+        breakRule(fixture)
+        fixture.check(...fixture.brokers)
+        expect(fixture.partition.violations.join('\n')).to.match(new RegExp(`^${checker}: .*${words.source}`, 'm'))
       })
     }
   }
 
   it('accepts logged data loss after lost writes and an unclean election', () => {
-    const scene = settled()
+    const fixture = settled()
     const {
       partition,
       check,
       brokers: [, second, last]
-    } = scene
+    } = fixture
     last.disk.hasLostWrites = true
     last.cutTo(1)
     last.loggedProblems.add('data loss detected: flushed records are missing from this disk')
@@ -403,16 +403,20 @@ describe('replication and metadata checkers', () => {
   it('reports nothing for 1,000 random valid histories', () => {
     const reached = { elections: 0, cuts: 0, shrinks: 0, growths: 0, powerLosses: 0, highWatermarks: 0 }
     for (let seed = 0; seed < 1_000; seed++) {
-      const scene = begin()
-      makeRandomMoves(scene, seededRandom(seed), reached)
-      expect(scene.partition.violations, `seed ${seed}`).to.deep.equal([])
+      const fixture = begin()
+      makeRandomMoves(fixture, seededRandom(seed), reached)
+      expect(fixture.partition.violations, `seed ${seed}`).to.deep.equal([])
     }
     for (const [what, times] of Object.entries(reached)) expect(times, what).to.be.above(800)
   })
 })
 
 /** Runs 400 random steps. Brokers apply metadata changes late, so deposed leaders keep acting as leaders. */
-function makeRandomMoves({ partition, brokers, check }: Scene, random: Random, reached: Record<string, number>): void {
+function makeRandomMoves(
+  { partition, brokers, check }: ReplicationFixture,
+  random: Random,
+  reached: Record<string, number>
+): void {
   const note = (what: string) => {
     reached[what]!++
   }

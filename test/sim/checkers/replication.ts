@@ -7,12 +7,12 @@ import type { GroundTruth } from '../history.ts'
 import { mayBeCompacted } from './keyed-history.ts'
 import { ReplicaLogReader } from './known-batches.ts'
 import { logDir, PartitionHistories, type PartitionHistory } from './partition-history.ts'
-import type { BrokerNode, Replica, ObservedCluster } from './observed-cluster.ts'
+import type { BrokerNode, ObservedReplica, ObservedCluster } from './observed-cluster.ts'
 
 /** The last observed state of one replica. It is reset when the broker restarts. */
-interface Seen {
-  image: Replica['image'] | undefined
-  config: Replica['config'] | undefined
+interface LastReplicaState {
+  image: ObservedReplica['image'] | undefined
+  config: ObservedReplica['config'] | undefined
   leaderEpoch: number
   highWatermark: number
   flushedOffset: number
@@ -26,7 +26,7 @@ interface Seen {
 }
 
 const LOST = 'data loss detected: flushed records are missing from this disk'
-const CUT = 'truncating committed records from this replica'
+const TRUNCATED = 'truncating committed records from this replica'
 const REBUILT = "replica cannot resume from the leader's compacted log, rebuilding it"
 
 export class Replication implements GroundTruth {
@@ -34,7 +34,7 @@ export class Replication implements GroundTruth {
   readonly lossy = new Set<string>()
   readonly #cluster: ObservedCluster
   readonly #byName = new Map<string, PartitionHistory>()
-  readonly #seen = new WeakMap<Replica, Seen>()
+  readonly #seen = new WeakMap<ObservedReplica, LastReplicaState>()
   readonly #histories: PartitionHistories
   #image: MetadataImage | undefined
 
@@ -53,12 +53,12 @@ export class Replication implements GroundTruth {
     for (const partition of inside.replicas.partitions()) this.#checkReplica(node, partition)
   }
 
-  #checkReplica(node: BrokerNode, partition: Replica): void {
+  #checkReplica(node: BrokerNode, partition: ObservedReplica): void {
     const { log, role, leaderEpoch, image, config } = partition
     const seen = this.#seen.get(partition) ?? this.#begin(node, partition)
     if (log.offline) {
       // The failure may have interrupted a change to the log, so the last flushed offset is no longer guaranteed.
-      this.#histories.of(partition).kept.delete(node.id)
+      this.#histories.of(partition).flushedOffsets.delete(node.id)
       return
     }
     const { highWatermark, flushedOffset, logEndOffset } = log
@@ -86,7 +86,7 @@ export class Replication implements GroundTruth {
       this.#checkCandidate(node, partition, history)
     }
     if (role === 'leader') this.#checkLeader(node, partition, seen, history)
-    if (role === 'follower') history.followed.set(node.id, leaderEpoch)
+    if (role === 'follower') history.followerEpochs.set(node.id, leaderEpoch)
     if (flushedOffset > seen.flushedOffset) {
       this.#histories.checkDurable(node, partition, flushedOffset, 'reports having flushed')
     }
@@ -95,7 +95,7 @@ export class Replication implements GroundTruth {
       seen.reader.advance({ start: partition.log.logStartOffset, end: logEndOffset, highWatermark }, history.isLossy)
     }
     this.#note(partition, seen, frozen)
-    history.kept.set(node.id, flushedOffset)
+    history.flushedOffsets.set(node.id, flushedOffset)
     seen.image = image
     seen.config = config
     seen.leaderEpoch = leaderEpoch
@@ -107,13 +107,13 @@ export class Replication implements GroundTruth {
   }
 
   /** Starts tracking a replica after its broker has started, and checks that previously flushed records survived. */
-  #begin(node: BrokerNode, partition: Replica): Seen {
-    const { knownBatches, kept, gone } = this.#histories.of(partition)
+  #begin(node: BrokerNode, partition: ObservedReplica): LastReplicaState {
+    const { knownBatches, flushedOffsets, removedReplicas } = this.#histories.of(partition)
     const name = nameOf(node, partition)
     const fail = (what: string) => {
       this.#fail(what)
     }
-    const seen: Seen = {
+    const seen: LastReplicaState = {
       image: undefined,
       config: undefined,
       leaderEpoch: -1,
@@ -126,10 +126,10 @@ export class Replication implements GroundTruth {
       reader: new ReplicaLogReader(name, node.disk, logDir(node, partition), knownBatches, fail)
     }
     this.#seen.set(partition, seen)
-    const promised = kept.get(node.id) ?? 0
+    const promised = flushedOffsets.get(node.id) ?? 0
     const { offline, logEndOffset } = partition.log
     const isReported = node.disk.hasLostWrites && node.loggedProblems.has(LOST)
-    if (!offline && logEndOffset < promised && !gone.has(node.id) && !isReported) {
+    if (!offline && logEndOffset < promised && !removedReplicas.has(node.id) && !isReported) {
       this.#fail(
         `${name}: restarted with log end offset ${logEndOffset}, but had flushed up to ${promised}` +
           (node.disk.hasLostWrites ? ', and did not log the data loss' : '')
@@ -138,7 +138,12 @@ export class Replication implements GroundTruth {
     return seen
   }
 
-  #checkOffsets(node: BrokerNode, partition: Replica, seen: Seen, { isLossy }: PartitionHistory): void {
+  #checkOffsets(
+    node: BrokerNode,
+    partition: ObservedReplica,
+    seen: LastReplicaState,
+    { isLossy }: PartitionHistory
+  ): void {
     const {
       log: { highWatermark, logEndOffset, logStartOffset },
       leaderEpoch,
@@ -156,7 +161,7 @@ export class Replication implements GroundTruth {
     // A follower may discard a compacted log to rebuild it. `#checkCandidate` verifies that it has left the ISR.
     const isCleared = role === 'follower' && mayBeCompacted(partition.topic) && logEndOffset === logStartOffset
     if (isCleared && node.loggedProblems.has(REBUILT)) return
-    if (logEndOffset < seen.highWatermark && !(isLossy && node.loggedProblems.has(CUT))) {
+    if (logEndOffset < seen.highWatermark && !(isLossy && node.loggedProblems.has(TRUNCATED))) {
       this.#fail(
         `${name}: the log was truncated to ${logEndOffset}, below the high watermark ${seen.highWatermark}` +
           (isLossy ? ', and did not log the data loss' : '')
@@ -179,7 +184,11 @@ export class Replication implements GroundTruth {
   }
 
   /** Called for a replica that ends below the committed high watermark. Checks that it is not in the ISR (P7). */
-  #checkCandidate(node: BrokerNode, partition: Replica, { committedHighWatermark, isLossy }: PartitionHistory): void {
+  #checkCandidate(
+    node: BrokerNode,
+    partition: ObservedReplica,
+    { committedHighWatermark, isLossy }: PartitionHistory
+  ): void {
     const committed = this.#committed(partition)
     if (committed?.isr.includes(node.id) !== true || node.disk.isFaulty || node.disk.hasLostWrites || isLossy) return
     const { topic, index, log } = partition
@@ -191,15 +200,16 @@ export class Replication implements GroundTruth {
 
   // ---- leaders --------------------------------------------------------------------------------------------
 
-  #checkLeader(node: BrokerNode, partition: Replica, seen: Seen, history: PartitionHistory): void {
+  #checkLeader(node: BrokerNode, partition: ObservedReplica, seen: LastReplicaState, history: PartitionHistory): void {
     const { leaderEpoch, image } = partition
     const name = `${partition.topic}-${partition.index}`
-    if (!history.leaders.has(leaderEpoch)) this.#leads(node, partition, history)
+    if (!history.leaders.has(leaderEpoch)) this.#recordLeader(node, partition, history)
     const leader = history.leaders.get(leaderEpoch)!.name
-    if (leader !== node.name) this.#fail(`${leader} and ${node.name} are both leader of ${name} in epoch ${leaderEpoch}`)
+    if (leader !== node.name)
+      this.#fail(`${leader} and ${node.name} are both leader of ${name} in epoch ${leaderEpoch}`)
     const committed = this.#committed(partition)
     if (seen.image !== image && committed !== undefined) {
-      // M6, M7: brokers act on committed metadata only.
+      // Brokers must act only on committed metadata (M6, M7).
       if (committed.partitionEpoch < image.partitionEpoch) {
         this.#fail(
           `${node.name} leads ${name} with partition epoch ${image.partitionEpoch}, but the committed epoch is ` +
@@ -207,7 +217,9 @@ export class Replication implements GroundTruth {
         )
       }
       if (committed.leaderEpoch === leaderEpoch && committed.leader !== node.id) {
-        this.#fail(`${node.name} leads ${name} in epoch ${leaderEpoch}, but the elected leader is broker ${committed.leader}`)
+        this.#fail(
+          `${node.name} leads ${name} in epoch ${leaderEpoch}, but the elected leader is broker ${committed.leader}`
+        )
       }
     }
     const { highWatermark, logEndOffset } = partition.log
@@ -215,7 +227,7 @@ export class Replication implements GroundTruth {
       this.#cluster.world.coverage.reached('a deposed leader is still waiting for acknowledgments')
     }
     for (const { id, ackOffset } of partition.leader?.followers.values() ?? []) {
-      if (ackOffset < 0 || (history.followed.get(id) ?? -1) >= leaderEpoch) continue
+      if (ackOffset < 0 || (history.followerEpochs.get(id) ?? -1) >= leaderEpoch) continue
       this.#fail(
         `${node.name} ${name}: counted an acknowledgment from broker ${id} in epoch ${leaderEpoch}, ` +
           'before that broker became a follower in this epoch'
@@ -223,11 +235,11 @@ export class Replication implements GroundTruth {
     }
   }
 
-  #leads(node: BrokerNode, partition: Replica, history: PartitionHistory): void {
+  #recordLeader(node: BrokerNode, partition: ObservedReplica, history: PartitionHistory): void {
     const { coverage } = this.#cluster.world
     const { topicId, index, leaderEpoch, log } = partition
     history.leaders.set(leaderEpoch, { name: node.name, startOffset: log.logEndOffset })
-    if (node.disk.hasLostWrites && log.logEndOffset < history.committedHighWatermark) this.#givesUp(partition)
+    if (node.disk.hasLostWrites && log.logEndOffset < history.committedHighWatermark) this.#markLossy(partition)
     if (log.highWatermark < log.logEndOffset) {
       coverage.reached('a new leader has records above its high watermark')
     }
@@ -240,7 +252,7 @@ export class Replication implements GroundTruth {
   }
 
   /** Marks a partition as lossy. Its leader may lack acknowledged records, which the followers will then truncate. */
-  #givesUp({ topicId, topic, index }: Pick<Replica, 'topicId' | 'topic' | 'index'>): void {
+  #markLossy({ topicId, topic, index }: Pick<ObservedReplica, 'topicId' | 'topic' | 'index'>): void {
     const history = this.#histories.of({ topicId, index })
     if (history.isLossy) return
     history.isLossy = true
@@ -248,7 +260,12 @@ export class Replication implements GroundTruth {
     this.#cluster.world.coverage.reached('a partition may lose acknowledged records')
   }
 
-  #checkHighWatermark(node: BrokerNode, partition: Replica, highWatermark: number, history: PartitionHistory): void {
+  #checkHighWatermark(
+    node: BrokerNode,
+    partition: ObservedReplica,
+    highWatermark: number,
+    history: PartitionHistory
+  ): void {
     history.visibleHighWatermark = Math.max(history.visibleHighWatermark, highWatermark)
     this.#byName.set(`${partition.topic}-${partition.index}`, history)
     const committed = this.#committed(partition)
@@ -284,9 +301,9 @@ export class Replication implements GroundTruth {
       const old = before?.topics.get(topicId)?.partitions
       if (old === undefined || old === partitions) continue
       for (const [index, { replicas, isr, leaderEpoch, leader, leaderRecovering }] of partitions.entries()) {
-        if (leaderRecovering) this.#givesUp({ topicId, topic, index })
+        if (leaderRecovering) this.#markLossy({ topicId, topic, index })
         const history = this.#histories.of({ topicId, index })
-        for (const id of old[index]?.replicas ?? []) if (!replicas.includes(id)) history.gone.add(id)
+        for (const id of old[index]?.replicas ?? []) if (!replicas.includes(id)) history.removedReplicas.add(id)
         const startOffset = history.leaders.get(leaderEpoch)?.startOffset
         if (old[index] === undefined || isr === old[index].isr || startOffset === undefined) continue
         for (const id of isr) {
@@ -306,12 +323,12 @@ export class Replication implements GroundTruth {
     return this.#cluster.brokers.find((broker) => broker.id === id)!
   }
 
-  #committed({ topicId, index }: Replica): Replica['image'] | undefined {
+  #committed({ topicId, index }: ObservedReplica): ObservedReplica['image'] | undefined {
     return this.#cluster.image?.topics.get(topicId)?.partitions[index]
   }
 
   /** Counts rare states for the coverage report. Must be called before `seen` is updated. */
-  #note({ role, leader, leaderEpoch, log }: Replica, seen: Seen, frozen: boolean): void {
+  #note({ role, leader, leaderEpoch, log }: ObservedReplica, seen: LastReplicaState, frozen: boolean): void {
     const { coverage } = this.#cluster.world
     if (role === 'leader') {
       if (frozen && !seen.frozen) coverage.reached('the ISR is too small for acks=all')
@@ -329,6 +346,6 @@ export class Replication implements GroundTruth {
   }
 }
 
-function nameOf(node: BrokerNode, { topic, index }: Replica): string {
+function nameOf(node: BrokerNode, { topic, index }: ObservedReplica): string {
   return `${node.name} ${topic}-${index}`
 }

@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import { CommittedLog } from './committed-log.ts'
-import { Reading, revivedKey, type ReadingRules, type ReadRecord } from './reading.ts'
-import { WriteHistory, type Attempt } from './write-history.ts'
+import { ReaderChecker, revivedKey, type ReaderGuarantees, type ReadRecord } from './reader-checker.ts'
+import { WriteHistory, type TransactionAttempt } from './write-history.ts'
 
 const PRODUCER = 7
 
@@ -34,8 +34,13 @@ describe('swarm checkers', () => {
     return { id, key, value, offset: log.endOffset - 1, topic: log.identity.topic, partition: 0 }
   }
 
-  function read(records: readonly ReadRecord[], rules: Partial<ReadingRules> = {}): Reading {
-    const reading = new Reading('r', logs, { isolation: 'read_committed', delivery: 'exactly-once', ...rules }, fail)
+  function read(records: readonly ReadRecord[], rules: Partial<ReaderGuarantees> = {}): ReaderChecker {
+    const reading = new ReaderChecker(
+      'r',
+      logs,
+      { isolation: 'read_committed', delivery: 'exactly-once', ...rules },
+      fail
+    )
     for (const record of records) reading.see(record)
     return reading
   }
@@ -136,7 +141,12 @@ describe('swarm checkers', () => {
       writes = new WriteHistory(logs, fail)
     })
 
-    function transact(log: CommittedLog, attempt: Attempt, marker: 'COMMIT' | 'ABORT', source?: string): void {
+    function transact(
+      log: CommittedLog,
+      attempt: TransactionAttempt,
+      marker: 'COMMIT' | 'ABORT',
+      source?: string
+    ): void {
       append(log, writes.add('w', attempt, source), { producerId: PRODUCER })
       log.appendMarker(PRODUCER, marker)
     }
@@ -164,7 +174,7 @@ describe('swarm checkers', () => {
     }
 
     it('accepts either outcome of a commit without a response, but not both', () => {
-      const attempt: Attempt = { state: 'committing' }
+      const attempt: TransactionAttempt = { state: 'committing' }
       transact(newLog('a'), attempt, 'ABORT')
       writes.check()
       expect(failures).to.deep.equal([])

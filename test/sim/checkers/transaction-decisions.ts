@@ -1,7 +1,7 @@
 // Checks the transactional batches and markers in each partition against the committed records of the coordinators.
 
 import type { TransactionState } from '../../../broker/transaction/transaction-records.ts'
-import type { ProducerBatch } from './producer-fold.ts'
+import type { ProducerBatch } from './producer-state-model.ts'
 
 const nameOf = (producerId: number, epoch: number) => `producer ${producerId} in epoch ${epoch}`
 
@@ -51,7 +51,9 @@ export class TransactionDecisions {
         if (this.#registered.has(`${name} ${log}`)) continue
         this.#fail(`T10: the batch at ${log}@${base} is in a partition not added to the transaction of ${name}`)
       } else if (this.#decided.get(name) !== kind && !this.#sharedDecisions.has(`${name} ${kind}`)) {
-        this.#fail(`T4: ${log} has marker ${kind} for ${name} at ${base}, expected ${this.#decided.get(name) ?? 'none'}`)
+        this.#fail(
+          `T4: ${log} has marker ${kind} for ${name} at ${base}, expected ${this.#decided.get(name) ?? 'none'}`
+        )
       }
     }
   }

@@ -23,10 +23,20 @@ function anomalies(text: string, final: string): readonly string[] {
 
 describe('transaction history', () => {
   for (const [title, text, final, ...expected] of [
-    ['two transactions that read each other\'s writes (G1c)', 'a+ w1 r2; b+ w2 r1', '12', 'cycle: a0 after b1 after a0'],
-    ['a cycle of three transactions', 'd+ r1; a+ w1 r3; b+ w2 r1; c? w3 r2', '123', 'cycle: a1 after c3 after b2 after a1'],
-    ['a read of the transaction\'s own uncommitted write', 'a+ w1 r1', '1', 'cycle: a0 after a0'],
-    ['a read of a value that depends on a later write of the same client', 'a+ r2; a+ w1; b+ r1 w2', '12', 'cycle: a0 after b2 after a1 after a0'],
+    ["two transactions that read each other's writes (G1c)", 'a+ w1 r2; b+ w2 r1', '12', 'cycle: a0 after b1 after a0'],
+    [
+      'a cycle of three transactions',
+      'd+ r1; a+ w1 r3; b+ w2 r1; c? w3 r2',
+      '123',
+      'cycle: a1 after c3 after b2 after a1'
+    ],
+    ["a read of the transaction's own uncommitted write", 'a+ w1 r1', '1', 'cycle: a0 after a0'],
+    [
+      'a read of a value that depends on a later write of the same client',
+      'a+ r2; a+ w1; b+ r1 w2',
+      '12',
+      'cycle: a0 after b2 after a1 after a0'
+    ],
     ['a read of an aborted write (G1a)', 'a- w1; b+ r1', '', 'aborted read: b1 read 1'],
     ['a visible aborted write', 'a- w1', '1', 'aborted write: the writes of a0 are visible'],
     ['a partially visible transaction', 'a? w1 w2', '2', 'torn: only 1 of 2 writes of a0 are visible'],

@@ -43,8 +43,9 @@ export class TransactionHistory {
     }
     for (const { name, outcome, reads, writes } of this.#all) {
       const there = writes.filter((value) => kept.has(value)).length
-      if (there > 0 && outcome === `aborted write: the writes of ${name} are visible`) found.push(`aborted write: ${name} is there`)
-      else if (there > 0 && there < writes.length) found.push(`torn: only ${there} of ${writes.length} writes of ${name} are visible`)
+      if (there > 0 && outcome === 'aborted') found.push(`aborted write: the writes of ${name} are visible`)
+      else if (there > 0 && there < writes.length)
+        found.push(`torn: only ${there} of ${writes.length} writes of ${name} are visible`)
       else if (there < writes.length && outcome === 'committed') found.push(`lost: the writes of ${name} are missing`)
       for (const value of reads) if (!kept.has(value)) found.push(`aborted read: ${name} read ${value}`)
     }

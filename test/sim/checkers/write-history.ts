@@ -4,12 +4,12 @@
 import { isCommitted, type CommittedLog, type LoggedRecord } from './committed-log.ts'
 
 /** The producer's view of a transaction. The state is `committing` from the commit request until it succeeds. */
-export interface Attempt {
+export interface TransactionAttempt {
   state: 'uncommitted' | 'committing' | 'committed'
 }
 
-interface Write {
-  readonly attempt: Attempt | undefined
+interface RecordOrigin {
+  readonly attempt: TransactionAttempt | undefined
   /** The id of the input record, if this record is a copy. */
   readonly source: string | undefined
 }
@@ -17,7 +17,7 @@ interface Write {
 export class WriteHistory {
   readonly #logs: readonly CommittedLog[]
   readonly #fail: (what: string) => void
-  readonly #writes = new Map<string, Write>()
+  readonly #writes = new Map<string, RecordOrigin>()
   acknowledgements = 0
 
   constructor(logs: readonly CommittedLog[], fail: (what: string) => void) {
@@ -30,7 +30,7 @@ export class WriteHistory {
   }
 
   /** Returns the id for a new record. */
-  add(writer: string, attempt?: Attempt, source?: string): string {
+  add(writer: string, attempt?: TransactionAttempt, source?: string): string {
     const id = `${writer}#${this.#writes.size}`
     this.#writes.set(id, { attempt, source })
     return id
@@ -50,7 +50,7 @@ export class WriteHistory {
 
   /** Checks the invariants that must hold at any time during a run. */
   check(): void {
-    const outcomes = new Map<Attempt, string>()
+    const outcomes = new Map<TransactionAttempt, string>()
     for (const log of this.#logs) {
       const ids = new Set<string>()
       for (const { id, offset, transaction } of log.records.values()) {

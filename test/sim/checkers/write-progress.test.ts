@@ -11,7 +11,8 @@ const IN_SYNC: PartitionState = { replicas: ['b1', 'b2', 'b3'], isr: ['b1', 'b2'
 function topologyWith(...faults: readonly string[]): Topology {
   return {
     controllers: ['c1', 'c2', 'c3'],
-    canTalk: (one, other) => ![one, other, `${one}|${other}`, `${other}|${one}`].some((name) => faults.includes(name))
+    canCommunicate: (one, other) =>
+      ![one, other, `${one}|${other}`, `${other}|${one}`].some((name) => faults.includes(name))
   }
 }
 

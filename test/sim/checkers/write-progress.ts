@@ -8,7 +8,7 @@ export interface Topology {
   /** The names of all controllers. */
   readonly controllers: readonly string[]
   /** Returns true if both nodes are up and connected in both directions. For a single node, true if it is up. */
-  canTalk(one: string, other: string): boolean
+  canCommunicate(one: string, other: string): boolean
 }
 
 export interface PartitionState {
@@ -70,18 +70,19 @@ export class WriteProgress {
   failed(
     write: { readonly beganMs: number; readonly endedMs: number },
     state: PartitionState,
-    promise: { readonly topology: Topology; readonly withinMs: number } | undefined
+    deadline: { readonly topology: Topology; readonly withinMs: number } | undefined
   ): void {
     this.#failingSinceMs ??= write.beganMs
     this.#hasFailedSinceHealthy = write.beganMs >= (this.#healthyAtMs ?? Infinity)
     this.#eligible ??= state.isr
     this.replicasChanged(state)
     const isr = this.#eligible.filter((broker) => !this.#deleted.has(broker))
-    const able = promise && findWritableSet({ ...state, isr }, promise.topology)
+    const able = deadline && findWritableSet({ ...state, isr }, deadline.topology)
     this.#overdueSinceMs = able && (this.#overdueSinceMs ?? write.beganMs)
-    if (promise === undefined || able === undefined || write.endedMs - this.#overdueSinceMs! <= promise.withinMs) return
+    if (deadline === undefined || able === undefined || write.endedMs - this.#overdueSinceMs! <= deadline.withinMs)
+      return
     this.#fail(
-      `L6: writes did not resume during a fault: ${this.#name} accepted none for ${promise.withinMs} ms, although ` +
+      `L6: writes did not resume during a fault: ${this.#name} accepted none for ${deadline.withinMs} ms, although ` +
         `${able.join(', ')} reach each other (ISR ${state.isr.join()}, min.insync.replicas ${state.minIsr})`
     )
   }
@@ -111,7 +112,7 @@ function findWritableSet({ isr, minIsr, replicas }: PartitionState, topology: To
   return subsets(replicas, minIsr)
     .filter((brokers) => brokers.some((broker) => isr.includes(broker)))
     .flatMap((brokers) => majorities.map((controllers) => [...controllers, ...brokers]))
-    .find((nodes) => nodes.every((one) => nodes.every((other) => topology.canTalk(one, other))))
+    .find((nodes) => nodes.every((one) => nodes.every((other) => topology.canCommunicate(one, other))))
 }
 
 function subsets(of: readonly string[], size: number): readonly (readonly string[])[] {

@@ -7,13 +7,13 @@ import { failureOf } from '../../support/failures.ts'
 import { scenario } from '../scenario.ts'
 import { Script } from '../script.ts'
 import { KafkaConnections } from './kafka-connections.ts'
-import { readReplicas, trespass } from './kafka-readers.ts'
+import { readReplicas, runDeniedClient } from './kafka-readers.ts'
 import { produceBatch } from './kafka-writers.ts'
 import { OUTSIDER } from './records.ts'
 import { drawSwarmPlan } from './swarm-plan.ts'
 import { Swarm } from './swarm.ts'
 
-interface Stage {
+interface SwarmFixture {
   readonly swarm: Swarm
   readonly weir: Weir
   /** Makes the recorder scan every node. */
@@ -23,7 +23,7 @@ interface Stage {
 }
 
 /** Runs `act` on a cluster with topic `t`, no features and no ACLs. Resolves with the violation message. */
-async function violationOf(act: (stage: Stage) => Promise<unknown>): Promise<string> {
+async function violationOf(act: (fixture: SwarmFixture) => Promise<unknown>): Promise<string> {
   const run = scenario(1, 2, async ({ cluster, weir, world }) => {
     const plan = drawSwarmPlan(1, new Script(1), 10_000)
     const swarm = new Swarm(cluster, {
@@ -41,7 +41,7 @@ async function violationOf(act: (stage: Stage) => Promise<unknown>): Promise<str
   return String(await failureOf(run))
 }
 
-function observeEveryEvent({ observe, swarm }: Stage): void {
+function observeEveryEvent({ observe, swarm }: SwarmFixture): void {
   swarm.world.onSettled = observe
 }
 
@@ -73,9 +73,9 @@ describe('inline checks of the swarm clients and the log recorder', function () 
 
   it('report a record of the denied client in a log', async () => {
     expect(
-      await violationOf((stage) => {
-        const { swarm } = stage
-        observeEveryEvent(stage)
+      await violationOf((fixture) => {
+        const { swarm } = fixture
+        observeEveryEvent(fixture)
         return produceBatch(swarm, new KafkaConnections(swarm, OUTSIDER), {
           writer: OUTSIDER,
           log: swarm.recorder.logs[0]!,
@@ -93,7 +93,7 @@ describe('inline checks of the swarm clients and the log recorder', function () 
         swarm.writes.acknowledged = () => {
           /* Skip this check, because the recorder does not see these records. */
         }
-        await Promise.race([trespass(swarm), swarm.world.sleep(10_000)])
+        await Promise.race([runDeniedClient(swarm), swarm.world.sleep(10_000)])
       })
     ).to.match(/W7: .* has accessed t-0/)
   })

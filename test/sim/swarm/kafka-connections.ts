@@ -22,7 +22,7 @@ export class KafkaConnections {
   }
 
   /** Sends a request to a broker. Rejects with `NetworkError`. */
-  async ask<Req extends Shape, Res extends Shape>(
+  async send<Req extends Shape, Res extends Shape>(
     brokerId: number,
     api: Api<Req, Res>,
     request: Sent<Req>,
@@ -31,7 +31,7 @@ export class KafkaConnections {
     const idle = this.#idle.get(brokerId)
     this.#idle.delete(brokerId)
     const client = idle ?? (await this.#connect(brokerId))
-    const response = await client.ask(api, request, this.#timeoutMs, version)
+    const response = await client.send(api, request, this.#timeoutMs, version)
     this.#idle.get(brokerId)?.close()
     this.#idle.set(brokerId, client)
     return response

@@ -4,7 +4,7 @@ import { ErrorCode } from '../../../src/base/error-code.ts'
 import { fetch, listOffsets } from '../../../src/kafka/messages/record-messages.ts'
 import type { Random } from '../../../src/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
-import type { ReadRecord, Reading } from '../checkers/reading.ts'
+import type { ReadRecord, ReaderChecker } from '../checkers/reader-checker.ts'
 import { expectOk } from '../group-coordinator-client.ts'
 import { applyFetchRules } from './fetch-rules.ts'
 import type { KafkaConnections } from './kafka-connections.ts'
@@ -17,7 +17,7 @@ const READ_COMMITTED = 1
 
 export interface FetcherOptions {
   readonly log: CommittedLog
-  readonly reading: Reading
+  readonly reading: ReaderChecker
   readonly random: Random
   /** The offset to start from. Default: the log start offset. */
   readonly offset?: number | undefined
@@ -63,7 +63,7 @@ export class KafkaFetcher {
     const from = brokerId ?? this.#preferredReplica ?? leader
     this.#preferredReplica = undefined
     const fetchOffset = (this.position ??= await this.#startOffset(leader))
-    const response = await this.#connections.ask(
+    const response = await this.#connections.send(
       from,
       fetch,
       {
@@ -113,7 +113,7 @@ export class KafkaFetcher {
 
   async #startOffset(leader: number): Promise<number> {
     const { partition: partitionIndex, topic: name } = this.#options.log.identity
-    const { topics } = await this.#connections.ask(leader, listOffsets, {
+    const { topics } = await this.#connections.send(leader, listOffsets, {
       replicaId: -1,
       isolationLevel: READ_COMMITTED,
       topics: [{ name, partitions: [{ partitionIndex, timestamp: EARLIEST }] }]

@@ -7,8 +7,8 @@ import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Random } from '../../../src/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { GroupHistory } from '../checkers/group-history.ts'
-import { revivedKey, type ReadRecord, type Reading } from '../checkers/reading.ts'
-import { CoordinatorClient, expectOk, Refused } from '../group-coordinator-client.ts'
+import { revivedKey, type ReadRecord, type ReaderChecker } from '../checkers/reader-checker.ts'
+import { CoordinatorClient, expectOk, KafkaResponseError } from '../group-coordinator-client.ts'
 import { ClassicMembership, ConsumerMembership, type Membership } from '../group-memberships.ts'
 import { KafkaConnections } from './kafka-connections.ts'
 import { KafkaFetcher } from './kafka-fetcher.ts'
@@ -19,7 +19,7 @@ import type { Swarm } from './swarm.ts'
 
 const WHOLE_READING = { isolation: 'read_committed', delivery: 'exactly-once' } as const
 const FETCHES_MAX = 30
-const GONE: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])
+const NOT_A_MEMBER: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])
 
 /** Repeatedly reads a random partition from its start, where compaction and retention take effect. */
 export function rereadPartitions(swarm: Swarm): Promise<void> {
@@ -54,7 +54,7 @@ export async function readReplicas(swarm: Swarm, connections: KafkaConnections):
 }
 
 /** Tries to read and write on any replica as a denied client, and fails the run if a request succeeds. */
-export function trespass(swarm: Swarm): Promise<void> {
+export function runDeniedClient(swarm: Swarm): Promise<void> {
   const connections = new KafkaConnections(swarm, OUTSIDER)
   return swarm.repeat(OUTSIDER, 1_500, async (random) => {
     const log = swarm.pickLog(random)
@@ -69,27 +69,27 @@ export function trespass(swarm: Swarm): Promise<void> {
       }
       swarm.fail(`W7: a client that an ACL denies has accessed ${log.name}`)
     } catch (error) {
-      if (!(error instanceof Refused) || error.code !== ErrorCode.TOPIC_AUTHORIZATION_FAILED) throw error
+      if (!(error instanceof KafkaResponseError) || error.code !== ErrorCode.TOPIC_AUTHORIZATION_FAILED) throw error
       swarm.used('ACLs', log.identity.topic)
     }
   })
 }
 
-interface Group {
+interface SwarmGroup {
   readonly groupId: 'classic' | 'consumer'
   readonly history: GroupHistory
-  readonly reading: Reading
+  readonly reading: ReaderChecker
 }
 
 /** The member's position after one fetch, and whether the fetch returned records. */
-interface Progress {
+interface FetchProgress {
   readonly log: CommittedLog
   readonly position: number
   readonly hasRead: boolean
 }
 
 /** Runs two group members that consume all topics and commit their offsets. */
-export async function runKafkaGroup(swarm: Swarm, groupId: Group['groupId']): Promise<void> {
+export async function runKafkaGroup(swarm: Swarm, groupId: SwarmGroup['groupId']): Promise<void> {
   const history = new GroupHistory((rule, what) => {
     // Assignments identify partitions by name, so the checker cannot distinguish a deleted topic from a re-created one.
     if (swarm.has('re-created topic') && (rule === 'two-owners' || rule === 'early-handover')) return
@@ -98,13 +98,13 @@ export async function runKafkaGroup(swarm: Swarm, groupId: Group['groupId']): Pr
   const reading = swarm.reading(`group ${groupId}`, { isolation: 'read_committed', delivery: 'at-least-once' })
   swarm.goals.set(groupId, () => reading.unread(swarm.topics))
   const group = { groupId, history, reading }
-  await Promise.all([1, 2].map((number) => new Member(swarm, `${groupId}${number}`, group).run()))
+  await Promise.all([1, 2].map((number) => new SwarmMember(swarm, `${groupId}${number}`, group).run()))
 }
 
-class Member {
+class SwarmMember {
   readonly #swarm: Swarm
   readonly #name: string
-  readonly #group: Group
+  readonly #group: SwarmGroup
   readonly #random: Random
   readonly #coordinator: CoordinatorClient
   readonly #connections: KafkaConnections
@@ -114,7 +114,7 @@ class Member {
   #logs: readonly CommittedLog[] = []
   #image: MetadataImage | undefined
 
-  constructor(swarm: Swarm, name: string, group: Group) {
+  constructor(swarm: Swarm, name: string, group: SwarmGroup) {
     this.#swarm = swarm
     this.#name = name
     this.#group = group
@@ -141,9 +141,9 @@ class Member {
         await this.#consume()
       } catch (error) {
         this.#swarm.note(error)
-        if (!(error instanceof Refused)) this.#coordinator.disconnect()
-        else if (GONE.has(error.code)) this.#membership.forget()
-        else this.#coordinator.lookAgainAfter(error)
+        if (!(error instanceof KafkaResponseError)) this.#coordinator.disconnect()
+        else if (NOT_A_MEMBER.has(error.code)) this.#membership.forget()
+        else this.#coordinator.disconnectIfMoved(error)
       }
       await this.#swarm.world.sleep(200)
     }
@@ -193,7 +193,7 @@ class Member {
     const fetched = history.fetching(this.#name)
     const {
       groups: [group]
-    } = await this.#coordinator.ask(offsetFetch, {
+    } = await this.#coordinator.send(offsetFetch, {
       groups: [{ groupId, memberId: null, topics: [{ topicId, partitionIndexes: [partition] }] }],
       requireStable: true
     })
@@ -201,7 +201,7 @@ class Member {
     const found = group!.topics[0]!.partitions[0]!
     expectOk(found)
     if (!log.isDeleted) fetched(new Map([[this.#offsetKey(log), found.committedOffset]]))
-    this.#swarm.plan.script.tell(`${this.#name} resumes`, `${log.name}@${found.committedOffset}`)
+    this.#swarm.plan.script.trace(`${this.#name} resumes`, `${log.name}@${found.committedOffset}`)
     return new KafkaFetcher(this.#swarm, this.#connections, {
       log,
       reading,
@@ -215,7 +215,7 @@ class Member {
     return this.#swarm.has('re-created topic') ? `${name} of ${identity.topicId}` : name
   }
 
-  async #commit(progress: readonly Progress[]): Promise<void> {
+  async #commit(progress: readonly FetchProgress[]): Promise<void> {
     if (progress.length === 0) return
     const { groupId, history } = this.#group
     const { epoch, memberId } = this.#membership
@@ -225,7 +225,7 @@ class Member {
       groupId === 'classic' ? epoch : undefined,
       new Map(progress.map(({ log, position }) => [this.#offsetKey(log), position]))
     )
-    const { topics } = await this.#coordinator.ask(offsetCommit, {
+    const { topics } = await this.#coordinator.send(offsetCommit, {
       groupId,
       generationIdOrMemberEpoch: epoch,
       memberId,

@@ -7,7 +7,7 @@ import { addPartitionsToTxn, endTxn } from '../../../src/kafka/messages/transact
 import type { Random } from '../../../src/ports.ts'
 import { buildBatch } from '../../../src/records/builder.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
-import type { Attempt } from '../checkers/write-history.ts'
+import type { TransactionAttempt } from '../checkers/write-history.ts'
 import { expectOk } from '../group-coordinator-client.ts'
 import { WALL_EPOCH_MS } from '../sim-ports.ts'
 import { KafkaConnections } from './kafka-connections.ts'
@@ -20,7 +20,7 @@ const TRANSACTION_TIMEOUT_MS = 3_000
 const TRANSACTION_KEY = 1
 const VERSIONS = { old: { produce: 9, endTxn: 3 }, new: { produce: 12, endTxn: 5 } } as const
 
-interface Producer {
+interface ProducerSession {
   readonly producerId: number
   readonly producerEpoch: number
 }
@@ -31,7 +31,7 @@ interface BatchToWrite {
   readonly log: CommittedLog
   readonly random: Random
   readonly count?: number
-  readonly transaction?: Producer & { readonly baseSequence: number; readonly attempt: Attempt }
+  readonly transaction?: ProducerSession & { readonly baseSequence: number; readonly attempt: TransactionAttempt }
   readonly version?: number
 }
 
@@ -45,7 +45,7 @@ export async function produceBatch(swarm: Swarm, connections: KafkaConnections, 
     ids.map((id) => ({ ...drawContent(id, nowMs, random), timestamp: WALL_EPOCH_MS + Math.floor(nowMs) })),
     transaction === undefined ? {} : { ...transaction, transactional: true }
   )
-  const { responses, throttleTimeMs } = await connections.ask(
+  const { responses, throttleTimeMs } = await connections.send(
     swarm.stateOf(log)?.leader ?? -1,
     produce,
     {
@@ -76,7 +76,7 @@ export class KafkaTransactions {
   /** The next sequence number in the current epoch, keyed by `topic-partition`. */
   readonly #sequences = new Map<string, number>()
   #coordinator = -1
-  #producer: Producer | undefined
+  #producer: ProducerSession | undefined
 
   constructor(swarm: Swarm, protocol: 'old' | 'new') {
     this.#swarm = swarm
@@ -93,17 +93,17 @@ export class KafkaTransactions {
     })
   }
 
-  async #initialize(random: Random): Promise<Producer> {
+  async #initialize(random: Random): Promise<ProducerSession> {
     const {
       coordinators: [found]
-    } = await this.#connections.ask(pick(random, this.#swarm.cluster.brokers).id, findCoordinator, {
+    } = await this.#connections.send(pick(random, this.#swarm.cluster.brokers).id, findCoordinator, {
       keyType: TRANSACTION_KEY,
       coordinatorKeys: [this.#id]
     })
     expectOk(found!)
     this.#coordinator = found!.nodeId
     const { producerEpoch, producerId } = await this.#untilAccepted(() =>
-      this.#connections.ask(this.#coordinator, initProducerId, {
+      this.#connections.send(this.#coordinator, initProducerId, {
         transactionalId: this.#id,
         transactionTimeoutMs: TRANSACTION_TIMEOUT_MS
       })
@@ -113,15 +113,15 @@ export class KafkaTransactions {
   }
 
   /** Runs one transaction. Resolves with the producer id and epoch for the next transaction. */
-  async #transact(producer: Producer, random: Random, step: string): Promise<Producer> {
+  async #transact(producer: ProducerSession, random: Random, step: string): Promise<ProducerSession> {
     const {
       plan: { script },
       world
     } = this.#swarm
     const logs = [...new Set([this.#swarm.pickLog(random), this.#swarm.pickLog(random)])]
-    const attempt: Attempt = { state: 'uncommitted' }
+    const attempt: TransactionAttempt = { state: 'uncommitted' }
     const ending = pick(random, ['commit', 'commit', 'commit', 'abort', 'abort early'] as const)
-    script.tell(step, `writes to ${logs.map(({ name }) => name).join()} in epoch ${producer.producerEpoch}, ${ending}`)
+    script.trace(step, `writes to ${logs.map(({ name }) => name).join()} in epoch ${producer.producerEpoch}, ${ending}`)
     if (this.#protocol === 'old') for (const log of logs) await this.#addPartition(producer, log)
     const writeAll = () => Promise.allSettled(logs.map((log) => this.#write(producer, attempt, log, random)))
     if (random.below(2) === 0) throwFirst(await writeAll())
@@ -132,7 +132,7 @@ export class KafkaTransactions {
     const committed = ending === 'commit'
     if (committed) attempt.state = 'committing'
     const next = await this.#untilAccepted(() =>
-      this.#connections.ask(
+      this.#connections.send(
         this.#coordinator,
         endTxn,
         { transactionalId: this.#id, ...producer, committed },
@@ -148,11 +148,11 @@ export class KafkaTransactions {
     return { producerId: next.producerId, producerEpoch: next.producerEpoch }
   }
 
-  async #addPartition({ producerEpoch, producerId }: Producer, { identity }: CommittedLog): Promise<void> {
+  async #addPartition({ producerEpoch, producerId }: ProducerSession, { identity }: CommittedLog): Promise<void> {
     await this.#untilAccepted(async () => {
       const {
         resultsByTopicV3AndBelow: [topic]
-      } = await this.#connections.ask(this.#coordinator, addPartitionsToTxn, {
+      } = await this.#connections.send(this.#coordinator, addPartitionsToTxn, {
         v3AndBelowTransactionalId: this.#id,
         v3AndBelowProducerId: producerId,
         v3AndBelowProducerEpoch: producerEpoch,
@@ -162,7 +162,7 @@ export class KafkaTransactions {
     })
   }
 
-  #write(producer: Producer, attempt: Attempt, log: CommittedLog, random: Random): Promise<void> {
+  #write(producer: ProducerSession, attempt: TransactionAttempt, log: CommittedLog, random: Random): Promise<void> {
     const [baseSequence, count] = [this.#sequences.get(log.name) ?? 0, 1 + random.below(2)]
     this.#sequences.set(log.name, baseSequence + count)
     return produceBatch(this.#swarm, this.#connections, {
@@ -176,11 +176,11 @@ export class KafkaTransactions {
   }
 
   /** Retries up to ten times on CONCURRENT_TRANSACTIONS, while the markers of the previous transaction are written. */
-  async #untilAccepted<T extends { readonly errorCode: number }>(ask: () => Promise<T>): Promise<T> {
-    let response = await ask()
+  async #untilAccepted<T extends { readonly errorCode: number }>(send: () => Promise<T>): Promise<T> {
+    let response = await send()
     for (let tries = 0; response.errorCode === ErrorCode.CONCURRENT_TRANSACTIONS && tries < 10; tries++) {
       await this.#swarm.world.sleep(100)
-      response = await ask()
+      response = await send()
     }
     expectOk(response)
     return response

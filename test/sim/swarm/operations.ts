@@ -15,10 +15,10 @@ const ALL_CLIENTS = { clientId: null }
 const MOVED_WITHIN_MS = 15_000
 const RETRIES_WITHIN_MS = 60_000
 
-interface Step {
+interface OperationStep {
   readonly topic: TopicPlan
   readonly random: Random
-  readonly tell: (what: string) => void
+  readonly trace: (what: string) => void
 }
 
 export class Operations {
@@ -26,7 +26,7 @@ export class Operations {
   readonly #admin: Admin
   readonly #undoCommands: (() => Promise<unknown>)[] = []
   /** The feature, mean interval in milliseconds, and implementation of each operation. */
-  readonly #operations: readonly (readonly [Feature, number, (step: Step) => Promise<void>])[] = [
+  readonly #operations: readonly (readonly [Feature, number, (step: OperationStep) => Promise<void>])[] = [
     ['trim', 4_000, (step) => this.#trim(step)],
     ['quotas', 6_000, ({ random }) => this.#setQuotas(random)],
     ['ACLs', 8_000, (step) => this.#denyBriefly(step)],
@@ -77,26 +77,28 @@ export class Operations {
             operate({
               topic: pick(random, topics),
               random,
-              tell: (what) => {
+              trace: (what) => {
                 swarm.world.note('admin', step, what)
               }
             })
           )
         )
     )
-    for (const command of this.#undoCommands) await this.#insist(command)
+    for (const command of this.#undoCommands) await this.#retryUntilSuccess(command)
     if (!swarm.has('quotas')) return
-    await this.#insist(() => this.#admin.setQuota(ALL_CLIENTS, { producer_byte_rate: null, consumer_byte_rate: null }))
+    await this.#retryUntilSuccess(() =>
+      this.#admin.setQuota(ALL_CLIENTS, { producer_byte_rate: null, consumer_byte_rate: null })
+    )
   }
 
   /** Runs `command` now and again after the faults, because a change that timed out may still take effect later. */
   #undo(command: () => Promise<unknown>): Promise<void> {
     this.#undoCommands.push(command)
-    return this.#insist(command)
+    return this.#retryUntilSuccess(command)
   }
 
   /** Retries a command that the rest of the run depends on. */
-  async #insist(command: () => Promise<unknown>): Promise<void> {
+  async #retryUntilSuccess(command: () => Promise<unknown>): Promise<void> {
     const { note, world } = this.#swarm
     let failure: unknown
     const succeeds = () =>
@@ -111,7 +113,7 @@ export class Operations {
     world.fail('liveness', `an admin command keeps failing: ${String(failure)}`)
   }
 
-  async #trim({ random, tell }: Step): Promise<void> {
+  async #trim({ random, trace }: OperationStep): Promise<void> {
     const { trimmed } = this.#swarm.recorder
     const {
       endOffset,
@@ -121,7 +123,7 @@ export class Operations {
     } = this.#swarm.pickLog(random)
     const offset = startOffset + random.below(endOffset - startOffset + 1)
     trimmed.set(name, Math.max(trimmed.get(name) ?? 0, offset))
-    tell(`${name}@${offset}`)
+    trace(`${name}@${offset}`)
     await this.#admin.trimPartition({ topic, partition }, offset)
     if (offset > startOffset) this.#swarm.used('trim', topic)
   }
@@ -133,19 +135,19 @@ export class Operations {
     })
   }
 
-  async #denyBriefly({ random, tell, topic }: Step): Promise<void> {
+  async #denyBriefly({ random, trace, topic }: OperationStep): Promise<void> {
     const acl = aclOn(topic.name, { operation: pick(random, ['READ', 'WRITE']), permission: 'DENY', host: '*' })
-    tell(`${acl.operation} ${topic.name}`)
+    trace(`${acl.operation} ${topic.name}`)
     await this.#admin.addAcls([acl]).catch(this.#swarm.note)
     await this.#swarm.world.sleep(random.below(1_500))
     await this.#undo(() => this.#admin.removeAcls(acl))
   }
 
   /** Applies extreme settings only briefly, because some, such as max.message.bytes=0, reject every record. */
-  async #setExtremeBriefly({ random, tell, topic: { configs, name } }: Step): Promise<void> {
+  async #setExtremeBriefly({ random, trace, topic: { configs, name } }: OperationStep): Promise<void> {
     const settings = Object.fromEntries([1, 2, 3].map(() => drawExtremeSetting(this.#swarm.plan.features, random)))
     const keys = Object.keys(settings)
-    tell(`${name} ${JSON.stringify(settings)}`)
+    trace(`${name} ${JSON.stringify(settings)}`)
     await this.#admin.alterConfigs({ scope: 'topic', name }, { set: settings }).then(() => {
       this.#swarm.used('extreme settings', name)
     }, this.#swarm.note)
@@ -163,25 +165,25 @@ export class Operations {
     )
   }
 
-  async #changeSettings({ random, tell, topic: { configs, name } }: Step): Promise<void> {
+  async #changeSettings({ random, trace, topic: { configs, name } }: OperationStep): Promise<void> {
     const set = drawSettings(name, this.#swarm.plan.features, random)
-    tell(`${name} ${JSON.stringify(set)}`)
+    trace(`${name} ${JSON.stringify(set)}`)
     await this.#admin.alterConfigs({ scope: 'topic', name }, { set })
     if (Object.entries(set).some(([key, value]) => value !== configs[key])) this.#swarm.used('changed settings', name)
   }
 
-  async #recreate({ random, tell, topic }: Step): Promise<void> {
-    tell(topic.name)
-    await this.#insist(() => this.#admin.deleteTopic(topic.name).catch(ignoreUnknownTopic))
+  async #recreate({ random, trace, topic }: OperationStep): Promise<void> {
+    trace(topic.name)
+    await this.#retryUntilSuccess(() => this.#admin.deleteTopic(topic.name).catch(ignoreUnknownTopic))
     await this.#swarm.world.sleep(pick(random, [0, 0, 1_000]))
     await this.#undo(() => this.#admin.createTopic({ ...topic, partitions: 1 + random.below(2), ifNotExists: true }))
     this.#swarm.used('re-created topic', topic.name)
   }
 
-  async #addPartition({ tell, topic: { name } }: Step): Promise<void> {
+  async #addPartition({ trace, topic: { name } }: OperationStep): Promise<void> {
     const total = this.#swarm.recorder.liveLogs.filter(({ identity }) => identity.topic === name).length + 1
     if (total > PARTITIONS_MAX) return
-    tell(`${name} ${total}`)
+    trace(`${name} ${total}`)
     await this.#admin.addPartitions(name, total)
     this.#swarm.used('added partitions', name)
   }
@@ -203,7 +205,10 @@ export class Operations {
     await this.#admin.electLeaders(firsts)
   }
 
-  async #move(feature: 'moved replicas' | 'moved internal replicas', { random, tell, topic }: Step): Promise<void> {
+  async #move(
+    feature: 'moved replicas' | 'moved internal replicas',
+    { random, trace, topic }: OperationStep
+  ): Promise<void> {
     const { brokers, image } = this.#swarm.cluster
     const isInternal = feature === 'moved internal replicas'
     const moves = [...image!.topics.values()]
@@ -219,7 +224,7 @@ export class Operations {
         })
       )
     if (moves.length === 0) return
-    tell(moves.map((move) => `${move.topic}-${move.partition}→${move.replicas.join()}`).join(' '))
+    trace(moves.map((move) => `${move.topic}-${move.partition}→${move.replicas.join()}`).join(' '))
     await this.#movePartitions(feature, moves)
   }
 

@@ -21,7 +21,7 @@ const OUTAGE_MS = 8_500
 /** How long a replica stays offline. This covers two compaction passes with delete.retention.ms between them. */
 const ABSENCE_MS = 7_000
 
-interface Fault {
+interface OutageFault {
   readonly kind: (typeof KINDS)[number]
   readonly node: SimNode
   /** The other endpoint of a `cutPair` fault. */
@@ -35,7 +35,7 @@ export async function runOutage(swarm: Swarm, prober: Prober, random: Random): P
   const { links } = cluster.network
   prober.topology = {
     controllers: cluster.controllers.map(({ name }) => name),
-    canTalk: (one, other) =>
+    canCommunicate: (one, other) =>
       cluster.node(one).isUp && cluster.node(other).isUp && !links.isCut(one, other) && !links.isCut(other, one)
   }
   await world.sleep(OUTAGE_MS)
@@ -62,7 +62,7 @@ export async function keepReplicaAway(swarm: Swarm, random: Random): Promise<voi
 }
 
 /** Chooses a random fault. Most faults target a partition leader or the active controller. */
-function drawFault(swarm: Swarm, random: Random): Fault {
+function drawFault(swarm: Swarm, random: Random): OutageFault {
   const { activeController, brokers, nodes } = swarm.cluster
   const running = nodes.filter(({ isUp }) => isUp)
   const leaderId = swarm.recorder.liveLogs.length === 0 ? undefined : swarm.stateOf(swarm.pickLog(random))?.leader
@@ -72,7 +72,7 @@ function drawFault(swarm: Swarm, random: Random): Fault {
 }
 
 /** Injects the fault, and returns a function that heals it. */
-function startFault({ cluster, world }: Swarm, { kind, node, peer }: Fault, random: Random): () => void {
+function startFault({ cluster, world }: Swarm, { kind, node, peer }: OutageFault, random: Random): () => void {
   const cutFrom = (others: readonly SimNode[]) => {
     const [names, way] = [others.map(({ name }) => name), pick(random, ['both', 'in', 'out'] as const)]
     world.note('nemesis', 'cut', `${node.name} | ${names.join()} ${way}`)

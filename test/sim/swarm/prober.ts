@@ -8,7 +8,7 @@ import { replicationFactor } from '../../../src/metadata/reassignment.ts'
 import type { Random } from '../../../src/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { WriteProgress, type PartitionState, type Topology } from '../checkers/write-progress.ts'
-import { Refused } from '../group-coordinator-client.ts'
+import { KafkaResponseError } from '../group-coordinator-client.ts'
 import { ProcessLifetime } from '../process-lifetime.ts'
 import { KafkaConnections } from './kafka-connections.ts'
 import { produceBatch } from './kafka-writers.ts'
@@ -94,9 +94,11 @@ export class Prober {
           swarm.note(error)
           // Drop idle connections, because a stale connection to a restarted broker would fail the next write.
           connections.closeIdle()
-          script.tell(`prober ${log.name}`, String(error))
+          script.trace(`prober ${log.name}`, String(error))
           // A log that has grown counts as progress, because over a slow link records commit after the probe times out.
-          return log.endOffset > endOffset || (error instanceof Refused && INTENDED_REJECTIONS.has(error.code))
+          return (
+            log.endOffset > endOffset || (error instanceof KafkaResponseError && INTENDED_REJECTIONS.has(error.code))
+          )
         }
       )
       const state = this.#stateOf(log)
@@ -115,7 +117,7 @@ export class Prober {
     try {
       await write()
     } catch (error) {
-      if (!(error instanceof Refused) || error.code !== ErrorCode.NOT_LEADER_OR_FOLLOWER) throw error
+      if (!(error instanceof KafkaResponseError) || error.code !== ErrorCode.NOT_LEADER_OR_FOLLOWER) throw error
       await this.#swarm.world.sleep(RETRY_BACKOFF_MS)
       await write()
     }

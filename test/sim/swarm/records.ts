@@ -3,7 +3,7 @@
 import type { ConsumedRecord } from '../../../src/client/types.ts'
 import type { Random } from '../../../src/ports.ts'
 import type { LoggedRecord } from '../checkers/committed-log.ts'
-import type { ReadRecord } from '../checkers/reading.ts'
+import type { ReadRecord } from '../checkers/reader-checker.ts'
 
 /** The name of the client that probes each partition. It never compresses its batches. */
 export const UNCOMPRESSED_WRITER = 'prober'

@@ -48,10 +48,10 @@ export async function runProcesses(
     plan: { script },
     world
   } = swarm
-  for (let life = 0; !swarm.isStopping; life++) {
-    const step = `${name} ${life}`
+  for (let incarnation = 0; !swarm.isStopping; incarnation++) {
+    const step = `${name} ${incarnation}`
     const random = script.randomFor(step)
-    const lifetime = new ProcessLifetime(`${name}.${life}`)
+    const lifetime = new ProcessLifetime(`${name}.${incarnation}`)
     const weir = await connectProcess(swarm, lifetime)
     const resources: { close(): Promise<void> }[] = [weir]
     let closing: Promise<void> | undefined
@@ -62,7 +62,7 @@ export async function runProcesses(
       'signal',
       () => {
         if (!swarm.isRunning) return
-        script.tell(step, 'closes')
+        script.trace(step, 'closes')
         void close()
       }
     )
@@ -80,12 +80,12 @@ export async function runProcesses(
         if (!swarm.isRunning || random.below(12) > 0) return
         const ms = random.below(pick(random, [300, 300, 2_000, 1.3 * SESSION_TIMEOUT_MS]))
         const isBlocking = random.below(2) === 0
-        script.tell(step, `${isBlocking ? 'blocks' : 'works'} for ${ms} ms`)
+        script.trace(step, `${isBlocking ? 'blocks' : 'works'} for ${ms} ms`)
         if (isBlocking) lifetime.pausedUntilMs = world.nowMs + ms
         await world.sleep(ms)
       }
     }).catch((error: unknown) => {
-      script.tell(step, `fails: ${String(error)}`)
+      script.trace(step, `fails: ${String(error)}`)
       swarm.note(error)
     })
     signal.cancelled = true

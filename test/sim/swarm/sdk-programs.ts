@@ -7,8 +7,8 @@ import type {
   GroupConsumerOptions,
   Transaction
 } from '../../../src/client/types.ts'
-import type { Reading } from '../checkers/reading.ts'
-import type { Attempt } from '../checkers/write-history.ts'
+import type { ReaderChecker } from '../checkers/reader-checker.ts'
+import type { TransactionAttempt } from '../checkers/write-history.ts'
 import { drawContent, readRecord } from './records.ts'
 import { runProcesses, SESSION_TIMEOUT_MS, type SdkProcess } from './sdk-process.ts'
 import { CODEC_NAMES, pick } from './swarm-plan.ts'
@@ -172,7 +172,7 @@ async function pauseBriefly(
 }
 
 /** Thrown by the program to abort a transaction. */
-class GivenUp extends Error {}
+class DeliberateAbort extends Error {}
 
 /** Runs two group members that copy each record from the first topic to the second topic exactly once. */
 export async function copyExactlyOnce(swarm: Swarm): Promise<void> {
@@ -202,15 +202,15 @@ export async function copyExactlyOnce(swarm: Swarm): Promise<void> {
         )
         const copier = { name, process, consumer, reading }
         while (!process.isClosing) {
-          const attempt: Attempt = { state: 'uncommitted' }
+          const attempt: TransactionAttempt = { state: 'uncommitted' }
           try {
             const count = await producer.transaction((transaction) => copyPolls(swarm, copier, transaction, attempt))
             attempt.state = 'committed'
-            swarm.plan.script.tell(`${name} commits`, `${count} records`)
+            swarm.plan.script.trace(`${name} commits`, `${count} records`)
             if (count > 0) swarm.used('SDK exactly-once')
           } catch (error) {
-            swarm.plan.script.tell(`${name} aborts`, String(error))
-            if (error instanceof GivenUp) continue
+            swarm.plan.script.trace(`${name} aborts`, String(error))
+            if (error instanceof DeliberateAbort) continue
             // After an error, the API allows either restarting the process or continuing with the next transaction.
             if (random.below(4) === 0) throw error
             swarm.note(error)
@@ -229,10 +229,10 @@ async function copyPolls(
     readonly name: string
     readonly process: SdkProcess
     readonly consumer: GroupConsumer
-    readonly reading: Reading
+    readonly reading: ReaderChecker
   },
   transaction: Transaction,
-  attempt: Attempt
+  attempt: TransactionAttempt
 ): Promise<number> {
   const { consumer, name, process, reading } = copier
   const { random } = process
@@ -243,7 +243,7 @@ async function copyPolls(
     for (const record of records) {
       reading.see(record)
       const id = swarm.writes.add(name, attempt, record.id)
-      swarm.plan.script.tell(`${name} copies`, `${record.id} at ${record.partition}@${record.offset} as ${id}`)
+      swarm.plan.script.trace(`${name} copies`, `${record.id} at ${record.partition}@${record.offset} as ${id}`)
       transaction.send({ topic: swarm.topics[1]!, ...drawContent(id, swarm.world.nowMs, random) }).then((delivery) => {
         swarm.writes.acknowledged(id, delivery)
       }, swarm.note)
@@ -251,7 +251,7 @@ async function copyPolls(
     count += records.length
     if (records.length > 0) await process.work()
     if (commitsEachPoll || polls === 1) transaction.commitOffsets(consumer)
-    if (swarm.isRunning && random.below(25) === 0) throw new GivenUp()
+    if (swarm.isRunning && random.below(25) === 0) throw new DeliberateAbort()
   }
   attempt.state = 'committing'
   return count

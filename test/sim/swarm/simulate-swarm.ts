@@ -6,11 +6,11 @@ import { ClusterCheckers } from '../checkers/cluster-checkers.ts'
 import { SimCluster } from '../cluster.ts'
 import { Nemesis } from '../nemesis.ts'
 import { Script } from '../script.ts'
-import { expectSoon, outOfSync, resumeAll, type Report, type SimulateOptions } from '../simulate.ts'
+import { expectSoon, findUnderReplicated, resumeAll, type SimReport, type SimulateOptions } from '../simulate.ts'
 import { Violation, World } from '../world.ts'
 import type { Feature } from './features.ts'
 import { KafkaConnections } from './kafka-connections.ts'
-import { readReplicas, rereadPartitions, runKafkaGroup, trespass } from './kafka-readers.ts'
+import { readReplicas, rereadPartitions, runKafkaGroup, runDeniedClient } from './kafka-readers.ts'
 import { KafkaTransactions } from './kafka-writers.ts'
 import { Operations } from './operations.ts'
 import { keepReplicaAway, runOutage } from './outage.ts'
@@ -19,7 +19,7 @@ import { consumeAlone, consumeInGroup, copyExactlyOnce, produceRecords } from '.
 import { CODEC_NAMES, drawSwarmPlan } from './swarm-plan.ts'
 import { Swarm } from './swarm.ts'
 
-const WHOLE_WITHIN_MS = 15_000
+const RECOVERED_WITHIN_MS = 15_000
 /** The time allowed for clients to catch up. It covers consecutive session, rebalance and transaction timeouts. */
 const CAUGHT_UP_WITHIN_MS = 40_000
 const CLOSED_WITHIN_MS = 40_000
@@ -36,11 +36,11 @@ const CLIENTS: readonly (readonly [string, Feature | undefined, (swarm: Swarm) =
   ['consumer', 'consumer group', (swarm) => runKafkaGroup(swarm, 'consumer')],
   ['members', 'SDK group', consumeInGroup],
   ['copiers', 'SDK exactly-once', copyExactlyOnce],
-  ['outsider', 'ACLs', trespass]
+  ['outsider', 'ACLs', runDeniedClient]
 ]
 
 /** Runs one swarm seed. `totalMs` defaults to 30000. */
-export async function simulateSwarm(seed: number, options: Omit<SimulateOptions, 'plan'> = {}): Promise<Report> {
+export async function simulateSwarm(seed: number, options: Omit<SimulateOptions, 'plan'> = {}): Promise<SimReport> {
   // Load the compression libraries now, because simulated code is not allowed to read files.
   for (const name of CODEC_NAMES) codecByName(name)!.compress(new Uint8Array(1))
   const world = new World(seed, { keepTrace: options.keepTrace ?? 2_000 })
@@ -94,7 +94,12 @@ async function runPhases(swarm: Swarm, nemesis: Nemesis): Promise<void> {
   world.note('swarm', 'features', [...plan.features].join(', '))
   const first = [...cluster.controllers, ...cluster.brokers.slice(0, 3)]
   for (const node of first) node.start()
-  await expectSoon(cluster, 'every node is serving', () => first.every(({ isServing }) => isServing), WHOLE_WITHIN_MS)
+  await expectSoon(
+    cluster,
+    'every node is serving',
+    () => first.every(({ isServing }) => isServing),
+    RECOVERED_WITHIN_MS
+  )
   const operations = new Operations(swarm, (await cluster.connect({ name: 'operator1', timeoutMs: 5_000 })).admin)
   await operations.setUp()
   const prober = new Prober(swarm)
@@ -114,14 +119,14 @@ async function runPhases(swarm: Swarm, nemesis: Nemesis): Promise<void> {
   if (swarm.has('absent replica')) start('absence', () => keepReplicaAway(swarm, script.randomFor('absence')))
   await nemesis.run()
   nemesis.heal()
-  await expectSoon(cluster, 'every node is serving after the faults', () => cluster.isWhole, WHOLE_WITHIN_MS)
+  await expectSoon(cluster, 'every node is serving after the faults', () => cluster.isFullyUp, RECOVERED_WITHIN_MS)
   await resumeAll(cluster)
   swarm.phase = 'draining'
   swarm.writes.check()
   await expectNo(swarm, 'all admin operations have finished', CAUGHT_UP_WITHIN_MS, () =>
     running.has('admin') ? '' : undefined
   )
-  await expectNo(swarm, 'every replica is in sync', WHOLE_WITHIN_MS, () => outOfSync(cluster))
+  await expectNo(swarm, 'every replica is in sync', RECOVERED_WITHIN_MS, () => findUnderReplicated(cluster))
   await expectNo(
     swarm,
     'every client has caught up',

@@ -4,10 +4,10 @@ import { WeirError, weirError } from '../../../src/base/error-code.ts'
 import type { PartitionImage } from '../../../src/metadata/image.ts'
 import { NetworkError, type Random } from '../../../src/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
-import { Reading, type ReadingRules } from '../checkers/reading.ts'
+import { ReaderChecker, type ReaderGuarantees } from '../checkers/reader-checker.ts'
 import { WriteHistory } from '../checkers/write-history.ts'
 import type { SimCluster } from '../cluster.ts'
-import { Refused } from '../group-coordinator-client.ts'
+import { KafkaResponseError } from '../group-coordinator-client.ts'
 import type { World } from '../world.ts'
 import type { Feature, FeatureUse } from './features.ts'
 import { LogRecorder } from './log-recorder.ts'
@@ -67,15 +67,15 @@ export class Swarm {
 
   /** Counts a cluster or network error. Any other type of error is reported as a violation. */
   readonly note = (error: unknown): void => {
-    if (!(error instanceof WeirError || error instanceof NetworkError || error instanceof Refused)) {
+    if (!(error instanceof WeirError || error instanceof NetworkError || error instanceof KafkaResponseError)) {
       return this.world.fail('client', `unexpected client error: ${String(error)}`, error)
     }
-    const name = error instanceof Refused ? error.message : error.name
+    const name = error instanceof KafkaResponseError ? error.message : error.name
     this.errors.set(name, (this.errors.get(name) ?? 0) + 1)
   }
 
-  reading(name: string, rules: ReadingRules): Reading {
-    return new Reading(name, this.recorder.logs, rules, (what) => {
+  reading(name: string, rules: ReaderGuarantees): ReaderChecker {
+    return new ReaderChecker(name, this.recorder.logs, rules, (what) => {
       this.fail(what)
     })
   }

@@ -7,7 +7,7 @@ import type { Random } from '../../src/ports.ts'
 import { TransactionHistory } from './checkers/transaction-history.ts'
 import { textOf } from './history.ts'
 import { MUTUAL_TOPIC, readMutually } from './mutual-readers.ts'
-import type { WorkloadDependencies } from './workload-needs.ts'
+import type { WorkloadDependencies } from './workload-dependencies.ts'
 import { ZombieProducer } from './zombie-producer.ts'
 
 const SOURCE = 'txsource'
@@ -26,7 +26,7 @@ const LOGS = /^(txsource|txcopy|txmutual|__consumer_offsets|__transaction_state)
 /** The value written by transactions that never commit. */
 const ABORTED = 'aborted'
 
-export class TransactionsUnderTest {
+export class TransactionWorkload {
   readonly #deps: WorkloadDependencies
   readonly #history = new TransactionHistory()
   #isReady = false
@@ -35,9 +35,9 @@ export class TransactionsUnderTest {
     this.#deps = deps
   }
 
-  #fail(promise: string, what: string): void {
+  #fail(invariant: string, what: string): void {
     const isLossy = [...(this.#deps.groundTruth()?.lossy ?? [])].some((log) => LOGS.test(log))
-    if (!isLossy) this.#deps.cluster.world.fail('transactions', `${promise}: ${what}`)
+    if (!isLossy) this.#deps.cluster.world.fail('transactions', `${invariant}: ${what}`)
   }
 
   /** Writes increasing numbers to random partitions. A number whose send failed may or may not be in the log. */
@@ -110,11 +110,11 @@ export class TransactionsUnderTest {
       plan: { script }
     } = this.#deps
     await this.#whenReady()
-    for (let life = 0; !isStopping(); life++) {
-      const random = script.randomFor(`${name} life ${life}`)
+    for (let incarnation = 0; !isStopping(); incarnation++) {
+      const random = script.randomFor(`${name} life ${incarnation}`)
       // Sometimes use a shared transactional id, so that two workers repeatedly fence each other.
       const transactionalId = random.below(4) === 0 ? 'shared' : name
-      const weir = await connect(`${name}.${life}`)
+      const weir = await connect(`${name}.${incarnation}`)
       const producer = weir.producer({
         transactionalId,
         transactionTimeoutMs: TRANSACTION_MS,
@@ -123,19 +123,20 @@ export class TransactionsUnderTest {
       const consumer = weir.consumer({ group: GROUP, topics: [SOURCE], autoCommit: false, from: 'start' })
       try {
         for (let round = 0; !isStopping() && random.below(40) > 0; round++) {
-          const step = `${name} ${life}.${round}`
+          const step = `${name} ${incarnation}.${round}`
           await this.#copy(
             producer,
             consumer,
             (what) => {
-              script.tell(step, what)
+              script.trace(step, what)
             },
             script.randomFor(step)
           )
         }
       } catch (error) {
         note(error)
-        if ((error as Error).name === 'PRODUCER_FENCED') world.coverage.reached('a producer is fenced by another instance')
+        if ((error as Error).name === 'PRODUCER_FENCED')
+          world.coverage.reached('a producer is fenced by another instance')
       }
       // Half of the time, start the next instance without waiting for this one to close.
       if (random.below(2) === 0) await weir.close()
@@ -146,7 +147,7 @@ export class TransactionsUnderTest {
   async #copy(
     producer: TransactionalProducer,
     consumer: GroupConsumer,
-    tell: (what: string) => void,
+    trace: (what: string) => void,
     random?: Random
   ): Promise<void> {
     const {
@@ -157,7 +158,7 @@ export class TransactionsUnderTest {
     if (records.length === 0) return
     const isAborted = random?.below(5) === 0
     const input = records.map(({ offset, partition, value }) => `${partition}@${offset}=${textOf(value)}`).join(', ')
-    tell(`copies ${input}`)
+    trace(`copies ${input}`)
     try {
       await producer.transaction(async (transaction) => {
         for (const { partition, value } of records) {
@@ -168,9 +169,9 @@ export class TransactionsUnderTest {
         transaction.commitOffsets(consumer)
         if (isAborted) throw new TypeError('deliberate abort')
       })
-      tell(`copied ${input}`)
+      trace(`copied ${input}`)
     } catch (error) {
-      tell(`failed with ${input}: ${String(error)}`)
+      trace(`failed with ${input}: ${String(error)}`)
       if (error instanceof TypeError) return
       world.coverage.reached('a transaction fails and its input is redelivered')
       // Continue with the next transaction unless this producer has been fenced.
@@ -228,30 +229,30 @@ export class TransactionsUnderTest {
     } = this.#deps
     const producer = weir.producer({ transactionalId: 'last', transactionTimeoutMs: TRANSACTION_MS })
     const consumer = weir.consumer({ group: GROUP, topics: [SOURCE], autoCommit: false, from: 'start' })
-    const wanted = await this.#readAll(weir, SOURCE)
+    const expected = await this.#readAll(weir, SOURCE)
     const deadlineMs = world.nowMs + COPIED_WITHIN_MS
     for (;;) {
       const copy = await this.#readAll(weir, COPY)
       this.#checkNothingTwice(copy)
-      const wrong = wanted.findIndex((values, partition) => values.join() !== copy[partition]!.join())
+      const wrong = expected.findIndex((values, partition) => values.join() !== copy[partition]!.join())
       if (wrong < 0) break
       if (world.nowMs > deadlineMs) {
         this.#fail(
           'exactly once',
-          `${COPY}-${wrong} has [${copy[wrong]!.join(', ')}], expected [${wanted[wrong]!.join(', ')}]`
+          `${COPY}-${wrong} has [${copy[wrong]!.join(', ')}], expected [${expected[wrong]!.join(', ')}]`
         )
         break
       }
       await this.#copy(producer, consumer, (what) => {
-        script.tell('last', what)
+        script.trace('last', what)
       })
     }
-    await this.#checkTimeLimit(weir)
+    await this.#checkTimeout(weir)
     await this.#checkHistory(weir)
     await weir.close()
   }
 
-  async #checkTimeLimit(weir: Weir): Promise<void> {
+  async #checkTimeout(weir: Weir): Promise<void> {
     const {
       cluster: { world },
       note

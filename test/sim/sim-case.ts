@@ -2,7 +2,7 @@
 
 import { stepsText } from './script.ts'
 
-export interface Case {
+export interface SimCase {
   readonly simulator: 'cluster' | 'swarm'
   readonly seed: number
   /** The approximate duration in virtual milliseconds, or undefined for the default. */
@@ -13,7 +13,7 @@ export interface Case {
   readonly steps: readonly string[] | undefined
 }
 
-export function caseText({ simulator, seed, ms, mutant, steps }: Case): string {
+export function caseText({ simulator, seed, ms, mutant, steps }: SimCase): string {
   return [
     ...(simulator === 'swarm' ? ['SWARM=1'] : []),
     `SEED=${seed}`,

@@ -5,7 +5,7 @@ import type { ProcessLifetime } from './process-lifetime.ts'
 
 const CONNECT_TIMEOUT_MS = 20_000
 
-export interface Searcher {
+export interface ConnectAttempt {
   readonly host: string
   readonly lifetime: ProcessLifetime
   readonly address: string
@@ -14,18 +14,22 @@ export interface Searcher {
 }
 
 /** Calls `done` with the listener on the address, or with an error message if connecting fails. */
-export function reach(network: CallNetwork, searcher: Searcher, done: (found: Service | string) => void): void {
-  sendSyn(network, searcher, done, { deadlineMs: network.world.nowMs + CONNECT_TIMEOUT_MS, retryMs: 1_000 })
+export function findListener(
+  network: CallNetwork,
+  attempt: ConnectAttempt,
+  done: (found: Service | string) => void
+): void {
+  sendSyn(network, attempt, done, { deadlineMs: network.world.nowMs + CONNECT_TIMEOUT_MS, retryMs: 1_000 })
 }
 
 /** Sends a SYN, and retransmits it with exponential backoff, starting at `retryMs`, if there is no response. */
 function sendSyn(
   network: CallNetwork,
-  searcher: Searcher,
+  attempt: ConnectAttempt,
   done: (found: Service | string) => void,
   { deadlineMs, retryMs }: { readonly deadlineMs: number; readonly retryMs: number }
 ): void {
-  const { address, host, lifetime } = searcher
+  const { address, host, lifetime } = attempt
   const { world, links } = network
   const to = network.hostOf(address)
   const roundTripMs = links.latency(host, to) + links.latency(to, host)
@@ -34,11 +38,11 @@ function sendSyn(
     lifetime,
     'connect',
     () => {
-      if (!searcher.isWaiting()) return
+      if (!attempt.isWaiting()) return
       if (world.nowMs > deadlineMs) return done(`timed out connecting to ${address}`)
       if (network.isOff(to) || links.isCut(host, to) || links.isCut(to, host)) {
         world.after(retryMs, lifetime, 'syn', () => {
-          sendSyn(network, searcher, done, { deadlineMs, retryMs: Math.min(2 * retryMs, 4_000) })
+          sendSyn(network, attempt, done, { deadlineMs, retryMs: Math.min(2 * retryMs, 4_000) })
         })
         return
       }

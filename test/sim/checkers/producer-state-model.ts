@@ -13,7 +13,7 @@ export interface ProducerBatch {
   readonly kind: 'idempotent' | 'transactional' | 'COMMIT' | 'ABORT'
 }
 
-export type ProducerKnowledge = Pick<PartitionLog, 'highWatermark' | 'lastStableOffset'> & {
+export type BrokerProducerState = Pick<PartitionLog, 'highWatermark' | 'lastStableOffset'> & {
   readonly aborted: Pick<PartitionLog['aborted'], 'within'>
   readonly activeProducers: readonly Pick<
     PartitionLog['activeProducers'][number],
@@ -22,29 +22,29 @@ export type ProducerKnowledge = Pick<PartitionLog, 'highWatermark' | 'lastStable
 }
 
 /** The offset range of one transaction. `marker` is Infinity while the transaction is open. */
-interface Span {
+interface TransactionSpan {
   readonly producerId: number
   readonly first: number
   marker: number
   isAborted: boolean
 }
-interface Producer {
+interface ExpectedProducerState {
   epoch: number
   lastSequence: number
-  open: Span | undefined
+  open: TransactionSpan | undefined
 }
 
-export class ProducerFold {
+export class ProducerStateModel {
   readonly #fail: (what: string) => void
-  readonly #producers = new Map<number, Producer>()
+  readonly #producers = new Map<number, ExpectedProducerState>()
   /** All transactions, ordered by first offset. */
-  readonly #spans: Span[] = []
+  readonly #spans: TransactionSpan[] = []
 
   constructor(fail: (what: string) => void) {
     this.#fail = fail
   }
 
-  take({ base, epoch, kind, next, producerId, sequence }: ProducerBatch): void {
+  add({ base, epoch, kind, next, producerId, sequence }: ProducerBatch): void {
     const fail = (rule: string, what: string) => {
       this.#fail(`${rule}: producer ${producerId} at offset ${base} ${what}`)
     }
@@ -74,7 +74,7 @@ export class ProducerFold {
   }
 
   /** Compares the derived state with the broker's state. Call it only after all batches of the log have been added. */
-  compare(log: ProducerKnowledge): void {
+  compare(log: BrokerProducerState): void {
     const active = new Map(log.activeProducers.map((one) => [one.producerId, one]))
     if (active.size > this.#producers.size) this.#fail('I4: the broker has state for producers that are not in the log')
     for (const [id, { epoch, lastSequence, open }] of this.#producers) {

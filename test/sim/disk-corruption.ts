@@ -9,7 +9,7 @@ import type { SimNode } from './sim-node.ts'
 
 const BASE_OFFSET_BYTES = 8
 
-interface Place {
+interface ReplicaId {
   readonly topic: string
   readonly index: number
 }
@@ -20,7 +20,7 @@ interface StoredBatch {
   readonly last: number
 }
 
-function logFiles({ dir, disk }: SimNode, { index, topic }: Place): readonly SimFile[] {
+function logFiles({ dir, disk }: SimNode, { index, topic }: ReplicaId): readonly SimFile[] {
   const logDir = `${dir}/${topic}-${index}`
   return disk
     .names(logDir)
@@ -40,7 +40,7 @@ function batchesOf(file: SimFile, endOffset: number): readonly StoredBatch[] {
   return batches
 }
 
-function recoveryPoint({ dir, disk }: SimNode, { index, topic }: Place): number {
+function recoveryPoint({ dir, disk }: SimNode, { index, topic }: ReplicaId): number {
   const checkpoint = disk.peek(`${dir}/recovery-point-offset-checkpoint`)
   const offsets = checkpoint === undefined ? undefined : decodeOffsets(Buffer.from(checkpoint.copy()).toString())
   const entries = offsets?.ok === true ? offsets.value : []
@@ -48,10 +48,10 @@ function recoveryPoint({ dir, disk }: SimNode, { index, topic }: Place): number 
 }
 
 /** Truncates the last segment of a stopped broker at a random durable batch. Returns false if it has none. */
-export function loseWrites(node: SimNode, place: Place, random: Random): boolean {
-  const batches = logFiles(node, place)
+export function loseWrites(node: SimNode, target: ReplicaId, random: Random): boolean {
+  const batches = logFiles(node, target)
     .slice(-1)
-    .flatMap((file) => batchesOf(file, recoveryPoint(node, place)))
+    .flatMap((file) => batchesOf(file, recoveryPoint(node, target)))
   if (batches.length === 0) return false
   const { at, file } = batches[random.below(batches.length)]!
   file.truncate(at)
@@ -66,13 +66,13 @@ export function loseWrites(node: SimNode, place: Place, random: Random): boolean
  */
 export function flipBit(
   node: SimNode,
-  place: Place,
+  target: ReplicaId,
   { endOffset, hasGaps }: { endOffset: number; hasGaps: boolean },
   random: Random
 ): boolean {
-  const end = Math.min(endOffset, recoveryPoint(node, place))
+  const end = Math.min(endOffset, recoveryPoint(node, target))
   // Exclude the last batch. Recovery could truncate it, and the checkers would then be unable to read the file.
-  const batches = logFiles(node, place)
+  const batches = logFiles(node, target)
     .flatMap((file) => batchesOf(file, end))
     .slice(0, -1)
   if (batches.length === 0) return false
@@ -84,7 +84,7 @@ export function flipBit(
 }
 
 /** Describes a replica on this broker with a flipped bit above its log start offset, or returns undefined. */
-export function unrepaired(node: SimNode): string | undefined {
+export function findUnrepaired(node: SimNode): string | undefined {
   for (const replica of node.broker?.replicas.partitions() ?? []) {
     const { logEndOffset, logStartOffset } = replica.log
     const rotten = logFiles(node, replica)

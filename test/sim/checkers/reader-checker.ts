@@ -7,22 +7,22 @@ export interface ReadRecord extends Pick<LoggedRecord, 'offset' | 'id' | 'key' |
   readonly partition: number
 }
 
-export interface ReadingRules {
+export interface ReaderGuarantees {
   readonly isolation: 'read_committed' | 'read_uncommitted'
   readonly delivery: 'exactly-once' | 'at-least-once' | 'at-most-once'
 }
 
 /** Expects the reader to start at the beginning of every partition, including partitions created later. */
-export class Reading {
+export class ReaderChecker {
   readonly #name: string
   readonly #logs: readonly CommittedLog[]
-  readonly #rules: ReadingRules
+  readonly #rules: ReaderGuarantees
   readonly #fail: (what: string) => void
   readonly #positions = new Map<CommittedLog, number>()
   readonly #delivered = new Set<LoggedRecord>()
 
   /** `logs` is a live array to which the caller adds new partitions. */
-  constructor(name: string, logs: readonly CommittedLog[], rules: ReadingRules, fail: (what: string) => void) {
+  constructor(name: string, logs: readonly CommittedLog[], rules: ReaderGuarantees, fail: (what: string) => void) {
     this.#name = name
     this.#logs = logs
     this.#rules = rules
@@ -38,7 +38,8 @@ export class Reading {
     })
     if (candidates.length === 0) {
       return this.#fail(
-        `W3: ${this.#name} received a record that was never replicated: ${id} at ${topic}-${partition}@` + String(offset)
+        `W3: ${this.#name} received a record that was never replicated: ${id} at ${topic}-${partition}@` +
+          String(offset)
       )
     }
     const problems = candidates.map((log) => this.#take(log, log.records.get(offset)!, candidates.length > 1))

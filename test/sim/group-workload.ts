@@ -7,7 +7,7 @@ import { GroupMember, type GroupDependencies } from './group-member.ts'
 import type { GroundTruth } from './history.ts'
 import type { Plan } from './plan.ts'
 
-export class GroupUnderTest {
+export class GroupWorkload {
   groundTruth: GroundTruth | undefined
   readonly members: readonly GroupMember[]
   readonly #deps: GroupDependencies
@@ -33,12 +33,13 @@ export class GroupUnderTest {
   }
 
   /** Returns undefined if each partition has exactly one owner that has committed since `sinceMs`, or else a reason. */
-  troubleSince(sinceMs: number): string | undefined {
+  problemSince(sinceMs: number): string | undefined {
     const running = this.members.filter(({ servedAtMs }) => servedAtMs !== undefined)
     if (running.length === 0) return undefined
     const served = running.flatMap(({ owned, servedAtMs }) => (servedAtMs! > sinceMs ? owned : []))
-    const wanted = this.#deps.partitions.map(({ partition, topic }) => `${topic}-${partition}`)
-    if (served.toSorted().join() === wanted.toSorted().join()) return undefined
-    return `partitions with recent commits: ${served.join(', ') || 'none'} (${running.map(({ detail }) => detail).join('; ')})`
+    const expected = this.#deps.partitions.map(({ partition, topic }) => `${topic}-${partition}`)
+    if (served.toSorted().join() === expected.toSorted().join()) return undefined
+    const members = running.map(({ detail }) => detail).join('; ')
+    return `partitions with recent commits: ${served.join(', ') || 'none'} (${members})`
   }
 }
