@@ -1,7 +1,7 @@
 // Converts between Raft messages and their wire format. A snapshot is sent as ordered chunks on a single stream.
 
 import type { RaftMessage, RaftSnapshotChunk } from '../src/rpc/messages.ts'
-import { isMessageKind, type Message, type MessageFields, type MessageKind, type Snapshot } from './raft/types.ts'
+import { isMessageKind, type Message, type RaftMessageFields, type MessageKind, type Snapshot } from './raft/types.ts'
 
 const CHUNK_BYTES = 256 * 1024
 const SNAPSHOT_BYTES_MAX = 1024 * 1024 * 1024
@@ -29,7 +29,7 @@ export function encodeMessage(message: Message): RaftMessage[] {
   return encoded
 }
 
-function encodeFields(kind: MessageKind, message: MessageFields, snapshot: RaftSnapshotChunk | null): RaftMessage {
+function encodeFields(kind: MessageKind, message: RaftMessageFields, snapshot: RaftSnapshotChunk | null): RaftMessage {
   const { from, to, term, index, logTerm, commit, reject, rejectHint, hintTerm, context, entries } = message
   return {
     kind: kind === 'bootstrap-probe' ? BOOTSTRAP_PROBE : kind,

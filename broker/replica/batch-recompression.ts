@@ -5,13 +5,17 @@ import { SerialQueue } from '../../src/base/async.ts'
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { TopicConfig } from '../../src/config/keys.ts'
 import { codecOf } from '../../src/records/batch.ts'
-import { codecByName, type Codec } from '../../src/records/compression.ts'
+import { codecByName, type CompressionCodec } from '../../src/records/compression.ts'
 
 /** The maximum number of batches per partition that may wait for recompression. */
 export const RECOMPRESSION_QUEUE_MAX = 100
 
 /** Resolves with a batch that has the same records, compressed with `codec`. */
-export type RecompressBatch = (batch: Uint8Array, codec: Codec['name'], level?: number) => Promise<Uint8Array>
+export type RecompressBatch = (
+  batch: Uint8Array,
+  codec: CompressionCodec['name'],
+  level?: number
+) => Promise<Uint8Array>
 
 export class BatchRecompression {
   readonly #recompress: RecompressBatch
@@ -76,7 +80,7 @@ export function compressionLevel(config: TopicConfig): number | undefined {
 }
 
 /** Returns the codec to recompress with, or undefined if the batch can be stored unchanged. */
-function codecFor(batch: Uint8Array, type: TopicConfig['compression.type']): Codec['name'] | undefined {
+function codecFor(batch: Uint8Array, type: TopicConfig['compression.type']): CompressionCodec['name'] | undefined {
   if (type === 'producer') return undefined
   const name = type === 'uncompressed' ? 'none' : type
   return codecByName(name)?.id === codecOf(batch) ? undefined : name

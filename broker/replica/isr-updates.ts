@@ -36,7 +36,7 @@ export interface IsrUpdatesDependencies {
   brokerEpochOf(brokerId: number): number
 }
 
-interface IsrProposal {
+interface PendingIsrChange {
   readonly partition: Partition
   readonly isr: readonly number[]
   readonly leaderEpoch: number
@@ -45,7 +45,7 @@ interface IsrProposal {
 
 export class IsrUpdates {
   readonly #deps: IsrUpdatesDependencies
-  readonly #waiting = new Map<Partition, IsrProposal>()
+  readonly #waiting = new Map<Partition, PendingIsrChange>()
   #sending = false
   #closed = false
 
@@ -74,7 +74,7 @@ export class IsrUpdates {
 
   async #send(): Promise<void> {
     while (this.#waiting.size > 0 && !this.#closed) {
-      const batch: IsrProposal[] = []
+      const batch: PendingIsrChange[] = []
       for (const [partition, proposal] of this.#waiting) {
         this.#waiting.delete(partition)
         if (isCurrent(proposal) && batch.push(proposal) === BATCH_MAX) break
@@ -94,7 +94,7 @@ export class IsrUpdates {
    * Sends a batch and returns the proposals to retry. The controller may have accepted them, so they still count toward
    * the maximal ISR.
    */
-  async #request(batch: readonly IsrProposal[]): Promise<readonly IsrProposal[]> {
+  async #request(batch: readonly PendingIsrChange[]): Promise<readonly PendingIsrChange[]> {
     try {
       const response = await this.#deps.link.call(
         methods.brokerLink.alterPartitions,
@@ -115,7 +115,7 @@ export class IsrUpdates {
   }
 
   /** Handles the result of one proposal. Returns true if the proposal must be retried. */
-  #handleResult(proposal: IsrProposal, result: AlterPartitionResult | undefined): boolean {
+  #handleResult(proposal: PendingIsrChange, result: AlterPartitionResult | undefined): boolean {
     if (!isCurrent(proposal)) return false
     const code = result?.status?.code ?? 0
     if (result !== undefined && code === 0) {
@@ -142,7 +142,7 @@ export class IsrUpdates {
     return !WAIT_FOR_METADATA.has(code)
   }
 
-  #toWire(proposal: IsrProposal): AlterPartition {
+  #toWire(proposal: PendingIsrChange): AlterPartition {
     return {
       topicId: proposal.partition.topicId,
       partition: proposal.partition.index,
@@ -167,7 +167,7 @@ export class IsrUpdates {
 }
 
 /** Returns false if the partition has changed since the proposal was made, in which case its result is ignored. */
-function isCurrent(proposal: IsrProposal): boolean {
+function isCurrent(proposal: PendingIsrChange): boolean {
   const { partition } = proposal
   return (
     partition.leader?.proposedIsr === proposal.isr &&

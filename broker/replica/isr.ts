@@ -4,7 +4,7 @@
 // watermark does not advance while the ISR is smaller than min.insync.replicas).
 
 /** The state that a leader keeps for one follower during its leader epoch. End offsets are exclusive. */
-export interface FollowerState {
+export interface FollowerSyncState {
   readonly id: number
   /** The follower has all records before this offset. They are on its disk, unless flush.mode=replicated. */
   ackOffset: number
@@ -29,7 +29,7 @@ export interface FollowerState {
  * Pass the current time as `caughtUpMs` for an ISR member, which gives it a full replica.lag.time.max.ms to subscribe.
  * Pass 0 for other followers.
  */
-export function newFollower(id: number, caughtUpMs: number): FollowerState {
+export function newFollower(id: number, caughtUpMs: number): FollowerSyncState {
   return {
     id,
     ackOffset: -1,
@@ -49,7 +49,7 @@ export function newFollower(id: number, caughtUpMs: number): FollowerState {
  * behind would never count as caught up.
  */
 export function recordAck(
-  follower: FollowerState,
+  follower: FollowerSyncState,
   ack: {
     readonly offset: number
     readonly logStartOffset: number
@@ -79,7 +79,7 @@ export function highWatermark(from: {
   readonly isr: readonly number[]
   readonly additions: readonly number[]
   readonly minIsr: number
-  readonly followers: ReadonlyMap<number, FollowerState>
+  readonly followers: ReadonlyMap<number, FollowerSyncState>
 }): number | undefined {
   if (from.isr.length < from.minIsr) return undefined
   let least = from.ownEnd
@@ -103,7 +103,7 @@ export function lowWatermark(from: {
   readonly ownStart: number
   /** The maximal ISR. It may contain duplicates. */
   readonly members: readonly number[]
-  readonly followers: ReadonlyMap<number, FollowerState>
+  readonly followers: ReadonlyMap<number, FollowerSyncState>
 }): number {
   const others = from.members.filter((id) => id !== from.leaderId)
   return Math.min(from.ownStart, ...others.map((id) => from.followers.get(id)?.logStartOffset ?? -1))
@@ -121,7 +121,7 @@ export function findOutOfSync(from: {
   readonly leaderId: number
   readonly leaderEnd: number
   readonly isr: readonly number[]
-  readonly followers: ReadonlyMap<number, FollowerState>
+  readonly followers: ReadonlyMap<number, FollowerSyncState>
   readonly nowMs: number
   readonly lagMaxMs: number
   readonly minIsr: number
@@ -147,7 +147,7 @@ export function findOutOfSync(from: {
  * so having reached it does not prove that the follower is alive.
  */
 export function canJoinIsr(
-  follower: FollowerState,
+  follower: FollowerSyncState,
   from: {
     readonly highWatermark: number
     readonly epochStartOffset: number
@@ -183,7 +183,7 @@ const WAIT_DELAY_FRACTION = 1 / 20
  * is at most one wait per `lagMaxMs`.
  */
 export function isAwaited(
-  follower: FollowerState,
+  follower: FollowerSyncState,
   { lagMaxMs, nowMs }: { readonly nowMs: number; readonly lagMaxMs: number }
 ): boolean {
   if (nowMs - follower.lastCaughtUpMs > lagMaxMs * CLOSE_FRACTION) {

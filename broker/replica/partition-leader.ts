@@ -13,7 +13,7 @@ import {
   newFollower,
   findOutOfSync,
   recordAck,
-  type FollowerState
+  type FollowerSyncState
 } from './isr.ts'
 import { Purgatory, type WaiterLimit, type Wake } from './purgatory.ts'
 import type { Watchers } from './watchers.ts'
@@ -65,7 +65,7 @@ export class PartitionLeader {
   readonly #deps: PartitionLeaderDependencies
   /** Sends an ISR proposal. The result arrives through `imageChanged` or `onIsrRejected`. */
   readonly #proposeIsr: (isr: readonly number[]) => void
-  readonly #followers = new Map<number, FollowerState>()
+  readonly #followers = new Map<number, FollowerSyncState>()
   /** The requests that are waiting for the high watermark. */
   readonly #produces: Purgatory
   /** The requests that are waiting for all in-sync replicas to delete old records. */
@@ -90,7 +90,7 @@ export class PartitionLeader {
     }
   }
 
-  get followers(): ReadonlyMap<number, FollowerState> {
+  get followers(): ReadonlyMap<number, FollowerSyncState> {
     return this.#followers
   }
   /** The ISR that was proposed to the controller and has not been accepted or rejected yet. */

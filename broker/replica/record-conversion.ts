@@ -2,7 +2,7 @@
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import { BatchBuilder, buildBatch, type BatchOptions, type NewRecord } from '../../src/records/builder.ts'
-import { codecByName, type Codec } from '../../src/records/compression.ts'
+import { codecByName, type CompressionCodec } from '../../src/records/compression.ts'
 import type { WireRecord } from '../../src/rpc/messages.ts'
 import { compressionFault, type RecompressBatch } from './batch-recompression.ts'
 
@@ -71,7 +71,7 @@ export async function batchFromManyRecords(
   return recompress(uncompressed, codec.name).catch((error: unknown) => ({ ...compressionFault(error), uncompressed }))
 }
 
-function checkedCodec({ compression, records }: RecordsToConvert): Codec | Fault {
+function checkedCodec({ compression, records }: RecordsToConvert): CompressionCodec | Fault {
   if (records.length === 0) return fault('INVALID_RECORD', 'the record list is empty', 'send at least one record')
   const codec = codecByName(compression === '' ? 'none' : compression)
   if (codec === undefined) {

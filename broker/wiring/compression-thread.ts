@@ -1,13 +1,13 @@
 // Recompresses batches in a worker thread, which is started on first use.
 
 import { WorkerClient, serveThread } from '../../src/os/thread.ts'
-import { codecByName, type Codec } from '../../src/records/compression.ts'
+import { codecByName, type CompressionCodec } from '../../src/records/compression.ts'
 import { recompressBatch } from '../../src/records/recompress.ts'
 import type { RecompressBatch } from '../replica/batch-recompression.ts'
 
 interface RecompressRequest {
   readonly batch: Uint8Array
-  readonly codec: Codec['name']
+  readonly codec: CompressionCodec['name']
   readonly level: number | undefined
 }
 

@@ -8,7 +8,7 @@ import {
   type ConfirmedRead,
   type InitialVoter,
   type Message,
-  type MessageFields,
+  type RaftMessageFields,
   type PlainMessage,
   type RaftRole,
   type VoterState
@@ -122,7 +122,7 @@ export function send(
   state: RaftState,
   kind: PlainMessage['kind'],
   to: number,
-  fields: Partial<MessageFields> = {}
+  fields: Partial<RaftMessageFields> = {}
 ): void {
   const immediate = kind === 'append' || kind === 'heartbeat'
   const queue = immediate ? state.immediate : state.outbox
@@ -134,7 +134,7 @@ export function replyToLeader(
   state: RaftState,
   kind: 'append-reply' | 'heartbeat-reply' | 'snapshot-reply',
   to: number,
-  fields: Partial<MessageFields>
+  fields: Partial<RaftMessageFields>
 ): void {
   const { storeId, canVote } = state.voterState
   send(state, kind, to, { storeId, nonVoting: !canVote, ...fields })

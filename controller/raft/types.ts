@@ -64,7 +64,7 @@ export const MESSAGE_KINDS = [
 export type MessageKind = (typeof MESSAGE_KINDS)[number]
 
 /** The fields of every message. Unused fields are 0, false or empty, so that all messages have the same shape. */
-export interface MessageFields {
+export interface RaftMessageFields {
   readonly from: number
   readonly to: number
   /** The sender's term. In a pre-vote and in the reply that grants it, the term in which the election would be held. */
@@ -109,13 +109,13 @@ export interface MessageFields {
 }
 
 /** A message of any kind except `snapshot`. */
-export interface PlainMessage extends MessageFields {
+export interface PlainMessage extends RaftMessageFields {
   readonly kind: Exclude<MessageKind, 'snapshot'>
   readonly snapshot: undefined
 }
 
 /** A message that carries an entire snapshot. The transport splits the snapshot into chunks. */
-export interface SnapshotMessage extends MessageFields {
+export interface SnapshotMessage extends RaftMessageFields {
   readonly kind: 'snapshot'
   readonly snapshot: Snapshot
 }
@@ -206,7 +206,7 @@ export function plainMessage(
   from: number,
   to: number,
   term: number,
-  fields: Partial<MessageFields> = {}
+  fields: Partial<RaftMessageFields> = {}
 ): PlainMessage {
   return {
     kind,

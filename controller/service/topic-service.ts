@@ -51,7 +51,7 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
       : fault('THROTTLING_QUOTA_EXCEEDED', `user ${principal.name} has exceeded the ${MUTATIONS} quota`, 'retry later'))
   const awaitBrokers = () => waitForBrokers(deps)
   /** Charges the mutation quota for the partitions that were added or deleted since `before`. */
-  const chargeChanges = (principal: Principal, before: MetadataImage, results: readonly TopicResult[]) => {
+  const chargeChanges = (principal: Principal, before: MetadataImage, results: readonly WireTopicResult[]) => {
     const countIn = (image: MetadataImage, name: string) => topicByName(image, name)?.partitions.length ?? 0
     for (const { fault: error, name } of results) {
       if (error !== undefined) continue
@@ -203,12 +203,12 @@ function addPartitions(
   )
 }
 
-interface TopicResult {
+interface WireTopicResult {
   readonly name: string
   readonly fault: Fault | undefined
 }
 
-function topicStatus({ name, fault: error }: TopicResult) {
+function topicStatus({ name, fault: error }: WireTopicResult) {
   return { name, status: statusOf(error) }
 }
 

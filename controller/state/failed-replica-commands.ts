@@ -13,10 +13,10 @@ export interface FailReplicas {
   readonly kind: 'failReplicas'
   readonly brokerId: number
   readonly brokerEpoch: number
-  readonly replicas: readonly FailedReplica[]
+  readonly replicas: readonly ReplicaFailureReport[]
 }
 
-interface FailedReplica {
+interface ReplicaFailureReport {
   readonly topicId: string
   readonly partition: number
   /** True if the replica's files were deleted, so it will come back empty. */

@@ -2,7 +2,7 @@
 
 import { assert } from '../../src/base/assert.ts'
 
-export class LogSummary {
+export class RaftLogSummary {
   #firstIndex: number
   readonly #terms: number[] = []
   readonly #sizes: number[] = []

@@ -10,7 +10,7 @@ import { isDiskFullError } from './full-volume.ts'
 import { identityPathIn, writeIdentity, type ControllerIdentity } from './directory-identity.ts'
 import { guardRecordOf, type LoadedStore } from './load-store.ts'
 import { STATE_KEY, encodeEntry, encodeState, entryKey, type StoreState } from './log-codec.ts'
-import { LogSummary } from './log-summary.ts'
+import { RaftLogSummary } from './log-summary.ts'
 import { openStore, type OpenedStore, type RaftStoreOptions, type StoreComponents } from './open-store.ts'
 
 /** The maximum data size of one entry, and of all entries in one LevelDB batch. */
@@ -35,7 +35,7 @@ export class RaftStore {
   readonly #disk: Disk
   readonly #dir: string
   readonly #parts: StoreComponents
-  readonly #log: LogSummary
+  readonly #log: RaftLogSummary
   readonly #writes = new SerialQueue()
   /** Runs one compaction at a time, concurrently with `#writes`. */
   readonly #compactions = new SerialQueue()
@@ -53,7 +53,7 @@ export class RaftStore {
     this.#dir = dir
     this.#parts = opened.parts
     this.#state = opened.state
-    this.#log = new LogSummary(opened.state.firstIndex)
+    this.#log = new RaftLogSummary(opened.state.firstIndex)
     for (const entry of opened.loaded.entries) this.#log.append(entry)
   }
 

@@ -3,7 +3,7 @@
 
 import { assert } from '../base/assert.ts'
 import type { ConsumedRecord, Delivery } from '../client/types.ts'
-import { ReadBack, type ViolationCounts, type RecordLocation, type SentRecord } from './read-back.ts'
+import { ReadBack, type ViolationCounts, type AcknowledgedLocation, type SentRecord } from './read-back.ts'
 import { GapTracker } from './gap-tracker.ts'
 
 /** The number of distinct keys. Records with the same key must stay in order. */
@@ -16,7 +16,7 @@ export interface LedgerVerdict extends ViolationCounts {
 }
 
 interface LedgerRecord extends SentRecord {
-  location: RecordLocation | undefined
+  location: AcknowledgedLocation | undefined
 }
 
 export class Ledger {

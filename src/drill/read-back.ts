@@ -2,7 +2,7 @@
 // Used by drills, tests and the simulator.
 
 /** The position of a record. `log` identifies the partition. */
-export interface RecordLocation {
+export interface AcknowledgedLocation {
   readonly log: string
   readonly offset: number
 }
@@ -12,7 +12,7 @@ export interface SentRecord {
   readonly sequence: string
   readonly number: number
   /** The acknowledged position, or undefined if not acknowledged. The offset is -1 if the broker reported none. */
-  readonly location: RecordLocation | undefined
+  readonly location: AcknowledgedLocation | undefined
 }
 
 export type ViolationKind =
@@ -46,7 +46,7 @@ export interface ViolationCounts {
 export class ReadBack<Sent extends SentRecord> {
   readonly #report: (kind: ViolationKind, what: string) => void
   readonly #counts = new Map<ViolationKind, number>()
-  readonly #found = new Map<Sent, RecordLocation>()
+  readonly #found = new Map<Sent, AcknowledgedLocation>()
   /** The highest record number seen so far in each sequence. */
   readonly #newest = new Map<string, number>()
   readonly #ends = new Map<string, number>()
@@ -60,7 +60,7 @@ export class ReadBack<Sent extends SentRecord> {
   }
 
   /** Checks the next record of a log. `sent` is the matching sent record, or undefined if there is none. */
-  take(location: RecordLocation, sent: Sent | undefined): void {
+  take(location: AcknowledgedLocation, sent: Sent | undefined): void {
     this.#ends.set(location.log, location.offset + 1)
     if (sent === undefined) {
       this.#report('phantom', `the record at ${show(location)} was never sent`)
@@ -107,7 +107,7 @@ export class ReadBack<Sent extends SentRecord> {
     }
   }
 
-  #checkLocation(record: Sent, location: RecordLocation): void {
+  #checkLocation(record: Sent, location: AcknowledgedLocation): void {
     const found = this.#found.get(record)
     const prefix = `${nameOf(record)} was acknowledged at ${show(location)}`
     if (found !== undefined) {
@@ -122,13 +122,13 @@ export class ReadBack<Sent extends SentRecord> {
   }
 }
 
-function isSame(one: RecordLocation | undefined, other: RecordLocation): boolean {
+function isSame(one: AcknowledgedLocation | undefined, other: AcknowledgedLocation): boolean {
   return one?.log === other.log && one.offset === other.offset
 }
 
 function nameOf({ sequence, number }: SentRecord): string {
   return `${sequence}#${number}`
 }
-function show({ log, offset }: RecordLocation): string {
+function show({ log, offset }: AcknowledgedLocation): string {
   return `${log}@${offset}`
 }

@@ -2,7 +2,7 @@
 // response frames.
 
 import { ByteReader } from '../base/bytes.ts'
-import { compile, startDecoding, EXCEEDS_ONE_SLICE, type Codec, type DecodeState } from './message-codec.ts'
+import { compile, startDecoding, EXCEEDS_ONE_SLICE, type KafkaCodec, type DecodeState } from './message-codec.ts'
 import { PartsWriter } from './parts-writer.ts'
 import type { Received, Sent, Shape } from './schema.ts'
 import { readSliced, writeSliced, type Sliced } from './sliced-codec.ts'
@@ -25,13 +25,13 @@ export interface ApiDescription<Req extends Shape, Res extends Shape> {
 export interface Api<Req extends Shape = Shape, Res extends Shape = Shape> extends ApiDescription<Req, Res> {
   readonly listedFrom: number
   /** Returns the request or response codec for a supported version. */
-  codec(direction: 'request' | 'response', version: number): Codec
+  codec(direction: 'request' | 'response', version: number): KafkaCodec
 }
 
 export function api<const Req extends Shape, const Res extends Shape>(
   description: ApiDescription<Req, Res>
 ): Api<Req, Res> {
-  const compiled = { request: new Map<number, Codec>(), response: new Map<number, Codec>() }
+  const compiled = { request: new Map<number, KafkaCodec>(), response: new Map<number, KafkaCodec>() }
   return {
     ...description,
     listedFrom: description.listedFrom ?? description.first,

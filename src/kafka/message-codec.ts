@@ -50,7 +50,7 @@ export const SLICE_ELEMENTS = 5_000
 export const SLICE_BYTES = 256 * 1024
 export const EXCEEDS_ONE_SLICE = 'message exceeds one slice'
 
-export interface Codec {
+export interface KafkaCodec {
   /** The encoded size of the smallest possible value. */
   readonly minBytes: number
   /** The result is meaningless if `reader.fault` is set afterwards. */
@@ -58,7 +58,7 @@ export interface Codec {
   /** Throws RangeError when the value is out of range for its type. */
   write(to: PartsWriter, value: unknown): void
   /** The internal structure of a list, or of a struct that contains a list. Used by sliced-codec.ts. */
-  readonly list?: { readonly element: Codec; readCount(from: DecodeState): number; readonly length: LengthCodec }
+  readonly list?: { readonly element: KafkaCodec; readCount(from: DecodeState): number; readonly length: LengthCodec }
   readonly struct?: StructParts | undefined
 }
 
@@ -85,20 +85,20 @@ function chargeElements(from: DecodeState, count: number): void {
   if (from.isOneSlice && ELEMENTS_MAX - from.elementsLeft > SLICE_ELEMENTS) from.reader.fail(EXCEEDS_ONE_SLICE)
 }
 
-const compiled = new WeakMap<Shape, Codec[]>()
+const compiled = new WeakMap<Shape, KafkaCodec[]>()
 
 /**
  * Returns the cached codec of `shape` for a version, compiling it on first use. The cache is keyed by version only, so
  * `at.flexible` must always be the same for a given shape and version.
  */
-export function codecFor(shape: Shape, at: CodecVersion): Codec {
+export function codecFor(shape: Shape, at: CodecVersion): KafkaCodec {
   let versions = compiled.get(shape)
   if (versions === undefined) compiled.set(shape, (versions = []))
   return (versions[at.version] ??= compile(shape, at))
 }
 
 /** Compiles the codec of a struct, which is either a whole message or a nested value. */
-export function compile(shape: Shape, at: CodecVersion): Codec {
+export function compile(shape: Shape, at: CodecVersion): KafkaCodec {
   const fields = Object.entries(shape).filter(
     ([, { traits }]) => traits.first <= at.version && at.version <= traits.last
   )
@@ -143,7 +143,7 @@ export function compile(shape: Shape, at: CodecVersion): Codec {
 
 export interface FieldCodec {
   readonly name: string
-  readonly codec: Codec
+  readonly codec: KafkaCodec
   readonly nullable: boolean
   /** The default, which is written if the value is undefined, or is null in a version that does not allow null. */
   readonly defaultValue: unknown
@@ -224,7 +224,7 @@ function writeTagged(
   }
 }
 
-function codecOf(type: FieldType, nullable: boolean, at: CodecVersion, onLong?: OnLongString): Codec {
+function codecOf(type: FieldType, nullable: boolean, at: CodecVersion, onLong?: OnLongString): KafkaCodec {
   switch (type.kind) {
     case 'int8':
       return simple(
@@ -289,7 +289,7 @@ function codecOf(type: FieldType, nullable: boolean, at: CodecVersion, onLong?: 
   }
 }
 
-function simple(minBytes: number, read: Codec['read'], write: Codec['write']): Codec {
+function simple(minBytes: number, read: KafkaCodec['read'], write: KafkaCodec['write']): KafkaCodec {
   return { minBytes, read, write }
 }
 
@@ -356,7 +356,7 @@ function lengthOf(value: { readonly length: number } | null): number {
  * Creates a string codec that reuses the previously decoded string if the bytes are the same. Fields often repeat a
  * value, such as the topic name in a coordinator's records. Comparing is faster than decoding and saves memory.
  */
-function stringCodec(length: LengthCodec, onLong?: OnLongString): Codec {
+function stringCodec(length: LengthCodec, onLong?: OnLongString): KafkaCodec {
   let last = ''
   return {
     minBytes: length.minBytes,
@@ -403,7 +403,7 @@ function isShortAscii(text: string): boolean {
   return true
 }
 
-function bytesCodec(length: LengthCodec): Codec {
+function bytesCodec(length: LengthCodec): KafkaCodec {
   return {
     minBytes: length.minBytes,
     read: (from) => {
@@ -422,7 +422,7 @@ function bytesCodec(length: LengthCodec): Codec {
   }
 }
 
-function listCodec(element: Codec, length: LengthCodec): Codec {
+function listCodec(element: KafkaCodec, length: LengthCodec): KafkaCodec {
   /** Returns the number of elements, or -1 for a null list. */
   const readCount = (from: DecodeState) => {
     const declared = length.read(from)
@@ -452,7 +452,7 @@ function listCodec(element: Codec, length: LengthCodec): Codec {
 }
 
 /** A nullable struct is preceded by one byte, which is 1 if the struct is present and -1 if it is null. */
-function nullableStruct(struct: Codec): Codec {
+function nullableStruct(struct: KafkaCodec): KafkaCodec {
   return {
     minBytes: 1,
     read: (from) => (from.reader.int8() < 0 ? null : struct.read(from)),
@@ -468,7 +468,7 @@ function nullableStruct(struct: Codec): Codec {
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'))
 
 /** Creates a UUID reader that reuses the previously decoded string if the bytes are the same. */
-function uuidReader(): Codec['read'] {
+function uuidReader(): KafkaCodec['read'] {
   const last = new Uint8Array(UUID_BYTES)
   let text = NO_UUID
   return ({ reader }) => {

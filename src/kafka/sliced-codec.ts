@@ -1,6 +1,6 @@
 // Decodes and encodes large messages in slices, so that the caller can yield to the event loop between slices.
 
-import { SLICE_BYTES, SLICE_ELEMENTS, valueToWrite, type Codec, type DecodeState } from './message-codec.ts'
+import { SLICE_BYTES, SLICE_ELEMENTS, valueToWrite, type KafkaCodec, type DecodeState } from './message-codec.ts'
 import type { PartsWriter } from './parts-writer.ts'
 
 /** A computation that yields after each slice of its work. */
@@ -20,7 +20,7 @@ class SliceCounter {
 }
 
 /** Like `codec.read`, but yields after each slice. */
-export function* readSliced(codec: Codec, from: DecodeState, counter = new SliceCounter()): Sliced<unknown> {
+export function* readSliced(codec: KafkaCodec, from: DecodeState, counter = new SliceCounter()): Sliced<unknown> {
   const { list, struct } = codec
   if (struct !== undefined) {
     const value = { ...struct.blank }
@@ -44,7 +44,7 @@ export function* readSliced(codec: Codec, from: DecodeState, counter = new Slice
 
 /** Like `codec.write`, but yields after each slice. */
 export function* writeSliced(
-  codec: Codec,
+  codec: KafkaCodec,
   to: PartsWriter,
   value: unknown,
   counter = new SliceCounter()
@@ -68,6 +68,6 @@ export function* writeSliced(
   }
 }
 
-function hasParts({ list, struct }: Codec): boolean {
+function hasParts({ list, struct }: KafkaCodec): boolean {
   return list !== undefined || struct !== undefined
 }

@@ -22,7 +22,7 @@ export class MetadataCodecError extends Error {
   }
 }
 
-interface FieldCodec<T> {
+interface MetadataFieldCodec<T> {
   write(to: ByteWriter, value: T): void
   read(from: ByteReader): T
   /** The first record version that has this field. When an older version is read, the field is set to `absent`. */
@@ -31,19 +31,19 @@ interface FieldCodec<T> {
 }
 
 /** A 32-bit integer of at least −1, used for ids, partition numbers and partition epochs. */
-const int: FieldCodec<number> = {
+const int: MetadataFieldCodec<number> = {
   write: (to, value) => {
     to.varint(value)
   },
   read: (from) => from.varint()
 }
-const offset: FieldCodec<number> = {
+const offset: MetadataFieldCodec<number> = {
   write: (to, value) => {
     to.varlong(value)
   },
   read: (from) => from.varlong()
 }
-const flag: FieldCodec<boolean> = {
+const flag: MetadataFieldCodec<boolean> = {
   write: (to, value) => {
     to.int8(value ? 1 : 0)
   },
@@ -53,7 +53,7 @@ const flag: FieldCodec<boolean> = {
     return byte === 1
   }
 }
-const text: FieldCodec<string> = {
+const text: MetadataFieldCodec<string> = {
   write: (to, value) => {
     to.string(value)
   },
@@ -61,9 +61,9 @@ const text: FieldCodec<string> = {
 }
 let lastTopicId = ''
 /** Reuses the previous topic id string if it is equal, since thousands of consecutive records may share a topic. */
-const topicId: FieldCodec<string> = { ...text, read: (from) => (lastTopicId = from.stringLike(lastTopicId)) }
+const topicId: MetadataFieldCodec<string> = { ...text, read: (from) => (lastTopicId = from.stringLike(lastTopicId)) }
 /** A string whose length is limited only by the size of a Raft entry. */
-const longText: FieldCodec<string> = {
+const longText: MetadataFieldCodec<string> = {
   write: (to, value) => {
     const bytes = Buffer.from(value)
     to.uvarint(bytes.length)
@@ -72,7 +72,7 @@ const longText: FieldCodec<string> = {
   read: (from) => from.utf8(from.uvarint())
 }
 const NO_IDS: readonly number[] = []
-const ids: FieldCodec<readonly number[]> = {
+const ids: MetadataFieldCodec<readonly number[]> = {
   write: (to, value) => {
     to.uvarint(value.length)
     for (const id of value) to.varint(id)
@@ -85,19 +85,19 @@ const ids: FieldCodec<readonly number[]> = {
     return read
   }
 }
-const scope: FieldCodec<ConfigScope> = {
+const scope: MetadataFieldCodec<ConfigScope> = {
   write: (to, value) => {
     flag.write(to, value === 'broker')
   },
   read: (from) => (flag.read(from) ? 'broker' : 'topic')
 }
-const mechanism: FieldCodec<ScramMechanism> = {
+const mechanism: MetadataFieldCodec<ScramMechanism> = {
   write: (to, value) => {
     flag.write(to, value === 'SCRAM-SHA-512')
   },
   read: (from) => (flag.read(from) ? 'SCRAM-SHA-512' : 'SCRAM-SHA-256')
 }
-const nullableText: FieldCodec<string | null> = {
+const nullableText: MetadataFieldCodec<string | null> = {
   write: (to, value) => {
     flag.write(to, value !== null)
     if (value !== null) to.string(value)
@@ -105,7 +105,7 @@ const nullableText: FieldCodec<string | null> = {
   read: (from) => (flag.read(from) ? from.string() : null)
 }
 /** Returns a field that encodes an enum name as its one-byte code from `numbers`. */
-function named<Name extends string>(numbers: Readonly<Record<Name, number>>): FieldCodec<Name> {
+function named<Name extends string>(numbers: Readonly<Record<Name, number>>): MetadataFieldCodec<Name> {
   const names = new Map(Object.entries<number>(numbers).map(([name, number]) => [number, name as Name]))
   return {
     write: (to, value) => {
@@ -119,7 +119,7 @@ function named<Name extends string>(numbers: Readonly<Record<Name, number>>): Fi
     }
   }
 }
-function optional<T>(field: FieldCodec<T>): FieldCodec<T | undefined> {
+function optional<T>(field: MetadataFieldCodec<T>): MetadataFieldCodec<T | undefined> {
   return {
     write: (to, value) => {
       flag.write(to, value !== undefined)
@@ -129,19 +129,19 @@ function optional<T>(field: FieldCodec<T>): FieldCodec<T | undefined> {
   }
 }
 
-function since<T>(version: number, field: FieldCodec<T>, absent: T): FieldCodec<T> {
+function since<T>(version: number, field: MetadataFieldCodec<T>, absent: T): MetadataFieldCodec<T> {
   return { ...field, since: version, absent }
 }
 
 type RecordBody<K extends RecordKind> = Omit<Extract<MetadataRecord, { kind: K }>, 'kind'>
 type FieldCodecs<K extends RecordKind> = {
-  readonly [Name in keyof Required<RecordBody<K>>]: FieldCodec<RecordBody<K>[Name]>
+  readonly [Name in keyof Required<RecordBody<K>>]: MetadataFieldCodec<RecordBody<K>[Name]>
 }
 type Schemas = {
   readonly [K in RecordKind]: { readonly number: number; readonly version: number; readonly fields: FieldCodecs<K> }
 }
 
-const acl: { readonly [Name in keyof Acl]: FieldCodec<Acl[Name]> } = {
+const acl: { readonly [Name in keyof Acl]: MetadataFieldCodec<Acl[Name]> } = {
   resourceType: named(RESOURCE_TYPES),
   resourceName: text,
   patternType: named(PATTERN_TYPES),
@@ -228,7 +228,7 @@ interface LooseSchema {
   readonly kind: RecordKind
   readonly number: number
   readonly version: number
-  readonly fields: readonly (readonly [string, FieldCodec<unknown>])[]
+  readonly fields: readonly (readonly [string, MetadataFieldCodec<unknown>])[]
 }
 const SCHEMA_BY_KIND = new Map<RecordKind, LooseSchema>(
   RECORD_KINDS.map((kind) => [
@@ -237,7 +237,7 @@ const SCHEMA_BY_KIND = new Map<RecordKind, LooseSchema>(
       kind,
       number: SCHEMAS[kind].number,
       version: SCHEMAS[kind].version,
-      fields: Object.entries(SCHEMAS[kind].fields as Record<string, FieldCodec<unknown>>)
+      fields: Object.entries(SCHEMAS[kind].fields as Record<string, MetadataFieldCodec<unknown>>)
     }
   ])
 )

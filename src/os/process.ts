@@ -13,14 +13,14 @@ export const EXIT = {
   crashed: 70
 } as const
 
-export type ExitCode = (typeof EXIT)[keyof typeof EXIT]
+export type NodeExitCode = (typeof EXIT)[keyof typeof EXIT]
 
-export function exit(code: ExitCode): never {
+export function exit(code: NodeExitCode): never {
   process.exit(code)
 }
 
 /** Sets the code with which the process exits once the event loop is empty. */
-export function setExitCode(code: ExitCode): void {
+export function setExitCode(code: NodeExitCode): void {
   process.exitCode = code
 }
 

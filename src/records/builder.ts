@@ -3,14 +3,14 @@
 import { assert } from '../base/assert.ts'
 import { writeInt16, writeInt32 } from '../base/int64.ts'
 import { BATCH_HEADER_BYTES, CONTROL_BIT, TRANSACTIONAL_BIT, writeBatchHeader } from './batch.ts'
-import type { Codec } from './compression.ts'
+import type { CompressionCodec } from './compression.ts'
 import { RecordWriter, recordSizeUpperBound, type NewRecord, type RecordParts } from './record-writer.ts'
 
 export { recordSizeUpperBound, type NewRecord, type RecordParts }
 
 export interface BatchOptions {
   /** The compression codec. Defaults to no compression. */
-  readonly codec?: Codec | undefined
+  readonly codec?: CompressionCodec | undefined
   /** The producer id, epoch and base sequence default to -1, which means that the producer is not idempotent. */
   readonly producerId?: number
   readonly producerEpoch?: number
@@ -105,7 +105,7 @@ export class BatchBuilder {
 }
 
 /** Compresses the records in `plain`. Both `plain` and the result start with space for the batch header. */
-export function compressRecords(plain: Uint8Array, codec: Codec, level?: number): Uint8Array {
+export function compressRecords(plain: Uint8Array, codec: CompressionCodec, level?: number): Uint8Array {
   if (codec.id === 0) return plain
   const records = codec.compress(plain.subarray(BATCH_HEADER_BYTES), level)
   const bytes = new Uint8Array(BATCH_HEADER_BYTES + records.length)

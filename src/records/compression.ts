@@ -10,7 +10,7 @@ import { zstdFrames } from './zstd-frame.ts'
 
 export type CodecName = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
 
-export interface Codec {
+export interface CompressionCodec {
   readonly name: CodecName
   /** The codec id stored in the batch attributes. */
   readonly id: number
@@ -36,7 +36,7 @@ const ZSTD_LARGE_LEVEL_MAX = 19
 /** The end of the library's error message for zstd's "destination buffer is too small" error. */
 const ZSTD_TOO_SMALL = 'code -70'
 
-const none: Codec = {
+const none: CompressionCodec = {
   name: 'none',
   id: 0,
   compress: (bytes) => bytes,
@@ -46,7 +46,7 @@ const none: Codec = {
   }
 }
 
-const gzip: Codec = {
+const gzip: CompressionCodec = {
   name: 'gzip',
   id: 1,
   compress: (bytes, level = constants.Z_DEFAULT_COMPRESSION) => plain(gzipSync(bytes, { level })),
@@ -75,7 +75,7 @@ function gzipChunkSize(bytes: Uint8Array, maxBytes: number): number {
 }
 
 /** Writes the snappy-java framing used by Kafka's Java clients. Reads both that framing and raw Snappy blocks. */
-const snappy: Codec = {
+const snappy: CompressionCodec = {
   name: 'snappy',
   id: 2,
   compress: (bytes) => frameSnappy(bytes, (block) => snappyLibrary().compressSync(block)),
@@ -89,7 +89,7 @@ const snappy: Codec = {
 }
 
 /** Writes LZ4 frames with independent blocks, as Kafka's Java clients require. Also reads linked blocks. */
-const lz4: Codec = {
+const lz4: CompressionCodec = {
   name: 'lz4',
   id: 3,
   compress: (bytes) => plain(lz4Library().compressFrameSync(buffer(bytes))),
@@ -99,7 +99,7 @@ const lz4: Codec = {
   }
 }
 
-const zstd: Codec = {
+const zstd: CompressionCodec = {
   name: 'zstd',
   id: 4,
   compress: (bytes, level = ZSTD_LEVEL) =>
@@ -135,15 +135,15 @@ function zstdFrame(frame: Uint8Array, capacity: number): Uint8Array | undefined 
 }
 
 /** The codec with id `n` is at index `n`. */
-export const CODECS: readonly Codec[] = [none, gzip, snappy, lz4, zstd]
+export const CODECS: readonly CompressionCodec[] = [none, gzip, snappy, lz4, zstd]
 
 /** Returns the codec with the given name, or undefined if there is none. */
-export function codecByName(name: string): Codec | undefined {
+export function codecByName(name: string): CompressionCodec | undefined {
   return CODECS.find((codec) => codec.name === name)
 }
 
 /** Returns the codec with the given id, or undefined if there is none. */
-export function codecById(id: number): Codec | undefined {
+export function codecById(id: number): CompressionCodec | undefined {
   return CODECS[id]
 }
 

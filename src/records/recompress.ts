@@ -2,11 +2,11 @@
 
 import { attributes, BATCH_HEADER_BYTES, CODEC_MASK, headerOf, writeBatchHeader } from './batch.ts'
 import { compressRecords } from './builder.ts'
-import type { Codec } from './compression.ts'
+import type { CompressionCodec } from './compression.ts'
 import { cursorOver } from './record.ts'
 
 /** Returns the batch in `bytes` with its records compressed by `codec`. Throws WeirError if decompression fails. */
-export function recompressBatch(bytes: Uint8Array, codec: Codec, level?: number): Uint8Array {
+export function recompressBatch(bytes: Uint8Array, codec: CompressionCodec, level?: number): Uint8Array {
   const cursor = cursorOver(bytes, 0)
   const records = cursor.bytes.subarray(cursor.at, cursor.end)
   const plain = Buffer.allocUnsafe(BATCH_HEADER_BYTES + records.length)

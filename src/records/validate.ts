@@ -6,7 +6,7 @@
 import { fault, type Fault } from '../base/error-code.ts'
 import { PRODUCED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import * as batch from './batch.ts'
-import { codecById, type Codec } from './compression.ts'
+import { codecById, type CompressionCodec } from './compression.ts'
 import { baseExpansionLimit } from './decompression-limit.ts'
 import { RecordCursor } from './record-cursor.ts'
 
@@ -141,7 +141,7 @@ function checkRecords(bytes: Uint8Array, limits: BatchLimits): Fault | undefined
   return records instanceof Uint8Array ? walkRecords(bytes, records, 0, limits) : records
 }
 
-function expand(codec: Codec, compressed: Uint8Array, budget: ExpansionBudget): Uint8Array | Fault {
+function expand(codec: CompressionCodec, compressed: Uint8Array, budget: ExpansionBudget): Uint8Array | Fault {
   const baseLimit = baseExpansionLimit(compressed.length)
   const limit = budget.isSpent ? baseLimit : PRODUCED_BATCH_BYTES_MAX
   try {

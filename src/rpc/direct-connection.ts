@@ -2,7 +2,7 @@
 // which splits messages into small frames and copies them several times, and would be the largest cost of replication.
 
 import type { Socket } from '../os/sockets.ts'
-import { frameHead, frameKind, FrameReader } from './direct-frames.ts'
+import { frameHead, frameKind, DirectFrameReader } from './direct-frames.ts'
 import { after, every } from './time.ts'
 
 /** The maximum number of bytes written to the socket but not yet accepted by the operating system. */
@@ -37,7 +37,7 @@ export interface DirectConnectionEvents {
 
 export class DirectConnection {
   readonly #socket: Socket
-  readonly #reader: FrameReader
+  readonly #reader: DirectFrameReader
   readonly #events: DirectConnectionEvents
   readonly #waiting: (() => void)[] = []
   readonly #stopHeartbeat: () => void
@@ -52,7 +52,7 @@ export class DirectConnection {
   constructor(socket: Socket, lengthMax: number, events: DirectConnectionEvents, opening?: string) {
     this.#socket = socket
     this.#events = events
-    this.#reader = new FrameReader(lengthMax, (kind, payload) => {
+    this.#reader = new DirectFrameReader(lengthMax, (kind, payload) => {
       this.#frame(kind, payload)
     })
     this.#stopHeartbeat = every(KEEPALIVE_MS, () => {

@@ -30,7 +30,7 @@ export function frameHead(kind: number, length: number): Buffer {
 }
 
 /** Splits a stream of bytes into frames. */
-export class FrameReader {
+export class DirectFrameReader {
   readonly #lengthMax: number
   readonly #frame: (kind: number, payload: Buffer) => void
   readonly #head = Buffer.alloc(FRAME_HEAD_BYTES)

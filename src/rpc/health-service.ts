@@ -17,7 +17,7 @@ const SERVICE_UNKNOWN = 3
 interface HealthRequest {
   readonly service: string
 }
-type Watcher = ServerWritableStream<HealthRequest, object>
+type HealthWatcher = ServerWritableStream<HealthRequest, object>
 
 const messages = new protobuf.Root()
   .add(new protobuf.Type('Request').add(new protobuf.Field('service', 1, 'string')))
@@ -30,7 +30,7 @@ const messages = new protobuf.Root()
  */
 export function addHealth(server: Pick<Server, 'register'>, services: readonly string[]): (serving: boolean) => void {
   const known = ['', LIVENESS, ...services]
-  const watchers = new Set<Watcher>()
+  const watchers = new Set<HealthWatcher>()
   let current = { status: SERVING }
   const statusOf = (service: string) => (service === LIVENESS ? { status: SERVING } : current)
   const check: handleUnaryCall<HealthRequest, object> = ({ request }, respond) => {
@@ -40,7 +40,7 @@ export function addHealth(server: Pick<Server, 'register'>, services: readonly s
   const list: handleUnaryCall<HealthRequest, object> = (_call, respond) => {
     respond(null, { statuses: Object.fromEntries(known.map((service) => [service, statusOf(service)])) })
   }
-  const watch = (call: Watcher) => {
+  const watch = (call: HealthWatcher) => {
     if (known.includes(call.request.service)) watchers.add(call)
     call.on('cancelled', () => {
       watchers.delete(call)

@@ -79,10 +79,12 @@ async function load(services: readonly string[]): Promise<ReadonlyMap<string, Re
 interface FieldShape {
   typeName?: string | null
 }
-interface MessageShape {
+interface ReflectionMessage {
   name?: string | null
   readonly field?: FieldShape[] | null
-  readonly nestedType?: (MessageShape & { readonly options?: { readonly mapEntry?: boolean | null } | null })[] | null
+  readonly nestedType?:
+    | (ReflectionMessage & { readonly options?: { readonly mapEntry?: boolean | null } | null })[]
+    | null
 }
 
 /**
@@ -97,7 +99,7 @@ async function withMapEntries(definitions: PackageDefinition): Promise<PackageDe
     object
   >
   const fileDescriptorProtos = message.fileDescriptorProtos.map((bytes) => {
-    const file = FileDescriptorProto.decode(bytes) as { readonly messageType?: MessageShape[] | null }
+    const file = FileDescriptorProto.decode(bytes) as { readonly messageType?: ReflectionMessage[] | null }
     for (const { field, nestedType } of file.messageType ?? []) {
       for (const entry of nestedType ?? []) {
         const { name } = entry

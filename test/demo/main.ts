@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { CodecName, ConsumedRecord, Weir } from '../../src/client/types.ts'
 import { connect } from '../../src/client/index.ts'
 import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
-import { startProgress, type Progress } from '../../src/cli/output/progress-bar.ts'
+import { startProgress, type ProgressDisplay } from '../../src/cli/output/progress-bar.ts'
 import { dateMs, delays, flights, hashOf, type Flight } from './flights.ts'
 
 const FEED_RATE = 4_000
@@ -33,7 +33,7 @@ function number(value: number): string {
   return Math.round(value).toLocaleString('en-US')
 }
 
-function progress(what: string, total: number): Promise<Progress> {
+function progress(what: string, total: number): Promise<ProgressDisplay> {
   return startProgress({
     total,
     what,

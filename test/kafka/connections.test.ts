@@ -11,7 +11,7 @@ import {
   NO_RESPONSE,
   type ApiHandler
 } from '../../broker/listener/kafka/dispatch.ts'
-import { KafkaListener, type KafkaLimits, type ListenerConfig } from '../../broker/listener/kafka/connections.ts'
+import { KafkaListener, type KafkaLimits, type KafkaListenerOptions } from '../../broker/listener/kafka/connections.ts'
 import { deferred, type Deferred } from '../../src/base/async.ts'
 import { ANONYMOUS, userPrincipal, type Principal } from '../../src/base/principal.ts'
 import { readResponse, writeRequest, type Api } from '../../src/kafka/api.ts'
@@ -98,7 +98,7 @@ interface ListenerFixture {
 async function createFixture(
   limits: Partial<KafkaLimits> = {},
   quotaValues: ReadonlyMap<string, ReadonlyMap<string, string>> = new Map(),
-  config?: ListenerConfig
+  config?: KafkaListenerOptions
 ): Promise<ListenerFixture> {
   const time = new FakeTime()
   const logger = new FakeLogger()

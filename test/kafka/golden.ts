@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 
 import { RECORD_FORMATS } from '../../broker/group/group-record-codec.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
-import { compile, type Codec } from '../../src/kafka/message-codec.ts'
+import { compile, type KafkaCodec } from '../../src/kafka/message-codec.ts'
 import { PartsWriter } from '../../src/kafka/parts-writer.ts'
 import type { Shape } from '../../src/kafka/schema.ts'
 import { repoPath } from '../support/paths.ts'
@@ -78,7 +78,7 @@ function versions(first: number, last: number): readonly number[] {
 
 function message(
   of: Omit<GoldenMessage, 'hex' | 'sample'>,
-  codec: Codec,
+  codec: KafkaCodec,
   sample: Record<string, unknown>
 ): GoldenMessage {
   const to = new PartsWriter()

@@ -10,14 +10,14 @@ import {
   newFollower,
   findOutOfSync,
   recordAck,
-  type FollowerState
+  type FollowerSyncState
 } from '../../broker/replica/isr.ts'
 
-function follower(id: number, fields: Partial<FollowerState> = {}): FollowerState {
+function follower(id: number, fields: Partial<FollowerSyncState> = {}): FollowerSyncState {
   return { ...newFollower(id, 0), ...fields }
 }
 
-function followers(...list: FollowerState[]): Map<number, FollowerState> {
+function followers(...list: FollowerSyncState[]): Map<number, FollowerSyncState> {
   return new Map(list.map((entry) => [entry.id, entry]))
 }
 

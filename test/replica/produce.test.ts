@@ -7,7 +7,7 @@ import { errorName } from '../../src/base/error-code.ts'
 import { ANONYMOUS } from '../../src/base/principal.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { codecOf } from '../../src/records/batch.ts'
-import { codecByName, type Codec } from '../../src/records/compression.ts'
+import { codecByName, type CompressionCodec } from '../../src/records/compression.ts'
 import { batchesIn, recordsIn } from '../../src/records/record.ts'
 import { batch } from '../log/samples.ts'
 import { fakeData } from '../support/fake-ports.ts'
@@ -189,7 +189,7 @@ describe('produce', () => {
       setting('compression.type', 'uncompressed'),
       setting('max.message.bytes', '500')
     )
-    const sent = (valueBytes: number, codec?: Codec) => ({
+    const sent = (valueBytes: number, codec?: CompressionCodec) => ({
       partition: 1,
       batch: batch(0, { valueBytes, ...(codec === undefined ? {} : { codec }) })
     })

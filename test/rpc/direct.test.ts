@@ -10,7 +10,7 @@ import { stream, type Listener, type MessageStream } from '../../src/ports.ts'
 import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
 import type { ReplicaPush, ReplicaRequest, ReplicaResponse } from '../../src/rpc/messages.ts'
 import { okStatus } from '../../src/rpc/status-codec.ts'
-import { frameHead, frameKind, FrameReader } from '../../src/rpc/direct-frames.ts'
+import { frameHead, frameKind, DirectFrameReader } from '../../src/rpc/direct-frames.ts'
 import { methods, replicaResponseParts } from '../../src/rpc/protos.ts'
 
 const METHOD = methods.replica.fetchStream
@@ -36,7 +36,7 @@ describe('direct connections', () => {
     }))
     const wire = Buffer.concat(sent.flatMap(({ kind, payload }) => [frameHead(kind, payload.length), payload]))
     const frames: { kind: number; payload: Buffer }[] = []
-    const reader = new FrameReader(5_000_000, (kind, payload) => {
+    const reader = new DirectFrameReader(5_000_000, (kind, payload) => {
       frames.push({ kind, payload })
     })
     for (let at = 0; at < wire.length; ) {
@@ -50,7 +50,7 @@ describe('direct connections', () => {
   })
 
   it('reject an oversized frame based on its declared length', () => {
-    const reader = new FrameReader(1_000, () => {
+    const reader = new DirectFrameReader(1_000, () => {
       throw new Error('no frame should be complete')
     })
     expect(() => {

@@ -1,7 +1,7 @@
 // Records the sends, acknowledgments and reads of all clients, and checks that they are consistent.
 
 import type { ConsumedRecord, Delivery } from '../../src/client/types.ts'
-import { ReadBack, type RecordLocation, type SentRecord } from '../../src/drill/read-back.ts'
+import { ReadBack, type AcknowledgedLocation, type SentRecord } from '../../src/drill/read-back.ts'
 import { Readers } from '../support/readers.ts'
 import type { World } from './world.ts'
 
@@ -12,7 +12,7 @@ export interface TrackedSend extends SentRecord {
   readonly log: string
   readonly acks: 'all' | 1 | 0
   state: 'waiting' | 'acknowledged' | 'failed'
-  location: RecordLocation | undefined
+  location: AcknowledgedLocation | undefined
   /** The timestamp of the record, or -1 until it is acknowledged. */
   timestamp: number
 }

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { LogSummary } from '../../controller/store/log-summary.ts'
+import { RaftLogSummary } from '../../controller/store/log-summary.ts'
 import { AssertionError } from '../../src/base/assert.ts'
 import { seeded } from '../support/numbers.ts'
 import { entry } from './store-fixture.ts'
@@ -12,7 +12,7 @@ describe('LogSummary', () => {
     for (let seed = 1; seed <= 50; seed++) {
       const random = seeded(seed)
       const below = (bound: number): number => Math.floor(random() * bound)
-      const shape = new LogSummary(1)
+      const shape = new RaftLogSummary(1)
       let first = 1
       let list: ReturnType<typeof entry>[] = []
       for (let step = 0; step < 60; step++) {
@@ -48,7 +48,7 @@ describe('LogSummary', () => {
 
   it('rejects gaps', () => {
     expect(() => {
-      new LogSummary(4).append(entry(5, 1))
+      new RaftLogSummary(4).append(entry(5, 1))
     }).to.throw(AssertionError)
   })
 })

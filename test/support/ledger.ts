@@ -4,7 +4,12 @@
 import { sleep } from '../../src/base/async.ts'
 import { WeirError } from '../../src/base/error-code.ts'
 import type { ConsumedRecord, Producer, ProducerOptions, Weir } from '../../src/client/types.ts'
-import { ReadBack, type ViolationCounts, type RecordLocation, type SentRecord } from '../../src/drill/read-back.ts'
+import {
+  ReadBack,
+  type ViolationCounts,
+  type AcknowledgedLocation,
+  type SentRecord
+} from '../../src/drill/read-back.ts'
 import { systemClock, systemTimers } from '../../src/os/system.ts'
 import { crc32c } from '../../src/records/crc32c.ts'
 import { Readers } from './readers.ts'
@@ -41,7 +46,7 @@ export interface LedgerReport extends ViolationCounts {
 
 interface LedgerRecord extends SentRecord {
   readonly partition: number
-  location: RecordLocation | undefined
+  location: AcknowledgedLocation | undefined
 }
 
 export class Ledger {
@@ -255,7 +260,7 @@ function parse(text: string, key: string): { readonly key: string; readonly numb
   return checksum(body) === text.slice(0, 8) && named === key ? { key, number: Number(number) } : undefined
 }
 
-function locationOf({ partition, offset }: { readonly partition: number; readonly offset: number }): RecordLocation {
+function locationOf({ partition, offset }: { readonly partition: number; readonly offset: number }): AcknowledgedLocation {
   return { log: String(partition), offset }
 }
 

@@ -1,7 +1,7 @@
 // Checks the records that consumers read while a log is changing. Offsets must have no gaps, every reader must see the
 // same value at an offset, and every record must have been sent. Used by the simulator and by `Ledger`.
 
-import type { RecordLocation } from '../../src/drill/read-back.ts'
+import type { AcknowledgedLocation } from '../../src/drill/read-back.ts'
 
 export type Misreading =
   /** A reader skipped an offset. */
@@ -16,7 +16,7 @@ export type Misreading =
   | 'vanished'
 
 /** Checks the next record of a reader. `isKnown` is true if a client sent this value to this log. */
-export type Reader = (location: RecordLocation, value: string, isKnown: boolean) => void
+export type Reader = (location: AcknowledgedLocation, value: string, isKnown: boolean) => void
 
 export class Readers {
   readonly #report: (misreading: Misreading, what: string) => void
@@ -50,7 +50,7 @@ export class Readers {
     }
   }
 
-  #compare(name: string, location: RecordLocation, value: string): void {
+  #compare(name: string, location: AcknowledgedLocation, value: string): void {
     const { log, offset } = location
     let values = this.#values.get(log)
     if (values === undefined) this.#values.set(log, (values = new Map<number, string>()))
@@ -72,7 +72,7 @@ export class Readers {
   }
 }
 
-function show({ log, offset }: RecordLocation): string {
+function show({ log, offset }: AcknowledgedLocation): string {
   return `${log}@${offset}`
 }
 function shorten(value: string): string {

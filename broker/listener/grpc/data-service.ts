@@ -161,7 +161,7 @@ function toWire(requested: WirePartition, outcome: ProduceOutcome): ProduceRespo
   }
 }
 
-type ProduceStream = MessageStream<ProduceResponse, WireProduce>
+type ProduceServerStream = MessageStream<ProduceResponse, WireProduce>
 
 interface InFlightProduce {
   response: ProduceResponse | undefined
@@ -173,7 +173,7 @@ function serveProduceStream(
   deps: DataServiceDependencies,
   intake: ProduceIntake,
   caller: Caller,
-  incoming: ProduceStream
+  incoming: ProduceServerStream
 ): void {
   const boundary = streamBoundary(deps, methods.data.produceStream.path, incoming)
   const slots = new Fifo<InFlightProduce>(STREAM_REQUESTS_MAX)

@@ -77,7 +77,7 @@ export function wireMember(member: MemberDescription): GroupMember {
 
 // ---- lag --------------------------------------------------------------------------------------------------
 
-interface PartitionProgress {
+interface GroupPartitionOffsets {
   readonly topic: string
   readonly partition: number
   readonly offset: number
@@ -91,7 +91,7 @@ export async function lagsOf(
   members: readonly MemberDescription[],
   callFor: BrokerCaller
 ): Promise<readonly GroupLag[]> {
-  const progress = new Map<string, PartitionProgress>(
+  const progress = new Map<string, GroupPartitionOffsets>(
     committed.map(({ offset, partition, topic }) => [
       `${topic}-${partition}`,
       { topic, partition, offset, memberId: '' }
@@ -112,7 +112,7 @@ export async function lagsOf(
   return partitions.map((one, index) => wireLag(one, lags[index]!, deps.clock.wallMs()))
 }
 
-function wireLag(progress: PartitionProgress, lag: PartitionLag | Fault, nowMs: number): GroupLag {
+function wireLag(progress: GroupPartitionOffsets, lag: PartitionLag | Fault, nowMs: number): GroupLag {
   if (!('status' in lag)) {
     return { ...progress, status: statusOf(lag), logStartOffset: -1, highWatermark: -1, records: -1, behindMs: -1 }
   }

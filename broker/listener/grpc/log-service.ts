@@ -16,13 +16,13 @@ import { deleteRecordsBefore } from '../../replica/delete-records.ts'
 const MARGIN_MS = 50
 const PARTITIONS_MAX = 10_000
 
-export interface BrokerServiceDependencies extends LookupDependencies, LogDirDependencies {
+export interface LogServiceDependencies extends LookupDependencies, LogDirDependencies {
   readonly timers: Timers
   /** The non-default settings that came from configuration files, environment variables or flags. */
   readonly staticConfig: ReadonlyMap<string, string>
 }
 
-export function logService(deps: BrokerServiceDependencies): readonly Handler[] {
+export function logService(deps: LogServiceDependencies): readonly Handler[] {
   return [
     unary(methods.data.trimPartition, async (request, caller) => {
       const timeoutMs = Math.max(caller.timeoutMs - MARGIN_MS, MARGIN_MS)

@@ -15,7 +15,7 @@ import { repeatedIn } from './distinct.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
 
 type DescribedResource = Awaited<ReturnType<AdminCalls['describeConfigs']>>['resources'][number]
-type ConfigValue = DescribedResource['values'][number]
+type DescribedConfig = DescribedResource['values'][number]
 type ConfigAlteration = Parameters<AdminCalls['alterConfigs']>[0]['resources'][number]
 
 /** Kafka's resource type code for topics. `SCOPES` maps resource types to the controller's configuration scopes. */
@@ -152,8 +152,8 @@ async function describe(
 
 function requestedValues(
   { configurationKeys, resourceName }: KafkaConfigResource & { readonly configurationKeys: readonly string[] | null },
-  values: readonly ConfigValue[]
-): readonly ConfigValue[] {
+  values: readonly DescribedConfig[]
+): readonly DescribedConfig[] {
   // For the cluster-wide broker defaults (an empty name), Kafka lists only the values that were set explicitly.
   const listed = values.filter(({ source }) => resourceName !== '' || source === 'cluster')
   if (configurationKeys === null || configurationKeys.length === 0) return listed
@@ -164,7 +164,7 @@ function requestedValues(
 
 /** Converts configuration values to the entries of a Kafka response. */
 export function configEntries(
-  values: readonly ConfigValue[],
+  values: readonly DescribedConfig[],
   options: { readonly documentation?: boolean; readonly synonyms?: boolean; readonly isTopic?: boolean } = {}
 ) {
   return values.map(({ key: name, value, source, type, doc, defaultValue, readOnly }) => {

@@ -72,7 +72,7 @@ export interface KafkaListenerDependencies extends BoundaryDependencies {
 }
 
 /** The configuration of one Kafka listener. A broker can have several. */
-export interface ListenerConfig {
+export interface KafkaListenerOptions {
   /** The listener name. Metadata responses contain each broker's address for the listener with the same name. */
   readonly name: string
   /** The TLS mode of this listener. Defaults to the node's `tls.mode`. */
@@ -81,7 +81,7 @@ export interface ListenerConfig {
   readonly requiresSasl: boolean
 }
 
-const DEFAULT_LISTENER: ListenerConfig = { name: '', requiresSasl: false }
+const DEFAULT_LISTENER: KafkaListenerOptions = { name: '', requiresSasl: false }
 
 export class KafkaListener {
   readonly deps: KafkaListenerDependencies
@@ -100,7 +100,7 @@ export class KafkaListener {
    * Starts accepting connections, but does not read requests until `serve` is called. Resolves with the bound
    * host:port, or rejects with NetworkError.
    */
-  async listen(address: string, config: ListenerConfig = DEFAULT_LISTENER): Promise<string> {
+  async listen(address: string, config: KafkaListenerOptions = DEFAULT_LISTENER): Promise<string> {
     const { tlsMode } = config
     const listener = await this.deps.tcp.listen(address, (connection) => this.#accept(connection, config), tlsMode)
     this.#listeners.push(listener)
@@ -143,7 +143,7 @@ export class KafkaListener {
     await Promise.all(this.#listeners.map((listener) => listener.close()))
   }
 
-  #accept(connection: Connection, config: ListenerConfig): ConnectionHandlers {
+  #accept(connection: Connection, config: KafkaListenerOptions): ConnectionHandlers {
     const client = new ClientConnection(this, connection, config)
     const { boundary } = client
     boundary.run(() => {
@@ -266,7 +266,7 @@ class ClientConnection implements ConnectionHandlers, ConnectionContext {
   #idleSinceMs: number
   #frameSinceMs: number
 
-  constructor(listener: KafkaListener, connection: Connection, { name, requiresSasl }: ListenerConfig) {
+  constructor(listener: KafkaListener, connection: Connection, { name, requiresSasl }: KafkaListenerOptions) {
     this.boundary = new ErrorBoundary(listener.deps, { peer: connection.peer }, () => {
       this.abort('internal error')
     })

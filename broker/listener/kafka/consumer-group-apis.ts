@@ -15,7 +15,7 @@ import { groupClient, OPERATIONS_OMITTED } from './group-apis.ts'
 import { distinctNames } from './paced-lists.ts'
 import { pacedHandler } from './paced-handler.ts'
 
-export interface ConsumerGroupDependencies {
+export interface ConsumerGroupApiDependencies {
   readonly access: Access
   readonly groups: GroupCoordinator
   image(): MetadataImage
@@ -24,7 +24,7 @@ export interface ConsumerGroupDependencies {
 /** The first ConsumerGroupHeartbeat version in which the client generates its own member id. */
 const CLIENT_MEMBER_IDS_FROM = 1
 
-export function consumerGroupHandlers(deps: ConsumerGroupDependencies): readonly ApiHandler[] {
+export function consumerGroupHandlers(deps: ConsumerGroupApiDependencies): readonly ApiHandler[] {
   const { access, groups } = deps
   return [
     pacedHandler(consumerGroupHeartbeat, async (received, call, mapPaced) => {

@@ -22,7 +22,7 @@ import {
   type FetchSessions,
   type SessionPartition,
   type SessionRequest,
-  type RequestedPartition
+  type SessionRequestPartition
 } from './fetch-sessions.ts'
 import { pacer } from './paced-handler.ts'
 
@@ -167,8 +167,8 @@ function clamp(value: number, max: number): number {
   return Math.min(Math.max(value, 0), max)
 }
 
-function requestedPartitions(request: FetchRequest, byId: boolean): RequestedPartition[] {
-  const requested: RequestedPartition[] = []
+function requestedPartitions(request: FetchRequest, byId: boolean): SessionRequestPartition[] {
+  const requested: SessionRequestPartition[] = []
   for (const { topic, topicId, partitions } of request.topics) {
     for (const { partition, fetchOffset, currentLeaderEpoch, partitionMaxBytes } of partitions) {
       requested.push({
@@ -183,7 +183,11 @@ function requestedPartitions(request: FetchRequest, byId: boolean): RequestedPar
   return requested
 }
 
-function sessionPart(request: FetchRequest, byId: boolean, requested: readonly RequestedPartition[]): SessionRequest {
+function sessionPart(
+  request: FetchRequest,
+  byId: boolean,
+  requested: readonly SessionRequestPartition[]
+): SessionRequest {
   return {
     sessionId: request.sessionId,
     sessionEpoch: request.sessionEpoch,
@@ -196,9 +200,12 @@ function sessionPart(request: FetchRequest, byId: boolean, requested: readonly R
   }
 }
 
-async function withoutRepeats(timers: Timers, requested: readonly RequestedPartition[]): Promise<RequestedPartition[]> {
+async function withoutRepeats(
+  timers: Timers,
+  requested: readonly SessionRequestPartition[]
+): Promise<SessionRequestPartition[]> {
   const seen = new Map<string, Set<number>>()
-  const distinct: RequestedPartition[] = []
+  const distinct: SessionRequestPartition[] = []
   await pacer(timers)(requested, (one) => {
     const partitions = getOrCreate(seen, one.topic, () => new Set<number>())
     if (!partitions.has(one.partition)) distinct.push(one)

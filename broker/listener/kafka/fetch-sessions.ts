@@ -21,7 +21,10 @@ export interface SessionPartition {
 
 export const NOT_SENT = -1
 
-export type RequestedPartition = Omit<SessionPartition, 'sentHighWatermark' | 'sentLogStartOffset' | 'previousFault'>
+export type SessionRequestPartition = Omit<
+  SessionPartition,
+  'sentHighWatermark' | 'sentLogStartOffset' | 'previousFault'
+>
 
 /** Copies the fields one by one, because an object spread costs microseconds per partition. */
 export function newSessionPartition({
@@ -30,7 +33,7 @@ export function newSessionPartition({
   offset,
   partition,
   topic
-}: RequestedPartition): SessionPartition {
+}: SessionRequestPartition): SessionPartition {
   return {
     topic,
     partition,
@@ -48,7 +51,7 @@ export interface SessionRequest {
   readonly sessionId: number
   readonly sessionEpoch: number
   readonly byId: boolean
-  readonly requested: readonly RequestedPartition[]
+  readonly requested: readonly SessionRequestPartition[]
   readonly forgotten: readonly { readonly topic: string; readonly partitions: readonly number[] }[]
 }
 
@@ -89,7 +92,7 @@ export class FetchSession {
     return [...this.#order]
   }
 
-  upsert(requested: RequestedPartition): void {
+  upsert(requested: SessionRequestPartition): void {
     let byIndex = this.#byTopic.get(requested.topic)
     if (byIndex === undefined) this.#byTopic.set(requested.topic, (byIndex = new Map<number, SessionPartition>()))
     const existing = byIndex.get(requested.partition)

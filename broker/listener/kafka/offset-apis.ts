@@ -122,13 +122,13 @@ export function offsetHandlers(deps: OffsetDependencies): readonly ApiHandler[] 
   ]
 }
 
-interface RequestedTopic {
+interface OffsetRequestTopic {
   readonly name: string
   readonly topicId: string
 }
 
 /** Adds `resolvedName` to a requested topic. It is undefined if the request has an unknown topic id. */
-function withName<T extends RequestedTopic>(
+function withName<T extends OffsetRequestTopic>(
   image: MetadataImage,
   topic: T,
   version: number
@@ -136,7 +136,7 @@ function withName<T extends RequestedTopic>(
   return { resolvedName: nameOf(image, topic, version), ...topic }
 }
 
-function nameOf(image: MetadataImage, { name, topicId }: RequestedTopic, version: number): string | undefined {
+function nameOf(image: MetadataImage, { name, topicId }: OffsetRequestTopic, version: number): string | undefined {
   return version < TOPIC_IDS_FROM ? name : image.topics.get(topicId)?.name
 }
 
@@ -200,7 +200,7 @@ async function fetchOffsets(
   const offsets = found.value.map((one, index) =>
     reduced.errors?.get(index) === DENIED.code ? { ...one, fault: DENIED } : one
   )
-  const fetched = await groupByTopic<TopicPartition, FetchedPartition>(
+  const fetched = await groupByTopic<TopicPartition, OffsetFetchPartition>(
     topics === null ? offsets : named,
     ({ partition }, index) => fetchedPartition(partition, offsets[reduced.indexOf(index)]!),
     mapPaced
@@ -256,7 +256,7 @@ function failedTopic(
   }
 }
 
-type FetchedPartition = ReturnType<typeof fetchedPartition>
+type OffsetFetchPartition = ReturnType<typeof fetchedPartition>
 
 function fetchedPartition(partitionIndex: number, { fault: failed, leaderEpoch, metadata, offset }: FetchedOffset) {
   return {

@@ -25,7 +25,7 @@ import { leaderEndpoints } from './endpoints.ts'
 import { mapPartitions } from './paced-lists.ts'
 import { pacer } from './paced-handler.ts'
 
-type ProduceRequest = Received<typeof produceApi.request>
+type KafkaProduceRequest = Received<typeof produceApi.request>
 
 const TIMEOUT_MS_MAX = 300_000
 /** This timeout is short because the connection serves no other request while it waits, and clients retry anyway. */
@@ -119,7 +119,7 @@ async function appendInChunks(
   return (await Promise.all(parts)).flat()
 }
 
-function partitionsOf({ topicData }: ProduceRequest, version: number): ProducePartition[] {
+function partitionsOf({ topicData }: KafkaProduceRequest, version: number): ProducePartition[] {
   const partitions: ProducePartition[] = []
   for (const { name, partitionData } of topicData) {
     for (const one of partitionData) partitions.push(toPartition(name, one, version))
@@ -129,7 +129,7 @@ function partitionsOf({ topicData }: ProduceRequest, version: number): ProducePa
 
 function toPartition(
   topic: string,
-  { index, records }: ProduceRequest['topicData'][number]['partitionData'][number],
+  { index, records }: KafkaProduceRequest['topicData'][number]['partitionData'][number],
   version: number
 ): ProducePartition {
   return { topic, partition: index, leaderEpoch: -1, batch: envelopeFault(records ?? NO_BYTES, version) ?? records! }
@@ -156,7 +156,7 @@ function envelopeFault(records: Uint8Array, version: number): Fault | undefined 
 function checkTransactionalId(
   { access }: ProduceDependencies,
   principal: Principal,
-  { topicData, transactionalId }: ProduceRequest
+  { topicData, transactionalId }: KafkaProduceRequest
 ): void {
   const hasTransaction = topicData.some(({ partitionData }) =>
     partitionData.some(

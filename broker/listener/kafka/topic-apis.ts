@@ -13,8 +13,8 @@ import { handler, type ApiHandler } from './dispatch.ts'
 import { repeatedIn } from './distinct.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
 
-type NewTopic = Received<typeof createTopics.request>['topics'][number]
-type CreateTopicResult = Sent<typeof createTopics.response>['topics'][number]
+type KafkaNewTopic = Received<typeof createTopics.request>['topics'][number]
+type KafkaCreateTopicResult = Sent<typeof createTopics.response>['topics'][number]
 type ControllerNewTopic = Parameters<AdminCalls['createTopics']>[0]['topics'][number]
 
 /** The partition count or replication factor that selects the cluster default. */
@@ -51,11 +51,11 @@ function throttleTimeFor(results: readonly { readonly errorCode: number }[]): nu
 
 async function create(
   deps: AdminDependencies,
-  topics: readonly NewTopic[],
+  topics: readonly KafkaNewTopic[],
   caller: AdminCaller,
   validateOnly: boolean,
   mapPaced: MapPaced
-): Promise<CreateTopicResult[]> {
+): Promise<KafkaCreateTopicResult[]> {
   const byName = new Map<string, Result<ControllerNewTopic>>()
   const existing = new TopicCollisions(deps.image().topicIdByName.keys())
   await mapPaced(
@@ -105,7 +105,7 @@ function createdAs(
 }
 
 /** Returns the full configuration of a new topic. The values in `set` are returned exactly as the client sent them. */
-function configsOf(set: ControllerNewTopic['configs']): CreateTopicResult['configs'] {
+function configsOf(set: ControllerNewTopic['configs']): KafkaCreateTopicResult['configs'] {
   const entries = new Map(set.map(({ key, value }) => [key, value]))
   return configEntries(describeValues(ADMIN_KEYS.topic, [['topic', entries]])).map((entry) => ({
     ...entry,
@@ -117,7 +117,7 @@ function configsOf(set: ControllerNewTopic['configs']): CreateTopicResult['confi
 function validateTopic(
   { access, image }: AdminDependencies,
   { principal }: AdminCaller,
-  topic: NewTopic,
+  topic: KafkaNewTopic,
   existing: TopicCollisions
 ): Result<ControllerNewTopic> {
   const converted = toNewTopic(topic)
@@ -143,7 +143,7 @@ function toNewTopic({
   replicationFactor,
   assignments,
   configs
-}: NewTopic): Result<ControllerNewTopic> {
+}: KafkaNewTopic): Result<ControllerNewTopic> {
   const unset = configs.find(({ value }) => value === null)
   if (unset !== undefined)
     return err('INVALID_CONFIG', `${unset.name} must not be null: omit the setting to use its default`)

@@ -11,7 +11,7 @@ import { EXIT, option, type ExitCode, type CommandRun, type CommandLine } from '
 import { fileChunks } from '../records/file-chunks.ts'
 import { collectHeader, fileError, integer, oneOf, expandEscapes, UsageError, type HeaderText } from '../parse.ts'
 import { reportFailure, summaryText } from '../records/produce-report.ts'
-import { bytesText, startProgress, type Progress } from '../output/progress-bar.ts'
+import { bytesText, startProgress, type ProgressDisplay } from '../output/progress-bar.ts'
 import { RecordInput, type InputOptions, type RecordSink } from '../records/record-input.ts'
 import { RecordSender, type GroupProducer } from '../records/record-sender.ts'
 import { BINARY, parseEncoding } from '../records/text-encoding.ts'
@@ -268,7 +268,7 @@ interface ProducePipeline {
   /** Validates each record and passes it to `sender`. */
   readonly sink: RecordSink
   readonly sender: RecordSender
-  readonly progress: Progress
+  readonly progress: ProgressDisplay
 }
 
 /**

@@ -7,7 +7,7 @@ import { printable } from '../../base/printable.ts'
 const LINE_EVERY_MS = 5_000
 const BAR_EVERY_MS = 100
 
-export interface Progress {
+export interface ProgressDisplay {
   /** Reports that `done` units are complete. Output is rate-limited, so this can be called for every record. */
   update(done: number, detail?: string): void
   stop(): void
@@ -24,7 +24,7 @@ export interface ProgressOptions {
   readonly write: (text: string) => void
 }
 
-export async function startProgress(options: ProgressOptions): Promise<Progress> {
+export async function startProgress(options: ProgressOptions): Promise<ProgressDisplay> {
   if (!options.terminal || options.total === undefined) return new LineProgress(options)
   const {
     default: { SingleBar }
@@ -43,7 +43,7 @@ export async function startProgress(options: ProgressOptions): Promise<Progress>
   return new TerminalProgress(bar, options)
 }
 
-class TerminalProgress implements Progress {
+class TerminalProgress implements ProgressDisplay {
   readonly #bar: SingleBar
   readonly #options: ProgressOptions
   #nextMs = 0
@@ -65,7 +65,7 @@ class TerminalProgress implements Progress {
   }
 }
 
-class LineProgress implements Progress {
+class LineProgress implements ProgressDisplay {
   readonly #options: ProgressOptions
   #nextMs: number
 

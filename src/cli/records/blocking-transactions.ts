@@ -3,7 +3,7 @@
 import { WeirError } from '../../base/error-code.ts'
 import type { Admin } from '../../client/types.ts'
 
-export interface OpenTransaction {
+export interface BlockingTransaction {
   readonly partition: number
   readonly transactionalId: string
   /** The start time of the transaction, in epoch milliseconds. */
@@ -17,7 +17,7 @@ const SHOWN_MAX = 100
  * Returns the open transactions in `topic`, oldest first. Returns an empty list if they cannot be listed, for example
  * because the broker's release does not support transactions.
  */
-export async function openTransactions(admin: Admin, topic: string): Promise<readonly OpenTransaction[]> {
+export async function openTransactions(admin: Admin, topic: string): Promise<readonly BlockingTransaction[]> {
   try {
     const open = (await admin.listTransactions())
       .filter(({ startTime }) => startTime >= 0)

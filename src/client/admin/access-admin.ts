@@ -27,7 +27,7 @@ const ACL_DEFAULTS = { patternType: 'LITERAL', host: '*', permission: 'ALLOW' }
 /** Maps the fields of `QuotaEntity` to the entity types used on the wire. */
 const QUOTA_ENTITY_TYPES = { user: 'user', clientId: 'client-id', ip: 'ip' } as const
 
-export interface AdminCalls {
+export interface AdminCaller {
   call<Req, Res>(method: Method<Req, Res>, request: Req): Promise<Res>
   /** Like `call`, but adds a request id so that the cluster applies the change only once despite retries. */
   mutate<Req extends { readonly requestId: string }, Res>(
@@ -37,9 +37,9 @@ export interface AdminCalls {
 }
 
 export class WeirAccessAdmin implements AccessAdmin {
-  readonly #calls: AdminCalls
+  readonly #calls: AdminCaller
 
-  constructor(calls: AdminCalls) {
+  constructor(calls: AdminCaller) {
     this.#calls = calls
   }
 

@@ -23,7 +23,7 @@ import { MemberTransactions, type TransactionOffsets } from '../transaction/tran
 import type { ConsumedRecord, GroupConsumer, GroupConsumerOptions, Position } from '../consumer/consumer-types.ts'
 
 /** An assigned partition whose start offset is not known yet. */
-interface PendingPartition extends AssignedPartition, StartRequest {
+interface PendingGroupPartition extends AssignedPartition, StartRequest {
   readonly memberId: string
 }
 
@@ -31,7 +31,7 @@ export class WeirGroupConsumer implements GroupConsumer {
   readonly #cluster: ClusterClient
   readonly #settings: GroupConsumerSettings
   readonly #reader: RecordReader
-  readonly #lookup: StartLookup<PendingPartition>
+  readonly #lookup: StartLookup<PendingGroupPartition>
   readonly #membership: GroupMembership
   readonly #offsets: GroupOffsets
   readonly #autoCommit: AutoCommit
@@ -244,7 +244,7 @@ export class WeirGroupConsumer implements GroupConsumer {
     }
   }
 
-  async #assign(starts: readonly ResolvedStart<PendingPartition>[]): Promise<void> {
+  async #assign(starts: readonly ResolvedStart<PendingGroupPartition>[]): Promise<void> {
     if (this.#leaving !== undefined) return
     const added = starts.filter(({ request }) => this.#lookup.remove(request))
     for (const { end, request, start, topicId } of added) {

@@ -14,7 +14,7 @@ import {
   writeBatchHeader
 } from '../../records/batch.ts'
 import { BatchBuilder, type NewRecord } from '../../records/builder.ts'
-import type { Codec } from '../../records/compression.ts'
+import type { CompressionCodec } from '../../records/compression.ts'
 import { recordsIn } from '../../records/record.ts'
 import type { Delivery, TopicPartition } from '../types.ts'
 
@@ -130,7 +130,11 @@ export class ProducerBatch {
   }
 
   /** Returns the encoded batch. The first call closes the batch. `producerState` is used only if it has none yet. */
-  encode(codec: Codec, producerState: BatchProducerState = NO_PRODUCER_STATE, transactional = false): Uint8Array {
+  encode(
+    codec: CompressionCodec,
+    producerState: BatchProducerState = NO_PRODUCER_STATE,
+    transactional = false
+  ): Uint8Array {
     if (this.#encoded === undefined) {
       this.#encoded = this.#builder!.build({ codec, transactional, ...(this.#producerState ?? producerState) })
       this.#builder = undefined

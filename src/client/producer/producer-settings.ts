@@ -1,7 +1,7 @@
 // Validates the options of a producer and fills in the defaults.
 
 import { weirError } from '../../base/error-code.ts'
-import { codecByName, type Codec } from '../../records/compression.ts'
+import { codecByName, type CompressionCodec } from '../../records/compression.ts'
 import { integerOption, TIMEOUT_MS } from '../arguments/numeric-options.ts'
 import type { Partitioner, ProducerOptions } from '../types.ts'
 
@@ -14,7 +14,7 @@ export interface ProducerSettings {
   readonly idempotent: boolean
   readonly lingerMs: number
   readonly batchBytes: number
-  readonly codec: Codec
+  readonly codec: CompressionCodec
   readonly maxBufferedBytes: number
   readonly maxBlockMs: number
   readonly deliveryTimeoutMs: number

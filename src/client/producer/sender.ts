@@ -8,7 +8,7 @@
 
 import { backoffMs } from '../../base/async.ts'
 import { ErrorCode, fault, weirError, WeirError, type Fault } from '../../base/error-code.ts'
-import type { Codec } from '../../records/compression.ts'
+import type { CompressionCodec } from '../../records/compression.ts'
 import type { ProducePartition, ProduceResult } from '../../rpc/messages.ts'
 import { faultOf } from '../../rpc/status-codec.ts'
 import type { ProducerBatch } from './producer-batch.ts'
@@ -32,7 +32,7 @@ const REQUEST_PARTITIONS = 1_000
 
 export interface SenderOptions {
   readonly acks: number
-  readonly codec: Codec
+  readonly codec: CompressionCodec
   readonly requestTimeoutMs: number
   readonly deliveryTimeoutMs: number
   readonly retryBackoffMs: number

@@ -1,7 +1,7 @@
 // LZ4 frames in JavaScript, for programs that run without the native package.
 
 import { BLOCK_CHECKSUM_BIT, CONTENT_SIZE_BIT, lz4ContentSize } from '../lz4-frame.ts'
-import { findMatches, InputBuffer, MIN_MATCH, OutputBuffer } from './lz77.ts'
+import { findMatches, InputBuffer, MIN_MATCH, Lz77Output } from './lz77.ts'
 
 /** The frame header: magic number, flags (version 1, independent blocks), 64 KiB block size, and header checksum. */
 const HEADER = Uint8Array.of(0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82)
@@ -14,7 +14,7 @@ const TAIL_BYTES = 12
 const LONG_LENGTH = 15
 
 export function compressLz4(bytes: Uint8Array): Uint8Array {
-  const output = new OutputBuffer(HEADER.length + bytes.length + 4 * (Math.ceil(bytes.length / BLOCK_BYTES) + 1))
+  const output = new Lz77Output(HEADER.length + bytes.length + 4 * (Math.ceil(bytes.length / BLOCK_BYTES) + 1))
   output.literals(HEADER)
   for (let at = 0; at < bytes.length; at += BLOCK_BYTES) {
     const block = bytes.subarray(at, at + BLOCK_BYTES)
@@ -28,7 +28,7 @@ export function compressLz4(bytes: Uint8Array): Uint8Array {
 }
 
 function compressBlock(block: Uint8Array): Uint8Array {
-  const output = new OutputBuffer(block.length + Math.ceil(block.length / 255) + 16)
+  const output = new Lz77Output(block.length + Math.ceil(block.length / 255) + 16)
   const writeLiterals = (literals: Uint8Array, matchLength: number) => {
     output.byte((Math.min(literals.length, LONG_LENGTH) << 4) | Math.min(matchLength, LONG_LENGTH))
     writeLongLength(output, literals.length)
@@ -43,7 +43,7 @@ function compressBlock(block: Uint8Array): Uint8Array {
   return output.written
 }
 
-function writeLongLength(output: OutputBuffer, length: number): void {
+function writeLongLength(output: Lz77Output, length: number): void {
   for (let rest = length - LONG_LENGTH; rest >= 0; rest -= 255) output.byte(Math.min(rest, 255))
 }
 
@@ -52,7 +52,7 @@ function writeLongLength(output: OutputBuffer, length: number): void {
  * batch has its own checksum.
  */
 export function decompressLz4(frame: Uint8Array): Uint8Array {
-  const output = new OutputBuffer(lz4ContentSize(frame, Infinity))
+  const output = new Lz77Output(lz4ContentSize(frame, Infinity))
   const flags = frame[4]!
   const input = new InputBuffer(frame.subarray(HEADER.length + ((flags & CONTENT_SIZE_BIT) === 0 ? 0 : 8)))
   for (let size = input.littleEndian(4); size !== 0; size = input.littleEndian(4)) {
@@ -63,7 +63,7 @@ export function decompressLz4(frame: Uint8Array): Uint8Array {
   return output.written
 }
 
-function decompressBlock(input: InputBuffer, output: OutputBuffer): void {
+function decompressBlock(input: InputBuffer, output: Lz77Output): void {
   while (!input.isAtEnd) {
     const token = input.byte()
     output.literals(input.take(readLength(input, token >> 4)))

@@ -36,7 +36,7 @@ export function findMatches(
 }
 
 /** Writes into a buffer of fixed size. Throws Error instead of writing past its end. */
-export class OutputBuffer {
+export class Lz77Output {
   readonly #bytes: Uint8Array
   #length = 0
 

@@ -1,7 +1,7 @@
 // Raw Snappy blocks in JavaScript, for programs that run without the native package.
 
 import { snappyContentSize } from '../snappy-framing.ts'
-import { findMatches, InputBuffer, OutputBuffer } from './lz77.ts'
+import { findMatches, InputBuffer, Lz77Output } from './lz77.ts'
 
 /**
  * The element type in the lowest two bits of a tag: a literal, or a copy with a 1-byte or 2-byte distance. The
@@ -15,7 +15,7 @@ const COPY_LENGTH_MAX = 64
 const SHORT_LITERAL_MAX = 60
 
 export function compressSnappy(block: Uint8Array): Uint8Array {
-  const output = new OutputBuffer(32 + block.length + Math.ceil(block.length / 6))
+  const output = new Lz77Output(32 + block.length + Math.ceil(block.length / 6))
   let size = block.length
   for (; size >= 0x80; size >>>= 7) output.byte(size | 0x80)
   output.byte(size)
@@ -30,7 +30,7 @@ export function compressSnappy(block: Uint8Array): Uint8Array {
   return output.written
 }
 
-function writeLiterals(output: OutputBuffer, literals: Uint8Array): void {
+function writeLiterals(output: Lz77Output, literals: Uint8Array): void {
   if (literals.length === 0) return
   const stored = literals.length - 1
   const lengthBytes = stored < SHORT_LITERAL_MAX ? 0 : Math.ceil((32 - Math.clz32(stored)) / 8)
@@ -42,7 +42,7 @@ function writeLiterals(output: OutputBuffer, literals: Uint8Array): void {
 /** Decompresses a raw block whose size the caller has already checked. */
 export function decompressSnappy(block: Uint8Array): Uint8Array {
   const size = snappyContentSize(block)
-  const output = new OutputBuffer(size)
+  const output = new Lz77Output(size)
   const input = new InputBuffer(block.subarray(block.findIndex((byte) => byte < 0x80) + 1))
   while (!input.isAtEnd) {
     const tag = input.byte()
