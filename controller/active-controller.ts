@@ -78,10 +78,10 @@ export interface ActiveControllerDependencies {
 const COMMAND_BYTES_MAX = 7 * 1024 * 1024
 
 /**
- * Commands that change every partition of a broker (about 50 bytes each) and that the caller cannot split. If the
- * records exceed one entry, the leading records are proposed first and the command is evaluated again against the
- * result. A failover may lose the later entries, so each handler orders its records in a way that causes the command to
- * be resubmitted.
+ * The commands that may be split across several Raft entries, because they change every partition of a broker (about 50
+ * bytes each). The records that fit are proposed first, and the command is then evaluated again for the rest. A
+ * failover may lose the later entries, so each handler orders its records such that an incomplete command is
+ * resubmitted.
  */
 const SPLITTABLE_COMMANDS: ReadonlySet<Command['kind']> = new Set([
   'registerBroker',
@@ -167,7 +167,7 @@ export class ActiveController {
    * - THROTTLING_QUOTA_EXCEEDED if the queue is full;
    * - INVALID_REQUEST if the records are too large, or `requestId` was used for a different kind of command;
    * - NOT_CONTROLLER if this controller is not active;
-   * - OutcomeUnknown, a kind of NOT_CONTROLLER, if it stopped being active while the command was pending.
+   * - OutcomeUnknown, a kind of NOT_CONTROLLER, if leadership was lost while the command was pending.
    *
    * A command with a `requestId` is executed only once, even if it is resubmitted after a failover. If it changed the
    * metadata, a retry gets the same reply for as long as the image retains the request.
@@ -250,8 +250,8 @@ export class ActiveController {
     if (!first.ok) return { result, proposed: first }
     role.speculative = first.value.next
     const rest = handle(role.speculative, command, this.#deps.keepAlive)
-    // Keep the first reply, whose counts cover all partitions. The exception is a registration, because the broker
-    // epoch must be the offset of the final entry.
+    // Keep the reply of the first evaluation, whose counts cover all partitions. A broker registration uses the last
+    // reply instead, because the broker epoch must be the offset of the final entry.
     const keepsReply = rest.ok && command.kind !== 'registerBroker'
     return this.#proposeDecision(
       role,

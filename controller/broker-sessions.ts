@@ -41,7 +41,7 @@ export interface BrokerStorage {
   readonly damaged: readonly DamagedRange[]
 }
 
-/** The same limit that brokers apply. The ranges are scanned periodically and listed in every DescribeCluster. */
+/** The maximum number of corrupt ranges kept per broker. It bounds periodic scans and DescribeCluster responses. */
 const CORRUPT_RANGES_MAX = 100
 const UNKNOWN_STORAGE: BrokerStorage = { full: false, replicasMax: 0, failedReplicas: 0, damaged: [] }
 
@@ -111,8 +111,8 @@ export class BrokerSessions {
   // ---- events -------------------------------------------------------------------------------------------
 
   /**
-   * Creates a session for a registration unless one exists. The broker may be fenced. Does nothing while this
-   * controller is not active, because the session would be stale by the next `start`.
+   * Creates a session for a registered broker, fenced or not, unless it already has one for this epoch. Does nothing
+   * while this controller is not active, because the session would be stale by the next `start`.
    */
   ensureSession(brokerId: number, brokerEpoch: number): void {
     if (!this.#running || this.#sessions.get(brokerId)?.brokerEpoch === brokerEpoch) return

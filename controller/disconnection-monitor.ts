@@ -27,7 +27,7 @@ export class DisconnectionMonitor {
   readonly #deps: DisconnectionMonitorDependencies
   #timer: Timer | undefined
   #checks = 0
-  /** The input of the last command. The command scans every partition, so it is resubmitted only if this changes. */
+  /** The input of the last command. The command scans every partition, so it is resubmitted only for new input. */
   #handled: { readonly pairs: string; readonly offset: number } | undefined
 
   constructor(deps: DisconnectionMonitorDependencies) {

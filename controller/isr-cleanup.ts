@@ -6,8 +6,9 @@ import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Clock } from '../src/ports.ts'
 
 /**
- * The number of session timeouts to wait for the other ISR members after the first one returns, since that one may be
- * the faulty broker. Each of them may still spend five heartbeat intervals on an unresponsive controller.
+ * The number of session timeouts between a fenced broker's return and the removal of its fenced ISR peers. The first
+ * broker to return may be the faulty one, so its peers get time to return too. A peer may spend five heartbeat
+ * intervals waiting for an unresponsive controller before it reconnects.
  */
 const RETURN_WAIT_SESSIONS = 3
 
@@ -29,7 +30,7 @@ export class IsrCleanup {
     this.#deps = deps
   }
 
-  /** Schedules a cleanup for every broker except those in `responsive`, whose ISRs have no fenced members. */
+  /** Schedules an ISR cleanup for every broker that is not in `responsive`. Responsive brokers do not need one. */
   scheduleExcept(responsive: readonly number[]): void {
     for (const id of this.#deps.image().brokers.keys()) if (!responsive.includes(id)) this.#schedule(id)
   }

@@ -9,9 +9,9 @@ import type { CorruptReplica } from './state/corrupt-replicas.ts'
 const MOVES_MAX = 500
 const FULL_CHECK_MS = 500
 /**
- * How long a disk must be full before leadership moves away (FULL_MS), and how long the new leader's disk must have had
- * space (SPACE_MS). Brokers that share a disk notice changes in free space at different times, and these delays keep
- * them from passing leadership back and forth.
+ * Leadership moves only from a broker whose disk has been full for FULL_MS, to a broker that has had free space for
+ * SPACE_MS. Brokers that share a disk notice changes in free space at different times. Without these delays, they would
+ * pass leadership back and forth.
  */
 const FULL_MS = 2_000
 const SPACE_MS = 3_000
@@ -39,7 +39,7 @@ export class PreferredLeaderRebalancer {
   readonly #deps: RebalancerDependencies
   /** Maps each broker id to its broker epoch and to the time since which this controller has seen it unfenced. */
   readonly #unfencedSince = new Map<number, { readonly epoch: number; readonly atMs: number }>()
-  /** The last topic map in which every partition had its preferred leader. The scan is skipped until it changes. */
+  /** The last topic map in which every partition had its preferred leader. An unchanged map is not scanned again. */
   #balanced: MetadataImage['topics'] | undefined
   #timer: Timer | undefined
   #fullTimer: Timer | undefined

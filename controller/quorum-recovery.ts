@@ -1,5 +1,5 @@
-// Turns the store of a stopped controller into the seed of a new quorum, after a majority of controllers lost their
-// disks.
+// Recovers the quorum after a majority of controllers have lost their disks. The Raft store of one stopped controller
+// becomes the seed (the initial state) of a new quorum.
 //
 // Each recovery has a RECOVERY EPOCH, which is a number above every term and index of the old quorum. It is 0 in a
 // quorum that has never been recovered. The seed's log is replaced by a snapshot with the epoch as its term and index.

@@ -5,7 +5,10 @@ import { isMessageKind, type Message, type RaftMessageFields, type MessageKind, 
 
 const CHUNK_BYTES = 256 * 1024
 const SNAPSHOT_BYTES_MAX = 1024 * 1024 * 1024
-/** The wire name of a bootstrap probe. Likewise, `storeId` and `nonVoting` are `mark` and `voiceless` on the wire. */
+/**
+ * The name of the `bootstrap-probe` message kind on the wire. The fields `storeId` and `nonVoting` also have different
+ * names on the wire: `mark` and `voiceless`.
+ */
 const BOOTSTRAP_PROBE = 'census'
 
 /** Encodes a message. Only a snapshot yields more than one wire message. Entry data is not copied. */

@@ -171,7 +171,7 @@ export class RaftDriver {
       })
     }
     const fromLeader = messages.some(({ kind, term }) => isFromLeader(kind) && term === node.term)
-    // Do not postpone ticks on a deposed leader: if its write is blocked, it needs a tick to step down.
+    // Do not postpone ticks on a deposed leader. If its disk write is blocked, it can step down only on a tick.
     this.#ticker.changed(fromLeader && this.#leadership.leaderId !== this.#deps.nodeId)
     this.#schedule()
   }
@@ -322,7 +322,7 @@ export class RaftDriver {
     this.#snapshotIfDue()
   }
 
-  /** True if `ready` must be written to disk. A new commit index alone need not be, since the leader resends it. */
+  /** True if `ready` must be written to disk. A commit index change alone needs no write, as the leader resends it. */
   #needsSync(ready: Ready): boolean {
     if (ready.entries.length > 0 || ready.snapshot !== undefined || ready.voterState !== undefined) return true
     const { hardState } = ready

@@ -42,7 +42,10 @@ export class RaftKeepAlive {
     this.#deps.send(this.#messages())
   }
 
-  /** Returns messages that change no Raft state: heartbeats with no commit index or read round, or a repeated reply. */
+  /**
+   * Returns the keep-alive messages, which change no Raft state. A leader sends heartbeats without a commit index or
+   * ReadIndex round, and a follower repeats its last reply.
+   */
   #messages(): readonly Message[] {
     const { nodeId, voters } = this.#deps
     const { role, term } = this.#deps.raft()

@@ -1,5 +1,5 @@
-// Drives the ticks of the Raft core. Wake-ups are most of an idle controller's CPU cost, so ticks that cannot trigger
-// anything are batched with the next tick that can.
+// Drives the ticks of the Raft core. Timer wake-ups account for most of an idle controller's CPU use, so ticks are
+// delivered in batches when no heartbeat or timeout is due.
 
 import type { Timer, Timers } from '../src/ports.ts'
 import type { RaftNode } from './raft/node.ts'
@@ -18,7 +18,7 @@ export interface RaftTickerDependencies {
 export class RaftTicker {
   readonly #deps: RaftTickerDependencies
   #timer: Timer | undefined
-  /** The number of ticks that the pending timer delivers. `#role` is the node's role when the timer was set. */
+  /** The number of ticks to deliver when the timer fires. `#role` is the node's role when the timer was set. */
   #ticks = 1
   #role: RaftRole = 'follower'
 
@@ -36,9 +36,9 @@ export class RaftTicker {
   }
 
   /**
-   * Adjusts the timer. Must be called after the node has processed messages or a lost connection. A follower sleeps
-   * only until the next heartbeat is overdue, so that a stall of this process counts as just a few ticks and does not
-   * trigger an election.
+   * Adjusts the timer. Must be called after the node has processed messages or a lost connection. A follower's timer is
+   * set no further ahead than the next expected heartbeat plus one tick. A stall of this process therefore counts as
+   * only a few ticks and does not trigger an election.
    */
   changed(fromLeader: boolean): void {
     if (this.#timer === undefined) return

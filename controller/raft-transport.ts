@@ -16,6 +16,7 @@ const UNREACHABLE_LOG_MS = 30_000
 /** The minimum interval between log lines with the same reason, since a rejected controller reconnects immediately. */
 const REJECTION_LOG_MS = 10_000
 const JOINED_RECOVERY = 'this controller has joined a recovered quorum'
+const CHECK_CONTROLLERS = 'check the `controllers` setting'
 
 export interface RaftTransportDependencies {
   readonly nodeId: number
@@ -237,9 +238,9 @@ export class RaftTransport {
       return `the connecting controller has cluster.id ${hello.clusterId}, expected ${clusterId}`
     }
     if (hello.to !== nodeId)
-      return `the connecting controller expected node ${hello.to} but reached ${nodeId}: check controllers=`
+      return `the connecting controller expected node ${hello.to} but reached ${nodeId}: ${CHECK_CONTROLLERS}`
     if (hello.votersHash !== quorumName(voters, hello.recoveryEpoch ?? 0)) {
-      return 'the connecting controller has a different list of controllers: check controllers='
+      return `the connecting controller has a different list of controllers: ${CHECK_CONTROLLERS}`
     }
     return voters.includes(hello.from) ? this.#deps.recovery?.admit(hello) : `controller ${hello.from} is not a voter`
   }
@@ -287,7 +288,10 @@ function envelopes(messages: readonly Message[]): readonly RaftMessage[][] {
   return all
 }
 
-/** Identifies the quorum. It includes the recovery epoch, so that releases without recovery reject a recovered peer. */
+/**
+ * Returns a string that identifies the quorum. It includes the recovery epoch, so that older releases, which do not
+ * support quorum recovery, reject a recovered peer.
+ */
 function quorumName(voters: readonly number[], recoveryEpoch: number): string {
   return recoveryEpoch === 0 ? votersHash(voters) : `${votersHash(voters)}@${recoveryEpoch}`
 }

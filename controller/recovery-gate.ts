@@ -44,10 +44,10 @@ export class RecoveryGate {
       })
       return undefined
     }
-    const reason = `controller ${from} belongs to quorum recovery ${recoveryEpoch}, which this data.dir predates`
-    // Exit only if the peer is a voter. That proves that an empty store has replaced this one, and two such stale
-    // stores could elect a second leader. A non-voting seed proves nothing, since it may have been recovered by mistake
-    // while the old quorum still works.
+    const reason = `controller ${from} is in a recovered quorum (epoch ${recoveryEpoch}) newer than this data.dir`
+    // Exit only if the peer is a voter, which proves that the recovered quorum has replaced this controller's store.
+    // Two stale controllers could otherwise elect a second leader. A non-voting peer proves nothing, because it may
+    // have been recovered by mistake while the old quorum still works.
     if (canVote === true) this.#deps.die(`${reason}: start this controller with an empty data.dir`)
     return reason
   }

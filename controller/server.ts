@@ -451,8 +451,8 @@ function createDataDirectory(config: ControllerConfig, ports: Ports, store: Raft
     // The node has lost its votes and acknowledgments, so it must not send anything else.
     onLost: (path) => {
       ports.die(
-        `${path} was removed or replaced while this controller was running. Restart it with an empty data.dir; ` +
-          'it votes again once it has caught up. It cannot start from a partial data.dir'
+        `${path} was removed or replaced while this controller was running. Restart with an empty data.dir, ` +
+          'because a partial data.dir cannot be used. The controller votes again once it has caught up'
       )
     }
   })

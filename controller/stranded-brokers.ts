@@ -1,13 +1,16 @@
 // Lets a standby take over from an active controller that brokers cannot reach. Raft does not detect this failure while
-// the controllers can reach each other, and the affected brokers would be unavailable for as long as it lasts.
+// the controllers can reach each other, so the affected brokers would stay unavailable.
 //
-// Such a stranded broker keeps asking the standbys for the active controller, which distinguishes it from a broker that
-// is down. Whether it is fenced is irrelevant: if only responses are lost, its requests may keep its session alive.
+// These brokers are called "stranded". Unlike a broker that is down, a stranded broker keeps asking the standbys for
+// the active controller. It is not necessarily fenced: if only responses are lost, its requests keep its session alive.
 
 import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Clock, Logger } from '../src/ports.ts'
 
-/** A broker is stranded once the same process has been redirected this many times, over this long, within one term. */
+/**
+ * A broker counts as stranded after REDIRECTS_MIN redirects that span at least STRANDED_AFTER_MS. The redirects must be
+ * for the same broker process and in the same Raft term.
+ */
 const REDIRECTS_MIN = 3
 const STRANDED_AFTER_MS = 2_000
 /** A broker's redirects are discarded if there has been no new one for this long. */
@@ -15,11 +18,11 @@ const FORGET_AFTER_MS = 5_000
 /** The minimum interval between takeover requests while most brokers are stranded. */
 const URGENT_INTERVAL_MS = 3_000
 /**
- * The minimum interval between takeover requests otherwise. It is long to keep leadership from flapping, since the
- * other brokers may be unable to reach this controller.
+ * The minimum interval between takeover requests unless most brokers are stranded. The interval is long to keep
+ * leadership from flapping, since the other brokers may be unable to reach this controller.
  */
 const INTERVAL_MS = 300_000
-/** The urgent interval doubles with each takeover, and is reset once no broker has been stranded for this long. */
+/** The takeover backoff, which starts at URGENT_INTERVAL_MS, is reset once no broker was stranded for this long. */
 const BACKOFF_RESET_MS = 60_000
 
 export interface StrandedBrokersDependencies {

@@ -85,7 +85,7 @@ export function handleBootstrapProbe(state: RaftState, message: Message): void {
   if (nonVoting && state.voterState.canVote) sendProbe(state, from)
 }
 
-/** Computes the `unheard` and `replaced` fields of `RaftStatus`. */
+/** Returns the peers that block the bootstrap: those that have sent no probe, and those whose store was replaced. */
 export function missingVoters({
   voterState,
   bootstrap,

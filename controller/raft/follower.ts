@@ -44,8 +44,8 @@ function acceptPromotion(state: RaftState, leader: number): void {
 
 /**
  * Advances the commit index and replies to the heartbeat. A leader never sends a commit index above the index that this
- * node acknowledged. That acknowledgment may have come from an earlier store of this node, however, so a non-voting
- * store ignores the commit index.
+ * node acknowledged. A non-voting node still ignores the commit index, because the acknowledgment may date from before
+ * its data directory was emptied.
  */
 export function handleHeartbeat(state: RaftState, message: Message): void {
   if (state.voterState.canVote) state.log.commitTo(message.commit)

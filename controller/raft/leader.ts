@@ -109,7 +109,7 @@ function sendSnapshot(state: RaftState, follower: Progress): boolean {
 export function handleAppendReply(state: RaftState, message: Message): void {
   const follower = followerOf(state, message.from)
   if (recordReply(state, follower, message) && message.reject) {
-    // The rejected append was based on the progress of the follower's previous store.
+    // The follower has a new store, so the rejection refers to outdated progress. Probe its log again.
     sendAppend(state, follower, true)
     return
   }
@@ -136,7 +136,8 @@ function recordReply(state: RaftState, follower: Progress, { storeId, nonVoting 
   const changed = follower.identifyStore(storeId, !nonVoting, log.last + 1)
   follower.recentActive = true
   if (!follower.canVote && follower.promotionIndex === 0 && leadership.transferee === 0) {
-    // The store is promoted to voter once this entry is committed and the store has it too. See bootstrap.ts.
+    // Append a promotion entry. The follower becomes a voter once this entry is committed and the follower has
+    // acknowledged it. See bootstrap.ts.
     log.append([{ index: log.last + 1, term, data: new Uint8Array() }])
     follower.promotionIndex = log.last
     leadership.appendPending = true

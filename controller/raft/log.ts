@@ -123,9 +123,8 @@ export class RaftLog {
   }
 
   /**
-   * Merges the leader's entries that follow index `prev`, where both logs must match. The log is truncated only where
-   * terms conflict, never because a stale message ends before this log does. Returns the last index that is now known
-   * to match.
+   * Merges the leader's entries that follow index `prev`. The two logs must match at `prev`. The local log is truncated
+   * only at a term conflict, so a stale message cannot shorten it. Returns the last index that is now known to match.
    */
   merge(prev: number, entries: readonly LogEntry[]): number {
     entries.forEach((entry, at) => {
@@ -205,7 +204,7 @@ export class RaftLog {
     if (this.#pendingSnapshot?.index === snapshot.index) this.#pendingSnapshot = undefined
   }
 
-  /** Compacts the log after a local snapshot has become durable. Keeps the last `tail` entries that it covers. */
+  /** Compacts the log after a local snapshot has become durable. Keeps `tail` entries up to the snapshot index. */
   compact(snapshot: Snapshot, tail: number): void {
     assert(
       snapshot.index <= this.#applied,

@@ -175,10 +175,10 @@ export class RaftNode {
   }
 
   /**
-   * Reports that the connection from leader `id` was lost, which suggests that the leader has failed. Its lease expires
-   * on this node. To avoid a split vote, the remaining voters campaign one at a time in id order, starting after the
-   * leader's id. If the leader is alive, its next message cancels the election. The rules for granting votes do not
-   * change.
+   * Reports that the connection from leader `id` was lost, which suggests that the leader has failed. This node stops
+   * honoring the leader lease. To avoid a split vote, the remaining voters campaign one at a time in id order, starting
+   * after the leader's id. If the leader is alive, its next message cancels the election. The rules for granting votes
+   * do not change.
    */
   leaderLost(id: number): void {
     const state = this.#state
@@ -350,8 +350,8 @@ function checkTerm(state: RaftState, message: Message): boolean {
     return true
   }
   if (term === state.term) return true
-  // Tell a stale sender the current term, or it could neither lead nor be elected. A leader learns the term from any
-  // append reply, and a candidate learns it from a rejection.
+  // Reply with the current term, so that a sender with a stale term can update it. A stale leader learns the term from
+  // an append reply, and a stale candidate learns it from a rejected vote.
   if (isFromLeader(kind)) send(state, 'append-reply', from)
   else if (kind === 'pre-vote') send(state, 'pre-vote-reply', from, { reject: true })
   else if (kind === 'vote') send(state, 'vote-reply', from, { reject: true })
@@ -359,7 +359,8 @@ function checkTerm(state: RaftState, message: Message): boolean {
 }
 
 /**
- * Returns how many voters campaign before this node after leader `id` is lost. Ids form a ring that starts after `id`.
+ * Returns how many voters campaign before this node after leader `id` is lost. Voters campaign in id order, starting
+ * after `id` and wrapping around.
  */
 function campaignOrder(id: number, { id: own, voters }: RaftSettings): number {
   const before = (one: number) => (id < own ? id < one && one < own : one > id || one < own)

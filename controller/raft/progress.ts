@@ -39,7 +39,7 @@ export class Progress {
   /** The id of the follower's store, or 0 if it is not known yet. */
   #storeId = 0
   #canVote = true
-  /** The index that a non-voting store must acknowledge to be promoted to voter, or 0 if no such entry exists yet. */
+  /** The index of the entry that a non-voting follower must acknowledge to become a voter, or 0 if there is none. */
   promotionIndex = 0
 
   constructor(id: number, next: number, limits: WindowLimits) {
@@ -118,7 +118,10 @@ export class Progress {
     return changed
   }
 
-  /** Returns the store id if the follower has its promotion entry and that entry is committed. Otherwise returns 0. */
+  /**
+   * Returns the follower's store id if the follower is ready to be promoted to voter, and 0 otherwise. It is ready once
+   * it has acknowledged the entry at `promotionIndex` and that entry is committed.
+   */
   promotable(committed: number): number {
     const { promotionIndex } = this
     const isDue = !this.#canVote && promotionIndex > 0 && Math.min(this.#match, committed) >= promotionIndex
@@ -150,8 +153,9 @@ export class Progress {
   }
 
   /**
-   * Handles the rejection of the append whose previous entry was `rejected`. The follower's log matches at most up to
-   * index `best`. Returns false if the rejection is stale because an earlier reply already updated the progress.
+   * Handles a rejected append. `rejected` is the append's prevLogIndex, and `best` is the highest index at which the
+   * follower's log may match. Returns false if the rejection is stale because an earlier reply already updated the
+   * progress.
    */
   reject(rejected: number, best: number): boolean {
     if (this.#state === 'replicate') {

@@ -67,7 +67,7 @@ export type MessageKind = (typeof MESSAGE_KINDS)[number]
 export interface RaftMessageFields {
   readonly from: number
   readonly to: number
-  /** The sender's term. In a pre-vote and in the reply that grants it, the term in which the election would be held. */
+  /** The sender's term. A pre-vote request and a granted pre-vote carry the term of the proposed election instead. */
   readonly term: number
   /**
    * A log index whose meaning depends on the message kind:
@@ -126,7 +126,7 @@ export type Message = PlainMessage | SnapshotMessage
 export interface ConfirmedRead {
   /** The value that was passed to `readIndex`. */
   readonly context: number
-  /** The commit index at the time of the request. Applying this Ready's `committed` entries reaches this index. */
+  /** The commit index at the time of the request. It is applied once this Ready's `committed` entries are applied. */
   readonly index: number
 }
 

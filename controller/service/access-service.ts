@@ -74,7 +74,7 @@ export function accessService(deps: AccessServiceDependencies): readonly Handler
     forwarder.active(methods.admin.explainAccess, async (request) => {
       const authorizer = requireAuthorizer(deps, [])
       const { host, operation, principal, resourceName, resourceType } = request
-      // Validate the request by the same rules as an ACL.
+      // Validate the request's fields with the same rules that apply to a new ACL.
       valueOf(
         aclOf({
           resourceType,
@@ -128,7 +128,8 @@ export function accessService(deps: AccessServiceDependencies): readonly Handler
 }
 
 /**
- * Returns the authorizer. Throws if authorization is disabled, since unenforced ACLs would only appear to be secure.
+ * Returns the authorizer. Throws if authorization is disabled, because ACLs that are stored but not enforced would give
+ * a false sense of security.
  */
 function requireAuthorizer({ authorizer }: AccessServiceDependencies, items: readonly unknown[]): Authorizer {
   checkItemCount(items)

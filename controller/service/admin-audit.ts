@@ -61,7 +61,8 @@ export class AdminAudit {
           this.#access.audit(caller.principal, { ...change, method, fault, isRepeat })
         }
       }
-      // Handlers submit their command before their first await, so the counter cannot include another request.
+      // A handler submits its command before its first await, so any increase of `commandsWithoutEffect` during this
+      // call is caused by this request.
       const handled = handle(request, caller)
       const hasNoEffect = !isRepeat && controller.commandsWithoutEffect > commandsWithoutEffect
       const response = await handled.catch(async (error: unknown) => {
@@ -88,8 +89,8 @@ export class AdminAudit {
 }
 
 /**
- * Splits a request in slices, since a rejected request may far exceed the item limits. An Admin request has at most one
- * list.
+ * Yields the changes of a request one slice at a time, because a rejected request may far exceed the item limits.
+ * Relies on the fact that an Admin request has at most one top-level list.
  */
 function* splitLazily(request: object, split: (part: object) => readonly ResourceChange[]): Iterable<ResourceChange> {
   const list = Object.entries(request).find((entry): entry is [string, unknown[]] => Array.isArray(entry[1]))

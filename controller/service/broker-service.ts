@@ -166,8 +166,8 @@ export class BrokerStream {
       this.#deps.stranded.redirected(brokerId, message.incarnationId)
       return this.redirect()
     }
-    // A running broker would delete the replicas that the recovered quorum does not know. On startup, it moves them
-    // aside instead.
+    // Force the broker to restart. A running broker would delete the replicas that the recovered quorum does not know,
+    // whereas a starting broker moves them aside.
     if (metadataOffset >= 0 && metadataOffset < this.#deps.recovery.epoch) {
       return this.#reject(
         fault(
@@ -227,8 +227,8 @@ export class BrokerStream {
   }
 
   /**
-   * Performs a controlled shutdown. Moves leadership away from the broker, and tells it to shut down once it leads no
-   * partition that another broker could take over and the other brokers have learned the new leaders.
+   * Performs a controlled shutdown by moving leadership away from the broker. The broker is told to shut down once no
+   * more leaderships can be moved and the other brokers have learned the new leaders.
    */
   async #drain(brokerId: number): Promise<void> {
     const { controller, sessions } = this.#deps

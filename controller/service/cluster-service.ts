@@ -209,7 +209,7 @@ async function transfer(
     throw weirError(
       'INVALID_REQUEST',
       `controller ${to} is not one of the voters`,
-      'run `weir quorum status` to list them'
+      'run `weir quorum status` to list the voters'
     )
   }
   if (!quorum.transfer(to)) throw new WeirError(controller.notController())
@@ -220,7 +220,7 @@ async function transfer(
       throw weirError(
         'REQUEST_TIMED_OUT',
         `timed out transferring leadership to controller ${to}`,
-        'it may be down or lagging; check `weir quorum status`'
+        'the target controller may be down or lagging; check `weir quorum status`'
       )
     }
     await delays.for(POLL_MS)

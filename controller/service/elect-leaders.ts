@@ -41,8 +41,8 @@ export async function electLeaders(
 }
 
 /**
- * True if the loop should yield at `index`. A long list also yields at its first and last item, because the command and
- * the audit log each process the entire list.
+ * True if the loop should yield to the event loop at `index`. For a long list, this includes the first and last item,
+ * because the audit log and the command each process the entire list synchronously.
  */
 function shouldYield(index: number, { length }: readonly unknown[]): boolean {
   return length > PARTITIONS_PER_TICK && (index % PARTITIONS_PER_TICK === 0 || index === length - 1)

@@ -30,8 +30,8 @@ const PRINCIPAL_CHARS_MAX = 250
 const MARGIN_MS = 30
 
 /**
- * Marks a request that a standby forwards for its own client. Its principal is trusted only if the standby presents a
- * controller certificate.
+ * The broker id and epoch that a standby sends when it forwards a request from its own client. The forwarded principal
+ * is then trusted only if the standby presents a controller certificate.
  */
 const NO_BROKER = { brokerId: -1, brokerEpoch: -1 }
 
@@ -131,7 +131,8 @@ export class Forwarder {
   #withScopedId<Req>(request: Req, principal: Principal): Req {
     const { access, controller } = this.#deps
     const { requestId = '' } = request as Partial<WithRequestId>
-    // Keep an id that is already stored unscoped, which happened before ACLs were enforced or in an earlier release.
+    // Leave the id unchanged if it is already stored without a principal. Such ids come from an earlier release or from
+    // before ACLs were enforced.
     if (!access.isEnforced || requestId === '' || controller.latestImage.requests.has(requestId)) return request
     return { ...request, requestId: `${requestId} ${principalText(principal).slice(0, PRINCIPAL_CHARS_MAX)}` }
   }
@@ -155,7 +156,7 @@ export class Forwarder {
       const address = controller.notController().leader?.address ?? ''
       const leftMs = deadlineMs - clock.monotonicMs()
       if (address === '' || leftMs <= 0) return undefined
-      // Pass on a broker's forwarding information unchanged, unless this node has already verified the principal.
+      // If a broker forwarded the request and this node has not verified the principal, pass on the broker's claim.
       const forwarded =
         caller.node === undefined && caller.forwarded !== undefined
           ? caller.forwarded

@@ -2,13 +2,16 @@
 
 import { weirError } from '../../src/base/error-code.ts'
 
-/** Enough for every setting of 1,000 topics, plus an assignment for each partition that one request may create. */
+/**
+ * The maximum number of nested items. It allows every setting of 1,000 topics, plus an assignment for each partition
+ * that one request may create.
+ */
 const NESTED_ITEMS_MAX = 65_000
 
 /** Throws INVALID_REQUEST if there are too many nested items. Broker ids are cheap to check and are not counted. */
 export function checkNestedItems(request: object): void {
   const items = Object.values(request).find((value) => Array.isArray(value)) as readonly unknown[] | undefined
-  // A longer top-level list is either rejected by its handler or has no nested lists.
+  // Skip an oversized top-level list. Either its handler rejects it, or its items contain no nested lists.
   if (items === undefined || items.length > NESTED_ITEMS_MAX) return
   let count = 0
   for (const item of items) {

@@ -9,7 +9,7 @@ import type { Forwarder } from './forwarder.ts'
 
 /** The maximum number of users in one request. */
 const USERS_MAX = 1_000
-/** There are only two mechanisms, so a longer list of credentials always has an error in its first three items. */
+/** The number of credentials read per user. There are only two mechanisms, so three are enough to find an error. */
 const CREDENTIALS_READ = 3
 
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')

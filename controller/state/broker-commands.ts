@@ -15,7 +15,7 @@ import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
 
 const ID_LENGTH_MAX = 64
 const ADDRESS_LENGTH_MAX = 255
-/** Higher than ADDRESS_LENGTH_MAX, because the value may list several Kafka listeners. */
+/** The maximum length of a broker's Kafka address. It exceeds ADDRESS_LENGTH_MAX to allow for several listeners. */
 const KAFKA_ADDRESS_LENGTH_MAX = 2_000
 
 export interface RegisterBroker {
@@ -108,10 +108,12 @@ function checkRegistration(image: MetadataImage, command: RegisterBroker): Err |
 }
 
 /**
- * Rejects a broker whose data was not created under this quorum's metadata, because a broker drops every replica that
- * the metadata does not assign to it. Neither `cluster.id` nor offsets prove a shared history, since controllers that
- * restart empty reuse both. Directory ids and topic ids are random, so knowing one of them does prove it. A rejection
- * stores nothing, so retries are rejected too.
+ * Rejects a broker whose data was not created under this quorum's metadata. Such a broker would delete every replica
+ * that the metadata does not assign to it.
+ *
+ * A matching `cluster.id` or offset does not prove a shared history, because controllers that restart empty reuse both.
+ * A known directory id or topic id does prove it, because these ids are random. A rejection stores nothing, so retries
+ * are rejected too.
  */
 function checkSameHistory(image: MetadataImage, command: RegisterBroker): Err | undefined {
   const { brokerId, directoryId, hasState, topicIds } = command
@@ -119,11 +121,11 @@ function checkSameHistory(image: MetadataImage, command: RegisterBroker): Err | 
   if (topicIds.some((topicId) => image.topics.has(topicId))) return undefined
   return err(
     'INCONSISTENT_CLUSTER_ID',
-    `broker ${brokerId} has data, but the controllers know neither its data directory nor any of its topics. They ` +
-      `may have lost their disks, or belong to another cluster with cluster.id ${image.clusterId}. Its replicas are ` +
-      'unchanged. Check the `controllers` setting and start the controllers with their original disks, or run ' +
-      '`weir quorum recover` on one that still has its disk. To discard the data instead, start this broker with an ' +
-      'empty data.dir'
+    `broker ${brokerId} has data, but the controllers know neither its data directory nor any of its topics. The ` +
+      `controllers may have lost their disks, or may belong to another cluster with cluster.id ${image.clusterId}. ` +
+      "The broker's replicas are unchanged. Check the `controllers` setting and start the controllers with their " +
+      'original disks, or run `weir quorum recover` on a controller that still has its disk. To discard the data ' +
+      'instead, start this broker with an empty data.dir'
   )
 }
 
@@ -167,7 +169,7 @@ export function unfenceBroker(
     !broker.fenced
       ? []
       : [
-          // This also applies to a draining broker, which keeps leading partitions that no other broker can lead.
+          // Even a draining broker is elected here, because no other broker can lead these partitions.
           ...electWhereLeaderless(image, brokerId, keepAlive),
           // A draining broker may still be in the ISR of partitions that have gained a leader in the meantime.
           ...(broker.draining ? transferLeaderships(image, brokerId, keepAlive).records : []),
@@ -188,7 +190,7 @@ function withBroker(
 
 // ---- drain, resume, unregister --------------------------------------------------------------------------
 
-/** Moves leadership away from a broker. It can be repeated, and moves whichever partitions can move at that time. */
+/** Moves leadership away from a broker. The command can be repeated to move partitions that could not move before. */
 export interface DrainBroker {
   readonly kind: 'drainBroker'
   readonly brokerId: number

@@ -16,7 +16,7 @@ export interface CorruptReplica {
 
 export interface MoveLeadersOffCorruptReplicas {
   readonly kind: 'moveLeadersOffCorruptReplicas'
-  /** The corrupt replicas of all brokers. */
+  /** The corrupt replicas that any broker has reported. */
   readonly corrupt: readonly CorruptReplica[]
 }
 

@@ -123,7 +123,10 @@ function moveOff(
   return ok(records)
 }
 
-/** Drops the replica without a replacement, for internal topics only. They regain it when another broker joins. */
+/**
+ * Returns the replicas without `brokerId`, or undefined unless the topic is internal and has other replicas. An
+ * internal topic gets its missing replica back when another broker joins.
+ */
 function withoutReplacement(
   { name }: TopicImage,
   state: PartitionImage,

@@ -46,22 +46,22 @@ function decide(
   const reachedBy = (id: number, among: readonly number[]) => among.filter((other) => !lostBy(id).includes(other))
   const unfenced = old.replicas.filter(unfencedIn(image))
   const reach = (id: number) => reachedBy(id, unfenced).length
-  // On a tie, as always with two replicas, prefer the broker that has lost fewer peers across the whole cluster.
+  // Break ties in favor of the broker with fewer unreachable peers. With two replicas there is always a tie.
   const betterFirst = (a: number, b: number) => reach(b) - reach(a) || lostBy(a).length - lostBy(b).length
   const remaining = reachedBy(old.leader, old.isr).filter(unfencedIn(image))
   const canCommit = remaining.length >= minIsr
-  // While the leader can still commit, do not move leadership to a member that it can reach. The former leader would
-  // stay in the ISR, and a full disk or a corrupt replica could get it elected again.
+  // While the leader can still commit, do not move leadership to an ISR member that the leader can reach. The former
+  // leader would stay in the ISR, and could be re-elected if the new leader had a full disk or a corrupt replica.
   const best = old.replicas
     .filter((id) => old.isr.includes(id) && activeIn(image)(id))
     .filter((id) => !canCommit || (reach(id) >= minIsr && !remaining.includes(id)))
     .sort(betterFirst)[0]
   if (best !== undefined && betterFirst(best, old.leader) < 0) {
-    // This member is the better leader even if it cannot commit yet, because a replica added later can catch up with
-    // it.
+    // Elect the best-connected member even if it cannot commit yet, because a replica that is added later can catch up
+    // with it.
     return { leader: best, isr: reach(best) >= minIsr ? reachedBy(best, old.isr) : old.isr }
   }
-  // Do not shrink the ISR below min.insync.replicas. It could still not commit, and a later election would be
-  // impossible.
+  // Do not shrink the ISR below min.insync.replicas. The partition still could not commit, and the removed members
+  // could no longer be elected.
   return canCommit ? { isr: remaining } : undefined
 }

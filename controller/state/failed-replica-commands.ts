@@ -44,10 +44,12 @@ export function failReplicas(image: MetadataImage, command: FailReplicas): Comma
 }
 
 /**
- * Returns the change that removes a failed replica from a partition. The last ISR member stays in the ISR and remains
- * the leader, because no other replica has all acknowledged records. If its files were deleted, no replica has them,
- * and the partition has no leader until an unclean election. A failed leader also steps down in favor of fenced ISR
- * members, because its log may come back shorter than theirs.
+ * Returns the change that removes a failed replica from a partition.
+ *
+ * If the replica is the last ISR member, it stays in the ISR and remains the leader, because no other replica has all
+ * acknowledged records. If its files were deleted, however, the partition has no leader until an unclean election. If
+ * there are other ISR members, a failed leader steps down even if they are fenced, because its log may be shorter than
+ * theirs after recovery.
  */
 function removeFailedReplica(
   image: MetadataImage,

@@ -42,8 +42,9 @@ export interface RemovalOptions {
   /** True if a new incarnation of the broker has registered. See `canResumeAlone`. */
   readonly restarted?: boolean
   /**
-   * If set, the broker is removed only from ISRs in which one of these brokers remains and is unfenced. In any other
-   * ISR, all members may be failing or cut off from this controller, and it is unknown which of them will return.
+   * The responsive brokers. If set, the broker is removed from an ISR only if that ISR has another member that is
+   * responsive and unfenced. Otherwise all members may be failing or unreachable, and any of them could be the first to
+   * return.
    */
   readonly responsive?: readonly number[] | undefined
 }
@@ -83,10 +84,10 @@ export function removeFromPartitions(
 }
 
 /**
- * True if a restarted broker should become the only ISR member instead of leaving the ISR. This requires that it was
- * the last leader and that all other members are fenced. Without this rule, the partition would wait for every member,
- * including one that never returns. With flush.mode=replicated it must wait, because only a member that has not
- * restarted is certain to have all committed records.
+ * True if a restarted broker should become the only ISR member instead of leaving the ISR. The broker must have been
+ * the last leader, and all other members must be fenced. Without this rule, the partition could wait forever for a
+ * member that never returns. The rule does not apply with flush.mode=replicated, where a restarted broker may have lost
+ * committed records.
  */
 function canResumeAlone(image: MetadataImage, topic: TopicImage, old: PartitionImage, brokerId: number): boolean {
   const lastLeader = old.leader === -1 ? old.isr.at(-1) : old.leader
@@ -116,7 +117,7 @@ export function removeFencedPeers(
       : changePartitions(image, (_topic, old) => {
           keepAlive()
           if (!old.isr.includes(brokerId)) return undefined
-          // Keep the leader. It can be fenced only between the entries of a command that was split.
+          // Keep the leader even if it is fenced, which happens only while a multi-entry command is incomplete.
           const isr = old.isr.filter((id) => id === old.leader || isUnfenced(id))
           return isr.length < old.isr.length ? { isr } : undefined
         })
@@ -241,7 +242,7 @@ function electPreferred(old: PartitionImage, canLead: CanLead): Result<Partition
     return err(
       'PREFERRED_LEADER_NOT_AVAILABLE',
       `the preferred leader ${preferred} is ${canLead(preferred) ? 'not in the ISR' : 'fenced or draining'}`,
-      'retry once it is active and in sync'
+      'retry once the preferred leader is active and in sync'
     )
   }
   return ok({ leader: preferred })

@@ -90,7 +90,10 @@ export class Placement {
     return this.#withSuccessor(chosen)
   }
 
-  /** Returns the broker ids, leader first. The follower that is least often second to this leader comes second. */
+  /**
+   * Returns the broker ids, leader first. The second position goes to the follower that has held it least often for
+   * this leader.
+   */
   #withSuccessor([leader, ...followers]: readonly BrokerLoad[]): number[] {
     const ids = [leader!.id]
     if (followers.length > 0) {

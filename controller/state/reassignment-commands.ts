@@ -62,8 +62,8 @@ export function startReassignment(
   if (reason !== undefined) return err('INVALID_REPLICA_ASSIGNMENT', `the target assignment ${reason}`)
   if (target.join() === targetReplicas(old).join()) return ok({})
   const isUnfenced = unfencedIn(image)
-  // This move would complete immediately and delete the only available copies in favor of brokers that may never
-  // return.
+  // Reject a target that has only fenced ISR members. The reassignment would complete immediately and delete the only
+  // available copies, and the fenced brokers may never return.
   if (target.every((id) => old.isr.includes(id) && !isUnfenced(id)) && old.isr.some(isUnfenced)) {
     return err(
       'INVALID_REPLICA_ASSIGNMENT',
@@ -106,9 +106,10 @@ export function completeReassignment(image: MetadataImage, state: PartitionImage
 }
 
 /**
- * Returns the change that leaves the partition with exactly `replicas`. Removing a replica starts a new leader epoch.
- * Otherwise, if that replica were added back with an empty log before the leader learned of its removal, its earlier
- * acknowledgments would still count, and it would appear in sync without having the records.
+ * Returns the change that leaves the partition with exactly `replicas`.
+ *
+ * Removing a replica starts a new leader epoch, which invalidates the replica's earlier acknowledgments. Otherwise a
+ * replica that was quickly added back with an empty log could appear to be in sync without having the records.
  */
 function withReplicas(image: MetadataImage, state: PartitionImage, replicas: readonly number[]): PartitionUpdate {
   const change: PartitionUpdate = {

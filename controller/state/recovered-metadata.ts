@@ -11,8 +11,8 @@ import { electedChange, partitionChange } from './leadership.ts'
 
 /**
  * Returns the image that the recovered quorum starts from. `epoch` must exceed every metadata offset of the old quorum.
- * Each entry increments an epoch by at most one and allocates at most one producer id block, so the epochs and producer
- * ids in the result have never been used.
+ * The epochs and producer ids in the result are then unused, because a Raft entry increments an epoch by at most one
+ * and allocates at most one producer id block.
  */
 export function recoveredImage(image: MetadataImage, epoch: number): MetadataImage {
   const recovered = (old: PartitionImage): PartitionImage => ({
@@ -28,7 +28,7 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
     ...image,
     offset: epoch,
     nextProducerId: epoch * PRODUCER_ID_BLOCK,
-    // The surviving controller may have missed the creation of a topic with any name.
+    // Treat every topic name as previously used, because the surviving controller may have missed topic creations.
     deletedTopicNames: withDeletedNames(image.deletedTopicNames, [ANY_NAME]),
     brokers: new Map([...image.brokers].map(([id, broker]) => [id, { ...broker, fenced: true }])),
     topics: new Map(
@@ -57,9 +57,9 @@ export interface ElectNewestLogs {
 }
 
 /**
- * Elects the replica with the highest last epoch, breaking ties by the longest log. Every leader had all records that
- * were acknowledged before its epoch, so this replica has all acknowledged records. Any replica could be the winner, so
- * all of them must have reported. The reply is the number of leaders elected.
+ * Elects the replica whose log ends in the highest leader epoch, breaking ties by the longest log. This replica has all
+ * acknowledged records, because every leader had all records that were acknowledged before its epoch. A partition is
+ * skipped until all of its replicas have reported. The reply is the number of leaders elected.
  */
 export function electNewestLogs(image: MetadataImage, command: ElectNewestLogs): CommandResult<number> {
   const records: PartitionChangeRecord[] = []

@@ -14,7 +14,7 @@ import { accept, type CommandResult } from './command-result.ts'
 import { addReplicas, compactionFault, newTopicConfigs, replacedTopic } from './internal-topic-commands.ts'
 import { Placement, replicasFault } from './placement.ts'
 
-/** The maximum number of partitions per topic and per command. A command of this size makes an entry of about 1 MiB. */
+/** The maximum number of partitions per topic and per command. This many produce a Raft entry of about 1 MiB. */
 export const PARTITIONS_MAX = 10_000
 
 export interface NewTopic {
@@ -142,10 +142,10 @@ function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopi
 }
 
 /**
- * Returns the initial leader epoch of a new partition. It is 0, as in Kafka, unless the topic name was used before.
- * Some clients ignore metadata whose epoch is lower than the one they cached for that name, so the epoch then starts at
- * the metadata offset of the creation. That exceeds all earlier epochs, since no entry increments an epoch by more than
- * one.
+ * Returns the initial leader epoch of a new partition. The epoch is 0, as in Kafka, unless the topic name was used
+ * before. For a reused name it is the metadata offset of the creation, because some clients ignore metadata with a
+ * lower epoch than they have cached. The offset exceeds all earlier epochs, since a Raft entry increments an epoch by
+ * at most one.
  */
 function firstLeaderEpoch(image: MetadataImage, name: string, replaced?: TopicImage): number {
   return replaced !== undefined || mayHaveExisted(image.deletedTopicNames, name) ? image.offset + 1 : 0
@@ -378,7 +378,7 @@ function checkIncrease(batch: CreationBatch, topic: TopicImage, total: number): 
     return fault(
       'INVALID_PARTITIONS',
       `invalid partition count ${total} for topic ${topic.name}: ` +
-        `it must be above the current ${now} and at most ${PARTITIONS_MAX}`,
+        `it must be greater than the current count of ${now} and at most ${PARTITIONS_MAX}`,
       'the number of partitions can only be increased'
     )
   }

@@ -6,11 +6,11 @@ import { DiskError, type Disk, type DiskSpace, type Logger, type Timer, type Tim
 
 const RETRY_MS = 500
 /**
- * The size of the reserve file. LevelDB needs about 4 MiB to copy its log each time it opens, and the rest is enough
- * for thousands of metadata changes.
+ * The size of the reserve file. LevelDB needs about 4 MiB to copy its log each time it opens. The remaining space is
+ * enough for thousands of metadata changes.
  */
 const RESERVE_BYTES = 8 * 1024 * 1024
-/** The reserve file is created only if the free space is at least this multiple of its size. */
+/** The reserve file is created only if the free space is at least this many times RESERVE_BYTES. */
 const RESERVE_FREE_FACTOR = 8
 /** The reserve file is created only after this many free-space measurements, so that it does not delay startup. */
 const RESERVE_DELAY_MEASUREMENTS = 10

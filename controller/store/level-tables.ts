@@ -20,8 +20,8 @@ interface TableBlock {
 }
 
 /**
- * Renames the corrupt tables in `dir` to *.damaged. LevelDB then fails to open if it needs one of them; it never needs
- * a table that was only partially written before a crash. Rejects with DiskError if the disk fails.
+ * Renames the corrupt tables in `dir` to *.damaged, so that LevelDB fails to open if it needs one of them. A table that
+ * was only partially written before a crash is never needed. Rejects with DiskError if the disk fails.
  */
 export async function quarantineCorruptTables(disk: Disk, dir: string): Promise<void> {
   if (!(await disk.exists(dir))) return

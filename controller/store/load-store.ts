@@ -50,9 +50,9 @@ export async function loadState(kv: KeyValueStore, guard: GuardRecord): Promise<
 }
 
 /**
- * Describes how the store contradicts the guard's record, or returns undefined if it does not. The store may be ahead
- * of the record, because power can fail between the two writes, but it must never be behind. Comparing sequence numbers
- * works even if overwriting conflicting entries has shortened the log or lowered its last term.
+ * Compares the store with the rollback guard's record, and returns a description of any inconsistency. The store may be
+ * ahead of the record, because power can fail between the two writes, but it must never be behind. Sequence numbers are
+ * compared instead of indexes, because overwriting conflicting entries can shorten the log.
  */
 function guardFault(found: GuardRecord, guard: GuardRecord): string | undefined {
   const both = `LevelDB has ${formatRecord(found)}, but the witness file has ${formatRecord(guard)}`
@@ -63,7 +63,8 @@ function guardFault(found: GuardRecord, guard: GuardRecord): string | undefined 
     found.term !== guard.term ||
     found.lastIndex !== guard.lastIndex ||
     found.lastTerm !== guard.lastTerm
-  if (found.sequence === guard.sequence && differs) return `the witness file belongs to another LevelDB: ${both}`
+  if (found.sequence === guard.sequence && differs)
+    return `the witness file belongs to another LevelDB database: ${both}`
   return undefined
 }
 

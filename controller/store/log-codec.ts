@@ -51,8 +51,8 @@ function key(kind: number, index: number): Uint8Array {
 export interface StoredEntry {
   readonly entry: LogEntry
   /**
-   * The term of the previous entry. It reveals a stale value that has a valid checksum but was later overwritten,
-   * because such a value does not match its neighbors.
+   * The term of the previous entry. It is used to detect an overwritten value that LevelDB returns by mistake. Such a
+   * value has a valid checksum but does not match the adjacent entries.
    */
   readonly previousTerm: number
 }
@@ -72,7 +72,7 @@ export function decodeEntry(index: number, value: Uint8Array): Result<StoredEntr
   const problem = valueFault(value, ENTRY_OVERHEAD_BYTES)
   if (problem !== undefined) return err('KAFKA_STORAGE_ERROR', `entry ${index} ${problem}`)
   const found = readInt64(value, HEADER_BYTES)
-  if (found !== index) return err('KAFKA_STORAGE_ERROR', `the key of entry ${index} contains entry ${found}`)
+  if (found !== index) return err('KAFKA_STORAGE_ERROR', `the value stored for entry ${index} contains entry ${found}`)
   return ok({
     entry: { index, term: readInt64(value, HEADER_BYTES + 8), data: value.subarray(ENTRY_OVERHEAD_BYTES) },
     previousTerm: readInt64(value, HEADER_BYTES + 16)
@@ -116,7 +116,10 @@ export function decodeState(value: Uint8Array): Result<StoreState> {
     (_unset, at): InitialVoter => ({ id: field(STATE_FIELDS + at * 2), storeId: field(STATE_FIELDS + at * 2 + 1) })
   )
   if (initialVoters.length !== field(10)) {
-    return err('KAFKA_STORAGE_ERROR', `the hard state has ${initialVoters.length} of ${field(10)} initial voters`)
+    return err(
+      'KAFKA_STORAGE_ERROR',
+      `the hard state has ${initialVoters.length} initial voters, expected ${field(10)}`
+    )
   }
   return ok({
     sequence: field(0),

@@ -67,7 +67,7 @@ type CheckedStore = Pick<OpenedStore, 'state'> & { readonly loaded: Omit<LoadedS
 const DELETE_BATCH = 64
 /** The number of hex digits of the directory id that form the store id. 48 bits fit exactly in a JavaScript number. */
 const STORE_ID_DIGITS = 12
-/** Error codes that show that a parent directory is not writable, so this process cannot have created it. */
+/** The error codes for a read-only ancestor directory. This process cannot have created entries in it. */
 const NOT_WRITABLE_CODES: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS'])
 
 /** Opens the store. Rejects with the same errors as `RaftStore.open`, after closing everything that it opened. */
@@ -102,7 +102,7 @@ export async function openStore(options: RaftStoreOptions): Promise<OpenedStore>
       )
     }
     const directoryId = identity?.directoryId ?? (await claimDirectory(options, state))
-    // Sync an existing directory too: the process that created it may have been killed before syncing its entries.
+    // Sync even an existing directory, because the process that created it may have been killed before syncing it.
     await disk.syncDir(dir)
     const voterState = { storeId: storeIdOf(directoryId), ...state.voterState }
     const parts = { kv, guard, snapshots, lock, volume, openFiles: await identities(disk, dir) }

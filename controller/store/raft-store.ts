@@ -115,8 +115,8 @@ export class RaftStore {
 
   /**
    * Persists a snapshot of applied entries, then deletes the entries before `keepFrom`, which must be at most the
-   * snapshot's index + 1. Saves can run concurrently. Does nothing if a newer snapshot exists. Returns false if the
-   * disk has no space for the snapshot. Rejects as `save` does.
+   * snapshot's index + 1. `save` may be called in the meantime. Does nothing if a newer snapshot exists. Returns false
+   * if the disk has no space for the snapshot. Rejects with the same errors as `save`.
    */
   compactTo(snapshot: Snapshot, keepFrom: number): Promise<boolean> {
     return this.#compactions.run(async () => {
@@ -295,8 +295,8 @@ export class RaftStore {
     const { firstIndex, lastIndex } = this.#log
     const state: StoreState = {
       sequence: this.#state.sequence + 1,
-      // Clamp the commit index: between two batches of one save the log may end before it, and it is never below the
-      // snapshot index, because a snapshot covers only committed entries.
+      // Clamp the commit index to the last index, because a save that needs several batches may not have written all
+      // entries yet. Raise it to the snapshot index, because a snapshot covers only committed entries.
       hardState: { ...hardState, commit: Math.max(index, Math.min(hardState.commit, lastIndex)) },
       firstIndex,
       lastIndex,

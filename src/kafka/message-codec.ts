@@ -15,7 +15,7 @@ import { NO_UUID, type AnyField, type Shape, type FieldType } from './schema.ts'
 export const ELEMENTS_MAX = 200_000
 export const TAGGED_FIELDS_MAX = 64
 const STRING_BYTES_MAX = 32_767
-/** The maximum length of the last decoded string that a field caches for reuse. */
+/** Each field caches its last decoded string for reuse, if the string has at most this many bytes. */
 const CACHED_STRING_BYTES_MAX = 255
 /**
  * Matches request fields that hold the name of a topic, user or setting. Such names are rarely valid if they are longer
@@ -23,7 +23,7 @@ const CACHED_STRING_BYTES_MAX = 255
  */
 const NAME_FIELD = /^(name|topic|(topic|subscribedTopic|resource|entity)Names?|entityType|key)$/
 const NAME_LENGTH_MAX = 255
-/** A name longer than `NAME_LENGTH_MAX` counts toward `ELEMENTS_MAX` at one element per this many characters. */
+/** A name longer than `NAME_LENGTH_MAX` is charged against `ELEMENTS_MAX`. This many characters cost one element. */
 const NAME_LENGTH_PER_ELEMENT = 8
 const SHORT_TEXT_LENGTH = 16
 const UUID_BYTES = 16
@@ -34,7 +34,7 @@ const encodedString = new Uint8Array(STRING_BYTES_MAX)
 export interface DecodeState {
   readonly reader: ByteReader
   elementsLeft: number
-  /** The number of extra elements charged for each item of the next list. */
+  /** The extra elements to charge against `ELEMENTS_MAX` for each item of the next list. See `chargeName`. */
   itemSurcharge: number
   /** The total size of the strings decoded so far. */
   stringBytes: number
@@ -145,7 +145,7 @@ export interface FieldCodec {
   readonly name: string
   readonly codec: KafkaCodec
   readonly nullable: boolean
-  /** The default, which is written if the value is undefined, or is null in a version that does not allow null. */
+  /** The value to write in place of undefined, or in place of null if this version does not allow null. */
   readonly defaultValue: unknown
 }
 interface TaggedFieldCodec extends FieldCodec {
@@ -172,8 +172,8 @@ function fieldCodecOf(name: string, { traits }: AnyField, at: CodecVersion, prec
 }
 
 /**
- * Charges long names against the element limit. Handlers hash names and copy them into keys and error messages, and do
- * so once per partition for a topic name.
+ * Charges long names against the element limit, because handlers hash names and copy them into keys and error messages.
+ * A topic name is processed once per partition, so it is charged for each item of the list that follows.
  */
 function chargeName(precedesList: boolean): OnLongString {
   return (from, length) => {

@@ -8,8 +8,8 @@ export const COORDINATOR_POLICY = { key: 'cleanup.policy', value: 'compact' } as
 
 /**
  * Returns the internal topic `name` if a coordinator can store its state there. Returns undefined if the topic does not
- * exist or is not compacted, since retention would then delete the state. Releases without consumer groups allowed
- * clients to create such a topic.
+ * exist, or if it is not compacted and retention would delete the state. Early releases allowed clients to create an
+ * uncompacted topic with an internal name.
  */
 export function coordinatorTopic(image: MetadataImage, name: string): TopicImage | undefined {
   const topic = isInternalTopic(name) ? topicByName(image, name) : undefined

@@ -19,7 +19,7 @@ export function withDeletedNames(names: DeletedTopicNames, deleted: readonly str
   if (deleted.length === 0) return names
   const next = new Set(names)
   for (const name of deleted) {
-    // A name that is deleted again moves to the end.
+    // Re-insert the name, so that it becomes the newest entry even if it was already in the set.
     next.delete(name)
     next.add(name)
   }
@@ -42,7 +42,10 @@ export function* deletedNameRecords(names: DeletedTopicNames): Generator<Metadat
   }
 }
 
-/** Returns the topic id for the records of a deleted name. It doubles as a checksum and is shorter than a real id. */
+/**
+ * Returns the placeholder topic id that encodes a deleted name in a snapshot. The id is a hash of the name, so it also
+ * serves as a checksum. It is shorter than a real topic id.
+ */
 export function placeholderTopicId(name: string): string {
   return hashOf([Buffer.from(name)])
 }

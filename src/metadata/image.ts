@@ -142,8 +142,8 @@ export function isActive(broker: BrokerImage | undefined): broker is BrokerImage
  * images produce equal records.
  */
 export function recordsOf(image: MetadataImage): MetadataRecord[] {
-  // Deleted names come first because the image hash does not cover them. That way, truncating a snapshot always removes
-  // something that the hash does cover.
+  // Write the deleted names first, because the image hash does not cover them. A truncated snapshot then always loses
+  // records that the hash covers, so the truncation is detected.
   const records = [...deletedNameRecords(image.deletedTopicNames)]
   if (image.clusterId !== '') records.push({ kind: 'clusterId', clusterId: image.clusterId })
   if (image.nextProducerId > 0) records.push({ kind: 'producerIds', nextProducerId: image.nextProducerId })

@@ -25,9 +25,7 @@ export function replicationFactor(partition: ReplicaLists): number {
   return Math.min(originalReplicas(partition).length, targetReplicas(partition).length)
 }
 
-/**
- * Returns the lowest and highest replication factor among a topic's partitions, which reassignments can make differ.
- */
+/** Returns the lowest and highest replication factor of a topic's partitions. They can differ after a reassignment. */
 export function replicationFactorRange(partitions: readonly ReplicaLists[]): {
   readonly replicationFactor: number
   readonly maxReplicationFactor: number

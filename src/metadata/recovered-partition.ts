@@ -5,7 +5,8 @@
 import type { PartitionImage } from './records.ts'
 
 /**
- * The minimum number of metadata offsets that a recovery skips. It exceeds what the surviving controller can lag by.
+ * The minimum number of metadata offsets that a quorum recovery skips. It is larger than any lag that the surviving
+ * controller could have had.
  */
 export const RECOVERY_GAP = 10_000_000
 

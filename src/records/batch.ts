@@ -75,8 +75,8 @@ export function lastOffset(bytes: Uint8Array, at = 0): number {
 }
 
 /**
- * Returns the offset at which the batch continues a log that ends at `end`. This is `end` if the batch contains that
- * offset, and the batch's base offset otherwise.
+ * Returns the first offset that the batch adds to a log whose end offset is `end`. The result is `end` if the batch
+ * contains that offset, and the batch's base offset otherwise.
  */
 export function offsetWithin(bytes: Uint8Array, at: number, end: number): number {
   const first = baseOffset(bytes, at)

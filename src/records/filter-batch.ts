@@ -31,7 +31,7 @@ export interface RecordFilter {
 
 /** The records of a batch that pass the filter. */
 interface RetainedRecords {
-  /** The start and end position of each record, alternating. */
+  /** The byte ranges of the records, as a flat list of start and end positions. */
   readonly ranges: number[]
   /** The total size of the records. */
   recordBytes: number

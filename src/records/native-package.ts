@@ -1,7 +1,7 @@
 // Loads the packages that contain native code. Bundlers cannot include native code, so these imports are hidden from
 // them. Each package has a JavaScript fallback for bundles that run without node_modules.
 
-// A named import of `createRequire` would collide with the banner that programs add to their ES module bundles.
+// Do not import `createRequire` by name. Applications often declare the same name at the top of ES module bundles.
 import Module from 'node:module'
 
 /** Returns the package's exports, or undefined if the package is not installed. */

@@ -12,10 +12,11 @@ export const PREALLOCATION_BYTES_MAX = AHEAD_MAX_BYTES + BLOCK_BYTES
 const zeros = new Uint8Array(PREALLOCATION_BYTES_MAX)
 
 /**
- * Returns the zeros to write after appending `length` bytes at position `end` of a file of `fileBytes` bytes. The zeros
- * double the size of the data, up to 64 KiB, and pad it to a full block. Returns undefined if the append fits in the
- * file, or is so large that writing zeros would cost more than the journal commit. The result is shared and must not be
- * modified.
+ * Returns the zeros to write after appending `length` bytes at position `end` of a file of `fileBytes` bytes. There are
+ * as many zeros as data bytes in the file, but at most 64 KiB, plus padding to the next block boundary.
+ *
+ * Returns undefined if the append fits in the file, or is so large that writing zeros would cost more than the journal
+ * commit. The result is shared and must not be modified.
  */
 export function preallocation(end: number, length: number, fileBytes: number): Uint8Array | undefined {
   const newEnd = end + length
@@ -25,8 +26,8 @@ export function preallocation(end: number, length: number, fileBytes: number): U
 }
 
 /**
- * Returns true if `rest`, the bytes after the last batch of a file of `fileBytes` bytes, is preallocated space. It is
- * enough to pass the first `PREALLOCATION_BYTES_MAX` + 1 of those bytes.
+ * Returns true if the bytes after the last batch of a file are preallocated space. `fileBytes` is the size of the file.
+ * `rest` holds the trailing bytes, and may be cut off after `PREALLOCATION_BYTES_MAX` + 1 bytes.
  */
 export function isPreallocation(rest: Uint8Array, fileBytes: number): boolean {
   return (

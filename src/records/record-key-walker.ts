@@ -21,8 +21,8 @@ export class RecordKeyWalker {
   timestampDelta = 0
 
   /**
-   * Starts before the first record of the complete batch at `at`. Like `next`, throws WeirError if the records cannot
-   * be decoded.
+   * Creates a walker positioned before the first record of the complete batch at `at`. Throws WeirError if the records
+   * cannot be decoded.
    */
   constructor(batch: Uint8Array, at: number) {
     this.#at = at

@@ -159,7 +159,7 @@ function putVarint(to: Uint8Array, at: number, value: number): number {
 
 function putVarlong(to: Uint8Array, at: number, value: number): number {
   if (value >= -0x40000000 && value <= 0x3fffffff) return putVarint(to, at, value)
-  // Twice the value can exceed 2^53, so the lowest bit, which is the sign, is written separately.
+  // Zig-zag encoding doubles the value, which could exceed 2^53. Write the sign bit separately to avoid that.
   const half = value >= 0 ? value : -(value + 1)
   let end = at
   to[end++] = (half % 0x40) * 2 + (value >= 0 ? 0 : 1) + 0x80

@@ -116,7 +116,7 @@ export class RecordWalker {
     return this.valueStart < 0 ? null : this.bytes.subarray(this.valueStart, this.valueEnd)
   }
 
-  /** The record headers. They are decoded lazily, because two bytes of input can allocate two objects. */
+  /** The record headers. They are decoded lazily, because even a two-byte header allocates two objects. */
   get headers(): readonly RecordHeader[] {
     if (this.headerCount === 0) return NO_HEADERS
     this.#headers ??= readHeaders(this.headerCursor(), this.headerCount)

@@ -11,7 +11,7 @@ export interface AbortedTransaction {
   readonly firstOffset: number
   /** The offset of the abort marker. */
   readonly lastOffset: number
-  /** The last stable offset once the marker is replicated. All later entries start at or after this offset. */
+  /** The last stable offset after the marker. The transactions of all later entries start at or after this offset. */
   readonly lastStableOffset: number
 }
 

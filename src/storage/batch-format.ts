@@ -67,7 +67,8 @@ export function headerFault(bytes: Uint8Array, at: number, left: number): string
 }
 
 /**
- * Returns the first offset of a batch within its segment. A segment's first batch may start before the segment does.
+ * Returns the first offset of a batch that belongs to its segment. The first batch of a segment may have a base offset
+ * below the segment's base offset.
  */
 export function offsetInSegment(
   bytes: Uint8Array,

@@ -6,11 +6,14 @@ export const LOG_STARTS_FILE = 'log-start-offset-checkpoint'
 export const HIGH_WATERMARKS_FILE = 'replication-offset-checkpoint'
 /** Stores the offset up to which each log is compacted, as in Kafka. Only compacted logs are listed. */
 export const CLEANED_OFFSETS_FILE = 'cleaner-offset-checkpoint'
-/** Stores the offset before which each compacted log may have purged tombstones and markers. Specific to Weir. */
+/**
+ * A Weir-specific checkpoint file. For each compacted log, it stores the offset below which tombstones and transaction
+ * markers may have been removed.
+ */
 export const PURGED_OFFSETS_FILE = 'purged-offset-checkpoint'
 /** Written during a clean shutdown and deleted at the next startup. */
 export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
-/** Stores a summary of every log. It is valid only together with the clean-shutdown file of the same process. */
+/** Stores a summary of every log. It is valid only if the same broker process also wrote the clean-shutdown file. */
 export const LOG_SUMMARIES_FILE = 'log-summaries'
 /** Reserves disk space, which the broker frees by deleting this file when the volume is full. */
 export const RESERVE_FILE = '.reserve'

@@ -2,13 +2,14 @@
 
 import { writeError } from '../os/error-output.ts'
 
-/** Longer than the pauses of most tests. The warning is harmless if an idle cluster is meant to keep running. */
+/** The idle time before the warning is printed. It is longer than the pauses of most tests. */
 const IDLE_MS = 10_000
 
 /**
- * Prints the warning once no client has used the cluster for `idleMs`. `takeUse` returns whether the cluster was used
- * since its previous call. Call this function directly from `startCluster`, because the warning names that function's
- * caller. Returns a function that cancels the warning.
+ * Prints the warning once no client has used the cluster for `idleMs`. Returns a function that cancels the warning.
+ * `takeUse` must return true if the cluster was used since `takeUse` was last called.
+ *
+ * Call this function directly from `startCluster`, so that the warning can name the caller of `startCluster`.
  */
 export function warnWhenIdle(takeUse: () => boolean, idleMs = IDLE_MS): () => void {
   const frames = (new Error().stack ?? '').split('\n')

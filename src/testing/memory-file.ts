@@ -16,7 +16,7 @@ export class MemoryFile {
   readonly #chunks: Uint8Array[] = []
   #size = 0
   #undo: FileUndoEntry[] = []
-  /** The number of durable changes. Like marks, it counts from the creation of the file. */
+  /** The number of changes that have become durable since the file was created. Marks use the same numbering. */
   #durableChanges = 0
   #lastMark = 0
 
@@ -85,8 +85,8 @@ export class MemoryFile {
   }
 
   /**
-   * Saves undo information before the range [from, to) is changed. A pure append needs none if another change has been
-   * saved since the last mark, because undoing that change restores the earlier size.
+   * Saves undo information before the range [from, to) is changed. An append is skipped if another change has been
+   * saved since the last mark, because undoing that change also restores the earlier file size.
    */
   #saveUndo(from: number, to: number): void {
     const kept = Math.max(0, Math.min(to, this.#size) - from)

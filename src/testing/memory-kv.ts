@@ -205,7 +205,7 @@ class MemoryStore implements KeyValueStore {
     })
   }
 
-  /** Always resolves with undefined, because `wipe` invalidates the handle instead. */
+  /** Always resolves with undefined. An in-memory store simulates lost files with `wipe`, which closes the handle. */
   lostFile(): Promise<undefined> {
     return Promise.resolve(undefined)
   }

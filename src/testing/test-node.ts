@@ -62,7 +62,7 @@ export class TestNode {
   readonly directory: string
   /** The `host:port` address of the gRPC listener. It does not change across restarts. */
   address = ''
-  /** The `host:port` address of the Kafka listener, or an empty string for a controller. It does not change either. */
+  /** The `host:port` address of the Kafka listener, or an empty string for a controller. It is kept across restarts. */
   kafkaAddress = ''
   readonly #shared: SharedClusterState
   readonly #storage: NodeStorage

@@ -116,13 +116,13 @@ describe('raft transport', () => {
       [
         'a controller with different voters',
         { voters: [1, 2] },
-        'the connecting controller has a different list of controllers: check controllers='
+        'the connecting controller has a different list of controllers: check the `controllers` setting'
       ],
       ['a controller that is not a voter', { nodeId: 4, voters: [1, 2, 3] }, 'controller 4 is not a voter'],
       [
         'a controller that meant to reach a different node',
         { addressOf: () => 'c2:1', voters: [1, 3, 2] },
-        'the connecting controller expected node 3 but reached 2: check controllers='
+        'the connecting controller expected node 3 but reached 2: check the `controllers` setting'
       ]
     ]
     for (const [what, more, reason] of rejections) {

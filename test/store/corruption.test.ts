@@ -86,7 +86,7 @@ for (const [backend, make] of STORE_FIXTURES) {
           { kind: 'put', key: other!.key, value: one!.value }
         ])
       })
-      await expectRejected(fixture, /the key of entry 5 contains entry 6/)
+      await expectRejected(fixture, /the value stored for entry 5 contains entry 6/)
     })
 
     it('detects a LevelDB that was rolled back', async () => {

@@ -38,8 +38,8 @@ const NO_DRY_RUN = { validateOnly: { harmless: [false] }, dryRun: { harmless: [f
 const DRY_RUN = { dryRun: { key: 'validateOnly', harmless: [false] } } as const
 
 /**
- * Accepts an integer or NaN, which `Number` returns for an unset environment variable. NaN is encoded as 0, which
- * selects the default.
+ * Accepts an integer or NaN. NaN results from converting an unset environment variable to a number. It is encoded as 0,
+ * which selects the default.
  */
 const COUNT: ArgumentRule = {
   check: (value, call, path) => {
@@ -55,7 +55,7 @@ const TOPIC_FIELDS: FieldRules<NewTopic> = {
   assignment: listOf(listOf(INTEGER))
 }
 const TOPIC_OPTIONS = {
-  // These keys appear in the results of `listTopics` and `createTopics`, which may be passed back in.
+  // Ignore the extra keys in the results of `listTopics` and `createTopics`, so that a result is a valid argument.
   ignored: ['topicId', 'internal', 'error'],
   aliases: {
     topic: 'name',

@@ -134,8 +134,8 @@ function stallProblems({ id, node }: NodeProbe): HealthProblem[] {
     problems.push({
       code: 'coordinators-unavailable',
       message:
-        `broker ${id} has ${pluralize(node.unavailableCoordinators, 'coordinator', 'coordinators')} for groups or ` +
-        'transactions that failed or did not finish loading: see the broker log'
+        `broker ${id} has ${pluralize(node.unavailableCoordinators, 'coordinator', 'coordinators')} that failed or ` +
+        'did not finish loading, which affects groups or transactions: see the broker log'
     })
   }
   if (node?.metadataStalled === true) {

@@ -17,11 +17,11 @@ import type { ClusterDescription, ClusterObservation, NodeProbe } from '../types
 const STEP_TIMEOUT_MS_MAX = 3_000
 /** The time to wait for one node to reach the active controller before also querying the next node. */
 const HEDGE_MS = 200
-/** The time allowed for the quorum to get in sync, because a healthy follower may briefly miss a heartbeat or lag. */
+/** How long to wait for all controllers to be in sync. A healthy follower may briefly lag or miss a heartbeat. */
 const QUORUM_SETTLE_MS = 500
 const QUORUM_POLL_MS = 50
 const BROKER_SCOPE = 1
-/** These errors mean that a node runs an earlier release or rejected the caller, not that it is unhealthy. */
+/** The errors that do not indicate an unhealthy node. The node runs an earlier release or has rejected the caller. */
 const NEUTRAL_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNSUPPORTED_VERSION,
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
@@ -55,7 +55,8 @@ export class HealthObserver {
     const addresses = [...known.controllers, ...known.brokers].map((endpoint) => endpoint.address)
     for (const other of addresses) void this.#describeNode(other)
     const metadata = await this.#readMetadata([address, ...addresses, ...this.#client.knownAddresses])
-    // With a quorum, the active controller reports on the other controllers, which clients may not be able to reach.
+    // Probe the controllers only if there is no quorum. Otherwise rely on the active controller's report, because
+    // clients may not be able to reach every controller.
     const { controllers, brokers } =
       metadata === undefined ? await this.#knownNodes(known) : { controllers: [], brokers: metadata.cluster.brokers }
     const probes = await Promise.all([
@@ -126,7 +127,7 @@ export class HealthObserver {
     }
   }
 
-  /** Returns undefined if none of these nodes reaches an active controller in time. */
+  /** Reads the cluster and quorum state. Returns undefined if no node reaches an active controller in time. */
   async #readMetadata(addresses: readonly string[]): Promise<ObservedMetadata | undefined> {
     const client = this.#client
     const deadlineMs = client.nowMs + this.#stepTimeoutMs

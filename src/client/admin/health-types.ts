@@ -27,7 +27,7 @@ export interface NodeStatus {
   readonly ready: boolean
   /** The ids of the brokers that this broker cannot exchange pings with. */
   readonly disconnectedBrokers: readonly number[]
-  /** The number of partitions led by this broker that have uncommitted records and have committed none for 3 s. */
+  /** The number of partitions led by this broker whose high watermark has not advanced for 3 s despite new records. */
   readonly stalledPartitions: number
   /** True if the broker has been applying a single metadata change for at least 3 s. */
   readonly metadataStalled: boolean

@@ -46,7 +46,7 @@ export const STRING: ArgumentRule = {
 export const INTEGER = satisfying('an integer', (value) => Number.isSafeInteger(toNumber(value)))
 export const NUMBER = satisfying('a number', (value) => !Number.isNaN(toNumber(value)))
 export const FUNCTION = satisfying('a function', (value) => typeof value === 'function')
-/** Accepts values whose truthiness matches their meaning. In particular, it rejects the truthy string 'false'. */
+/** Accepts booleans and their unambiguous equivalents, such as 0 and 1. Rejects 'false', which is truthy. */
 export const BOOLEAN = satisfying(
   'true or false',
   (value) =>
@@ -91,7 +91,7 @@ export function dictionaryOf(item: ArgumentRule): ArgumentRule {
   }
 }
 
-/** Throws unless `value` is an object. Also rejects iterables and promises, whose content is not in properties. */
+/** Throws unless `value` is an object. Iterables and promises are rejected too, as their content would be ignored. */
 export function checkObject(
   value: unknown,
   call: string,

@@ -1,6 +1,6 @@
-// The validation rule for object arguments. An unknown key is rejected if ignoring it would change the result of the
-// call. That is the case when it is a misspelling, or another client library's name, of an option that affects the
-// result and is not set. Any other unknown key is ignored, with one warning per process.
+// The validation rule for object arguments. An unknown key is rejected if it appears to stand for an unset option that
+// affects the result of the call. Such a key is either a misspelling or the option's name in another client library.
+// Any other unknown key is ignored, with one warning per process.
 
 import { weirError } from '../../base/error-code.ts'
 import { nearest } from '../../base/spelling.ts'
@@ -16,7 +16,7 @@ export type FieldRules<T> = { readonly [Key in keyof T]-?: ArgumentRule }
 interface KeyAlias<Key> {
   /** The option that the alias refers to, or undefined if the call has no equivalent option. */
   readonly key?: Key
-  /** The values that request the default behavior, for which the alias can safely be ignored. */
+  /** The values for which the alias can safely be ignored, because they match the default behavior. */
   readonly harmless?: readonly unknown[]
   /** Returns true if the other keys of `object` already have the effect that the alias requests. */
   readonly isRedundant?: (object: Readonly<Record<string, unknown>>) => boolean
@@ -28,8 +28,8 @@ export interface ShapeOptions<T> {
   /** Keys that are ignored without a warning, because they appear in results that callers pass back in. */
   readonly ignored?: readonly string[]
   /**
-   * The policy for unknown keys that resemble no known key. Use 'reject' for objects such as filters, where an omitted
-   * key widens the effect of the call. If every known key is set, 'reject' only warns. Default: 'warn'.
+   * The policy for unknown keys that resemble no known key. Use 'reject' for objects such as filters, where ignoring a
+   * key would make the call affect more resources. If every known key is set, 'reject' only warns. Default: 'warn'.
    */
   readonly unknownKeys?: 'ignore' | 'warn' | 'reject'
   /**

@@ -38,7 +38,7 @@ const TUNING = tuning(CHECKED_ON_USE)
 const PEM_PATH: ArgumentRule = {
   check: (value, call, path) => {
     if (!String(value).includes('-----BEGIN')) return
-    throw weirError('INVALID_REQUEST', `${call}: ${path}: expected the path of a PEM file, got its content`)
+    throw weirError('INVALID_REQUEST', `${call}: ${path}: expected the path of a PEM file, got the PEM data itself`)
   }
 }
 
@@ -97,7 +97,7 @@ const PRODUCER = shape<ProducerOptions & TransactionalProducerOptions>(
     retryBackoffMs: TUNING,
     metadataMaxAgeMs: TUNING,
     partitioner: FUNCTION,
-    // Ignoring these two is safe, because their defaults give the strongest guarantee.
+    // A misspelled `acks` or `idempotent` is safe to ignore, because the defaults give the strongest guarantee.
     acks: TUNING,
     idempotent: tuning(BOOLEAN),
     transactionalId: CHECKED_ON_USE,
@@ -156,7 +156,7 @@ const RECORD_OPTIONS = {
     val: 'value',
     msg: 'value',
     topicName: 'topic',
-    // Callers may reuse a topic definition as a record, so `partitions` only causes a warning.
+    // A record may be built from a topic definition, which has a `partitions` key. Warn instead of rejecting it.
     partitions: { key: 'partition', isRedundant: () => true }
   }
 } as const satisfies ShapeOptions<OutgoingRecord>
@@ -212,7 +212,8 @@ const PARTITION_FIELDS: FieldRules<AssignedPartition> = {
   from: POSITION
 }
 /**
- * Warns about an invalid `offset`, such as -1 for "not stored", instead of rejecting it, because a `seek` may follow.
+ * Warns about an invalid `offset`, such as -1 for "not stored". The offset is not rejected, because the application may
+ * call `seek` before reading.
  */
 const UNUSABLE_OFFSET = shape<Pick<AssignedPartition, 'from'>>({ from: TUNING }, { aliases: { offset: 'from' } })
 

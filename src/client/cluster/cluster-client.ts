@@ -168,7 +168,7 @@ export class ClusterClient {
         if (denied !== undefined) throw denied
         if (this.nowMs - startMs >= UNKNOWN_TOPIC_GRACE_MS) {
           if ((await this.#confirmedPartitions(name, deadlineMs)) === 0) throw failure
-          // The topic exists, so the broker's metadata is stale. This happens while it creates a large topic's logs.
+          // The topic exists, so the broker's metadata is stale. The broker may still be creating a large topic's logs.
           const staleBroker = this.healthiestBroker
           if (staleBroker !== undefined) this.markSuspect(staleBroker)
           startMs = this.nowMs
@@ -352,7 +352,7 @@ export class ClusterClient {
     return this.#sortByHealth(this.#view.brokerAddresses())
   }
 
-  /** Requests metadata from one node. Returns undefined if the node does not serve it and so may be a controller. */
+  /** Requests metadata from one node. Returns undefined if the node rejects the call and may be a controller. */
   async #fetchMetadata(address: string, requested: readonly string[]): Promise<GetMetadataResponse | undefined> {
     const topics = requested.length === 0 ? [NO_TOPIC] : requested
     try {

@@ -13,7 +13,7 @@ export interface LeaderDiscoveryEvents {
   isNeeded(): boolean
   /** Called after each refresh attempt, once the cluster's watchers have been notified of any changes. */
   refreshed(): void
-  /** Called when the cluster rejects this client's credentials, in which case no leader would serve it. */
+  /** Called when the cluster rejects this client's credentials, which every leader would reject too. */
   authenticationFailed(error: WeirError): void
 }
 

@@ -153,9 +153,7 @@ export function groupSettings(
   }
 }
 
-/**
- * Returns the position to reset to after OFFSET_OUT_OF_RANGE. Any position but a fixed offset can be resolved again.
- */
+/** Returns the position to reset to after OFFSET_OUT_OF_RANGE, or undefined if `from` is a fixed offset. */
 function resetPositionFor(from: Position | undefined): Position | undefined {
   return typeof from === 'number' ? undefined : from
 }

@@ -165,7 +165,7 @@ export class WeirConsumer implements Consumer {
     throw weirError(
       'UNKNOWN_TOPIC_OR_PARTITION',
       `${topic}-${partition} is not assigned to this consumer`,
-      this.#started ? 'add it to `partitions`' : 'wait for the first `poll`'
+      this.#started ? 'add the partition to `partitions`' : 'wait for the first `poll`'
     )
   }
 
@@ -179,8 +179,8 @@ export class WeirConsumer implements Consumer {
     await lifetime.within(this.#checkExplicitPartitions(deadlineMs))
     const views = await lifetime.within(Promise.all(topics.map((topic) => this.#cluster.trackTopic(topic, deadlineMs))))
     this.#lookUp([...explicit, ...this.#assignmentsOf(views)], deadlineMs)
-    // Cached metadata may lack new partitions, so refresh it now. Refreshing before the lookup above would delay
-    // resolving 'end', and the consumer could miss a record sent right after it was created.
+    // Refresh the cached metadata, which may lack new partitions. The refresh comes after the lookup above so that it
+    // does not delay resolving 'end'. A delay could make a new consumer miss a record that is sent right away.
     const latest = await lifetime.within(
       Promise.all(cached.map((topic) => this.#cluster.refreshTopic(topic, deadlineMs)))
     )
@@ -208,7 +208,9 @@ export class WeirConsumer implements Consumer {
     )
   }
 
-  /** Starts the offset lookup. With `until`, which must be resolved at startup, retries stop at `deadlineMs`. */
+  /**
+   * Starts the offset lookup. If `until` is set, retries stop at `deadlineMs`. Otherwise they continue indefinitely.
+   */
   #lookUp(assignments: readonly PartitionAssignment[], deadlineMs: number): void {
     this.#lookup.add(
       assignments.map((entry) => ({ ...entry, paused: false })),
@@ -270,7 +272,7 @@ export class WeirConsumer implements Consumer {
     if (missing !== undefined) return explicit === undefined ? undefined : this.#reader.fail(missing)
     const replacement = new FetchedPartition({ topic, topicId: view.topicId, partition }, 0, Infinity, 'start')
     replacement.paused = deleted.paused
-    // An application that starts at a fixed offset stores its own offsets, and must be told that they are now invalid.
+    // An application that starts at a fixed offset stores its own offsets, so report that those offsets are invalid.
     if (typeof (explicit?.from ?? from) === 'number') {
       replacement.error = weirError(
         'OFFSET_OUT_OF_RANGE',

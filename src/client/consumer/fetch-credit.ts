@@ -29,7 +29,8 @@ export class CreditPool {
   }
 
   /**
-   * Takes the initial credit of a stream. If too little is free, returns 0 and calls `retry` once more is available.
+   * Reserves and returns the initial credit of a stream. If there is not enough free credit, returns 0 and calls
+   * `retry` when more becomes available.
    */
   take(retry: () => void): number {
     const bytes = Math.min(this.shareBytes, this.#freeBytes)

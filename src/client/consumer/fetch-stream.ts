@@ -77,7 +77,7 @@ export class FetchStream {
 
   /** Starts fetching at `partition.fetchOffset`. Returns the subscription id to pass to `unsubscribe`. */
   subscribe(partition: FetchedPartition): number {
-    assert(this.#nextSubscriptionId < NEXT_SUBSCRIPTION_MAX, 'subscription ids are not exhausted')
+    assert(this.#nextSubscriptionId < NEXT_SUBSCRIPTION_MAX, 'ran out of subscription ids')
     const id = this.#nextSubscriptionId++
     if (this.#subscriptions.size === 0) this.#lastMessageMs = this.#clock.monotonicMs()
     this.#subscriptions.set(id, partition)

@@ -4,9 +4,7 @@ import type { WeirError } from '../../base/error-code.ts'
 import type { TopicPartition } from '../../base/topic-partition.ts'
 import type { Position } from '../types.ts'
 
-/**
- * A partition with its topic id, which distinguishes it from that of a deleted or re-created topic of the same name.
- */
+/** A partition together with its topic id. The id distinguishes a re-created topic from the deleted topic. */
 export interface TopicIdPartition extends TopicPartition {
   readonly topicId: string
 }

@@ -82,8 +82,8 @@ export async function nearestOffset(
   }
   const found = await nearest()
   if (found >= offset) return found
-  // A stale leader that does not know it was replaced reports too low an end offset. Ask the controller for the current
-  // leader and try again.
+  // The end offset may be too low because it came from a stale leader. Ask the controller for the current leader and
+  // try again.
   cluster.markSuspect(cluster.partition(request.topic, request.partition)?.address ?? '')
   const { topics } = await cluster.callAny(methods.admin.describeTopics, { names: [request.topic] }, deadlineMs)
   const now = topics[0]?.topic?.partitions[request.partition]

@@ -207,8 +207,8 @@ export class RecordReader {
   }
 
   /**
-   * Returns a function that returns true until the records taken from now on total `maxBufferedBytes`. Callers that
-   * collect records need this limit, because fetch credit counts only compressed bytes.
+   * Returns a predicate that is true until another `maxBufferedBytes` of decompressed records have been taken. Callers
+   * that collect records need this limit, because fetch credit counts only compressed bytes.
    */
   limitDecodedBytes(): () => boolean {
     const endBytes = this.#takenBytes + this.#maxBufferedBytes

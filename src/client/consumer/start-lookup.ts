@@ -12,7 +12,7 @@ import type { Position } from '../types.ts'
 
 /** The timeout of one lookup on one leader. */
 const ATTEMPT_TIMEOUT_MS = 5_000
-/** The time that results are held back for slower leaders, so that partitions are normally reported together. */
+/** The maximum time to wait for slower leaders before reporting results, so that partitions are reported together. */
 const BATCH_MS = 1_000
 
 export interface StartRequest extends TopicPartition {
@@ -30,7 +30,10 @@ export interface ResolvedStart<R> {
 }
 
 export interface StartLookupEvents<R> {
-  /** Called with resolved offsets. Each request stays pending until `remove` is called, and may already be removed. */
+  /**
+   * Called with resolved offsets. A request stays pending until it is passed to `remove`. The list may include requests
+   * that were removed during the lookup.
+   */
   found(starts: readonly ResolvedStart<R>[]): void
   /** Called when a lookup fails with a non-retriable error or its deadline passes. */
   failed(error: unknown): void
@@ -127,8 +130,8 @@ export class StartLookup<R extends StartRequest> {
   }
 
   /**
-   * Groups requests by leader. Partitions missing from the metadata are grouped separately by topic, because one of
-   * them would fail the lookup of its whole group.
+   * Groups requests by leader. Partitions that are missing from the metadata get a separate group per topic, because a
+   * single unknown partition fails the lookup of its whole group.
    */
   #groupByLeader(requests: readonly R[]): readonly (readonly R[])[] {
     const groups = new Map<string, R[]>()

@@ -39,14 +39,15 @@ export class WeirGroupConsumer implements GroupConsumer {
   /** Records committed ahead of delivery. Used only for at-most-once delivery. */
   readonly #precommitted: PrecommittedRecords
   /**
-   * A revocation that is waiting for the application to become idle. Once overdue, it stops waiting for transactions.
+   * A revocation that is waiting for the application to become idle. It also waits for an open transaction to complete,
+   * unless `isOverdue` is set.
    */
   #revocation: { isOverdue: boolean; start(): void } | undefined
   /** Pending while partitions are being revoked or assigned, including the callbacks. Polls wait for this promise. */
   #handover: Promise<void> | undefined
   /** True while the member renews its session after the event loop was blocked. */
   #isCatchingUp = false
-  /** The latest error with which `commit` rejected because this member had lost partitions. */
+  /** The last error that `commit` rejected with because of lost partitions. */
   #staleCommit: WeirError | undefined
   /** Settles when the member has left the group. Set by `close` or after a fatal error. */
   #leaving: Promise<void> | undefined
@@ -147,7 +148,7 @@ export class WeirGroupConsumer implements GroupConsumer {
     return records
   }
 
-  /** Renews the session and commits offsets after a stall, before the next record can block the event loop again. */
+  /** Renews the session and commits offsets after the event loop was blocked, before the next record is delivered. */
   async #catchUp(): Promise<void> {
     this.#isCatchingUp = true
     await this.#membership.heartbeats.catchUp().then(() => this.#autoCommit.commit(), noop)
@@ -223,7 +224,7 @@ export class WeirGroupConsumer implements GroupConsumer {
   }
 
   async #revoke(partitions: readonly FetchedPartition[]): Promise<void> {
-    // Yield so that a transaction that has just completed can return, because `onRevoked` may start the next one.
+    // Yield so that a just-completed `transaction` call can return first, because `onRevoked` may start a new one.
     await new Promise<void>((resolve) => {
       this.#cluster.ports.timers.soon(resolve)
     })
@@ -353,12 +354,14 @@ export class WeirGroupConsumer implements GroupConsumer {
         await this.#settings.onRevoked?.(partitions.map(toTopicPartition))
         await this.#autoCommit.commit()
       }
-      // A stall may have closed the stream. Reconnect first, or the member would stay until its session expires.
+      // The stream may have closed while the event loop was blocked. Reconnect before leaving, or the member would stay
+      // in the group until its session expires.
       const { heartbeats } = this.#membership
       if (this.#isCatchingUp || heartbeats.hasStalled) await heartbeats.catchUp().catch(noop)
       await this.#membership.leave()
     } catch (error) {
-      // Undelivered records are still committed and would be lost, so commit the rewound positions.
+      // With at-most-once delivery, undelivered records are already committed. Commit the rewound positions so that
+      // these records are not lost.
       if (this.#settings.atMostOnce) await this.#autoCommit.commit()
       throw error
     } finally {

@@ -46,7 +46,7 @@ export class GroupHeartbeats {
     cancel()
   }
 
-  /** Records that the coordinator received heartbeat `number`. Omit `number` if it has accepted a new stream. */
+  /** Records that the coordinator received heartbeat `number`. Omit `number` when the coordinator accepts a stream. */
   acknowledge(number = Infinity): void {
     if (this.#awaited === undefined || number < this.#awaited.number) return
     this.#awaited.acknowledged.resolve()

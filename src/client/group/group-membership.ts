@@ -81,7 +81,7 @@ export class GroupMembership {
   #accepted = deferred<void>()
   /** The member id to which the currently owned partitions were assigned. */
   #ownerMemberId: string
-  /** True once the coordinator has shown that it supports heartbeats. Earlier releases close the stream on one. */
+  /** True once the coordinator is known to support heartbeats. Older releases close the stream if they receive one. */
   #acceptsHeartbeats = false
   #nextCommitSequence = 0
   #failures = 0
@@ -156,8 +156,8 @@ export class GroupMembership {
       close: (error) => {
         cancelTimeout()
         if (stream !== this.#stream) return
-        // Only the connection may have failed, so retry the same coordinator. Asking another broker first could take
-        // longer than the coordinator's grace period.
+        // The coordinator may still be alive, so reconnect to it directly. Looking it up through another broker could
+        // take longer than the coordinator's grace period for reconnecting.
         const coordinator = this.#coordinator === '' ? undefined : this.#coordinator
         this.#onCoordinatorLost(error?.message ?? `${address} closed the stream`)
         this.#left.resolve()

@@ -11,7 +11,7 @@ import type { DeliveredRecord, RecordReader } from '../consumer/record-reader.ts
 interface PartitionProgress {
   /** The member id to which the partition was assigned. */
   readonly memberId: string
-  /** The offset at which that member started reading. */
+  /** The offset at which the member started reading the partition. */
   readonly start: number
   /** The committed offset. Undefined if there is none, or if the outcome of a commit is unknown. */
   committed: number | undefined
@@ -106,8 +106,8 @@ export class GroupOffsets {
               ])
             )
           )
-          // Check the member id here. The coordinator would accept stale offsets if it has since reassigned the
-          // partitions to this client.
+          // Check the member id on the client. If this client has rejoined and received the same partitions again, the
+          // coordinator would accept the stale offsets.
           for (const partition of sent.keys()) this.#membership.checkIsMember(this.#progressOf(partition).memberId)
           for (const partition of sent.keys()) this.#progressOf(partition).committed = undefined
           return [...sent].map(offsetToCommit)

@@ -1,5 +1,5 @@
-// Implements at-most-once delivery by committing a batch of records before delivering them. If records end up not being
-// delivered, their partition is rewound, so that the next commit moves the committed offset back to them.
+// Implements at-most-once delivery by committing a batch of records before delivering them. If some records are not
+// delivered, their partition is rewound, and the next commit moves the committed offset back to the first of them.
 
 import type { ConsumedRecord } from '../consumer/consumer-types.ts'
 import type { FetchedPartition } from '../consumer/fetched-partition.ts'

@@ -6,9 +6,9 @@
 // - With idempotence, only one batch is in flight until the leader has acknowledged a batch with this producer id in
 //   the current leader epoch. A leader without state for a producer accepts any sequence number, so it would not detect
 //   a gap. A later leader may lack that state too, after an unclean election or if the topic was re-created.
-// - A new producer id starts at sequence 0. The queue switches to a new id only if its first batch cannot be in the
-//   log. No later batch can be in the log then either, because the leader rejects sequence gaps. A batch that may be in
-//   the log keeps its sequence number until the leader has responded.
+// - A new producer id starts at sequence 0. The queue switches to a new id only if its first batch is known not to be
+//   in the log. In that case no later batch is in the log either, because the leader rejects sequence gaps. A batch
+//   that may be in the log keeps its sequence number until the leader has responded.
 
 import { assert } from '../../base/assert.ts'
 import { ErrorCode, isRetriable, type Fault } from '../../base/error-code.ts'
@@ -143,7 +143,7 @@ export class PartitionQueue {
 
   /** Makes the next batch start a new sequence. The queue must be empty. */
   clearProducerId(): void {
-    assert(this.empty, 'the queue is empty when its producer id is cleared')
+    assert(this.empty, 'the queue must be empty when its producer id is cleared')
     this.#idAndEpoch = undefined
     this.#needsReset = false
   }
@@ -158,10 +158,7 @@ export class PartitionQueue {
   }
 
   markSent(batch: ProducerBatch, address: string, leaderEpoch: number): void {
-    assert(
-      batch.state !== 'sent' && this.#batches[this.#inFlight] === batch,
-      'in-flight batches are at the head of the queue'
-    )
+    assert(batch.state !== 'sent' && this.#batches[this.#inFlight] === batch, 'batches must be sent in queue order')
     batch.cancelLinger?.()
     batch.state = 'sent'
     batch.attempt++

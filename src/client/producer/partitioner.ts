@@ -49,7 +49,7 @@ export class StickyPartition {
     this.#random = random
   }
 
-  /** Returns the sticky partition. `usable` returns the partitions with a leader; if there are none, any is chosen. */
+  /** Returns the sticky partition. Prefers the partitions that `usable` returns, which are those with a leader. */
   choose(usable: () => readonly number[], partitionCount: number): number {
     if (this.#current < 0 || this.#current >= partitionCount) this.#current = this.#other(usable(), partitionCount)
     return this.#current

@@ -31,8 +31,9 @@ export interface RecordGroup {
   /** The records. There must be at least one. */
   readonly records: BatchBuilder
   /**
-   * Reports the result for `count` records starting at index `first`: either an error or the location of the first of
-   * them. It is called once for the whole group, or once per part if the batch had to be split. It must not throw.
+   * Reports the result for `count` records starting at index `first`. The result is either an error or the location of
+   * the first record. The callback is called once for the whole group, or once per part if the batch was split. It must
+   * not throw.
    */
   readonly settled: (first: number, count: number, result: WeirError | RecordLocation) => void
 }
@@ -129,7 +130,7 @@ export class ProducerBatch {
     this.#waiters.push(waiter)
   }
 
-  /** Returns the encoded batch. The first call closes the batch. `producerState` is used only if it has none yet. */
+  /** Returns the encoded batch. The first call closes the batch. `producerState` is ignored if one is already set. */
   encode(
     codec: CompressionCodec,
     producerState: BatchProducerState = NO_PRODUCER_STATE,
@@ -156,7 +157,10 @@ export class ProducerBatch {
    * batch must be encoded and have at least two records.
    */
   split(): readonly [ProducerBatch, ProducerBatch] {
-    assert(this.#encoded !== undefined && this.count > 1, 'a batch to split is encoded and has at least two records')
+    assert(
+      this.#encoded !== undefined && this.count > 1,
+      'only an encoded batch with at least two records can be split'
+    )
     const records = [...recordsIn(this.#encoded)]
     const half = Math.ceil(this.count / 2)
     const parts = [this.#part(records, 0, half), this.#part(records, half, this.count)] as const

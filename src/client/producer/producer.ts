@@ -183,7 +183,7 @@ export class WeirProducer implements Producer {
     if (this.#lifetime.endError !== undefined) return
     this.#stopWatching()
     this.#lifetime.end('producer')
-    // Reject the blocked records first. Otherwise the memory freed below would admit them.
+    // Reject the blocked records first, or they would be admitted when the code below frees buffer space.
     for (let entry = this.#blocked.shift(); entry !== undefined; entry = this.#blocked.shift()) {
       this.#reject(entry, error)
     }
@@ -252,7 +252,7 @@ export class WeirProducer implements Producer {
     this.#counts.bufferedBytes += entry.bytes
     const topic = this.#topicState(entry.topic)
     if (topic.waiting.length === 0 && this.#hasMetadataFor(entry)) return this.#route(topic, entry)
-    // Copy the record. Appending it to a batch would normally have copied it, so the caller may reuse its buffers.
+    // Copy the record, because it cannot be appended to a batch yet and the caller may reuse its buffers.
     const copy = entry.record === undefined ? entry : { ...entry, record: copyRecord(entry.record) }
     if (topic.waiting.push(copy) === 1) void this.#routeWaiting(topic)
   }
@@ -314,8 +314,8 @@ export class WeirProducer implements Producer {
   }
 
   /**
-   * Returns true if the cached metadata is fresh and covers the entry. Starts a background refresh at half the maximum
-   * age, so that only a previously idle producer has to wait.
+   * Returns true if the cached metadata is fresh and includes the entry's partition. Starts a background refresh once
+   * the metadata reaches half of its maximum age, so that a busy producer never has to wait for a refresh.
    */
   #hasMetadataFor({ topic, partition }: PendingEntry): boolean {
     const count = this.#cluster.topic(topic)?.partitions.length
@@ -339,7 +339,7 @@ export class WeirProducer implements Producer {
         const failure = error instanceof WeirError ? error : weirError('UNKNOWN_SERVER_ERROR', String(error))
         this.#rejectUnroutable(topic, failure, Math.max(deadlineMs, this.#cluster.nowMs))
       }
-      // Decide before unblocking, because admitting a record to an empty list starts another run of this method.
+      // Check the list before `#unblock`, which starts another run of this method if it adds a record to an empty list.
       const isDone = waiting.length === 0
       this.#unblock()
       if (isDone) return
@@ -347,9 +347,9 @@ export class WeirProducer implements Producer {
   }
 
   /**
-   * Handles a failed wait for metadata. If the topic is unknown, all waiting records fail. Otherwise only records for
-   * unknown partitions with a deadline up to `dueMs` fail. Such a record with a later deadline keeps waiting, as do all
-   * records after it.
+   * Handles a failed wait for metadata. If the topic is unknown, all waiting records fail. Otherwise the records are
+   * processed in order: those for known partitions are routed, and those for unknown partitions fail. Processing stops
+   * at the first record for an unknown partition whose deadline is after `dueMs`.
    */
   #rejectUnroutable(topic: ProducerTopicState, error: WeirError, dueMs: number): void {
     const count = this.#cluster.topic(topic.name)?.partitions.length ?? 0

@@ -34,7 +34,7 @@ export class MemberTransactions {
   #hasExitedLoop = false
   #hasWarned = false
   #isLeaving = false
-  /** A partition that was revoked with uncommitted records since the last abort. */
+  /** A partition that was revoked while it had uncommitted records, if any. It is cleared when a transaction aborts. */
   #revoked: FetchedPartition | undefined
 
   constructor(offsets: GroupOffsets, events: MemberTransactionsEvents) {
@@ -54,7 +54,7 @@ export class MemberTransactions {
 
   /**
    * Records that a `for await` loop exited early, so its current record will be redelivered. It is unknown whether the
-   * application processed that record: a send in that iteration may belong to it or to earlier records.
+   * application processed that record, because a `send` in the last iteration may have been for an earlier record.
    */
   noteLoopExit(): void {
     this.#hasExitedLoop = true
@@ -81,8 +81,8 @@ export class MemberTransactions {
       emitWarning(
         'WEIR_UNCOMMITTED_RECORD',
         'commitOffsets: the record at which a `for await` loop exited will be ' +
-          'redelivered, so its results are duplicated if it was processed; call `commitOffsets` inside the loop, ' +
-          'after processing the record and before `break`, or use `poll`'
+          'redelivered, which duplicates its results if it was already processed. Call `commitOffsets` inside the ' +
+          'loop, after processing the record and before `break`, or use `poll`'
       )
     }
     const { positions } = this.#offsets
@@ -99,8 +99,8 @@ export class MemberTransactions {
           'STALE_MEMBER_EPOCH',
           `${this.#revoked.topic}-${this.#revoked.partition} was revoked before its delivered records were committed`,
           this.#isLeaving
-            ? 'the records will be redelivered to the next owner; to avoid this, commit the last poll before `close`'
-            : 'poll again to get all uncommitted records; call `commitOffsets` after each poll to avoid this'
+            ? 'the records will be redelivered to the next owner; to avoid this, commit all records before `close`'
+            : 'poll again to get all uncommitted records; to avoid this error, call `commitOffsets` after each poll'
         )
       },
       settle: async (isCommitted) => {

@@ -2,7 +2,8 @@
 // so that a delayed request cannot become part of the next transaction.
 //
 // The coordinator determines the outcome. After any failure, the producer requests a new epoch. That request aborts the
-// open transaction, waits for a decided one to complete, and reveals whether the producer has been fenced.
+// transaction if it is still open, or waits for its commit or abort to complete. The response also shows whether the
+// producer has been fenced.
 
 import { deferred } from '../../base/async.ts'
 import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
@@ -110,7 +111,7 @@ class OpenTransaction implements Transaction {
       weirError(
         'TRANSACTION_ABORTABLE',
         'an earlier transaction failed before calling `commitOffsets`, ' +
-          'and this one would commit the offsets of its records',
+          'and this transaction would commit the offsets of the records consumed by the failed transaction',
         'poll again: all uncommitted records will be redelivered'
       )
     )
