@@ -38,8 +38,8 @@ export function adminCalls(link: ControllerLink, broker: BrokerIdentity): AdminC
 }
 
 /**
- * Returns true if the request is safe to retry. Controllers deduplicate requests that have an ID, and read-only
- * requests have no such field.
+ * Returns true if the request is safe to retry. A write is safe if it has a request ID, because controllers deduplicate
+ * writes by that ID. A read-only request has no `requestId` field and is always safe.
  */
 function isIdempotent(request: unknown): boolean {
   return (request as { readonly requestId?: string }).requestId !== ''

@@ -45,8 +45,8 @@ export interface BrokerLifecycleHooks {
   disconnectedPeers(): Iterable<number>
   onState(state: BrokerState): void
   /**
-   * Called when the controller rejects this broker permanently: the cluster ID differs, the node.id is in use, or the
-   * broker has metadata from a lost quorum.
+   * Called when the controller rejects this broker permanently. This happens if the cluster ID differs, the node.id is
+   * in use, or the broker's metadata came from a controller quorum that has since been lost.
    */
   onRejected(reason: string): void
 }
@@ -70,8 +70,8 @@ export class BrokerLifecycle {
   #mayStop = deferred<void>()
   readonly #unreachable = new Set<number>()
   /**
-   * The unreachable brokers reported since the last response. If the stream closes, they are reported again to the next
-   * controller.
+   * The brokers reported as unreachable since the controller's last response. If the stream closes, these reports are
+   * sent again to the next controller.
    */
   readonly #reported = new Set<number>()
 

@@ -1,8 +1,8 @@
 // Decides whether this broker should receive traffic, for readiness probes.
 //
 // A broker that cannot reach a controller does not know whether it has been fenced, so it is not ready. The exception
-// is a controller outage: while all other brokers confirm that they cannot reach one either, no broker can have taken
-// over its partitions, so it keeps serving them.
+// is a controller outage, in which all other brokers confirm that they cannot reach a controller either. No partition
+// can have a new leader during such an outage, so the broker stays ready.
 
 import type { Clock, Logger, Timer, Timers } from '../../src/ports.ts'
 import type { BrokerState } from './broker-lifecycle.ts'
@@ -50,8 +50,8 @@ export class BrokerReadiness {
   }
 
   /**
-   * The value reported to other brokers. It becomes true after half of the timeout, so that they have it before their
-   * own timeouts expire.
+   * True if this broker has had no controller response for half of the readiness timeout. The value is sent to the
+   * other brokers, and turns true early so that it reaches them before their own timeouts expire.
    */
   get isWithoutController(): boolean {
     return this.#silenceMs > this.#silenceMaxMs / 2

@@ -39,7 +39,7 @@ export interface PeerMonitorDependencies {
   isWithoutController(): boolean
 }
 
-/** The state of one registration of another broker. */
+/** The ping state of another broker. It is valid for one broker epoch. */
 interface MonitoredPeer {
   readonly brokerEpoch: number
   readonly connection: Peer

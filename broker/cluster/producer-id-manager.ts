@@ -1,5 +1,5 @@
-// Issues producer IDs from a block allocated by the active controller, and requests a new block when it is exhausted.
-// An ID is never issued twice: if the process exits, the rest of its block stays unused.
+// Issues producer IDs from a block allocated by the active controller, and requests a new block when the current one is
+// exhausted. An ID is never issued twice: if the process exits, the rest of its block stays unused.
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { ErrorCode, WeirError, weirError } from '../../src/base/error-code.ts'

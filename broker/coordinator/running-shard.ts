@@ -195,7 +195,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
       }
       try {
         if (isTransactional(bytes, at)) {
-          // Order matters here: a marker applies to the records before it, and later records overwrite those.
+          // Replay the collected records first. Transactional batches and markers must be applied in log order.
           await this.#replayLatest(latest)
           latest = new LatestRecords()
           count += this.#replayTransaction(bytes, at)
@@ -274,8 +274,8 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
       const { key, value } = this.#deps.codec.encode(record)
       encoded.push({ key, value, headers: [], timestamp })
       bytes += key.length + (value?.length ?? 0)
-      // Stop encoding, because the append will reject the batch anyway. With a long group id in every key, the
-      // remaining records could take gigabytes.
+      // Stop encoding, because the batch is already too large to append. If every key contains a long group id,
+      // encoding the remaining records could use gigabytes of memory.
       if (bytes > batchBytesMax) break
     }
     const batch = buildBatch(encoded, producer === undefined ? {} : { ...producer, transactional: true })

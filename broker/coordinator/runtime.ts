@@ -13,7 +13,10 @@ import type { CoordinatorLog, Shard } from './shard.ts'
 import type { ShardHandle } from './shard-calls.ts'
 import { LoadScheduler } from './load-scheduler.ts'
 
-/** The maximum time a request waits for a loading shard, in ms. A rejected client backs off for at least 100 ms. */
+/**
+ * The maximum time a request waits for a loading shard, in ms. A short wait is faster than a rejection, after which the
+ * client would back off for at least 100 ms.
+ */
 const LOAD_WAIT_MS = 500
 const POLL_MS = 5
 /** The exponential backoff for reloading a failed shard. */

@@ -52,7 +52,7 @@ export interface ShardContext<R> {
   /**
    * Synchronously appends `records` as one atomic batch and replays them. If `producer` is given, the records belong to
    * its open transaction. The append can fail with COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR or RECORD_LIST_TOO_LARGE.
-   * An empty list appends nothing, and its `replication` is that of the earlier writes.
+   * If `records` is empty, nothing is appended and `replication` waits for the earlier writes.
    */
   write(records: readonly R[], producer?: ProducerIdAndEpoch): ShardWrite
   /** Resolves when all records that this shard has replayed so far are replicated. */

@@ -75,7 +75,8 @@ export class GroupCoordinator {
   readonly #admission: (groupId: string) => GroupAdmission | undefined
 
   /**
-   * `admission` returns the admission control of a group's offsets partition, or undefined if it is not on this broker.
+   * `admission` returns the `GroupAdmission` of a group's `__consumer_offsets` partition, or undefined if that
+   * partition is not on this broker.
    */
   constructor(
     runtime: CoordinatorRuntime<GroupRecord, GroupShard>,

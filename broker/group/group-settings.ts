@@ -14,7 +14,7 @@ export interface GroupCoordinatorSettings {
   /**
    * How long a member may take to reconnect after losing its connection, for each client protocol. With 0, lost
    * connections are ignored. With -1, a lost connection never removes a member, but a disconnected static member can be
-   * replaced by its next incarnation.
+   * replaced by a new member with the same instance id.
    */
   readonly connectionLossGraceMs: { readonly kafka: number; readonly grpc: number }
   /** offsets.retention.minutes, in ms */

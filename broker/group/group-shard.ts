@@ -106,7 +106,7 @@ export class GroupShard implements Shard<GroupRecord> {
       .find(({ topicId }) => topicId === '')
       .map((record) => ({ ...record, value: { ...record.value!, topicId: topicIdByName.get(record.topic) ?? '' } }))
     for (const record of records) this.#offsets.replay(record)
-    // Skip partitions with a pending transactional offset, because a later record would supersede that offset.
+    // Skip partitions that have a pending transactional offset, because writing a record now would supersede it.
     this.#writeInBatches(records.filter((record) => !this.#hasPending(record.group, record)))
   }
 
@@ -131,7 +131,7 @@ export class GroupShard implements Shard<GroupRecord> {
     return this.#context.image().topics.has(committed?.topicId ?? '')
   }
 
-  /** Returns true if an open transaction has an offset of `group` for this partition of an existing topic. */
+  /** Returns true if `group` has a pending transactional offset for the partition, ignoring deleted topics. */
   #hasPending(group: string, { partition, topic }: TopicPartition): boolean {
     return this.#pending.get(group, topic, partition).some(({ value }) => this.#topicExists(value))
   }

@@ -88,9 +88,10 @@ export class MemberSessions<M extends SessionMember> {
   /**
    * Expires a member that loses its connection and does not reconnect within the grace period.
    *
-   * A killed client loses its connections immediately. A live SDK client reconnects immediately, but a Kafka client may
-   * wait until its next heartbeat, so by default only gRPC members are removed this way. Static members keep their full
-   * session timeout, as do members that the broker itself disconnected when their authentication ended.
+   * When a client is killed, its connections close immediately. By default only gRPC members are removed this way,
+   * because the SDK reconnects at once, whereas a Kafka client may not reconnect until its next heartbeat. Static
+   * members keep their full session timeout. So do members that the broker disconnected because their authentication
+   * expired or was revoked.
    */
   #watchConnection(member: M, client: GroupClient): void {
     const { protocol, signal } = client

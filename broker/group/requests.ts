@@ -109,7 +109,7 @@ export interface ConsumerHeartbeat {
   readonly subscribedTopicRegex: string | null
   readonly serverAssignor: string | null
   readonly topicPartitions: readonly TopicPartitions[] | null
-  /** The cause to record when the broker leaves the group on a member's behalf. Default: 'left'. */
+  /** The rebalance cause to record when the broker sends a leave heartbeat on a member's behalf. Default: 'left'. */
   readonly leaveCause?: RebalanceCause
 }
 
@@ -125,7 +125,9 @@ export interface ConsumerHeartbeatResponse {
 
 export interface OffsetToCommit {
   readonly topic: string
-  /** If set and not empty, the offset is rejected when `topic` no longer has this id. */
+  /**
+   * The expected id of `topic`. The offset is rejected if the topic has a different id. Not checked if absent or empty.
+   */
   readonly topicId?: string | undefined
   readonly partition: number
   readonly offset: number
@@ -145,7 +147,10 @@ export interface CommitRequest {
   readonly generationIdOrMemberEpoch: number
   /** The retention time that an old client requested, or -1 to use the broker's setting. */
   readonly retentionTimeMs: number
-  /** True for TxnOffsetCommit, which is accepted during a rebalance, and without a member id in an active group. */
+  /**
+   * True for TxnOffsetCommit. Unlike a regular commit, it is accepted during a rebalance, and it needs no member id
+   * even if the group has members.
+   */
   readonly isTxnOffsetCommit?: boolean
   /** True if the request version is too old for members that use the consumer protocol. */
   readonly isClassicOnly?: boolean

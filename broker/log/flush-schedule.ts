@@ -32,7 +32,10 @@ export class FlushSchedule {
     return this.#log.logEndOffset - this.#log.flushedOffset >= this.#config.flushMessages
   }
 
-  /** The exclusive end offset of the records that flush.messages allows to be acknowledged. Always a batch boundary. */
+  /**
+   * The offset up to which records may be acknowledged under flush.messages. It is exclusive, and always falls on a
+   * batch boundary.
+   */
   get ackableEnd(): number {
     const { flushedOffset, logEndOffset } = this.#log
     return this.isOverMessageLimit ? Math.max(this.#endWithinLimit, flushedOffset) : logEndOffset

@@ -21,9 +21,9 @@ export class LeaderEpochs {
 
   /**
    * Records that the batches from `startOffset` onward belong to `epoch`, and returns true if the list changed. The
-   * list is unchanged if the epoch is already known to start at or before that offset, or if an older epoch is replayed
-   * at an offset before the latest epoch. If the list contradicts the batch, the batch takes precedence and the
-   * conflicting entries are dropped.
+   * call has no effect if the epoch is already known to start at or before that offset. It also has no effect if an
+   * older epoch is replayed before the start of the latest epoch. Otherwise, any entries that conflict with the new one
+   * are dropped.
    */
   assign(epoch: number, startOffset: number): boolean {
     if (epoch < 0) return false

@@ -244,8 +244,8 @@ export class LogManager {
       await this.#dirs.setAside(name, { reason: 'some log files were deleted' })
     }
     const dir = `${this.#options.dir}/${name}`
-    // The log may have gone offline over one missing file before the loss of the whole directory was detected.
-    // Re-create the directory if needed; recovery then reports the loss.
+    // The log may have gone offline because of one missing file when in fact its whole directory is gone. Re-create the
+    // directory if necessary, so that recovery can report the data loss.
     if (failed?.log.isLost === false) await this.#dirs.claim(name, topicId, () => Promise.resolve())
     const deps: PartitionLogDependencies = {
       topic,
@@ -472,8 +472,8 @@ export class LogManager {
 }
 
 function durableOffsets(log: PartitionLog): LoadHints {
-  // Records reappear if their deletion was not checkpointed. On a follower they may differ from the leader's records,
-  // so they must not count as committed.
+  // After a crash, deleted records reappear unless the new log start offset was checkpointed. On a follower they may
+  // differ from the leader's records, so keep the checkpointed high watermark below them.
   const highWatermark = log.savedLogStart < log.logStartOffset ? log.savedLogStart : log.highWatermark
   return {
     clean: false,

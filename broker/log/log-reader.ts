@@ -25,7 +25,7 @@ export interface LogReaderDependencies {
   readonly partition: number
   readonly dir: string
   readonly logger: Logger
-  /** Called when the log contains corrupt records, which may already have been reported. */
+  /** Called when corrupt records are found. It may be called more than once for the same records. */
   onCorruption(): void
 }
 

@@ -105,7 +105,7 @@ export class PartitionLog {
   #bytesSinceSnapshot = 0
   #isTruncating = false
   #closing: Promise<boolean> | undefined
-  /** Called when `flushedOffset` advances. The partition sets this callback and the following three. */
+  /** Called when `flushedOffset` advances. Like the other callbacks of this class, it is set by the `Partition`. */
   onFlushed: (() => void) | undefined
   /** Called when `logStartOffset` advances. */
   onStartMoved: (() => void) | undefined
@@ -254,8 +254,8 @@ export class PartitionLog {
    */
   append(batch: Uint8Array, leaderEpoch: number): AppendResult {
     if (!this.#state.isOpen) return this.#state.rejectAppend()
-    // With incomplete producer state, a retry of a corrupt batch would not be detected as a duplicate. Wait for the
-    // repair, unless no replica has a valid copy to repair from.
+    // If the producer state is missing corrupt batches, a producer's retry of one of them would not be detected as a
+    // duplicate. Reject appends until the repair has finished, unless no replica has a valid copy to repair from.
     if (!this.hasCompleteProducerState && !this.corruptRanges.some(({ hasNoCopy }) => hasNoCopy)) {
       return err(
         'KAFKA_STORAGE_ERROR',
@@ -556,7 +556,10 @@ export class PartitionLog {
     this.#deps.onChange()
   }
 
-  /** Runs `act` serialized with flushes, truncations and retention. Skips it if the log is closed or offline. */
+  /**
+   * Runs `act` under the lock shared by flushes, truncations and retention. Does nothing if the log is closed or
+   * offline.
+   */
   #runExclusive(act: () => Promise<void>): Promise<void> {
     return this.#exclusive.run(async () => {
       if (!this.#state.isClosed) await this.#state.attempt(act)
@@ -605,7 +608,8 @@ export class PartitionLog {
   }
 
   /**
-   * Returns a helper for a single scrub or repair call. It is created on demand because few logs need one at a time.
+   * Returns a helper for a single scrub or repair call. It is created on demand because most logs are not being
+   * scrubbed or repaired at any given time.
    */
   get repairer(): LogRepairer {
     const { dir, files, space } = this.#deps
@@ -738,8 +742,8 @@ export class PartitionLog {
   }
 
   /**
-   * A summary of the log that matches its files after a clean `close`. Undefined if the next startup must read the
-   * files instead.
+   * The summary from which the next startup can load this log without reading its files. It is valid after a clean
+   * `close`, and undefined if the files must be read.
    */
   get summary(): Omit<LogSummary, 'topicId'> | undefined {
     return !this.#producers.isComplete

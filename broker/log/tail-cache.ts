@@ -11,8 +11,8 @@ import { borrowBuffer, borrowedBytes, releaseBuffer, retainBuffer } from './buff
 const CHUNK_BYTES_MIN = 1024
 const CHUNK_BYTES_MAX = 256 * 1024
 /**
- * A log is considered to have no consumers once this fraction of the budget has been appended to it without any read of
- * committed records.
+ * A log counts as having no consumers if it grows by this fraction of the cache budget while nobody reads its committed
+ * records.
  */
 const UNREAD_FRACTION_MAX = 1 / 16
 const NO_BYTES = new Uint8Array(0)

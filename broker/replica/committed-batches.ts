@@ -28,10 +28,11 @@ export function withoutAborted(
 }
 
 /**
- * Returns the aborted transactions that have a record or their marker in `parts`, in order of appearance. A Kafka
- * client drops the records of a listed producer up to its next abort marker, so the list must not include a transaction
- * whose marker was removed by compaction. Logs in format v2 can contain such entries. kafkajs depends on the order, and
- * `@platformatic/kafka` throws on an abort marker whose producer is not listed.
+ * Returns the aborted transactions that have a record or a marker in `parts`, in order of appearance.
+ *
+ * A Kafka client drops the records of a listed producer up to its next abort marker. The list must therefore omit
+ * transactions whose markers were removed by compaction, which logs in format v2 may still have in their index. kafkajs
+ * depends on the order, and `@platformatic/kafka` throws on an abort marker whose producer is not listed.
  */
 export function abortedIn(
   parts: readonly Uint8Array[],

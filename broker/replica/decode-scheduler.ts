@@ -1,6 +1,6 @@
-// Spreads the steps of a `RecordDecoder` over several event loop iterations. The first step runs immediately. Decodings
-// that need more steps run one at a time, because each may hold a decompressed batch of 128 MiB. A fetch or a stream
-// has at most one decoding queued here.
+// Spreads the steps of a `RecordDecoder` over several event loop iterations. The first step runs immediately. Reads
+// that need more steps are decoded one at a time, because each may hold a decompressed batch of 128 MiB. Each fetch or
+// stream has at most one read queued here.
 
 import { yieldToEventLoop, SerialQueue } from '../../src/base/async.ts'
 import type { Timers } from '../../src/ports.ts'

@@ -48,8 +48,9 @@ export class ExpansionQueue implements ExpansionBudget {
   }
 
   /**
-   * Queues a batch, and calls `resume` in FIFO order once there is budget for a batch of any allowed size. Returns an
-   * error instead if the queue is full. Call this only while the budget is spent or `has(partition)` is true.
+   * Queues a batch, or returns an error if the queue is full. `resume` is called in FIFO order, once the decompression
+   * budget allows a batch of the maximum size. Call this only while the budget is exhausted or `has(partition)` is
+   * true.
    */
   defer(partition: Partition, bytes: number, resume: () => void): Fault | undefined {
     if (this.#waitingBytes + bytes > WAITING_BYTES_MAX || !this.#waiting.push({ partition, bytes, resume })) {
@@ -66,8 +67,8 @@ export class ExpansionQueue implements ExpansionBudget {
   }
 
   /**
-   * Resets the budget and resumes waiting batches. If batches remain afterwards, the budget has been spent again, so
-   * `spend` has already scheduled the next call.
+   * Resets the decompression budget and resumes waiting batches until it is exhausted again. If any batches are left,
+   * `spend` has already scheduled the next reset.
    */
   #resetBudget(): void {
     this.#spentBytes = 0

@@ -44,7 +44,7 @@ export interface FailedReplicasDependencies {
 
 interface ReplicaFailure {
   readonly replica: FailedReplica
-  /** Failures reported during the restoration, when the log was reopened but then failed again. */
+  /** The failures reported while the replica was being restored, which occur if the reopened log fails again. */
   readonly laterFailures: FailedReplica[]
   backoffMs: number
   /** The monotonic time at which the replica came back online, or undefined if it is still offline. */

@@ -107,7 +107,7 @@ export async function fetch(
         if (progress !== start) release(outcomes)
         const response = progress === start ? outcomes : await readAll(deps, principal, request, start)
         const fetched = response.reduce((sum, { bytes }) => sum + bytes, 0)
-        // Check the quota in the same tick as it is charged, because other requests may have used it during the read.
+        // Check and charge the quota in the same tick, because other requests may have used it up during the read.
         if (fetched > 0 && deps.quotas.delayMs(caller, 'consumer_byte_rate', caller.throttledSinceMs) > 0) {
           return withhold(request, response)
         }
@@ -118,8 +118,8 @@ export async function fetch(
       release(outcomes)
       if (outcomes.some(({ bytes }) => bytes > 0)) progress = advanceProgress(progress, outcomes)
       if (waiterLimit.full) {
-        // Fetch has no error code for this, so respond early. The short wait keeps clients from retrying in a tight
-        // loop.
+        // Too many requests are parked. Fetch has no error code for overload, so respond after a short wait, which
+        // keeps clients from retrying in a tight loop.
         deadlineMs = Math.min(deadlineMs, deps.clock.monotonicMs() + OVERLOAD_WAIT_MS)
         await move.awaitChange(Math.min(leftMs, OVERLOAD_WAIT_MS), signal)
       } else {
@@ -178,8 +178,8 @@ function hasNewFault(before: readonly number[], now: readonly number[]): boolean
 }
 
 /**
- * Returns true if enough bytes are available to respond. A partition with more data than its limit counts as its full
- * limit, because batches rarely end exactly at the limit.
+ * Returns true if enough bytes are available to respond. If a partition has more data than its size limit allows, the
+ * whole limit is counted, because batches rarely end exactly at the limit.
  */
 function isEnough(
   { maxBytes, minBytes, partitions }: FetchParams,

@@ -39,7 +39,9 @@ class InflightWindow {
   }
 }
 
-/** A follower's log is durable up to `ackOffset`, and starts at `logStartOffset` or later. */
+/**
+ * The progress that a follower reports. Its log is durable up to `ackOffset`, and starts at or after `logStartOffset`.
+ */
 export interface FollowerProgress {
   readonly ackOffset: number
   readonly logStartOffset: number
@@ -103,8 +105,7 @@ export function mustRebuild(partition: Partition, replicaId: number, request: Fo
   const { purgedOffset } = partition.log.compaction
   const leader = partition.leader!
   if (request.purgedOffset === undefined) return ok(false)
-  // ISR members are exempt: the high watermark, and hence the log start offset, never passes a record on which they
-  // diverge.
+  // ISR members are exempt. They never diverge below the high watermark, and the log start offset never exceeds it.
   if (mayDivergeBeforeStart(partition, request) && !leader.otherMembers.includes(replicaId)) {
     leader.forgetProgress(replicaId)
     return ok(true)
@@ -114,8 +115,8 @@ export function mustRebuild(partition: Partition, replicaId: number, request: Fo
   if (isEmpty ? request.purgedOffset >= purgedOffset : leader.hasKeptFor(replicaId, request.fetchOffset)) {
     return ok(false)
   }
-  // An ISR member can be elected at any time, so it must keep its log. It is lagging, and will have left the ISR by a
-  // later attempt.
+  // An ISR member can be elected at any time, so it must keep its log. Make it retry until it has been removed from the
+  // ISR for lagging.
   if (leader.otherMembers.includes(replicaId)) return errFrom(subscriptionFault(ErrorCode.UNKNOWN_LEADER_EPOCH))
   leader.forgetProgress(replicaId)
   return ok(true)
@@ -176,7 +177,7 @@ export class FollowerStream {
   }
 
   /**
-   * Starts pushing records. `checkPosition` must have accepted the request, whose progress then counts as an
+   * Starts pushing records. The request must have passed `checkPosition`. The offsets that it reports count as an
    * acknowledgement.
    */
   subscribe(partition: Partition, request: FollowRequest): void {

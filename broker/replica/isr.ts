@@ -15,7 +15,8 @@ export interface FollowerSyncState {
   /** The last time at which the follower is known to have had all of the leader's records, on the monotonic clock. */
   lastCaughtUpMs: number
   /**
-   * The leader's log end offset at `sampleMs`. A follower that acknowledges it counts as caught up as of `sampleMs`.
+   * A sample of the leader's log end offset, taken at `sampleMs`. Once the follower acknowledges this offset, it counts
+   * as having been caught up at `sampleMs`.
    */
   sampleEnd: number
   sampleMs: number
@@ -26,8 +27,8 @@ export interface FollowerSyncState {
 }
 
 /**
- * Pass the current time as `caughtUpMs` for an ISR member, which gives it a full replica.lag.time.max.ms to subscribe.
- * Pass 0 for other followers.
+ * Creates the initial state of a follower. For an ISR member, pass the current time as `caughtUpMs`, so that the
+ * follower has all of replica.lag.time.max.ms to subscribe. For other followers, pass 0.
  */
 export function newFollower(id: number, caughtUpMs: number): FollowerSyncState {
   return {
@@ -44,9 +45,9 @@ export function newFollower(id: number, caughtUpMs: number): FollowerSyncState {
 }
 
 /**
- * Updates the follower's state with an acknowledgement. `leaderEnd` is the leader's current log end offset. A sample is
- * kept until the follower reaches it. If every acknowledgement took a new sample, a follower that is always one fsync
- * behind would never count as caught up.
+ * Updates the follower's state with an acknowledgement. `leaderEnd` is the leader's current log end offset. The sampled
+ * log end offset (`sampleEnd`) is not replaced until the follower reaches it. Otherwise a follower that is always one
+ * fsync behind would never count as caught up.
  */
 export function recordAck(
   follower: FollowerSyncState,
@@ -110,9 +111,8 @@ export function lowWatermark(from: {
 }
 
 /**
- * The minimum lag at which the ISR may shrink below min.insync.replicas. If the followers are lagging because the
- * leader is partitioned from them, the controller needs this long to elect one of them, and they must still be in the
- * ISR at that point.
+ * A follower must lag for at least this long before the ISR may shrink below min.insync.replicas. If the leader is cut
+ * off by a network partition, the controller needs this time to elect a follower, which must still be in the ISR.
  */
 const BELOW_MIN_ISR_LAG_MS = 3_000
 
@@ -140,11 +140,12 @@ export function findOutOfSync(from: {
 }
 
 /**
- * Returns true if the follower may join the ISR. It must have reached both the high watermark and the start of the
- * leader's epoch (KAFKA-7128) in its current broker epoch, and must not be fenced or draining. It must also have
- * deleted the records that the leader has deleted, or it would bring them back as leader. A follower that was removed
- * for lagging must have sent an acknowledgement since: below min.insync.replicas the high watermark does not advance,
- * so having reached it does not prove that the follower is alive.
+ * Returns true if the follower may join the ISR. All of the following must hold:
+ * - In its current broker epoch, it has reached the high watermark and the start of the leader's epoch (KAFKA-7128).
+ * - It is neither fenced nor draining.
+ * - It has deleted the records that the leader has deleted. Otherwise they would reappear if it became leader.
+ * - If it was removed for lagging, it has sent an acknowledgement since. The high watermark does not advance below
+ *   min.insync.replicas, so even a dead follower may have reached it.
  */
 export function canJoinIsr(
   follower: FollowerSyncState,
@@ -171,16 +172,16 @@ export function canJoinIsr(
 /** A follower is close to catching up if its lag is at most this fraction of replica.lag.time.max.ms. */
 const CLOSE_FRACTION = 1 / 2
 /**
- * The fraction of replica.lag.time.max.ms before the high watermark starts to wait. Most followers join the ISR by
- * then.
+ * How long a follower must be close to catching up before the high watermark waits for it, as a fraction of
+ * replica.lag.time.max.ms. Most followers join the ISR sooner than that.
  */
 const WAIT_DELAY_FRACTION = 1 / 20
 
 /**
  * Returns true while the high watermark should wait for a follower that is outside the ISR but close to catching up.
  * Under steady writes, a follower with slower fsyncs than the ISR members would never reach the advancing high
- * watermark. Holding it back lets the follower reach it and join. Each wait lasts at most half of `lagMaxMs`, and there
- * is at most one wait per `lagMaxMs`.
+ * watermark. Pausing the high watermark lets the follower catch up and join the ISR. Each wait lasts at most half of
+ * `lagMaxMs`, and there is at most one wait per `lagMaxMs`.
  */
 export function isAwaited(
   follower: FollowerSyncState,

@@ -25,9 +25,7 @@ export class LeadershipCheck {
   readonly #leader: PartitionLeader | undefined
   readonly #leaderEpoch: number
   #currentRound: Promise<boolean> | undefined
-  /**
-   * The next round of queries. It starts after the current round, for callers that arrived too late to share that one.
-   */
+  /** The next round of leader epoch queries, shared by the callers that arrived after the current round had started. */
   #nextRound: Promise<boolean> | undefined
 
   /** The check is bound to the current leader epoch of `partition`. */

@@ -77,7 +77,10 @@ export function authorizeAndFindReplica(
   return authorizeAndFind(deps, principal, action, requested, findReplica)
 }
 
-/** The `find` functions are not exported, so a listener cannot obtain a partition here without authorization. */
+/**
+ * Authorizes the request and then looks up its partition. The underlying `find` functions are not exported, so that
+ * listeners cannot skip authorization.
+ */
 function authorizeAndFind<Request extends Omit<RequestedPartition, 'leaderEpoch'>>(
   deps: LookupDependencies,
   principal: Principal,

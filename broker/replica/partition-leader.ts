@@ -74,7 +74,7 @@ export class PartitionLeader {
   /** The last time that the high watermark advanced or was at the log end offset, on the monotonic clock. */
   #progressMs: number
 
-  /** The partition calls `start` after it has stored the new instance. */
+  /** The `Partition` must store the new instance and then call `start`. */
   constructor(partition: LeaderView, deps: PartitionLeaderDependencies, proposeIsr: (isr: readonly number[]) => void) {
     this.#partition = partition
     this.#deps = deps
@@ -270,13 +270,16 @@ export class PartitionLeader {
     return Math.min(...Array.from(this.#followers.values(), ({ ackOffset }) => (ackOffset < 0 ? Infinity : ackOffset)))
   }
 
-  /** Returns true if `purgeLimit` has not passed `offset` since this follower first subscribed. */
+  /**
+   * Returns true if compaction has kept all tombstones and markers from `offset` onward since this follower first
+   * subscribed. See `purgeLimit`.
+   */
   hasKeptFor(replicaId: number, offset: number): boolean {
     const ackOffset = this.#followers.get(replicaId)?.ackOffset ?? -1
     return ackOffset >= 0 && ackOffset <= offset
   }
 
-  /** Resets the state of a follower outside the ISR that is about to clear its log. */
+  /** Resets the progress of a follower that is about to clear its log. The follower must not be in the ISR. */
   forgetProgress(replicaId: number): void {
     if (this.#followers.has(replicaId)) this.#followers.set(replicaId, newFollower(replicaId, 0))
   }

@@ -155,7 +155,7 @@ async function read(deps: ReadDependencies, from: ReadPosition, limits: ReadLimi
     bytes,
     nextOffset,
     aborted: isolation === 'committed' && bytes > 0 ? log.aborted.within(from.offset, nextOffset) : NONE_ABORTED,
-    // If even the first batch was allowed and nothing was read, the log is closing.
+    // An empty read despite `atLeastOneBatch` means that the log is closing, not that the size limit was reached.
     isFull: nextOffset < endOffset && (bytes > 0 || !atLeastOneBatch)
   }
 }

@@ -46,7 +46,7 @@ export interface ProduceRequest {
   readonly acks: number
   /** How long to wait for replication, or for a batch whose append is deferred. */
   readonly timeoutMs: number
-  /** The transaction that the transactional batches belong to. Undefined if there are none. */
+  /** The transaction that the request's transactional batches belong to. Undefined if it has no such batches. */
   readonly transaction?: TransactionName | undefined
   readonly partitions: readonly ProducePartition[]
 }
@@ -276,13 +276,13 @@ function appendToLeader(
   index: number
 ): void {
   const { batch, leader, partition, requested } = valid
-  // Reject before the append: afterwards, a retry by the producer could duplicate the batch.
+  // Check this before appending. If the request failed after the append, a retry could duplicate the batch.
   const notReplicable = request.acks === -1 ? checkCanReplicate(valid) : undefined
   if (notReplicable !== undefined) return pending.rejectBatch(index, valid, notReplicable)
   const outOfOrder = checkFirstSequence(request, partition, batch)
   if (outOfOrder !== undefined) return pending.rejectBatch(index, valid, outOfOrder)
   const result = leader.append(batch)
-  // `rejectBatch` is not needed here, because the log tracks the batches that it rejects itself.
+  // `rejectBatch` is not needed here. When the log itself rejects a batch, it already expects the retry.
   if (!result.ok) return pending.reject(index, result.fault)
   deps.metrics.count('weir_produced_batches_total')
   deps.metrics.count('weir_produced_bytes_total', batch.length)
@@ -290,9 +290,9 @@ function appendToLeader(
 }
 
 /**
- * Checks that a new producer starts at sequence 0, if the request requires that. Otherwise a later batch could be
- * stored ahead of a failed one, whose retry would then never be accepted. This must run at append time, because until
- * then the producer's first batch may still be waiting for recompression.
+ * Checks that a new producer starts at sequence 0, if the request sets `startsAtZero`. Otherwise, if the first batch
+ * failed and the second was stored, the retry of the first would never be accepted. This check must run at append time,
+ * because until then the producer's first batch may still be waiting for recompression.
  */
 function checkFirstSequence({ transaction }: ProduceRequest, { log }: Partition, batch: Uint8Array): Fault | undefined {
   if (transaction?.startsAtZero !== true || !isTransactional(batch) || baseSequence(batch) === 0) return undefined

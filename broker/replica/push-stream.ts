@@ -57,9 +57,9 @@ export interface PushPolicy {
   /** True when the reader sees records before they are committed. */
   readonly followsAppends: boolean
   /**
-   * Set if the reader receives decoded records. Their size is unknown until they are decompressed, so a compressed
-   * batch ends a message, and only one read runs at a time. Decoding is part of the read, and its result may be
-   * discarded.
+   * Decodes the batches of a read. Set only if the reader receives decoded records. The decoded size is not known in
+   * advance, so only one read runs at a time, and nothing is added to a message after a compressed batch. The result
+   * may be discarded without being sent.
    */
   readonly decode?:
     | ((subscription: PushSubscription, read: BatchRead) => DecodedRecords | Promise<DecodedRecords>)
@@ -76,7 +76,7 @@ export interface PushPolicy {
   }
   /**
    * How long a new high watermark or log start offset may be delayed so that it can be sent together with records. If
-   * undefined, it is only ever sent with records.
+   * undefined, these offsets are never sent without records.
    */
   readonly highWatermarkDelayMs: number | undefined
   /**

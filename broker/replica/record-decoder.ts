@@ -12,11 +12,15 @@ import type { WireRecord } from '../../src/rpc/messages.ts'
 import type { RecompressBatch } from './batch-recompression.ts'
 
 /**
- * The first batch may exceed the requested limit up to this size, because a batch that is split across responses must
- * be decompressed for each of them. This is well below the default message limit of 4 MiB in gRPC libraries.
+ * A first batch of up to this size is returned whole even if it exceeds the requested limit. Splitting it would mean
+ * decompressing it again for each response. The size is well below the default message limit of 4 MiB in gRPC
+ * libraries.
  */
 export const FIRST_BATCH_BYTES = 2 * 1024 * 1024
-/** The maximum number of records and headers per response. Each takes 1 to 3 µs to encode, all in one tick. */
+/**
+ * The maximum number of records and headers per response. Each takes 1 to 3 µs to encode, and a response is encoded in
+ * one tick.
+ */
 const OBJECTS_MAX = 10_000
 /** The maximum number of headers per record. An uncompressed batch of 1 MiB cannot exceed it. */
 const HEADERS_MAX = 2 ** 19
@@ -28,8 +32,8 @@ const STEP_ITEMS = 50_000
 const UNICODE_KEY_ITEMS = 10
 
 /**
- * A decoding in progress. It yields undefined to let the event loop run, or a promise to wait for. A typical response
- * takes one step.
+ * A generator that decodes records in steps. It yields undefined to let the event loop run, or yields a promise that
+ * the caller must await. A typical response takes one step.
  */
 export type Decoding<T> = Generator<Promise<void> | undefined, T, void>
 

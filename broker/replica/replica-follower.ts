@@ -131,8 +131,8 @@ export class ReplicaFollower {
   }
 
   /**
-   * Reopens the stream if this broker has re-registered, because the leader does not admit a stale broker epoch to an
-   * ISR.
+   * Reopens the stream if this broker has re-registered. The leader does not add a follower to the ISR if its stream
+   * was opened in an older broker epoch.
    */
   checkBrokerEpoch(): void {
     if (this.#brokerEpoch !== this.#deps.brokerEpoch()) this.#stream?.destroy('the follower re-registered')
@@ -340,8 +340,9 @@ export class ReplicaFollower {
     const details = { topic, partition: index, leader: this.#deps.leaderId, code: errorName(code), reason: message }
     const lastOffset = log.logEndOffset - 1
     if (code === ErrorCode.OFFSET_OUT_OF_RANGE && lastOffset < leaderLogStart && lastOffset >= log.logStartOffset) {
-      // The leader's log was trimmed inside this batch, so the leader cannot detect that the logs diverge before its
-      // log start offset. Without its last batch, this log ends before that offset and will restart there.
+      // The leader's log starts inside the rejected batch, so the leader cannot detect that the two logs diverge
+      // earlier. Remove the last local batch. This log then ends before the leader's log start offset and is restarted
+      // there.
       this.#deps.logger.info("truncating a batch that diverges before the leader's log start offset", details)
       this.#rewrite(followed, () => log.truncateTo(lastOffset))
     } else {
@@ -376,7 +377,7 @@ export class ReplicaFollower {
   #handleError(followed: FollowedPartition, code: number, leaderLogStart: number): void {
     const { partition } = followed
     if (code === ErrorCode.OFFSET_OUT_OF_RANGE && leaderLogStart > partition.log.logEndOffset) {
-      this.#deps.logger.warn("replica is behind the leader's log start offset, restarting its log there", {
+      this.#deps.logger.warn("replica is behind the leader's log start offset, resetting its log to that offset", {
         topic: partition.topic,
         partition: partition.index,
         logEndOffset: partition.log.logEndOffset,
@@ -423,7 +424,8 @@ export class ReplicaFollower {
       highWatermark: log.highWatermark
     })
     if (offset < log.highWatermark) this.#deps.onTruncatedBelowHighWatermark(followed.partition, offset)
-    // This happens only after data loss: compaction removed records that were superseded by the ones being truncated.
+    // If compaction removed older records in favor of the ones being truncated, the log must be rebuilt. This can
+    // happen only after data loss.
     const lacksRecords =
       offset < log.compaction.cleanedOffset && !followed.partition.image.isr.includes(this.#deps.brokerId)
     if (lacksRecords) this.#rebuild(followed, 0)

@@ -371,8 +371,8 @@ export class ReplicaManager {
       this.#hostedList = undefined
       if (byIndex?.size === 0) this.#hosted.delete(change.topicId)
     }
-    // Clients cannot delete internal topics. This was a client's topic with a reserved name, which was replaced by a
-    // coordinator's topic, so it may hold client records.
+    // Clients cannot delete internal topics. A deleted topic with an internal name was therefore created by a client
+    // and has been replaced by a coordinator's topic. Keep the client's records.
     const mayHoldRecords = isInternalTopic(change.topic) && !image.topics.has(change.topicId)
     await this.#guard(change, () => this.#deps.logs.delete(change, mayHoldRecords))
   }

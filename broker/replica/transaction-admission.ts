@@ -1,6 +1,6 @@
 // Holds back the first batch of a transaction until the coordinator confirms that the partition is part of the
-// transaction. Without that, no marker would ever complete the transaction in this partition. The producer's later
-// batches queue after the first.
+// transaction. The coordinator writes markers only to those partitions, so the transaction would otherwise stay open
+// here forever. The producer's later batches are queued after the first.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
@@ -93,7 +93,10 @@ export class TransactionAdmission {
     }
   }
 
-  /** Returns a guard, which is required for every wait between the arrival of a transactional batch and its append. */
+  /**
+   * Returns a guard that detects whether the transaction completes while a batch is waiting. A transactional batch
+   * needs a guard whenever its append is deferred.
+   */
   guard({ producerEpoch, producerId }: ProducerIdAndEpoch): TransactionGuard {
     const guarded: GuardedBatch = { producerId, producerEpoch, hasEnded: false }
     this.#guarded.add(guarded)

@@ -73,8 +73,8 @@ function appendMarker(
       )
       if (!appended.ok) return Promise.resolve(appended.fault)
     } finally {
-      // Notify even if `append` threw after writing, because a retry will find the marker in the log and skip this
-      // block.
+      // Notify the watchers even if `append` threw after writing the marker. A retry would find the marker in the log
+      // and never reach this code.
       if (log.logEndOffset > endBefore) {
         partition.admission.onMarkerAppended(marker, marker.raisesEpoch)
         partition.watchers.markerAppended(producerId, isCommitted)

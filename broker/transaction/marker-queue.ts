@@ -5,7 +5,7 @@
 import { deferred, type Deferred } from '../../src/base/async.ts'
 
 const CALLS_MAX = 16
-/** A batch that has reached this many markers accepts no markers from further transactions. */
+/** Once a batch has this many markers, the markers of further transactions go into a new batch. */
 const MARKERS_PER_CALL = 200
 
 interface MarkerBatch<M, A> {

@@ -122,7 +122,10 @@ export class TransactionShard implements Shard<TransactionRecord> {
     for (const wake of transaction.completionWaiters.splice(0)) wake()
   }
 
-  /** Waits until the previous transaction's markers are written. This takes a few ms, less than a client retry. */
+  /**
+   * Waits until the previous transaction's markers are written. This usually takes a few ms, which is faster than
+   * making the client retry.
+   */
   #awaitCompletion(transaction: TransactionEntry): Promise<void> {
     if (checkNotCompleting(transaction.state) === undefined) return Promise.resolve()
     const { timers } = this.#context

@@ -145,8 +145,8 @@ export interface EndTxnRequest extends ProducerIdAndEpoch {
   readonly bumpsEpoch: boolean
   /**
    * If true, committing a transaction that has timed out fails with PRODUCER_FENCED instead of INVALID_TXN_STATE. Kafka
-   * Streams recovers only from PRODUCER_FENCED, while gRPC clients take it to mean that another producer is using their
-   * transactional id.
+   * Streams can recover only from PRODUCER_FENCED. gRPC clients need INVALID_TXN_STATE, because they interpret
+   * PRODUCER_FENCED as another producer using their transactional id.
    */
   readonly fencesIfAborted?: boolean
 }
@@ -166,7 +166,8 @@ export function prepareEndTxn(
   const isRetry = bumpsEpoch && isPreviousProducer(state, end)
   if (!isRetry && end.producerId !== state.producerId) return errFrom(unknownProducer(id))
   if (!isRetry && end.producerEpoch !== state.producerEpoch) return errFrom(producerFenced(end, state))
-  // This is a fenced producer rather than a retry: EndTxn did not bump the epoch, or the next transaction is open.
+  // The previous epoch indicates a retry only if EndTxn bumped the epoch and no new transaction has started. Otherwise
+  // the producer has been fenced.
   if (isRetry && !state.bumpsEpoch) return errFrom(producerFenced(end, state))
   const isAborted = state.status === 'PrepareAbort' || state.status === 'CompleteAbort'
   if (isRetry && isCommitted && isAborted && end.fencesIfAborted === true) return errFrom(producerFenced(end, state))
@@ -178,7 +179,7 @@ export function prepareEndTxn(
     return ok({ ...state, ...next, status: prepared, bumpsEpoch, lastUpdateMs: nowMs })
   }
   if (state.status === prepared) return errFrom(checkNotCompleting(state)!)
-  // If the coordinator aborted a transaction in the last epoch, the producer needs a new id to continue.
+  // If the coordinator's abort used up the last epoch, the producer needs a new producer id to continue.
   const needsNewId = isRetry && state.status === 'CompleteAbort' && !hasUsableEpoch(state)
   if (state.status === complete && (isRetry || !bumpsEpoch) && !needsNewId) return ok(state)
   // Aborting an empty transaction needs no markers, but bumps the epoch because the producer resets its sequences.

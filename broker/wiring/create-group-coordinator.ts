@@ -53,9 +53,9 @@ export function createGroupRuntime(
 }
 
 /**
- * Returns the definition of `__consumer_offsets`. The topic keeps the default min.insync.replicas, so a committed
- * offset is on the disk of every in-sync replica before it is acknowledged, and groups stay available with only one
- * broker left.
+ * Returns the definition of `__consumer_offsets`. The topic keeps the default min.insync.replicas, so that groups stay
+ * available with only one broker left. A committed offset is still on the disk of every in-sync replica before it is
+ * acknowledged.
  */
 export function offsetsTopic(config: BrokerConfig): MissingTopic {
   return {

@@ -44,7 +44,8 @@ export function createMembership(
   const link = new ControllerLink({ clock, timers, network, logger, controllers })
   const lifecycle = new BrokerLifecycle({ clock, timers, logger, link, metadata, heartbeatMs })
   const brokerEpoch = () => lifecycle.brokerEpoch
-  // These two depend on each other, because brokers tell their peers whether they can reach a controller.
+  // `readiness` and the peer monitor depend on each other, because brokers tell their peers whether they can reach a
+  // controller.
   const readiness: BrokerReadiness = new BrokerReadiness({
     clock,
     timers: new ErrorBoundary(ports, { task: 'readiness check' }),

@@ -39,7 +39,8 @@ export function createReplication(
     brokerEpoch,
     brokerEpochOf: (id) => image().brokers.get(id)?.epoch ?? -1
   })
-  // These two depend on each other, because the replica manager both reports failed replicas and restores them.
+  // `failedReplicas` and the replica manager depend on each other, because the manager both reports failed replicas and
+  // restores them.
   const failedReplicas = new FailedReplicas({
     brokerId,
     clock,

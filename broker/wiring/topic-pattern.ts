@@ -12,7 +12,10 @@ import { estimateRegexCost } from './regex-cost.ts'
 const LENGTH_MAX = 1_000
 /** The maximum number of instructions in a compiled expression. */
 const STEPS_MAX = 1_000
-/** This limit is far above `STEPS_MAX`, because the compiler merges alternatives. */
+/**
+ * The maximum length of an expression after expanding its repetitions. It is far above `STEPS_MAX`, because the
+ * compiler merges alternatives.
+ */
 const EXPANDED_LENGTH_MAX = 20_000
 const UNICODE_SETS_MAX = 16
 const FEWER_REPETITIONS = 'use smaller repetition counts'

@@ -79,7 +79,10 @@ export class ClassicGroup implements Group, ClassicGroupView {
   #isSaved = false
   /** The timeout of the current wait for JoinGroup or SyncGroup requests. */
   #deadline: Timer | undefined
-  /** Set during the initial rebalance delay: the time left for extending it, and whether a member has joined since. */
+  /**
+   * The state of the initial rebalance delay, or undefined outside that delay. `leftMs` is the maximum remaining
+   * extension, and `newMemberAdded` is true if a member has joined since the delay was started or last extended.
+   */
   #initialDelay: { leftMs: number; newMemberAdded: boolean } | undefined
   /** True if all members have joined and the rebalance is waiting only for pending members. */
   #isAwaitingPendingMembers = false
@@ -228,8 +231,9 @@ export class ClassicGroup implements Group, ClassicGroupView {
   }
 
   /**
-   * Stores the group after a static member was replaced, and returns the JoinGroup response. For a client that does not
-   * support `skipAssignment`, `leader` is the previous leader id, so that it does not compute an assignment.
+   * Writes the group's record after a static member was replaced, and returns the JoinGroup response. If the client
+   * does not support `skipAssignment`, pass the previous leader id as `leader`. The client then acts as a follower and
+   * does not compute an assignment.
    */
   async #saveReplaced(member: ClassicMember, leader: string | null): Promise<ClassicJoinResponse> {
     const saved = await this.#save()

@@ -6,7 +6,10 @@ import type { ClassicGroupView } from './classic-view.ts'
 import type { ClassicJoinResponse, ClassicJoinRequest, ClassicProtocol } from '../requests.ts'
 import type { GroupCoordinatorSettings } from '../group-settings.ts'
 
-/** The limit on the total protocol metadata of a group's members. It exceeds the largest possible group record. */
+/**
+ * The limit on the total size of the members' protocol metadata in one group. A group above this limit would not fit in
+ * a record anyway.
+ */
 const METADATA_BYTES_MAX = 16 * 1024 * 1024
 /** Protocol names longer than this count toward `METADATA_BYTES_MAX`. */
 const SHORT_NAME_LENGTH = 100

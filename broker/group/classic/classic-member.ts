@@ -25,7 +25,10 @@ export interface ClassicMember extends SessionMember {
   sessionTimeoutMs: number
   protocols: readonly ClassicProtocol[]
   assignment: Uint8Array
-  /** The assignment that an interrupted rebalance cleared. A cooperative member is still consuming these partitions. */
+  /**
+   * The member's assignment from before an interrupted rebalance. With cooperative rebalancing, the member is still
+   * consuming these partitions.
+   */
   clearedAssignment?: Uint8Array | undefined
   /** Completes the member's pending JoinGroup request. */
   join: ((response: ClassicJoinResponse) => void) | undefined

@@ -71,7 +71,7 @@ export class ClassicMemberRegistry {
       : ok(found)
   }
 
-  /** Registers a member id that a new member must join with within `validMs`. */
+  /** Registers a pending member id, which expires unless the new member uses it to join within `validMs`. */
   addPendingId(memberId: string, validMs: number): void {
     // Evict the oldest id, so that clients that never join cannot exhaust memory. Real clients rejoin immediately.
     const [oldest] = this.#pendingIds.keys()

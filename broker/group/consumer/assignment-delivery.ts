@@ -8,9 +8,11 @@ import { samePartitions, type Partitions } from './partition-sets.ts'
 import type { CurrentAssignment } from '../group-records.ts'
 
 /**
- * - `confirmed`: the member has reported the assignment, or got it with an epoch that it must use from now on.
- * - `sent`: the assignment has changed within the member's epoch, and the member has reported nothing since.
- * - `unconfirmed`: the member has reported other partitions, or this coordinator has no report from it.
+ * Whether a member is known to have received its current assignment:
+ * - `confirmed`: the member has reported the assignment, or the assignment was sent together with a new member epoch.
+ * - `sent`: the assignment has changed without a new member epoch, and the member has not reported its partitions
+ *   since.
+ * - `unconfirmed`: the member has reported different partitions, or has not yet reported any to this coordinator.
  */
 export type AssignmentDelivery = 'confirmed' | 'sent' | 'unconfirmed'
 

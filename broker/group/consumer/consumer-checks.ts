@@ -71,7 +71,8 @@ export function checkEpoch(
   { memberEpoch, topicPartitions }: ConsumerHeartbeat
 ): Fault | undefined {
   if (memberEpoch === JOIN_EPOCH || memberEpoch === current.memberEpoch) return undefined
-  // The response with the new epoch was lost. Accept the previous epoch if the reported partitions are still assigned.
+  // The member may have missed the response with its new epoch. Accept the previous epoch if all partitions that the
+  // member reports are still assigned to it.
   if (
     memberEpoch === current.previousMemberEpoch &&
     topicPartitions !== null &&

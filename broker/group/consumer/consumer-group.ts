@@ -46,8 +46,8 @@ const WAIT_MIN_MS = 20
 /** The delay before retrying a target assignment that could not be written. */
 const RETRY_MS = 1_000
 /**
- * The limit on the total length of the ids in one write that removes members. With three tombstones per member, the
- * batch stays well below 1 MiB.
+ * The maximum total length of the ids in one batch of member removals. Each removal writes three tombstones, and this
+ * limit keeps the batch well below 1 MiB.
  */
 const REMOVAL_CHARACTERS_MAX = 32_000
 const RECORD_OVERHEAD_BYTES = 20
@@ -172,7 +172,8 @@ export class ConsumerGroup implements Group {
     const state = draft ?? this.#state
     const next = this.#reconcile(state, { ...member, target: state.members.get(member.id)!.target }, owned)
     const delivery = this.#liveness.deliveryOf(member.id)
-    // Postpone the revocation, because a member that never received a partition would not acknowledge losing it.
+    // Postpone a revocation until the member reports its previous assignment. A member that never received a partition
+    // would not acknowledge its revocation.
     const isPostponed = delivery === 'sent' && owned === null && next.state === MemberState.unrevokedPartitions
     const current = isPostponed ? member.current : next
     const records = [...before, ...(draft?.records ?? [])]
@@ -316,7 +317,8 @@ export class ConsumerGroup implements Group {
     const draft = new ConsumerDraft(this.#state)
     this.#matchTopics(draft, expressions)
     if (subscriptionHash(draft, this.#deps.context.image(), this.#deps.permissions) === this.#state.metadataHash) {
-      // Store the new regex matches anyway. No current member may describe them, but a future member might.
+      // Store the new regex matches even though the assignment is unchanged. A member that joins later may be
+      // authorized for topics that the current members are not.
       if (draft.records.length > 0) this.#deps.context.spawn(this.#write(draft.records).replication)
       return
     }
@@ -326,7 +328,7 @@ export class ConsumerGroup implements Group {
     if (this.#state.epoch === draft.epoch) this.#beginRebalance('topics changed', '')
   }
 
-  /** Bumps the group epoch and computes a new target assignment, immediately or, in a large group, after a delay. */
+  /** Bumps the group epoch and computes a new target assignment. In a large group, the computation may be delayed. */
   #assign(draft: ConsumerDraft, expressions: MatchingTopics): void {
     this.#matchTopics(draft, new Map([...(this.#unwrittenMatches ?? []), ...expressions]))
     const waitMs = this.#assignedMs + draft.members.size * WAIT_PER_MEMBER_MS - this.#deps.context.clock.monotonicMs()

@@ -91,9 +91,9 @@ function findJoiningMember(
     )
   }
   const hasLeft = holder.current.memberEpoch === STATIC_LEAVE_EPOCH
-  // Even a static member rejoins with its own member id after it was fenced or missed the response to its join.
+  // A member that was fenced or missed its join response rejoins with the same member id, even if it is static.
   if (instanceId === null || (holder.id === memberId && !hasLeft)) return ok({ member: holder })
-  // A client that has crashed or switched to the consumer protocol replaces its previous incarnation.
+  // A static member can be replaced if it has left, has lost its connection, or uses the classic protocol.
   const isReleased = hasLeft || group.isDisconnected(holder)
   if (!isReleased && holder.metadata.classicMemberMetadata === null) {
     return err(

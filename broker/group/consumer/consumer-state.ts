@@ -15,8 +15,8 @@ export interface ConsumerMember {
   /** The member's target assignment. */
   readonly target: Partitions
   /**
-   * The member's assigned and not yet revoked partitions, grouped by the epoch since which it has owned them. After log
-   * compaction, that epoch may be later than the real one.
+   * The partitions that the member owns, including those pending revocation, grouped by the member epoch in which they
+   * were assigned. After log compaction, `since` may be later than the actual assignment epoch.
    */
   readonly held: readonly { readonly since: number; readonly partitions: Partitions }[]
 }

@@ -21,7 +21,7 @@ export interface ReconciliationInput {
   readonly assignmentEpoch: number
   /** The partitions that the member reports as owned, or null if the request omits them. */
   readonly owned: Partitions | null
-  /** Returns true if no other member owns the partition, not even pending revocation. */
+  /** Returns true if no other member owns the partition. A partition that is pending revocation is still owned. */
   readonly isFree: PartitionFilter
 }
 

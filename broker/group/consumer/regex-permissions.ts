@@ -14,7 +14,8 @@ export class RegexPermissions {
   readonly #image: () => MetadataImage
   #acls: MetadataImage['acls'] | undefined
   /**
-   * A cache of the permitted topics, keyed by the list of matching topics and by `subscriberKey`. Valid for `#acls`.
+   * A cache of the permitted topics, keyed by the list of matching topics and then by `subscriberKey`. The cache is
+   * discarded when the ACLs change.
    */
   #permitted = new WeakMap<readonly string[], Map<string, readonly string[]>>()
 
@@ -29,8 +30,9 @@ export class RegexPermissions {
   }
 
   /**
-   * Returns the topics that match the member's regex and that its principal may describe. A member that was stored
-   * without a principal gets one with its next heartbeat, before it is sent another assignment.
+   * Returns the topics that match the member's regex and that its principal may describe. If the member was stored
+   * without a principal, all matching topics are returned. Its next heartbeat sets the principal before another
+   * assignment is sent.
    */
   topicsOf({ expressions }: ConsumerState, member: ConsumerMemberRecord): readonly string[] {
     const { regexSubscriber: principal, subscribedTopicRegex: regex } = member

@@ -22,7 +22,7 @@ interface ShareLoad {
   readonly size: number
 }
 
-/** Skipping one subscription in a heap costs about as much as adding this many subscriptions to a new heap. */
+/** The cost of skipping one subscription in the shared heap, relative to adding one subscription to a new heap. */
 const SKIP_COST = 8
 
 type SubscriptionsByTopic = ReadonlyMap<string, readonly SharedSubscription[]>
@@ -88,9 +88,9 @@ function assignRemaining(
 }
 
 /**
- * Runs one round of moves and returns true if any partition moved. Each move goes from the largest share to the
- * smallest share that can take one of its partitions and has at least two fewer. The largest size only decreases, so a
- * share that has given a partition away receives none for the rest of the round.
+ * Runs one round of partition moves and returns true if any partition moved. Each move takes a partition from the most
+ * loaded member and gives it to the least loaded eligible member, provided that their loads differ by at least two. The
+ * maximum load never increases, so a member that gives up a partition receives none for the rest of the round.
  */
 function balance(
   shares: readonly Share[],
@@ -201,12 +201,12 @@ interface HeldTopic {
 }
 
 /**
- * A share that gives partitions away. The share must not receive partitions while its `Donor` is in use.
+ * Moves partitions away from one overloaded member. The member must not receive partitions while its `Donor` is in use.
  *
- * When subscriptions overlap widely, one of the least loaded members can usually take a partition, and building a heap
- * of takers for every donor would cost O(donors × subscriptions). A donor therefore searches the shared heap of all
- * subscriptions, and builds its own heap only once skipping entries has become more expensive. Both heaps yield the
- * same taker.
+ * Building a heap of eligible receivers for every donor would cost O(donors × subscriptions). This is rarely necessary
+ * when subscriptions overlap widely, because one of the least loaded members is usually eligible. A donor therefore
+ * searches the shared heap of all subscriptions, and builds its own heap only when skipping ineligible entries has
+ * become more expensive. Both heaps yield the same receiver.
  */
 class Donor {
   readonly #share: Share

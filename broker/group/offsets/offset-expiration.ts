@@ -1,5 +1,6 @@
 // Determines which committed offsets have expired. An offset never expires while a member subscribes to its topic
-// (KAFKA-13636). Otherwise the retention period starts when the last member left or at the commit, whichever is later.
+// (KAFKA-13636). Otherwise the retention period starts at the commit time or when the group became empty, whichever is
+// later.
 
 import type { Group } from '../group.ts'
 import type { StoredOffset } from './committed-offsets.ts'

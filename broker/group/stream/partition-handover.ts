@@ -23,13 +23,14 @@ export class PartitionHandover {
   readonly #owned = new Map<string, OwnedPartition>()
   #target: ReadonlyMap<string, OwnedPartition> = new Map()
   /**
-   * The partitions that the client kept consuming after it dropped out of the group. Another member may have consumed
-   * them since, so they are revoked before they can be assigned again at the group's committed offset.
+   * The partitions that the client kept consuming after it was removed from the group. Another member may have consumed
+   * them in the meantime. They must be revoked before they are assigned again, so that the client resumes at the
+   * group's committed offset.
    */
   readonly #lost = new Map<string, OwnedPartition>()
   #number = 0
 
-  /** Registers the partitions that the client is still consuming from before it lost its previous stream. */
+  /** Registers the partitions that the client received on its previous stream and is still consuming. */
   resume(partitions: readonly MemberPartition[], image: MetadataImage): void {
     for (const { partition, topic, topicId: heldId = '' } of partitions) {
       const topicId = heldId === '' ? (topicByName(image, topic)?.id ?? '') : heldId
@@ -94,8 +95,9 @@ export class PartitionHandover {
   }
 
   /**
-   * Returns the topic id under which the client owns each partition, or undefined for a partition it does not own.
-   * During the handover from a deleted topic to a re-created one, a name without an id refers to the deleted topic.
+   * Returns the topic id of each partition that the client owns, and undefined for the other partitions. If the client
+   * owns a partition of both a deleted topic and a re-created topic with the same name, a request without a topic id
+   * refers to the deleted topic.
    */
   ownedTopicIds(partitions: readonly MemberPartition[]): readonly (string | undefined)[] {
     let byName: ReadonlyMap<string, string> | undefined

@@ -273,7 +273,8 @@ export class StreamMember {
 
   /**
    * Joins the group. If the group still has this member, the client keeps its partitions. Otherwise the client must
-   * release them before it rejoins, because if it lost this stream too, its stale positions could not be detected.
+   * release them before the member rejoins. If it rejoined first and then lost this stream, the next join would accept
+   * its stale positions as valid.
    */
   async #join(): Promise<Fault | undefined> {
     const { partitions: held, topics } = this.#options.join
@@ -397,8 +398,8 @@ export class StreamMember {
   }
 
   /**
-   * Returns true if the client may learn the topic's name. A large group is reassigned after a delay, during which a
-   * member may still have an assignment that was computed for another user.
+   * Returns true if the topic's name may be revealed to the client. The check is needed because a large group is
+   * reassigned after a delay. Until then, a member may have an assignment that was computed for a different user.
    */
   #isTopicVisible(topicId: string): boolean {
     const topic = this.#deps.image().topics.get(topicId)?.name

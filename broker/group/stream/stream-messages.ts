@@ -24,7 +24,7 @@ export interface StreamJoinRequest {
   readonly rack: string
   readonly topics: readonly string[]
   readonly topicRegex: string
-  /** The partitions that the client is still consuming from before it lost its previous stream. */
+  /** The partitions that the client received on its previous stream and is still consuming. */
   readonly partitions: readonly MemberPartition[]
   /** 0 selects the default rebalance timeout. */
   readonly rebalanceTimeoutMs: number

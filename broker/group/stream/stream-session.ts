@@ -1,12 +1,16 @@
-// The session of a stream member whose client sends heartbeats. It distinguishes an unresponsive client, such as one
-// with a blocked event loop, from a client that has exited. Only the former keeps its partitions without a stream.
+// The session of a stream member whose client sends heartbeats. When the stream closes, the session distinguishes a
+// client that has exited from one that is unresponsive, for example because its event loop is blocked. Only an
+// unresponsive client keeps its partitions.
 
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import type { Clock, Timer, Timers } from '../../../src/ports.ts'
 
 const TIMEOUT_MS_MIN = 6_000
 const TIMEOUT_MS_MAX = 1_800_000
-/** Slightly less than the time after which an unacknowledged HTTP/2 ping closes a connection. */
+/**
+ * A client that is silent for this long counts as unresponsive. This is slightly less than the time after which an
+ * unacknowledged HTTP/2 ping closes the connection.
+ */
 const UNRESPONSIVE_MS = 9_000
 
 export interface StreamSessionDependencies {

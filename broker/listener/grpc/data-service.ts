@@ -127,8 +127,8 @@ function rejectAboveQuota({ quotas }: DataServiceDependencies, request: WireProd
   const status = statusOf(
     fault(
       'THROTTLING_QUOTA_EXCEEDED',
-      `nothing was written: quota ${quota}=${quotas.perSecond(caller, quota)} exceeded, and the request could not ` +
-        `be delayed (limits: timeout_ms=${timeoutOf(request)}, ${WAITING_BYTES_MAX} bytes of throttled requests)`,
+      `quota ${quota}=${quotas.perSecond(caller, quota)} exceeded, and either the delay is longer than ` +
+        `timeout_ms=${timeoutOf(request)} or the ${WAITING_BYTES_MAX}-byte throttle queue is full; nothing was written`,
       `retry in ${quotas.delayMs(caller, quota)} ms`
     )
   )

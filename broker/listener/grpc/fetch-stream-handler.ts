@@ -25,7 +25,7 @@ const NO_BYTES = new Uint8Array(0)
 
 type ConsumerStream = MessageStream<FetchStreamResponse, FetchStreamRequest>
 
-/** The caller of a stream. Its principal may not be final until the first message arrives. */
+/** The client that opened a fetch stream. Its principal can change until the first message arrives. */
 type ConsumerCaller = Pick<Caller, 'principal'>
 
 interface StreamConsumer {

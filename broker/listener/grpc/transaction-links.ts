@@ -20,8 +20,8 @@ export interface TransactionLinkDependencies extends MarkerDependencies {
 export function transactionLinks(deps: TransactionLinkDependencies): readonly Handler[] {
   return [
     unary(methods.replica.writeMarkers, async ({ partitions }, { timeoutMs }) => {
-      // Do not wait for one marker to replicate before writing the next. A late marker could complete the producer's
-      // next transaction.
+      // Append all markers before waiting for their replication. A marker that is appended late could complete the
+      // producer's next transaction by mistake.
       const writes: Promise<Fault | undefined>[] = []
       await forEachYielding(deps.timers, partitions, 1, (marker) => {
         const write = writeMarker(deps, marker, Math.max(timeoutMs - MARGIN_MS, MARGIN_MS))

@@ -24,8 +24,8 @@ const TIMEOUT_MS = 10_000
 /** The code that matches any value in a filter. */
 const ANY = 1
 /**
- * Replaces an empty string in a filter, so that it matches nothing. In Kafka only null is a wildcard, but the
- * controller treats the empty string as a wildcard.
+ * A filter value that matches nothing, sent to the controller in place of an empty string. In Kafka only null is a
+ * wildcard, but the controller treats the empty string as a wildcard.
  */
 const MATCH_NOTHING = '\0'
 const PATTERN_FILTERS = { ...PATTERN_TYPES, MATCH: 2 }

@@ -185,9 +185,7 @@ function partitionMetadata(image: MetadataImage, partition: PartitionImage, part
 type TopicPartitionsPage = Sent<typeof describeTopicPartitions.response>
 
 const PARTITIONS_MAX = 2_000
-/**
- * Eligible leader replicas (KIP-966) are not supported. The lists are empty rather than null, which clients fail on.
- */
+/** Eligible leader replicas (KIP-966) are not supported. The lists are empty because clients fail on null. */
 const NO_ELIGIBLE_LEADERS = { eligibleLeaderReplicas: [], lastKnownElr: [] }
 
 /** Returns one page of topics, sorted by name, starting at the cursor and limited by the number of partitions. */

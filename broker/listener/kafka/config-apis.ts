@@ -25,7 +25,10 @@ const SCOPES = new Map<number, 0 | 1>([
   [4, 1]
 ])
 const TIMEOUT_MS = 10_000
-/** The pacing weight of one resource with its settings, relative to an ordinary list item. */
+/**
+ * The cost of processing one resource with its settings, relative to an ordinary list item. It determines how often the
+ * handler yields to the event loop.
+ */
 const RESOURCE_WEIGHT = 20
 /**
  * The number of resources per call to the controller. The controller describes all settings of these resources, with

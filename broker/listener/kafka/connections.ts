@@ -28,23 +28,30 @@ import { detectProtocol } from './protocol-sniffer.ts'
 
 /**
  * The maximum number of Produce requests in progress on one connection. The Java client keeps 5 in flight, but a
- * non-idempotent librdkafka producer sends many small requests without waiting. With a lower limit, each of those would
- * queue behind several flushes.
+ * non-idempotent librdkafka producer sends many small requests without waiting. With a lower limit, each of its
+ * requests would wait for several flushes.
  */
 const PIPELINE_MAX = 64
-/** Up to this many requests are pipelined regardless of size. Beyond that, all must fit in `PIPELINE_BYTES`. */
+/**
+ * Up to this many requests are pipelined regardless of their size. More requests are pipelined only if the total size
+ * stays within `PIPELINE_BYTES`.
+ */
 const PIPELINE_OF_ANY_SIZE = 5
 const PIPELINE_BYTES = 1024 * 1024
 /** The size of the shortest valid request header. */
 const FRAME_BYTES_MIN = 10
-/** A new connection is closed if the connection rate quota of its address would delay it by at least this long. */
+/**
+ * The maximum delay that the per-IP connection rate quota imposes. A connection that would wait this long is closed.
+ */
 const CONNECT_DELAY_MS_MAX = 1_000
 const TIMEOUT_CHECK_MS = 1_000
 /** The minimum interval between log lines about closed connections. */
 const LOG_INTERVAL_MS = 1_000
 /** The time within which a new connection must complete SASL authentication. */
 const AUTHENTICATION_TIMEOUT_MS = 10_000
-/** After this grace period, a partially received request must average at least `FRAME_BYTES_PER_MS_MIN`. */
+/**
+ * Once a request has been arriving for this long, its average transfer rate must be at least `FRAME_BYTES_PER_MS_MIN`.
+ */
 const FRAME_GRACE_MS = 30_000
 const FRAME_BYTES_PER_MS_MIN = 1
 /** How long to wait, after closing our side of a connection, for the client to read the last responses and close. */
@@ -513,7 +520,8 @@ class ClientConnection implements ConnectionHandlers, ConnectionContext {
       this.#idleSinceMs = nowMs
       return
     }
-    // As in Kafka, an expired session stays open so that it can re-authenticate. Any other request closes it.
+    // As in Kafka, a connection with an expired session stays open so that the client can re-authenticate. The
+    // connection is closed if the client sends any other request.
     if (this.saslSession !== undefined && this.#listener.deps.isRevoked(this.saslSession)) {
       this.endAuthentication()
       return this.abort('credentials changed or removed', { user: this.saslSession.user })

@@ -19,7 +19,10 @@ const TIMEOUT_MS = 10_000
  * limit is enforced here because credentials are hashed before the request is authorized.
  */
 const CREDENTIALS_MAX = 2_000
-/** The pacing weight of hashing one credential, relative to an ordinary list item. */
+/**
+ * The cost of hashing one credential, relative to processing an ordinary list item. It determines how often the handler
+ * yields to the event loop.
+ */
 const HASH_WEIGHT = 10
 /** The SCRAM mechanism names, indexed by Kafka's mechanism code. */
 const MECHANISMS = ['UNKNOWN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']

@@ -50,7 +50,7 @@ export interface ConnectionContext {
   saslSession: AuthenticatedSession | undefined
   /** Set from SaslHandshake v0 until authentication completes. While it is set, frames are raw SASL tokens. */
   onSaslToken: ((token: Uint8Array) => Promise<DispatchResult>) | undefined
-  /** The monotonic time since which fetches have returned no records because the client exceeded its quota. */
+  /** The monotonic time at which the quota started withholding records from this client's fetches. */
   throttledSinceMs?: number | undefined
   /** Closes the connection after responding to the requests in progress. */
   finish(): void
@@ -105,7 +105,7 @@ export interface ApiHandler {
 }
 
 /**
- * Defines the handler for an API. `run` is called in request order, and for a Produce request that is not large, in the
+ * Defines the handler for an API. `run` is called in request order. For a small Produce request, it is called in the
  * same event loop iteration in which the request starts. If `run` throws, the whole request fails with the code of the
  * WeirError, or with UNKNOWN_SERVER_ERROR for any other error.
  */

@@ -18,11 +18,11 @@ export interface BrokerEndpoint {
 export type ClientOrigin = Pick<ConnectionContext, 'dialled' | 'listener'>
 
 /**
- * Returns the endpoints of the active brokers that have a listener with the same name as the client's. With
- * `includeFenced`, fenced brokers are included too.
+ * Returns each active broker's endpoint for the listener that the client connected to. Listeners are matched by name.
+ * With `includeFenced`, fenced brokers are included too.
  *
- * A wildcard address is replaced by that broker's gRPC host. If all brokers run on one machine, it is replaced by the
- * address that the client connected to (`dialled`) instead, because the client may have no route to the gRPC host.
+ * A wildcard address is replaced by the broker's gRPC host. If all brokers run on one machine, the address that the
+ * client connected to (`dialled`) is used instead, because the client may have no route to the gRPC host.
  */
 export function brokerEndpoints(
   image: MetadataImage,

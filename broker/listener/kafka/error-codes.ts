@@ -125,7 +125,8 @@ const RULES: readonly TranslationRule[] = [
   { apis: [txnOffsetCommit], upTo: 1, errors: ['COORDINATOR_LOAD_IN_PROGRESS'], sentAs: 'COORDINATOR_NOT_AVAILABLE' },
   // These versions support only the classic protocol, which reports an unknown group as ILLEGAL_GENERATION.
   { apis: [offsetCommit], upTo: 8, errors: ['GROUP_ID_NOT_FOUND'], sentAs: 'ILLEGAL_GENERATION' },
-  // Producers abort the transaction on ILLEGAL_GENERATION, but treat the other two errors as fatal.
+  // Producers abort the transaction on ILLEGAL_GENERATION, but treat GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH as
+  // fatal.
   { apis: [txnOffsetCommit], errors: ['GROUP_ID_NOT_FOUND', 'STALE_MEMBER_EPOCH'], sentAs: 'ILLEGAL_GENERATION' },
   // Java consumers throw if Heartbeat or SyncGroup returns COORDINATOR_LOAD_IN_PROGRESS. A heartbeat can simply
   // succeed, since a later one will find the group loaded. A rebalance that was in progress has to restart.

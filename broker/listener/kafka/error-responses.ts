@@ -184,7 +184,8 @@ const RESPONSES: ReadonlyMap<number, ErrorResponseRow[1]> = new Map<number, Erro
     nextCursor: null
   })),
   row(describeQuorum, (_request, errorCode) => ({ errorCode, topics: [], nodes: [] })),
-  // Before version 3, only directories have an error code, and clients treat an empty list as an authorization failure.
+  // Before version 3 there is no top-level error code, so the error is set on a placeholder directory. Clients
+  // interpret an empty directory list as an authorization failure.
   row(describeLogDirs, (_request, errorCode) => ({
     errorCode,
     results: errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED ? [] : [{ errorCode, logDir: '', topics: [] }]

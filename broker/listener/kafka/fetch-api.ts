@@ -71,8 +71,8 @@ export function fetchHandler(deps: KafkaFetchDependencies): ApiHandler {
     if (isLarge) await yieldToEventLoop(timers)
     const reads = isLarge ? await pacer(timers)(partitions, readOf) : partitions.map(readOf)
     const isolation = isolationOf(request.isolationLevel)
-    // librdkafka rotates its partition order with every request. Under throttling, the partitions that happen to come
-    // first only in empty responses would starve, so start at a random partition.
+    // Start at a random partition while the client is throttled. librdkafka rotates its partition order with every
+    // request, so a partition could starve if it came first only in the requests that return no records.
     const first =
       session === undefined && client.throttledSinceMs !== undefined && reads.length > 1
         ? deps.random.below(reads.length)
@@ -249,7 +249,7 @@ class FetchResponseBuilder {
       })
     }
     const { fault, parts } = outcome
-    // As in Kafka, offsets are -1 when there is an error. Otherwise clients would use them.
+    // As in Kafka, the offsets are -1 on error, because clients would otherwise treat them as valid.
     const { highWatermark, lastStableOffset, logStartOffset } =
       fault === undefined ? outcome : { highWatermark: -1, lastStableOffset: -1, logStartOffset: -1 }
     const leader = newLeaderOf(fault)

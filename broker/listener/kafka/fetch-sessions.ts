@@ -60,7 +60,10 @@ const SESSIONS_MAX = 1_000
 /** The maximum number of partitions in one session. `ALL_PARTITIONS_MAX` is the limit across all sessions. */
 const PARTITIONS_MAX = 100_000
 const ALL_PARTITIONS_MAX = 1_000_000
-/** The maximum length of a topic name. Sessions also store unknown topics, so longer names are not cached. */
+/**
+ * The maximum length of a topic name in a session. The limit is needed because sessions also store the names of topics
+ * that do not exist.
+ */
 const NAME_LENGTH_MAX = 249
 /** A session must be idle for this long before it can be evicted. This is Kafka's default. */
 const EVICTION_IDLE_MS = 120_000
@@ -208,7 +211,7 @@ export class FetchSessions {
     // Clients react to this error by sending a full fetch request, which works without a session.
     return err(
       'FETCH_SESSION_ID_NOT_FOUND',
-      `fetch session ${sessionId} with ${session.size} partitions was closed ` +
+      `fetch session ${sessionId} with ${session.size} partitions does not fit in the session cache ` +
         `(limits: ${PARTITIONS_MAX} partitions per session, ${ALL_PARTITIONS_MAX} in total)`
     )
   }

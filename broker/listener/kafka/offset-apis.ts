@@ -33,11 +33,14 @@ const MANY_GROUPS_FROM = 8
 /** The first OffsetFetch version with a group-level error code. */
 const GROUP_ERROR_FROM = 2
 /**
- * How often a partition can be repeated in an OffsetFetch response. Kafka has no limit, but each entry can carry 4 KiB
- * of metadata.
+ * The maximum number of times that one partition appears in an OffsetFetch response. Kafka has no such limit. It bounds
+ * the response size, because each entry can carry 4 KiB of metadata.
  */
 const PARTITION_REPEATS_MAX = 2
-/** The pacing weight of one group in OffsetFetch, relative to one partition. */
+/**
+ * The cost of processing one group in OffsetFetch, relative to one partition. It determines how often the handler
+ * yields to the event loop.
+ */
 const GROUP_WEIGHT = 5
 const DENIED = fault('TOPIC_AUTHORIZATION_FAILED', 'not authorized to describe the topic')
 
@@ -127,7 +130,7 @@ interface OffsetRequestTopic {
   readonly topicId: string
 }
 
-/** Adds `resolvedName` to a requested topic. It is undefined if the request has an unknown topic id. */
+/** Adds `resolvedName` to a requested topic. The name is undefined if the request has an unknown topic id. */
 function withName<T extends OffsetRequestTopic>(
   image: MetadataImage,
   topic: T,
@@ -175,7 +178,8 @@ async function fetchOffsets(
     (one) => partitionError(deps, principal, one, 'describeTopic'),
     mapPaced
   )
-  // Pace even this single call, because a request can have many groups and a long group id is slow to look up.
+  // Use `mapPaced` so that the handler can yield between groups. A request can have many groups, and a long group id is
+  // slow to look up.
   const found = (
     await mapPaced([groupId], () =>
       deps.groups.fetchOffsets({ ...group, requireStable, partitions: topics && reduced.partitions }, principal)

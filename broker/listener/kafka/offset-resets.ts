@@ -14,7 +14,10 @@ type CommitResult = Result<readonly PartitionCommitResult[]>
 
 export class OffsetResets {
   readonly #groups: GroupCoordinator
-  /** For each connection, the partitions of its non-member commits, and whether a commit has succeeded for each. */
+  /**
+   * For each connection, the partitions for which it has sent a commit without being a group member. The value is true
+   * once such a commit has succeeded.
+   */
   readonly #succeeded = new WeakMap<ConnectionContext, Map<string, boolean>>()
 
   constructor(groups: GroupCoordinator) {
@@ -22,8 +25,8 @@ export class OffsetResets {
   }
 
   /**
-   * Commits offsets. A commit from a non-member is audited as a reset if it moves an offset backwards, or if it is the
-   * connection's first attempt or first success for a partition.
+   * Commits offsets. A commit from outside the group is audited as a reset if it moves an offset backward. The first
+   * attempted commit and the first successful commit of each partition on a connection are audited too.
    */
   commit(client: ConnectionContext, request: CommitRequest): Promise<CommitResult> {
     if (request.generationIdOrMemberEpoch >= 0) return this.#groups.commit(request, client.principal)

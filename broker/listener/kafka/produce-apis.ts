@@ -28,7 +28,10 @@ import { pacer } from './paced-handler.ts'
 type KafkaProduceRequest = Received<typeof produceApi.request>
 
 const TIMEOUT_MS_MAX = 300_000
-/** This timeout is short because the connection serves no other request while it waits, and clients retry anyway. */
+/**
+ * The timeout for allocating a producer id. It is short because the connection serves no other request in the meantime,
+ * and clients retry anyway.
+ */
 const PRODUCER_ID_TIMEOUT_MS = 2_000
 const ZSTD = 4
 /** The first Produce version in which the leader adds the partition to the transaction (KIP-890). */
@@ -187,7 +190,10 @@ function partitionResponse(
   }
 }
 
-/** Returns the log start offset. After UNKNOWN_PRODUCER_ID, a Java producer retries until a response includes it. */
+/**
+ * Returns the log start offset. After UNKNOWN_PRODUCER_ID, a Java producer retries until a response includes this
+ * offset.
+ */
 function logStartOffsetOf(deps: ProduceDependencies, principal: Principal, topic: string, partition: number): number {
   const found = authorizeAndFindLeader(deps, principal, 'produce', { topic, partition, leaderEpoch: -1 })
   return found.ok ? found.value.log.logStartOffset : -1

@@ -18,7 +18,7 @@ const TIMEOUT_MS = 10_000
 const EXACT = 0
 const DEFAULT = 1
 const ANY = 2
-const REPEATED_ENTITY = fault('INVALID_REQUEST', 'duplicate entity in request: all but its first entry were ignored')
+const REPEATED_ENTITY = fault('INVALID_REQUEST', 'duplicate entity in request: only its first entry was processed')
 
 export function quotaHandlers({ calls, random }: AdminDependencies): readonly ApiHandler[] {
   return [
@@ -44,7 +44,7 @@ export function quotaHandlers({ calls, random }: AdminDependencies): readonly Ap
         ops,
         entity: [...new Map(entity.map((part) => [part.entityType, part])).values()]
       }))
-      // As in Kafka, only the first entry for an entity is applied, but the result for a repeated entity is an error.
+      // As in Kafka, if an entity appears more than once, its first entry is applied but the response reports an error.
       const keys = entries.map(({ entity }) =>
         entity
           .map((part) => JSON.stringify(part))

@@ -1,15 +1,18 @@
 // Shrinks a long partition list before it is passed to a coordinator, which processes each request atomically in one
-// event loop iteration. Only entries that can have different outcomes are kept, so the list is bounded by the number of
+// event loop iteration. Entries that would have the same outcome are merged, so the list is bounded by the number of
 // existing partitions rather than by the size of the request.
 
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { MapPaced } from './paced-handler.ts'
 
 const UNREDUCED_MAX = 1_000
-/** The maximum number of unknown or unauthorized topics passed on by name. It exceeds the audit log's rate limit. */
+/**
+ * The maximum number of unknown or unauthorized topics whose names are passed to the coordinator. This is more than the
+ * audit log's rate limit lets it record.
+ */
 const FAILED_TOPICS_MAX = 1_000
 /**
- * Longer than any valid topic name. Names are truncated to this length, because comparing 32 KiB names for every
+ * Topic names are truncated to this length, which exceeds that of any valid name. Comparing 32 KiB names for every
  * partition would block the event loop.
  */
 const NAME_CHARACTERS_MAX = 250
@@ -26,9 +29,9 @@ export interface ReducedPartitions<T> {
 /**
  * Reduces a long partition list. For a repeated partition, only the last entry is kept.
  *
- * `errorOf` returns an error code for an unknown or unauthorized partition. Such partitions are replaced by one
- * placeholder per topic and error code, or per error code beyond `FAILED_TOPICS_MAX` topics. A placeholder has
- * partition -1, so it still fails if the topic is created or authorized in the meantime.
+ * `errorOf` returns an error code for an unknown or unauthorized partition. These partitions are replaced by one
+ * placeholder per topic and error code. After `FAILED_TOPICS_MAX` topics, all further topics share one placeholder per
+ * error code. A placeholder has partition -1, so it still fails if the topic is created or authorized in the meantime.
  */
 export async function reducePartitions<T extends { readonly topic: string; readonly partition: number }>(
   all: readonly T[],

@@ -1,8 +1,8 @@
-// Rejects requests whose lists are too long to succeed, before any per-item work is done.
+// Rejects requests with oversized lists before any of their items are processed.
 //
-// These limits are higher than those of the controller and the coordinators, which reject moderately oversized requests
-// themselves, after authorization and with an audit log entry. A request that fits in one decoding slice never reaches
-// these limits.
+// These limits are higher than those of the controller and the coordinators. A moderately oversized request therefore
+// reaches those components, which authorize it and write an audit log entry before rejecting it. A request that is
+// small enough to decode in one event loop iteration never exceeds these limits.
 
 import { fault, type ErrorName, type Fault } from '../../../src/base/error-code.ts'
 import type { Api } from '../../../src/kafka/api.ts'
@@ -25,13 +25,16 @@ import type { Received, Shape } from '../../../src/kafka/schema.ts'
  * request, and above the number of settings of a topic.
  */
 const ITEMS_MAX = SLICE_ELEMENTS
-/** Large enough for every setting of 1,000 topics. */
+/** The maximum number of settings per request. It is large enough for every setting of 1,000 topics. */
 const SETTINGS_MAX = 50_000
-/** Above the controller's limit of 10,000 partitions created or reassigned per request. */
+/** The maximum number of partitions created or reassigned per request. It is above the controller's limit of 10,000. */
 const PARTITIONS_MAX = 15_000
 const REPLICAS_MAX = 100_000
 const ELECTIONS_MAX = 100_000
-/** The minimum for the member limit, because an existing group can exceed group.max.size after it is lowered. */
+/**
+ * A request may always list this many members, even if group.max.size is lower. An existing group can exceed
+ * group.max.size after the setting is reduced.
+ */
 const MEMBERS_MAX_FLOOR = 10_000
 
 type ListLimit = readonly [what: string, count: number, max: number, error?: ErrorName]

@@ -3,7 +3,7 @@
 import type { Quotas, QuotaClient } from '../../../src/access/quotas.ts'
 import type { Clock, Timer, Timers } from '../../../src/ports.ts'
 
-/** One percent of a second. */
+/** The processing time per second, in ms, that one percent of the request_percentage quota allows. */
 export const MS_PER_PERCENT = 10
 
 interface MeterDependencies {

@@ -19,7 +19,10 @@ type ControllerNewTopic = Parameters<AdminCalls['createTopics']>[0]['topics'][nu
 
 /** The partition count or replication factor that selects the cluster default. */
 const USE_DEFAULT = -1
-/** The pacing weight of one topic with its settings, relative to an ordinary list item. */
+/**
+ * The cost of processing one topic with its settings, relative to an ordinary list item. It determines how often the
+ * handler yields to the event loop.
+ */
 const TOPIC_WEIGHT = 20
 
 export function topicHandlers(deps: AdminDependencies): readonly ApiHandler[] {
@@ -224,7 +227,10 @@ async function addPartitions(
 
 // ---- delete -----------------------------------------------------------------------------------------------
 
-/** A topic identified by name, by id (with a null `name`), or by both if the request lists it once each way. */
+/**
+ * A topic in a DeleteTopics request. `name` is null if the topic is listed only by id. If it is listed both by name and
+ * by id, the error in the response includes both.
+ */
 interface NamedTopic {
   readonly name: string | null
   readonly topicId: string

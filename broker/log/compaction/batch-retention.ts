@@ -1,8 +1,9 @@
 // Decides which records of each batch survive compaction.
 //
-// Tombstones and transaction markers are purged in two steps. First, the pass that removes the last record affected by
-// the tombstone or marker assigns it a delete horizon. Then a pass that runs after the horizon removes it. The delay
-// lets a consumer that has already read the affected records still see the tombstone or marker.
+// Tombstones and transaction markers are purged in two steps. When a compaction pass removes the last record that a
+// tombstone or marker applies to, it sets a delete horizon. A pass that runs after the horizon then removes the
+// tombstone or marker. The delay ensures that a consumer that has read the older records also sees the tombstone or
+// marker.
 
 import {
   baseOffset,
@@ -128,9 +129,9 @@ export class BatchRetention implements RecordFilter {
   }
 
   /**
-   * Sets the delete horizon for the batch at `at`. The stored horizon is replaced during the first pass over a batch,
-   * because a follower may have copied it from the leader while still holding the older records. It is also replaced if
-   * `isRenewed` is true.
+   * Sets the delete horizon for the batch at `at`. The stored horizon is ignored if `isRenewed` is true, or if this is
+   * the first pass over the batch. A follower may have copied the horizon from the leader while still holding the older
+   * records.
    */
   #chooseHorizon(bytes: Uint8Array, at: number, isRenewed: boolean): void {
     const { deleteRetentionMs, nowMs, purgeLimit } = this.#rules

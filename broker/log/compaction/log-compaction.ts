@@ -32,7 +32,10 @@ interface CompactedLog {
   stableEnd(): number
   /** Evicts the batches before `offset` from the tail cache. */
   evictBefore(offset: number): void
-  /** Runs `act` serialized with flushes, truncations and retention. Skips it if the log is closed or offline. */
+  /**
+   * Runs `act` under the lock shared by flushes, truncations and retention. Does nothing if the log is closed or
+   * offline.
+   */
   runExclusive(act: () => Promise<void>): Promise<void>
 }
 
@@ -171,7 +174,7 @@ export class LogCompaction {
   }
 
   /**
-   * Returns the age of `timestamp`, but no less than the time since the segment was first seen. The lower bound
+   * Returns the age of `timestamp`, or the time since the segment was first checked if that is longer. This lower bound
    * protects against a wrong clock on a producer or on this machine.
    */
   #ageOf(segment: Segment, timestamp: number): number {
@@ -332,8 +335,8 @@ export class LogCompaction {
   }
 
   /**
-   * Runs `act` while blocking compaction passes, because both write files with the same names. If a pass is running,
-   * aborts the pass and does not run `act`.
+   * Runs `act` and prevents compaction passes in the meantime, because `act` and a pass would write to the same files.
+   * If a pass is already running, aborts the pass and does not run `act`.
    */
   async runInsteadOfPass(act: () => Promise<void>): Promise<void> {
     if (this.isRunning) return this.abort()

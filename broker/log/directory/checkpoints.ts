@@ -55,8 +55,8 @@ export class Checkpoints {
   /** The offsets that the next `write` saves, keyed by partition directory name. */
   readonly #offsets: Map<string, PartitionOffsets>
   /**
-   * For every partition that may be listed in a checkpoint file on disk, an upper bound for the stored recovery point
-   * and a lower bound for the stored log start offset.
+   * The bounds on the offsets stored on disk, for every partition that a checkpoint file may list. `recoveryPoint` is
+   * an upper bound, and `logStartOffset` is a lower bound.
    */
   readonly #onDisk: Map<string, Pick<LogOffsets, 'recoveryPoint' | 'logStartOffset'>>
   /** The partitions and the files that have changed since the last `write`. */

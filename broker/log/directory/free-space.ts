@@ -31,8 +31,8 @@ export class FreeSpace {
   /** The total bytes written since startup. It is used to account for writes that overlap a measurement. */
   #writtenBytes = 0
   /**
-   * True if the reserve file exists. Undefined before the first measurement, which skips writing the file so that
-   * startup is not delayed.
+   * True if the reserve file exists, and undefined before the first measurement. The first measurement does not write
+   * the file, so that startup is not delayed.
    */
   #isReserved: boolean | undefined
   #isFull = false
@@ -46,8 +46,8 @@ export class FreeSpace {
     return this.#freeBytes < this.#limitBytes
   }
   /**
-   * True while followers accept replicated batches. Their threshold is lower than that of leaders, because producers
-   * are waiting for the batches that a leader has already accepted.
+   * True if there is enough free space to append replicated batches. Followers need less free space than leaders,
+   * because producers are waiting for the batches that a leader has already accepted.
    */
   get acceptsReplicatedBatches(): boolean {
     return this.#freeBytes >= this.reservedBytes

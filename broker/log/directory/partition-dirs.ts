@@ -36,7 +36,7 @@ export type ClaimResult = 'new' | 'owned' | 'adopted'
 export class PartitionDirs {
   readonly #deps: PartitionDirsDependencies
   readonly #sync: DirectorySync
-  /** The directories that existed at startup or were claimed later. Other names need no existence check on disk. */
+  /** The directories that existed at startup or were claimed later. Any other directory is known not to exist. */
   readonly #known: Set<string>
   #beginning: Promise<void> | undefined
   #hasBegunChanges = false
@@ -80,8 +80,8 @@ export class PartitionDirs {
   }
 
   /**
-   * Deletes the directory of a deleted partition. A failure only wastes space, so it is logged instead of keeping other
-   * partitions offline. The deletion is retried at the next startup.
+   * Deletes the directory of a deleted partition. A failure is only logged, because it merely wastes space and should
+   * not keep other partitions offline. The deletion is retried at the next startup.
    */
   async #finishDeletion(path: string): Promise<void> {
     try {

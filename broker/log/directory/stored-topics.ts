@@ -14,7 +14,10 @@ export interface StoredTopics {
   readonly topicIds: readonly string[]
 }
 
-/** Reads topic ids without modifying the directory. `names` lists the entries of `dir` and keys `summaries`. */
+/**
+ * Reads the stored topic ids without modifying `dir`. `names` lists the entries of `dir`, and `summaries` is keyed by
+ * those names.
+ */
 export async function readStoredTopics(
   disk: Disk,
   dir: string,

@@ -25,14 +25,16 @@ export class AbortedTransactions {
   #generation = 0
 
   /**
-   * A counter that changes whenever entries are removed. Readers use it to detect that entries for batches they have
-   * already read may be gone.
+   * A counter that changes whenever entries are removed. If it changes during a read, the aborted transactions of the
+   * batches that were read may no longer be listed.
    */
   get generation(): number {
     return this.#generation
   }
 
-  /** Adds an aborted transaction. Known entries are ignored, because a replay may start before their markers. */
+  /**
+   * Adds an aborted transaction unless it is already listed, which can happen when a replay passes its marker again.
+   */
   add(aborted: AbortedTransaction): void {
     if (aborted.lastOffset > (this.#all.at(-1)?.lastOffset ?? -1)) this.#all.push(aborted)
   }
@@ -126,9 +128,9 @@ export class AbortedTransactions {
   }
 
   /**
-   * Updates the index after the segments spanning [base, end) were durably merged into one that contains only the given
-   * abort `markers`. A crash during the update can leave duplicate entries or entries without a marker, both of which
-   * are harmless.
+   * Updates the index after compaction has durably merged the segments in [base, end). `markers` holds the offsets of
+   * the abort markers that remain. A crash during the update can leave duplicate entries or entries without a marker,
+   * both of which are harmless.
    */
   async compacted(location: TxnIndexLocation, base: number, end: number, markers: ReadonlySet<number>): Promise<void> {
     const [from, to] = [this.#firstAt(base), this.#firstAt(end)]
@@ -142,8 +144,8 @@ export class AbortedTransactions {
 }
 
 /**
- * Returns the reason why the entries are inconsistent, if they are. Kafka's .txnindex format has no checksum, so other
- * corruption goes undetected.
+ * Returns a description of the first inconsistency in the entries, or undefined if there is none. Kafka's .txnindex
+ * format has no checksum, so other corruption goes undetected.
  */
 function findInconsistency(entries: readonly AbortedTransaction[], base: number): string | undefined {
   if (entries.length === 0) return 'the file is empty'

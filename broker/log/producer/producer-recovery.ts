@@ -60,8 +60,8 @@ export async function reloadProducers(
   onReplayed?: (segment: Segment) => Promise<void>
 ): Promise<void> {
   const newest = await loadSnapshot(deps, producers, log.snapshots)
-  // A snapshot does not record which transactions completed after the high watermark, and those still hold back the
-  // last stable offset. Replay from an earlier snapshot to find them.
+  // Transactions whose markers are above the high watermark still hold back the last stable offset, but a snapshot does
+  // not list them. Replay from an earlier snapshot to find them.
   const start = log.segments[0]!.baseOffset
   const earlier = log.snapshots.filter((offset) => offset >= start && offset <= log.highWatermark)
   const goesBack = newest > log.highWatermark && producers.hasMarkers && (earlier.length > 0 || start === 0)

@@ -79,7 +79,7 @@ interface TrackedProducer {
   coordinatorEpoch: number
 }
 
-/** The first batch of an unknown producer, which was rejected with a retriable error. */
+/** A batch that was rejected with a retriable error and is expected again. It is the first batch of its producer. */
 interface AwaitedBatch {
   readonly epoch: number
   readonly sequence: number
@@ -208,7 +208,7 @@ export class ProducerState {
     if (this.transactions.has(id) && epoch > known.epoch) {
       return err(
         'NOT_LEADER_OR_FOLLOWER',
-        `producer ${id} has epoch ${epoch}, but this log has no marker for its transaction of epoch ${known.epoch}`,
+        `producer ${id} sent epoch ${epoch}, but its transaction from epoch ${known.epoch} is still open in this log`,
         'refresh metadata to find the partition leader, then retry'
       )
     }
@@ -245,9 +245,9 @@ export class ProducerState {
   }
 
   /**
-   * Records that a batch from an unknown producer was rejected and will be retried. Without this, the next in-flight
-   * batch would be accepted as the producer's first, and the retry would then fail as out of order, an error from which
-   * clients do not recover.
+   * Records that a batch from an unknown producer was rejected and will be retried. Otherwise the producer's next
+   * in-flight batch would be accepted as its first. The retry would then fail as out of order, and clients do not
+   * recover from that error.
    */
   expectRetry(bytes: Uint8Array, at: number, nowMs: number): void {
     const id = producerId(bytes, at)

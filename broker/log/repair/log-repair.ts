@@ -19,7 +19,10 @@ export interface LogRepairDependencies
   readonly segments: SegmentList
   readonly reader: LogReader
   readonly producers: ProducerState
-  /** Runs `act` serialized with flushes, truncations and retention. Skips it if the log is closed or offline. */
+  /**
+   * Runs `act` under the lock shared by flushes, truncations and retention. Does nothing if the log is closed or
+   * offline.
+   */
   runExclusive(act: () => Promise<void>): Promise<void>
   roll(): void
   flush(): Promise<void>

@@ -18,8 +18,8 @@ export interface CopyRequest {
   readonly offset: number
   readonly endOffset: number
   /**
-   * The leader epoch of the record before `endOffset`. A replica that has that record in the same epoch has identical
-   * records up to that offset.
+   * The leader epoch of the last record before `endOffset`. If another replica has the same epoch at that offset, the
+   * two logs are identical up to there.
    */
   readonly leaderEpoch: number
   /**
@@ -42,8 +42,8 @@ export interface SegmentRepairDependencies {
   readonly logStartOffset: number
   readonly segmentOptions: Omit<CleanedSegmentOptions, 'segments' | 'endOffset'>
   /**
-   * Runs `act` serialized with flushes, truncations and retention. Skips it if the segment was removed or the log is
-   * closed.
+   * Runs `act` under the lock shared by flushes, truncations and retention. Does nothing if the segment was removed or
+   * the log is closed.
    */
   runExclusive(act: () => Promise<void> | void): Promise<void>
   /** Rolls the log if this segment is the active one, and flushes the log. */

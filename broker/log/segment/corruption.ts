@@ -41,7 +41,7 @@ export class CorruptRangeError extends Error {
 
 export type KnownEpochs = Pick<LeaderEpochs, 'epochAt'>
 
-/** The known end and leader epochs of a file, against which its batches are validated. */
+/** A segment file with its expected end position and leader epochs, which are used to validate its batches. */
 export interface SegmentExpectations {
   readonly file: DiskFile
   readonly end: BatchBoundary
@@ -61,9 +61,9 @@ export function epochMismatch(bytes: Uint8Array, at: number, epochs: KnownEpochs
 }
 
 /**
- * Returns the reason if the base offset or leader epoch of the batch after `before` is invalid. The batch must have
- * passed all other checks. An offset gap before the batch is attributed to compaction, unless the batch overlaps the
- * offsets that follow it. Throws DiskError.
+ * Validates the base offset and leader epoch of the batch that starts at `before`, and returns the reason if either is
+ * invalid. The batch must have passed all other checks. An offset gap before the batch is attributed to compaction,
+ * unless the batch overlaps the offsets that follow it. Throws DiskError.
  */
 export function baseOffsetOrEpochFault(
   bytes: Uint8Array,

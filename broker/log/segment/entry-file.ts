@@ -1,5 +1,6 @@
-// A file of number pairs in which both numbers increase, used for both indexes of a segment. Lookups search the file on
-// disk, so memory use does not grow with the log. New entries are buffered and written in groups.
+// The file format shared by both indexes of a segment. Each entry is a pair of numbers, and both increase from one
+// entry to the next. Lookups search the file on disk, so memory use does not grow with the log. New entries are
+// buffered and written in groups.
 
 import { assert } from '../../../src/base/assert.ts'
 import type { PooledFile } from './file-pool.ts'
@@ -69,8 +70,8 @@ export class EntryFile {
   }
 
   /**
-   * Returns the number of leading entries that satisfy `holds`. This is a binary search, so `holds` must be false for
-   * every entry after the first one for which it is false.
+   * Returns the number of leading entries that satisfy `holds`. This is a binary search, so all entries that satisfy
+   * `holds` must come before all entries that do not.
    */
   countWhile(holds: (entry: IndexEntry) => boolean): number {
     const { last } = this

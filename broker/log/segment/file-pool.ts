@@ -215,8 +215,8 @@ export class PooledFile implements DiskFile {
     try {
       file = this.#pool.disk.openNow(path)
     } catch (error) {
-      // A .log file that was deleted while this process was using it means lost records, so ENOENT is passed on.
-      // Recovery handles any other missing file.
+      // If a .log file was deleted while this process was using it, records have been lost, so rethrow ENOENT. Any
+      // other missing file is reported as `STALE` and handled by recovery.
       const isLost = this.#wasOpen && path.endsWith(LOG_SUFFIX)
       if (isLost || !(error instanceof DiskError) || error.code !== 'ENOENT') throw error
       throw new DiskError(STALE, path, `${path} is missing`, error)

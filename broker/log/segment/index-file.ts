@@ -72,8 +72,8 @@ export class OffsetIndex {
   }
 
   /**
-   * Returns the last entry at or before `offset`, or the entry that precedes it by `steps`. Returns (base offset, 0) if
-   * there is no such entry.
+   * Finds the last entry at or before `offset`, goes back `steps` more entries, and returns the result. Returns (base
+   * offset, 0) if there is no such entry.
    */
   lookup(offset: number, steps = 0): OffsetPosition {
     return this.#toAbsolute(this.entries.at(this.#countBefore(offset + 1) - 1 - steps))

@@ -107,12 +107,12 @@ export class SegmentList {
   }
 
   /**
-   * Atomically replaces the segments `old` with `cleaned`, and takes ownership of `cleaned`. After a crash, either all
-   * of `old` or `cleaned` exists (see segment-replacement.ts).
+   * Atomically replaces the segments `old` with `cleaned`, and takes ownership of `cleaned`. After a crash, the log
+   * contains either all of the old segments or the new segment (see segment-replacement.ts).
    *
-   * `old` must satisfy `includes`. The files of `cleaned` must be durable and have the suffix `.cleaned`. It must span
-   * the same offsets as `old`, because recovery treats a gap between segments as corruption. Rejects with DiskError,
-   * after which the log must be recovered.
+   * `includes(old)` must be true. The files of `cleaned` must be durable and have the suffix `.cleaned`. The new
+   * segment must span the same offsets as `old`, because recovery treats a gap between segments as corruption. Rejects
+   * with DiskError, after which the log must be recovered.
    */
   async replace(old: readonly Segment[], cleaned: Segment, deleteDelayMs: number): Promise<void> {
     const { disk, dir } = this.#deps

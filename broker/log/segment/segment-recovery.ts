@@ -18,7 +18,10 @@ import { InconsistentSegmentError, SegmentReader } from './segment-reader.ts'
 const REWRITE_BYTES = 1024 * 1024
 
 export interface RecoveryRequest {
-  /** Batches before this offset were durable, so an invalid one is corruption and is kept for repair. Defaults to 0. */
+  /**
+   * The offset before which all batches were durable (default: 0). An invalid batch before this offset is treated as
+   * corrupt and kept for repair instead of being truncated.
+   */
   readonly recoveryPoint?: number
   /** The base offset of the next segment, or undefined for the active segment. */
   readonly nextSegment?: number | undefined
@@ -85,8 +88,9 @@ function readTimestamps(content: SegmentContent): void {
  * Truncates the file at the first torn, corrupt or out-of-order batch at or after the recovery point, and rebuilds both
  * indexes. Nothing is synced.
  *
- * The batches from the recovery point onward are rewritten. After a failed fsync the kernel marks their pages as clean,
- * so they remain readable until a reboot, and another fsync would succeed without writing them.
+ * The batches from the recovery point onward are written again, in case an earlier fsync failed. After such a failure
+ * the kernel marks the pages as clean. They remain readable until a reboot, but another fsync would not write them to
+ * disk.
  */
 export async function recoverContent(
   content: SegmentContent,
@@ -179,8 +183,8 @@ async function findEndOfCorruption(
   if (next !== undefined && next.offset <= durableEnd) return next
   const { end, file } = expected
   if (isSealed) return end
-  // Preallocated space or a torn tail may follow, so rely on the batch's length field. If that is wrong too, the repair
-  // rewrites the segment.
+  // The file may end in preallocated space or a torn write, so use the batch's length field to find the end of the
+  // range. If that field is corrupt too, the repair rewrites the whole segment.
   const claimedEnd = from.position + Math.max(batchBytes(headerAt(file, from.position)), BATCH_HEADER_BYTES)
   // End the range before the next valid batch. Otherwise the scan would resume there and mistake the missing batches
   // for a compaction gap.

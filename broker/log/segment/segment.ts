@@ -185,7 +185,10 @@ export class Segment {
     return this.#content.firstTimestamp < 0 ? undefined : this.#content.firstTimestamp
   }
 
-  /** The reason why the segment must be recovered before use, if any. Its other properties are invalid until then. */
+  /**
+   * The reason why the segment must be recovered before use, if any. The segment's other properties are invalid until
+   * it has been recovered.
+   */
   get needsRecovery(): string | undefined {
     return this.#needsRecovery
   }
