@@ -216,7 +216,10 @@ export interface Caller {
    * certificates are not required, in which case nodes cannot be distinguished from clients.
    */
   readonly node?: string | undefined
-  /** The user name in the caller's certificate. Undefined unless the certificate has one and is from a trusted CA. */
+  /**
+   * The user name in the caller's certificate. Undefined if the certificate is absent, is not from a trusted CA, or
+   * contains no user name.
+   */
   readonly certificate?: string | undefined
   /** The raw value of the `authorization` header. */
   readonly authorization?: string | undefined
@@ -253,7 +256,9 @@ export interface MessageStream<Out, In> {
 }
 
 export interface StreamHandlers<In> {
-  /** True if `message` does not retain the buffers of a message, so that they can be freed when it returns. */
+  /**
+   * True if the `message` handler does not retain a message's buffers, so they can be freed when the handler returns.
+   */
   readonly borrows?: boolean
   message(message: In): void
   /** Called when the buffer has space again after a `send` that returned false. */
@@ -267,7 +272,8 @@ export interface StreamHandlers<In> {
 interface HandlerAuthentication {
   /**
    * Rejects with WeirError if the caller may not call this method. A listener uses this check to avoid reading requests
-   * from unauthenticated callers and to time out their connections. `run` does not rely on the listener doing so.
+   * from unauthenticated callers and to time out their connections. `run` performs the same check itself, so calling
+   * this is optional.
    */
   readonly authenticate?: (caller: Caller) => Promise<unknown>
 }

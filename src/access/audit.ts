@@ -46,8 +46,8 @@ export interface AuditedChange {
   /** The error, or undefined if the change succeeded. */
   readonly fault: Pick<Fault, 'code' | 'message'> | undefined
   /**
-   * True if the request is a retry of a request that was already executed by another controller, or by this controller
-   * before a restart.
+   * True if this is a retry of a request that another controller already executed, or that this controller executed
+   * before it restarted.
    */
   readonly isRepeat?: boolean
 }

@@ -41,8 +41,8 @@ const REPORTED_OPERATIONS: Readonly<Record<ProtectedResource, readonly Operation
 }
 
 /**
- * The retriable error returned while a starting node has not yet loaded users and ACLs. Clients would treat an
- * authorization error as fatal.
+ * The error returned while a starting node has not yet loaded users and ACLs. It is a retriable error rather than an
+ * authorization error, which clients would treat as fatal.
  */
 export const NO_METADATA = fault('LEADER_NOT_AVAILABLE', 'this node has no metadata yet', 'retry')
 

@@ -156,8 +156,8 @@ export class Quotas {
 type QuotaCandidate = readonly [quota: QuotaEntity, usedBy: QuotaEntity]
 
 /**
- * Returns the quota entities that can apply to a client, most specific first. Each is paired with the entity whose
- * clients share one token bucket.
+ * Returns the quota entities that can apply to a client, most specific first. Each entity is paired with the key of the
+ * token bucket to charge. For example, the default user quota is charged to a separate bucket per user.
  */
 function candidatesFor({ clientId = '', principal: { name: user } }: QuotaClient): readonly QuotaCandidate[] {
   const [perPair, perUser, perClientId] = [{ user, clientId }, { user }, { clientId }]

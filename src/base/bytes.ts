@@ -202,7 +202,10 @@ export class ByteReader {
     return likely
   }
 
-  /** Validates an element count. It is an error if `declared` elements of `bytesEach` (>= 1) bytes exceed the input. */
+  /**
+   * Validates an element count. Sets `fault` if `declared` is negative, or if the remaining input is too short for that
+   * many elements of `bytesEach` (>= 1) bytes.
+   */
   count(declared: number, bytesEach: number): number {
     if (declared < 0 || declared * bytesEach > this.remaining) {
       this.fail(`count ${declared} is invalid for the remaining ${this.remaining} bytes`)

@@ -8,7 +8,10 @@ export interface NameAttribute {
   readonly value: string
 }
 
-/** The components (RDNs) of a name in encoding order, normally with the most specific last. Most have one attribute. */
+/**
+ * The components (RDNs) of a name in encoding order. The most specific component is normally last, and most components
+ * have a single attribute.
+ */
 export type DistinguishedName = readonly (readonly NameAttribute[])[]
 
 interface DerElement {
@@ -33,7 +36,7 @@ const VERSION_TAG = 0xa0
 const SUBJECT_INDEX = 4
 const UTF8_STRING_TAG = 12
 const BMP_STRING_TAG = 30
-/** PrintableString, T61String, IA5String and GeneralString. */
+/** The DER tags of PrintableString, T61String, IA5String and GeneralString, which use one byte per character. */
 const ONE_BYTE_STRING_TAGS: ReadonlySet<number> = new Set([19, 20, 22, 27])
 
 /** Returns the subject of a certificate, or undefined if `certificate` is not valid DER. */

@@ -2,7 +2,7 @@
 // `Result`), and API boundaries throw `WeirError`.
 
 const TABLE = {
-  // name: [Kafka error code, retriable]
+  // Each entry has the form `name: [Kafka error code, retriable]`.
   UNKNOWN_SERVER_ERROR: [-1, false],
   NONE: [0, false],
   OFFSET_OUT_OF_RANGE: [1, false],

@@ -15,7 +15,10 @@ export function readClampedInt64(bytes: Uint8Array, at: number): number {
   return clampInt64(roundedInt64(bytes, at))
 }
 
-/** Clamps `value` to ±(2^53−1). Rounding an int64 to a double never moves it across that limit. */
+/**
+ * Clamps `value` to ±(2^53−1). It may be an int64 that was rounded to a double, because rounding never turns an
+ * out-of-range value into an in-range value.
+ */
 export function clampInt64(value: number): number {
   return Math.min(Math.max(value, Number.MIN_SAFE_INTEGER), Number.MAX_SAFE_INTEGER)
 }

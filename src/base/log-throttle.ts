@@ -8,7 +8,10 @@ export class LogThrottle<Key> {
     this.#intervalMs = intervalMs
   }
 
-  /** True for the first event of a key, then once per interval. Keys are never evicted, so callers must bound them. */
+  /**
+   * Returns true for the first event with this key, and then at most once per interval. Keys are never evicted, so
+   * callers must use a bounded set of keys.
+   */
   allows(key: Key, nowMs: number): boolean {
     if (nowMs - (this.#loggedMs.get(key) ?? -Infinity) < this.#intervalMs) return false
     this.#loggedMs.set(key, nowMs)

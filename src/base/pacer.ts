@@ -4,9 +4,12 @@
 import { yieldToEventLoop, noop } from './async.ts'
 
 const ITEMS_PER_TICK = 1_000
-/** The maximum number of pending items per list. Each uses memory, and all may resume in one event loop iteration. */
+/**
+ * The maximum number of pending items per list. Pending items use memory, and they may all resume in the same event
+ * loop iteration.
+ */
 const WAITING_MAX = 2_000
-/** A string counts as one item per this many characters. */
+/** The number of characters of a string that cost as much as one ordinary item. */
 const ITEM_CHARACTERS = 256
 const SORTED_AT_ONCE = 2_000
 

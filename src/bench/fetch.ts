@@ -58,7 +58,10 @@ export const fetchBySdk: FetchPath = async (context, load, topic) => {
   return { path: 'sdk', topic: topic.name, ...rates, ...(await costIn(endCost, rates.bytes)) }
 }
 
-/** Measures the broker's limit by decoding only batch headers. Byte counts are batch sizes, not value sizes. */
+/**
+ * Measures the brokers' maximum throughput by decoding only batch headers. Byte counts are batch sizes, not value
+ * sizes.
+ */
 export const fetchRaw: FetchPath = async (context, load, topic) => {
   const { admin } = context.weir
   const [starts, ends, led, total] = await Promise.all([

@@ -10,12 +10,12 @@ import { withTopic, type BenchTopic } from './topic.ts'
 import { randomValues } from './random-values.ts'
 import type { BenchContext, Load } from './context.ts'
 
-/** The buffer space that the producer accounts for each record in addition to its value. */
+/** The overhead per record that the producer counts toward its buffer limit, in addition to the value size. */
 const OVERHEAD_BYTES = 200
 const BUFFER_BYTES = 32 * 1024 * 1024
 /** The number of records sent per event loop iteration. */
 const BURST = 256
-/** Latency is sampled for one in this many records. */
+/** The sampling interval for latency, as a number of records. */
 const SAMPLE_EVERY = 32
 
 export interface ProduceReport extends Rates {

@@ -1,5 +1,5 @@
-// Implements `weir bench produce --raw`, which measures the broker's limit. It bypasses the SDK and sends prebuilt
-// batches to the leaders, with a fixed number of requests in flight.
+// Implements `weir bench produce --raw`, which measures the brokers' maximum throughput. It bypasses the SDK and sends
+// prebuilt batches to the leaders, with a fixed number of requests in flight.
 
 import { deferred, type Deferred } from '../base/async.ts'
 import { WeirError, weirError } from '../base/error-code.ts'

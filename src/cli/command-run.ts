@@ -47,8 +47,8 @@ export interface ProcessIo {
   readonly diagnoseUnreachable: (addresses: readonly string[]) => Promise<string | undefined>
   /**
    * Calls `stop` on the first SIGINT, SIGTERM or SIGHUP. A second signal terminates the process. With `withParent`,
-   * `stop` is also called when the parent process exits, provided that the parent announced that it keeps our stdin
-   * pipe open. Returns a function that removes the signal handlers.
+   * `stop` is also called when the parent process exits, provided that WEIR_PARENT_PIPE is set. Returns a function that
+   * removes the signal handlers.
    */
   readonly onInterrupt: (stop: (signal: string) => void, withParent?: 'withParent') => () => void
   readonly nowMs: () => number
@@ -261,7 +261,7 @@ export class CommandRun {
     try {
       await this.io.out(`${JSON.stringify(document)}\n`)
     } catch (error) {
-      // The original error may be that stdout is not writable. That error has already been reported on stderr.
+      // Stdout may not be writable. Ignore the write failure, because the command's error is already on stderr.
       if (!(error instanceof WeirError)) throw error
     }
   }

@@ -148,7 +148,7 @@ function reportText(report: DrillReport): string {
     ['trials', String(report.trials)],
     ['seed', String(report.seed)],
     ['acknowledged', String(report.acked)],
-    ['acknowledged and lost', String(report.ackedLost)],
+    ['acknowledged but lost', String(report.ackedLost)],
     ['duplicated', String(report.duplicated)],
     ['reordered', String(report.reordered)],
     ['corrupt', String(report.corrupt)],
@@ -177,9 +177,9 @@ function reportText(report: DrillReport): string {
           ['with all replicas corrupt', report.rot.withoutGoodCopy] as const
         ]),
     ...(report.isolation === undefined ? [] : [['unstable partitions', String(report.isolation.unstable)] as const]),
-    [report.rot === undefined ? 'unavailable' : 'start to repair', formatSpread(unavailableMs)],
+    [report.rot === undefined ? 'unavailable' : 'time from restart to repair', formatSpread(unavailableMs)],
     ...(metadataCommitMs === undefined ? [] : [['next metadata commit', formatSpread(metadataCommitMs)] as const]),
-    ...(restartMs === undefined ? [] : [['start to ready', formatSpread(restartMs)] as const]),
+    ...(restartMs === undefined ? [] : [['time from restart to ready', formatSpread(restartMs)] as const]),
     ['verdict', report.verdict]
   ])
 }

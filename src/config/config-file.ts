@@ -7,7 +7,7 @@ import { createRequire } from 'node:module'
 import type * as Yaml from 'yaml'
 
 const FILE_BYTES_MAX = 1024 * 1024
-/** This character looks like a space, and is common in text pasted from a web page or a word processor. */
+/** A no-break space looks like a normal space, and is common in text pasted from a web page or a word processor. */
 const NO_BREAK_SPACE = '\u00A0'
 /** Matches an invisible character or a typographic quotation mark at either end of a value, as in pasted text. */
 const STRAY = /^[\s\p{Cf}\u2018-\u201F\u00AB]|[\s\p{Cf}\u2018-\u201F\u00BB]$/u

@@ -32,7 +32,7 @@ export interface RotDrillDependencies {
 export interface RotVerdict {
   readonly flipped: number
   readonly repaired: number
-  /** The number of trials in which a consumer received different records than before the corruption, or an error. */
+  /** The number of trials in which the corruption was visible to a consumer, as altered records or as an error. */
   readonly served: number
   /** The CORRUPT_MESSAGE error that the consumer received when all replicas were corrupt, or '' if there was none. */
   readonly withoutGoodCopy: string

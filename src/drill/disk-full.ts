@@ -11,7 +11,10 @@ import { until } from './polling.ts'
 
 const CHUNK = new Uint8Array(4 * 1024 * 1024)
 const FILLER = 'filler'
-/** After this long without an acknowledgment, all brokers are rejecting writes and any leader change has happened. */
+/**
+ * If no record is acknowledged for this long, the drill assumes that all brokers are rejecting writes and that any
+ * resulting leader change has already happened.
+ */
 const SILENT_MS = 3_000
 const TOPIC = 'trimmed'
 const RECORDS = 100
@@ -23,7 +26,7 @@ export interface Volume {
   readonly dir: string
   /** Tolerance for other programs that use the volume: free space may change by this much during the drill. */
   readonly marginBytes: number
-  /** A value for `log.min.free.bytes` that the volume falls below only when the drill writes its file. */
+  /** The value to use for `log.min.free.bytes`. Free space falls below it only when the drill fills the volume. */
   readonly limitBytes: number
 }
 

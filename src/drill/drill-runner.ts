@@ -223,7 +223,7 @@ function buildReport(
       ? []
       : ['leaders or ISRs did not stabilize without the isolated broker']),
     ...(found.failed === 0 ? [] : [`${found.failed} sends failed (${failure})`]),
-    ...(unavailableMs.p99 <= script.limitMs ? [] : [`unavailable for longer than ${script.limitMs} ms`])
+    ...(unavailableMs.p99 <= script.limitMs ? [] : [`the cluster was unavailable for longer than ${script.limitMs} ms`])
   ]
   return {
     drill: script.name,

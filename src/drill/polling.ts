@@ -19,7 +19,7 @@ export async function untilSteady(
   lastMs: (partition: number) => number,
   faultMs: number
 ): Promise<void> {
-  // The stall may begin a moment after the fault, so wait for a steady period after it.
+  // Progress may stall only a moment after the fault is injected, so require a period of steady progress.
   let steadySinceMs = clock.monotonicMs()
   for (;;) {
     await sleep(timers, POLL_MS)

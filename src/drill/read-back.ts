@@ -92,7 +92,7 @@ export class ReadBack<Sent extends SentRecord> {
       if (location.offset >= 0 && location.offset <= before) {
         this.#report(
           'nonmonotonic-send',
-          `${nameOf(record)} was acknowledged at ${show(location)}, but an earlier record at ${before}`
+          `${nameOf(record)} was acknowledged at ${show(location)}, but an earlier record was acknowledged at ${before}`
         )
       }
       highestAcked.set(sequence, Math.max(before, location.offset))

@@ -81,7 +81,7 @@ export const DRILLS: readonly DrillScript[] = [
     limitMs: 3_000,
     isolatesLeader: true,
     faults: () => [],
-    about: 'drop packets between a partition leader and the other brokers, in both directions and then in each one'
+    about: 'drop packets between a partition leader and the other brokers, in both directions or only in one'
   },
   {
     name: 'kill-all',

@@ -23,7 +23,7 @@ const MAX_REQUESTS_PER_CONNECTION = 32
 
 export interface Health {
   readonly ok: boolean
-  /** Any JSON value that describes the state. */
+  /** A JSON-serializable description of the node's health. */
   readonly detail: unknown
 }
 
@@ -33,7 +33,7 @@ export interface EndpointOptions {
   readonly metrics: Pick<RenderedMetrics, 'render' | 'contentType'>
   readonly health: () => Health
   readonly onInternalError: Ports['onInternalError']
-  /** The endpoint uses HTTPS only if this is set and does not allow plaintext connections. */
+  /** The node's TLS configuration. The endpoint uses HTTPS if this configuration requires TLS, and HTTP otherwise. */
   readonly tls?: TlsAcceptance | undefined
   /**
    * Returns the reason for denying a client access, or undefined to allow it. Called only with HTTPS, and not for the

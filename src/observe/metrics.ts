@@ -57,7 +57,7 @@ class PrometheusMetrics implements RenderedMetrics {
   }
 
   async render(): Promise<string> {
-    // Process metrics are collected only after the first scrape.
+    // Collection of process metrics starts with the first scrape.
     if (!this.#watchesProcess) {
       this.#watchesProcess = true
       collectDefaultMetrics({

@@ -1,7 +1,6 @@
 // Lets the SDK's CommonJS dependencies load Node.js built-in modules from within an ES module bundle. In such a bundle,
 // esbuild replaces `require` with a function that throws unless a global `require` exists. This module defines the
-// global only in that case, where the program could not start otherwise. It must be evaluated before those
-// dependencies.
+// global only if it detects that replacement. It must be evaluated before the CommonJS dependencies.
 
 import Module from 'node:module'
 

@@ -51,7 +51,10 @@ export function saveCacheSoon(bundle: Bundle): void {
   }, SAVE_AFTER_MS).unref()
 }
 
-/** Returns the digest at the start of the cache file. V8 checks only the source length and would run corrupt code. */
+/**
+ * Returns the digest that is stored at the start of the cache file. The digest is needed because V8 validates only the
+ * source length, and would run a stale or corrupt cache.
+ */
 function digestOf(source: Buffer, code: Buffer): Buffer {
   return createHash('sha256').update(source).update(code).digest()
 }

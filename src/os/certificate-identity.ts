@@ -6,7 +6,10 @@ import { formatDistinguishedName, readSubject } from '../base/distinguished-name
 import type { PrincipalMapping } from '../base/principal-mapping.ts'
 import { hasNodeUri } from './certificates.ts'
 
-/** The attributes that reveal the ordering of a subject. Others, such as an email address, may appear anywhere. */
+/**
+ * The attributes from which the order of a subject (most specific name first or last) can be inferred. Other
+ * attributes, such as an email address, may appear at any position.
+ */
 const HIERARCHY: ReadonlySet<string> = new Set(['DC', 'C', 'ST', 'L', 'O', 'OU', 'CN'])
 
 /**

@@ -12,9 +12,9 @@ const STDERR = 2
 const EXIT_WAIT_MS = 1_000
 
 /**
- * A parent process sets this variable to the file to which it has redirected stderr. Nothing else may write to that
- * file. It is rotated at LOG_FILE_BYTES, and LOG_FILES_KEPT older files are kept next to it, of which `log.1` is the
- * newest.
+ * The environment variable in which a parent process passes the path of the file that stderr is redirected to. No other
+ * process may write to the file. The file is rotated when it reaches LOG_FILE_BYTES. LOG_FILES_KEPT rotated files are
+ * kept, and the newest has the suffix `.1`.
  */
 export const LOG_FILE_VARIABLE = 'WEIR_LOG_FILE'
 export const LOG_FILE_BYTES = 4 * 1024 * 1024
@@ -26,7 +26,7 @@ function errorOutput(): LineWriter {
   if (output !== undefined) return output
   const opened = new LineWriter(writeNowTo(process.env[LOG_FILE_VARIABLE]), {
     lost: () => {
-      // The loss is reported when writes succeed again.
+      // Dropped lines are reported when writes succeed again.
     },
     recovered: (lines) => {
       opened.write(`dropped ${lines} lines that could not be written\n`)

@@ -98,9 +98,9 @@ function flock(fd: number): Promise<number | undefined> {
 // ---- lock file --------------------------------------------------------------------------------------------
 
 /**
- * The process that holds a lock. `started` distinguishes processes with the same pid. It is the result of `startOf` or,
- * without /proc, `@` followed by the lock time in ms since the Unix epoch. It may be empty in a file from an older
- * release.
+ * The process that holds a lock. `started` distinguishes processes with the same pid. Its value is the result of
+ * `startOf`. On systems without /proc, the value is `@` followed by the lock time in ms since the Unix epoch. It may be
+ * empty in a file from an older release.
  */
 interface LockHolder {
   readonly pid: number
@@ -108,7 +108,7 @@ interface LockHolder {
 }
 
 const ATTEMPTS = 5
-/** Allows for coarse timestamps and small clock adjustments. */
+/** The tolerance when comparing times, which allows for coarse timestamps and small clock adjustments. */
 const CLOCK_TOLERANCE_MS = 2_000
 
 function fileLock(path: string): () => void {

@@ -36,7 +36,7 @@ export class LineWriter {
     this.#report = report
   }
 
-  /** Replaces the receiver of loss notifications. */
+  /** Replaces the callbacks that are notified about dropped lines. */
   reportTo(report: LossReport): void {
     this.#report = report
   }

@@ -51,7 +51,7 @@ export function nodeDisk(): Disk {
     remove: (path) => attempt(path, 'remove', () => fs.promises.rm(path, { recursive: true, force: true })),
     syncDir: (dir) =>
       attempt(dir, 'sync directory', async () => {
-        // Windows cannot sync a directory. A missing one is still an error.
+        // Windows cannot sync a directory, so only check that the directory exists.
         if (process.platform === 'win32') return fs.promises.access(dir)
         const fd = fs.openSync(dir, fs.constants.O_RDONLY)
         try {
@@ -85,8 +85,8 @@ async function attempt<T>(path: string, operation: string, call: () => T | Promi
 }
 
 /**
- * Returns the device and inode of `path`, or undefined if it does not exist. This is synchronous because nodes call it
- * every second for files that they have open, which needs no disk access.
+ * Returns the device and inode of `path`, or undefined if it does not exist. A synchronous call is safe, because nodes
+ * call this every second for files that they have open, so the metadata is cached in memory.
  */
 export function identityOf(path: string): string | undefined {
   try {

@@ -44,7 +44,8 @@ export class WorkerClient {
 
   /** `module` is the `import.meta.url` of the module that calls `serveThread`. */
   constructor(module: string) {
-    // A worker inherits the options of `node`, but cannot load a file with `--input-type`, which is used with `--eval`.
+    // A worker inherits the options of `node`. Drop them if they include `--input-type` (used with `--eval`), because
+    // that option prevents the worker from loading a file.
     const hasInputType = process.execArgv.some((option) => option.startsWith('--input-type'))
     this.#worker = new Worker(new URL(module), {
       workerData: { serves: module },
@@ -59,7 +60,7 @@ export class WorkerClient {
     this.#worker.on('exit', () => {
       this.#fail(new Error(`the worker thread of ${module} has exited`))
     })
-    // This must come last, because adding a message listener references the worker again.
+    // Call `unref` last, because adding a message listener makes the worker keep the process alive again.
     this.#worker.unref()
   }
 

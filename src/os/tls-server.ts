@@ -24,7 +24,9 @@ export interface TlsAcceptance {
   readonly needsCertificate: boolean
   /** Maps the subject of a certificate to a user name. Default: the most specific common name. */
   readonly principalMapping?: PrincipalMapping | undefined
-  /** Called when a connection, or only its certificate, is rejected before the first request. */
+  /**
+   * Called when a new connection is rejected, and also when a connection is accepted but its certificate is rejected.
+   */
   onRejected(peer: string, reason: string): void
 }
 
@@ -131,13 +133,14 @@ function handshakeFailure(
   error: NodeJS.ErrnoException & { readonly reason?: string },
   socket: TLSSocket
 ): string | undefined {
-  // Despite its declared type, this is a string. If it is set, Node.js closes the connection without another error.
+  // `authorizationError` is a string, despite its declared type. If it is set, Node.js closes the connection without
+  // reporting another error.
   const { authorizationError } = socket as { readonly authorizationError?: unknown }
   if (authorizationError) return `client certificate rejected: ${String(authorizationError)}`
   return error.code === 'ECONNRESET' ? undefined : (error.reason ?? error.message)
 }
 
-/** Returns the reason why a client's certificate does not authenticate it, or undefined if it does or is absent. */
+/** Returns the reason for rejecting a client's certificate, or undefined if the certificate is accepted or absent. */
 function certificateFault(socket: TLSSocket, tls: TlsAcceptance): string | undefined {
   const certificate = socket.getPeerCertificate()
   if (certificate?.raw === undefined) return undefined
@@ -151,7 +154,10 @@ function certificateFault(socket: TLSSocket, tls: TlsAcceptance): string | undef
   return `client certificate ${JSON.stringify(subjectText(certificate) ?? '')} ${reason}`
 }
 
-/** Returns the user name in the client's certificate, or undefined unless it has one and is from a trusted CA. */
+/**
+ * Returns the user name in the client's certificate. Returns undefined if the certificate is absent, is not from a
+ * trusted CA, or contains no user name.
+ */
 export function verifiedName(socket: Socket, tls: TlsAcceptance | undefined): string | undefined {
   return certificateUser(verified(socket), tls?.principalMapping)
 }

@@ -1,7 +1,8 @@
 // Measures the size and free space of a volume.
 //
-// statfs(2) counts in fragments, but not every Node.js release reports the fragment size. It usually equals the block
-// size, but on a Docker Desktop mount a block is hundreds of times larger, so it is derived from the output of df(1).
+// statfs(2) counts in fragments, but not every Node.js release reports the fragment size. The block size is usually the
+// same, but on a Docker Desktop mount it is hundreds of times larger. The fragment size is therefore derived from the
+// output of df(1).
 
 import * as fs from 'node:fs'
 import { resolve } from 'node:path'

@@ -8,18 +8,24 @@ import { BoundedReader, WireReader } from './wire-reader.ts'
 
 /** A message up to this size is decoded in one step. Its size also bounds its number of elements. */
 export const STEP_BYTES = 16 * 1024
-/** A larger message uses the faster generated decoder if it stays within these limits on bytes and fields. */
+/**
+ * A message that is too large for one step still uses the faster generated decoder if it stays within these limits on
+ * bytes and fields.
+ */
 const GENERATED_BYTES_MAX = 4 * 1024 * 1024
 const GENERATED_FIELDS_MAX = 48_000
 /** The maximum number of list items, and the target number of bytes, encoded in one step. */
 const STEP_ITEMS = 1_000
 const STEP_ENCODED_BYTES = 128 * 1024
-/** A lower threshold for encoding a forwarded message in steps, because its items may contain long nested lists. */
+/**
+ * A forwarded message is encoded in steps if a list has more items than this. The threshold is lower than STEP_ITEMS
+ * because the items may contain long nested lists.
+ */
 const FORWARDED_ITEMS_AT_ONCE = 32
 
 /**
- * A writer shared by all encoders, which is safe because `finish` copies the message out of its buffer. Undefined while
- * it is in use, and after a message so large that the buffer is not worth keeping.
+ * A writer shared by all encoders. Sharing is safe because `finish` copies the message out of the writer's buffer.
+ * Undefined while the writer is in use, and after its buffer has grown too large to keep.
  */
 let scratch: protobuf.Writer | undefined
 const SCRATCH_BYTES_MAX = 4 * 1024 * 1024

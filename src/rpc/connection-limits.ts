@@ -1,4 +1,5 @@
-// Limits the number of connections to the gRPC port, including direct connections, and their time to authenticate.
+// Limits the number of connections to the gRPC port, including direct connections, and how long a connection may remain
+// unauthenticated.
 
 import { noop } from '../base/async.ts'
 import type { Socket } from '../os/sockets.ts'

@@ -8,7 +8,7 @@ import type { Method, Steps } from '../ports.ts'
 import { STEP_BYTES } from './codec.ts'
 import { soon } from './time.ts'
 
-/** Neither callback may throw. */
+/** Receives the result of decoding a request. The callbacks must not throw. */
 export interface DecodeEvents {
   decoded(request: unknown): void
   failed(error: unknown): void

@@ -50,7 +50,8 @@ export function dialSocket(
     certificates === undefined
       ? connect(to, onReady)
       : connectTls({ ...to, ...tlsOptions(to.host, certificates) }, onReady)
-  // TLS sockets ignore the `noDelay` option. Without it, small writes would wait up to 40 ms for a delayed TCP ACK.
+  // TLS sockets ignore the `noDelay` option, so disable Nagle's algorithm explicitly. Otherwise small writes would wait
+  // up to 40 ms for a delayed TCP ACK.
   return socket.setNoDelay()
 }
 
@@ -75,7 +76,7 @@ export function dialChannel(address: string, { certificates }: DialOptions, opti
   )
 }
 
-/** TLS credentials that reload certificates and support revocation lists. None of those built into grpc-js do both. */
+/** TLS credentials that reload certificates and support revocation lists. No built-in grpc-js credentials do both. */
 class RenewingCredentials extends ChannelCredentials {
   readonly #host: string
   readonly #certificates: Certificates

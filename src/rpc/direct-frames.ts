@@ -1,7 +1,10 @@
 // The framing of direct connections. A frame has a 1-byte kind, a 4-byte big-endian length, and a payload.
 
 export const frameKind = {
-  /** A client's first frame, with the method path and target address. 'W' differs from the 'P' that starts HTTP/2. */
+  /**
+   * A client's first frame, which contains the method path and target address. Its first byte, 'W', distinguishes a
+   * direct connection from HTTP/2, which starts with 'P'.
+   */
   open: 'W'.charCodeAt(0),
   message: 1,
   /** The sender will send no more messages. */

@@ -35,7 +35,7 @@ function openingText(path: string, address: string, authorization: string | unde
   return [path, address, ...(authorization === undefined ? [] : [authorization])].join(' ')
 }
 
-/** True if the opening text fits in the first frame. Long credentials, including most JWTs, do not fit. */
+/** True if the path, address and credentials fit in the first frame. Long credentials, including most JWTs, do not. */
 export function fitsFirstFrame(path: string, address: string, authorization: string | undefined): boolean {
   return Buffer.byteLength(openingText(path, address, authorization)) <= OPEN_BYTES_MAX
 }
@@ -48,7 +48,8 @@ export function openDirect<Req, Res>(
 ): DirectStream<Req, Res> {
   const { path } = method
   /**
-   * True from connecting until the first frame. A server that closes in that state does not support direct connections.
+   * True while the socket is connected but no frame has arrived. If the server closes the connection in this state, it
+   * does not support direct connections.
    */
   let silent = false
   const socket = dialSocket(

@@ -11,7 +11,7 @@ const KEY = 'weir-forwarded-caller-bin'
 const HOST_KEY = 'weir-forwarded-host'
 /** Matches the broker id, the broker epoch, and the principal's type and name. */
 const FORMAT = /^(-?\d{1,15}) (-?\d{1,15}) ([^:]*):(.*)$/s
-/** The result for a malformed entry. No broker has this id, so controllers never trust it. */
+/** The value returned for malformed metadata. No broker has the id -1, so controllers never trust this caller. */
 const MALFORMED: ForwardedCaller = { principal: ANONYMOUS, brokerId: -1, brokerEpoch: -1 }
 
 export function writeForwardedCaller(metadata: Metadata, { principal, brokerId, brokerEpoch }: ForwardedCaller): void {

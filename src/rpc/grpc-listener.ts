@@ -355,7 +355,8 @@ function runStream(
       stream.received(message)
     },
     onReceiveHalfClose: () => {
-      // When a Node.js client cancels, a half-close arrives just before the reset. Delay it so the reset is seen first.
+      // When a Node.js client cancels, a half-close arrives just before the reset. Delay the half-close so that the
+      // reset is handled first.
       boundary.soon(() => {
         stream.peerEnded()
       })

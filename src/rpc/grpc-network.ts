@@ -10,7 +10,10 @@ import type { ServerTls } from './node-certificate.ts'
 
 /** Headroom for the rest of a message that contains the largest batch: other fields and other partitions' records. */
 const SLACK_BYTES = 8 * 1024 * 1024
-/** With a smaller limit, a batch that the leader has accepted could block replication and consumers permanently. */
+/**
+ * The default maximum message size. It must fit the largest stored batch, or that batch would permanently block
+ * replication and consumers.
+ */
 const MESSAGE_BYTES = STORED_BATCH_BYTES_MAX + SLACK_BYTES
 /**
  * The HTTP/2 flow control window for responses, per connection and per stream. Requests must keep the default window of

@@ -39,7 +39,10 @@ export class GrpcPeer implements Peer {
   #closed = false
   /** True if the last direct connection reached an HTTP/2 proxy or an older server, so the next stream uses gRPC. */
   #needsHttp2 = false
-  /** The methods that this (older) server offers only over gRPC. Retrying them directly would delay every reconnect. */
+  /**
+   * The methods for which the server rejected a direct connection, because it runs an older release. They use gRPC from
+   * then on, since trying a direct connection first would delay every reconnect.
+   */
   readonly #grpcOnlyPaths = new Set<string>()
 
   constructor(address: string, options: PeerOptions) {

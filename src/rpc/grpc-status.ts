@@ -111,7 +111,10 @@ const STATUS_BY_NAME: { readonly [Name in ErrorName]?: status } = {
   INVALID_REGULAR_EXPRESSION: status.INVALID_ARGUMENT
 }
 
-/** CANCELLED is deliberately absent. Local cancellations are handled elsewhere, so here it means a lost connection. */
+/**
+ * Maps gRPC status codes to NetworkError codes. The status CANCELLED is deliberately absent: local cancellations are
+ * handled elsewhere, so this status indicates a lost connection.
+ */
 const NETWORK_CODE: { readonly [Code in status]?: NetworkError['code'] } = {
   [status.DEADLINE_EXCEEDED]: 'TIMEOUT',
   [status.ABORTED]: 'CANCELLED',
@@ -186,7 +189,7 @@ export function statusDetails(text: string): string {
   return Buffer.from(shorter).toString()
 }
 
-/** Escapes all characters outside printable ASCII, which JSON allows but HTTP headers do not. */
+/** Escapes all characters outside printable ASCII, because HTTP headers cannot contain them. */
 function ascii(json: string): string {
   return json.replaceAll(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }

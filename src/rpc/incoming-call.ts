@@ -9,7 +9,10 @@ import { timeLeft } from './time.ts'
 
 /** The deadline of a unary call whose client did not set one. It is documented in the `.proto` files. */
 const DEFAULT_DEADLINE_MS = 30_000
-/** The default deadline of calls that specify their own wait time. It exceeds the longest wait that settings allow. */
+/**
+ * The default deadline of Produce and Fetch calls, whose requests specify a wait time. The deadline exceeds the longest
+ * wait time that can be configured.
+ */
 const LONG_POLL_DEADLINE_MS = 660_000
 const LONG_POLLS: ReadonlySet<string> = new Set(['/weir.v1.Data/Produce', '/weir.v1.Data/Fetch'])
 

@@ -119,7 +119,7 @@ function checkSecuritySettings(config: TlsConfig): void {
     throw weirError(
       'INVALID_CONFIG',
       `OAUTHBEARER in sasl.enabled.mechanisms requires ${TOKEN_KEYS.join(', ')}`,
-      'set all of them together with OAUTHBEARER, or none, so that tokens issued for other services are rejected'
+      'enable OAUTHBEARER and set all of these settings, or remove both OAUTHBEARER and the settings'
     )
   }
   if (config['super.users'] !== '' && !isRequired) {

@@ -13,13 +13,16 @@ export interface DecodeLimits {
   readonly elements: number
   readonly stringBytes: number
 }
-/** Strings are limited because each is decoded, and possibly echoed, in one step. Valid names are far shorter. */
+/**
+ * The limits for requests. String length is limited because a string is decoded in a single step and may be repeated in
+ * the response. Valid names are far below the limit.
+ */
 export const REQUEST_LIMITS: DecodeLimits = { elements: ELEMENTS_MAX, stringBytes: 4 * 1024 * 1024 }
 export const NO_LIMITS: DecodeLimits = { elements: Infinity, stringBytes: Infinity }
 
-/** This many fields take a few milliseconds to decode. */
+/** The number of fields decoded per step, which takes a few milliseconds. */
 const FIELDS_PER_STEP = 16_384
-/** A string counts as one additional field per this many bytes. */
+/** The number of string bytes that cost as much to decode as one field. */
 const FIELD_BYTES = 64
 const LENGTH_DELIMITED = 2
 const START_GROUP = 3

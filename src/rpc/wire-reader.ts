@@ -19,7 +19,7 @@ export class WireReader extends protobuf.Reader {
     this.#clamps = clamps
   }
 
-  // The base class declares Long, but the code that protobufjs generates accepts a number as well.
+  // The base class declares the return type as Long, but the code that protobufjs generates also accepts a number.
   override int64(): never {
     return this.#int64() as never
   }
@@ -69,8 +69,8 @@ export class BoundedReader extends WireReader {
 }
 
 /**
- * Throws unless `value` is a safe integer. Rounding cannot hide an overflow, as an unsafe sum never rounds to a safe
- * one.
+ * Throws unless `value` is a safe integer. Rounding cannot hide an overflow, because a sum outside the safe range never
+ * rounds to a safe integer.
  */
 function safe(value: number): number {
   if (Number.isSafeInteger(value)) return value

@@ -105,7 +105,7 @@ describe('weir node decommission', () => {
       'cannot move alone:4 off broker 3: no in-sync replica is running; continuing with the other partitions'
     )
     expect(second).to.equal('error: cannot move alone:4 off broker 3: no in-sync replica is running')
-    expect(third).to.contain('start broker 3').and.to.contain('--unclean').and.to.contain('weir topic delete')
+    expect(third).to.contain('start the last in-sync replica (broker 3)').and.to.contain('--unclean').and.to.contain('weir topic delete')
   })
 })
 
@@ -126,6 +126,6 @@ describe('weir node drain', () => {
     })
     const ran = await run([addNode], ['node', 'drain', '3'], { weir })
     expect(ran.code).to.equal(1)
-    expect(ran.err).to.contain('broker 3 has the only replica of alone:0 (1 others moved)')
+    expect(ran.err).to.contain('broker 3 has the only replica of alone:0 (other partition leaders moved: 1)')
   })
 })

@@ -32,7 +32,7 @@ interface BenchOptions {
 export function addBench(program: Command, cli: CommandLine): void {
   const bench = program.command('bench').description('benchmark a running cluster')
   withLoad(bench.command('produce').description('measure produce throughput'))
-    .option('--raw', 'bypass the SDK and send prebuilt batches to measure the broker limit')
+    .option('--raw', 'bypass the SDK and send prebuilt batches to measure maximum broker throughput')
     .action(
       cli.action(async (run, options: BenchOptions) =>
         (await runners()).benchProduceCommand(run, loadOf(options), options.raw === true)
@@ -43,7 +43,7 @@ export function addBench(program: Command, cli: CommandLine): void {
       .command('fetch')
       .description('measure fetch throughput by reading a whole topic; a temporary topic is filled first')
   )
-    .option('--raw', 'bypass the SDK and count batches without decoding them to measure the broker limit')
+    .option('--raw', 'bypass the SDK and count batches without decoding them to measure maximum broker throughput')
     .action(
       cli.action(async (run, options: BenchOptions) =>
         (await runners()).benchFetchCommand(run, loadOf(options), options.raw === true)

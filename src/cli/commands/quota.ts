@@ -32,7 +32,7 @@ export function addQuota(program: Command, cli: CommandLine): void {
     .command('set')
     .description(
       'set quotas for a user, a client id, both, or an IP address; ' +
-        'use * as the name to set the default, and `none` as a value to remove a limit'
+        'use the name * to set a default quota, and the value `none` to remove a limit'
     )
     .option('--user <name>', 'user name')
     .option('--client-id <id>', 'client id')

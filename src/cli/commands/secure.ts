@@ -107,9 +107,10 @@ async function init(run: CommandRun, dir: string, options: InitOptions): Promise
 }
 
 /**
- * Returns the nodes with the host names for their certificates. If there is one Kafka address per broker, each broker
- * gets the host of its own address. Otherwise the Kafka addresses are bootstrap addresses, such as that of a load
- * balancer, and every broker gets all Kafka hosts that are not broker hosts.
+ * Returns the nodes with the host names for their certificates. If there is one Kafka address per broker, each broker's
+ * certificate includes the host of its own Kafka address. Otherwise the Kafka addresses are treated as shared bootstrap
+ * addresses (for example, a load balancer), and every broker's certificate includes all Kafka hosts that are not the
+ * host of a broker.
  */
 function nodesOf({ brokers, controllers, kafka = [] }: InitOptions): SecuredNode[] {
   const hostsOf = (addresses: readonly string[]) => addresses.map((address) => bareHost(parseAddress(address)!.host))

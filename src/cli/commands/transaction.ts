@@ -27,7 +27,7 @@ export function addTransaction(program: Command, cli: CommandLine): void {
     .description('abort an open transaction on behalf of its producer')
     .option(
       '--partition <topic:p>',
-      'abort a hanging transaction, unknown to the coordinator, in this partition',
+      'abort a hanging transaction (one that the coordinator does not know about) in this partition',
       option(parseTopicPartition)
     )
     .option('-y, --yes', 'skip the confirmation prompt')

@@ -10,7 +10,8 @@ export const STALL_MS = 30_000
 const CHECK_INTERVAL_MS = 1_000
 const MIB = 1024 * 1024
 /**
- * The amount of reading that counts as progress. It exceeds what loading code, heartbeats and probes read in STALL_MS.
+ * The number of bytes that a node must read for the reading to count as progress. Code loading, heartbeats and probes
+ * together read less than this within STALL_MS.
  */
 const READ_STEP_BYTES = 32 * MIB
 

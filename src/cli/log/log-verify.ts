@@ -196,7 +196,9 @@ class PartitionVerifier {
     indexes?.batch(bytes, at, position)
   }
 
-  /** Records corruption. It is only a warning if it is in the unflushed tail of the log after a crash. */
+  /**
+   * Reports corrupt data as a problem, or only as a warning if it is in the unflushed tail of the log after a crash.
+   */
   #reportCorruption(what: string, isLast: boolean, cutShort: boolean): void {
     const unproven = this.#recoveryPoint !== undefined && this.#nextOffset >= this.#recoveryPoint
     if (isLast && !this.#clean && (cutShort || unproven)) {

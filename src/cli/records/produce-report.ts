@@ -62,7 +62,7 @@ export async function reportFailure(run: CommandRun, stop: ProduceFailure): Prom
   } else {
     run.note(
       `  all records up to ${noun} ${sender.lastLine} were written to ${rules.topic} except ${rangesText(noun, failedLines)}; ` +
-        `continue after them with --skip-lines ${skipLines}`
+        `use --skip-lines ${skipLines} to send the rest of the input`
     )
   }
   if (first !== undefined && code === 3) run.note('  unacknowledged records may still have been written')

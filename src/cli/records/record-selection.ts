@@ -20,8 +20,8 @@ export interface RecordSelection {
 }
 
 /**
- * Resolves the options into a selection. Rejects immediately if a topic or partition does not exist, instead of waiting
- * for it to be created, or if the `from` offset is beyond the end of every partition. `note` receives informational
+ * Resolves the options into a selection. Rejects if a topic or partition does not exist, without waiting for it to be
+ * created. Also rejects if the `from` offset is beyond the end of every partition. `note` receives informational
  * messages for the user.
  */
 export async function selectRecords(
@@ -108,8 +108,8 @@ async function checkTopic(weir: Weir, topic: string, partition: number | undefin
 }
 
 /**
- * Reports a `from` offset beyond the end of a partition. With `--until end` the consumer would silently print nothing,
- * whereas in other cases the leader rejects the offset.
+ * Warns if the `from` offset is beyond the end of some partitions, and throws if it is beyond the end of all of them.
+ * Without this check, a consumer with `--until end` would silently print nothing.
  */
 async function checkStart(
   weir: Weir,

@@ -13,7 +13,7 @@ import type { RecordAdditions, TopicRules } from './topic-rules.ts'
 const INFLIGHT_BYTES_MAX = 8 * 1024 * 1024
 /** A group of records is sent when it reaches this size. */
 const GROUP_BYTES = 256 * 1024
-/** A smaller group is sent when its first record has waited this long. */
+/** A group of records that is not full is sent when its first record has waited this long. */
 const GROUP_MS = 100
 
 /** Internal methods of the SDK producer that are not part of its public interface. */

@@ -1,5 +1,5 @@
-// Replaces the compiled modules that read data files with modules that embed those files. A bundler follows only
-// imports, so this is what allows the nodes, and applications that use the SDK, to run from a bundle.
+// Embeds data files into the compiled modules that would otherwise read them at run time. A bundler follows only
+// imports, so without this step the nodes and applications that use the SDK could not run from a bundle.
 
 import { build } from 'esbuild'
 import { readFileSync } from 'node:fs'
