@@ -294,7 +294,7 @@ export const TOPIC_KEYS = {
     dynamic: true,
     doc:
       'The minimum number of in-sync replicas (ISR) required to accept writes with acks=all and to advance the ' +
-      'high watermark'
+      'high watermark. It is capped at the replication factor'
   },
   'retention.bytes': {
     type: 'int',
@@ -606,7 +606,7 @@ export const BROKER_KEYS = {
     expected: 'INSIDE:SSL,OUTSIDE:SASL_SSL',
     doc:
       'The security protocol of each named Kafka listener: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. ' +
-      'Listeners that are not listed follow tls.mode and sasl.enabled.mechanisms'
+      'Listeners that are not listed follow tls.mode and tls.client.auth'
   },
   'auto.create.topics.enable': {
     type: 'bool',
@@ -619,7 +619,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 100_000,
     default: 1_000,
-    doc: 'The maximum number of connections from Kafka clients'
+    doc: 'The maximum number of connections from Kafka clients. It is lowered if necessary to fit the open file limit'
   },
   'max.connections.per.ip': {
     type: 'int',
@@ -683,7 +683,7 @@ export const BROKER_KEYS = {
     min: 1024,
     max: 32 * MIB,
     default: 8 * MIB,
-    doc: 'The maximum number of record bytes in a fetch response'
+    doc: 'The maximum number of record bytes in a fetch response. The first batch is returned even if it is larger'
   },
   'fetch.max.wait.ms': {
     type: 'int',
@@ -826,8 +826,8 @@ export const BROKER_KEYS = {
     max: 600_000,
     default: 3_000,
     doc:
-      'How long the first rebalance of a new consumer group waits for more members to join. `weir up` and test ' +
-      'clusters use 0'
+      'How long the first rebalance of an empty group that uses the classic protocol waits for more members to ' +
+      'join. `weir up` and test clusters use 0'
   },
   'group.min.session.timeout.ms': {
     type: 'int',
@@ -945,7 +945,9 @@ export const BROKER_KEYS = {
     min: 1,
     max: 2 ** 31 - 1,
     default: 7 * 24 * 60,
-    doc: 'How long the committed offsets of a group are retained after its last member has left'
+    doc:
+      'How long the committed offsets of a group are retained after its last member has left. Offsets of topics ' +
+      'that an active group no longer subscribes to also expire after this time'
   },
   'offsets.retention.check.interval.ms': {
     type: 'int',
@@ -1101,8 +1103,8 @@ export const CONTROLLER_KEYS = {
     type: 'bool',
     default: true,
     doc:
-      'Whether to fence a broker that has lost its connection to the active controller without waiting for ' +
-      'broker.session.timeout.ms'
+      'Whether to fence a broker without waiting for broker.session.timeout.ms if it has lost its connection to ' +
+      'the active controller, or if it has stopped sending heartbeats and two other brokers cannot reach it'
   },
   'broker.connection.loss.grace.ms': {
     type: 'int',

@@ -105,7 +105,10 @@ describe('weir node decommission', () => {
       'cannot move alone:4 off broker 3: no in-sync replica is running; continuing with the other partitions'
     )
     expect(second).to.equal('error: cannot move alone:4 off broker 3: no in-sync replica is running')
-    expect(third).to.contain('start the last in-sync replica (broker 3)').and.to.contain('--unclean').and.to.contain('weir topic delete')
+    expect(third)
+      .to.contain('start the last in-sync replica (broker 3)')
+      .and.to.contain('--unclean')
+      .and.to.contain('weir topic delete')
   })
 })
 

@@ -111,14 +111,16 @@ async function drain(run: CommandRun, id: number): Promise<void> {
       if (led.length > 0 && led.every(({ replicas }) => replicas.length === 1)) {
         throw weirError(
           'ELIGIBLE_LEADERS_NOT_AVAILABLE',
-          `broker ${id} has the only replica of ${formatPartitionNames(led, led.length)} (other partition leaders moved: ${moved})`,
+          `broker ${id} has the only replica of ${formatPartitionNames(led, led.length)} ` +
+            `(other partition leaders moved: ${moved})`,
           'reassign these partitions with `weir partition move`, or they will be offline while the broker is stopped'
         )
       }
       if (isTimedOut) {
         throw weirError(
           'REQUEST_TIMED_OUT',
-          `broker ${id} still leads ${formatPartitionNames(led, step.remaining)} after ${run.timeoutMs} ms (partition leaders moved: ${moved})`,
+          `broker ${id} still leads ${formatPartitionNames(led, step.remaining)} after ${run.timeoutMs} ms ` +
+            `(partition leaders moved: ${moved})`,
           'these partitions have no other in-sync replica; check `weir partition list --unhealthy`, or increase --timeout'
         )
       }
@@ -188,7 +190,8 @@ async function decommission(run: CommandRun, id: number, options: { readonly yes
 
 function leaderlessError(id: number, { leaderless, firstLeaderless }: Decommission): WeirError {
   const holders = [...new Set(firstLeaderless.flatMap(({ isr }) => isr))].sort((a, b) => a - b)
-  const start = holders.length === 0 ? '' : `start the last in-sync replica (broker ${holders.join(', ')}) and retry, or `
+  const start =
+    holders.length === 0 ? '' : `start the last in-sync replica (broker ${holders.join(', ')}) and retry, or `
   return weirError(
     'ELIGIBLE_LEADERS_NOT_AVAILABLE',
     `cannot move ${formatPartitionNames(firstLeaderless, leaderless)} off broker ${id}: no in-sync replica is running`,
