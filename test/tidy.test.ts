@@ -34,18 +34,18 @@ const IN_PRODUCTION: readonly (readonly [string, RegExp])[] = [
   ['a bigint', /\b\d+n\b|\bBigInt\b|\bbigint\b/]
 ]
 
-/** Server code that may start a promise outside an error boundary. If such a promise rejects, the process exits. */
+/** The server files that may start a promise without an error handler. If such a promise rejects, the process exits. */
 const OUTSIDE_BOUNDARIES = [
-  // The log and the data directory.
+  // These files manage the log and the data directory.
   /^broker\/log\//,
   /^(broker|controller)\/server\.ts$/,
   /^src\/observe\/data-directory\.ts$/,
-  // Replication.
+  // These files implement replication.
   /^broker\/replica\/(partition|partition-leader|isr-updates|repairs|failed-replicas|replica-(manager|follower))\.ts$/,
-  // Raft, and the broker's replay of the metadata log.
+  // These files drive Raft and the broker's replay of the metadata log.
   /^controller\/raft-driver\.ts$/,
   /^broker\/cluster\/(broker-lifecycle|metadata-loader|log-end-reports)\.ts$/,
-  // The promise started in this file never rejects.
+  // The promise that marker-queue.ts starts never rejects.
   /^broker\/transaction\/marker-queue\.ts$/
 ]
 
@@ -59,7 +59,7 @@ function text(file: string): string {
   return textOf.get(file) ?? ''
 }
 
-/** Returns the lines of the files `among` that match `pattern`, as `file:line: what`. */
+/** Searches the files in `among` for `pattern`, and returns each match formatted as `file:line: what`. */
 function findMatches(among: readonly string[], what: string, pattern: RegExp): string[] {
   return among.flatMap((file) =>
     text(file)

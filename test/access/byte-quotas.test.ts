@@ -1,5 +1,5 @@
-// Tests, in virtual time, that byte rate quotas are enforced on every listener, however a client spreads its requests
-// over connections.
+// Tests that byte rate quotas are enforced on every listener, no matter how a client spreads its requests over
+// connections. The tests run in virtual time.
 
 import { expect } from 'chai'
 
@@ -216,7 +216,10 @@ function subscribe(broker: BrokerFixture, receive: (results: readonly FetchResul
   return stream
 }
 
-/** Test clients by name. Each entry creates a function that sends one request and reports the bytes received. */
+/**
+ * The test clients, keyed by name. Each factory returns a function that sends one request and passes the number of
+ * bytes received to `got`.
+ */
 const CLIENTS: Readonly<
   Record<string, (broker: BrokerFixture, got: (bytes: number) => void) => () => Promise<unknown>>
 > = {
@@ -294,7 +297,7 @@ async function transferred(name: string, batchBytes: number, copies: number): Pr
   return received + broker.written()
 }
 
-/** Producers that always have a request pending, and report the acknowledged bytes. */
+/** Test producers that always have a request in flight. They pass the number of acknowledged bytes to `got`. */
 const BUSY_PRODUCERS: typeof CLIENTS = {
   'a Kafka producer': (broker, got) => {
     const send = broker.connect()
@@ -373,7 +376,7 @@ describe('a quota of 100 kB/s', () => {
     await using broker = await startBroker(1.5e6)
     const send = broker.connect()
     const served = new Set<number>()
-    // Every other response is empty, so the same partition comes first in all non-empty responses.
+    // The quota leaves every second response empty, so all non-empty responses list the same partition first.
     for (let count = 0; count < 40; count++) {
       const order = count % 2 === 0 ? [0, 1] : [1, 0]
       const results = await broker.time.result(fetchPartitions(send, order))

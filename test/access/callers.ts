@@ -17,7 +17,7 @@ import type { RequestSample } from './grpc-requests.ts'
 export const SETTINGS = { 'tls.client.auth': 'none', 'sasl.enabled.mechanisms': 'PLAIN' }
 export const PASSWORD = 'pässword'
 const TIMEOUT_MS = 10_000
-/** The last versions that identify topics by name. */
+/** For each API, the version to use so that topics are identified by name instead of by id. */
 const BY_NAME: Readonly<Record<string, number>> = { Fetch: 12, OffsetCommit: 8, OffsetFetch: 8 }
 
 type AnyMethod = Method<unknown, unknown>

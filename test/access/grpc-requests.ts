@@ -41,7 +41,10 @@ const change = { requestId: '' }
 const of = (...messages: readonly unknown[]): RequestSample => ({ messages })
 const list = (message: unknown): RequestSample => ({ messages: [message], isList: true })
 
-/** The samples, keyed by method, or by action and method if the required permission depends on the resource. */
+/**
+ * The sample requests, keyed by `Service/Method`. If a method needs different permissions for different requests, the
+ * key is prefixed with the action to authorize.
+ */
 export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Data/Produce': of(produce),
   'Data/ProduceStream': of(produce),

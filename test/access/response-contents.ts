@@ -1,7 +1,8 @@
 // Specifies which unauthorized resources may appear in the response of each Kafka API and gRPC method.
 //
-// The tenant has all permissions on the topics `secret*` (except for their configuration), the groups `hidden*` and the
-// transactional ids `covert*`. The operator can also alter the cluster. Neither has any permission on `PLANTED`.
+// The tests use two users. The tenant has all permissions on the topics `secret*` (except for their configuration), the
+// groups `hidden*` and the transactional ids `covert*`. The operator can also alter the cluster. Neither user has any
+// permission on the resources in `PLANTED`.
 
 import type { RequestSample } from './grpc-requests.ts'
 
@@ -17,13 +18,19 @@ export const PLANTED = {
 export type PlantedSecret = keyof typeof PLANTED
 
 export interface ExpectedContents {
-  /** The secrets that both the tenant and the operator see in the responses. */
+  /** The `PLANTED` values that both test users (the tenant and the operator) may see in the responses. */
   readonly everybody?: readonly PlantedSecret[]
-  /** The secrets that the operator sees but the tenant does not. */
+  /** The `PLANTED` values that the operator user may see but the tenant user may not. */
   readonly operator?: readonly PlantedSecret[]
-  /** The secrets that only a user with all permissions sees. They prove that the requests reach the filtered data. */
+  /**
+   * The `PLANTED` values that only a user with all permissions may see. Finding them in that user's responses proves
+   * that the requests cover the filtered data.
+   */
   readonly filtered?: readonly PlantedSecret[]
-  /** Extra requests that reach planted resources without naming them. The standard sample is always sent too. */
+  /**
+   * Additional requests whose responses could reveal a `PLANTED` resource although the request does not name it. They
+   * are sent along with the API's standard sample request.
+   */
   readonly probes?: readonly RequestSample[]
 }
 
@@ -34,7 +41,10 @@ const of = (message: unknown, version?: number): RequestSample => ({
   ...(version === undefined ? {} : { version })
 })
 
-/** The groups and transaction that the tenant can describe, and that use both `secret` and the planted topic. */
+/**
+ * The ids of two groups and a transaction that the tenant may describe. Each uses both the authorized topic `secret`
+ * and the unauthorized `PLANTED.topic`.
+ */
 export const MIXED = { consumer: 'hidden-consumer', classic: 'hidden-classic', transaction: 'covert-mixed' } as const
 
 const KAFKA_APIS_WITHOUT_SECRETS = [

@@ -1,4 +1,4 @@
-// Tests that only whole, large buffers are freed.
+// Tests that large buffers are freed explicitly, and that small buffers and partial views are left intact.
 
 import { markAsUntransferable } from 'node:worker_threads'
 

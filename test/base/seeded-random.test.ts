@@ -35,7 +35,7 @@ describe('seededRandom', () => {
   })
 
   it('draws uniformly from a bound that does not divide 2^32', () => {
-    // With a plain modulo, the lowest third of this range would be drawn twice as often as each other third.
+    // With a plain modulo, values in the lowest third of this range would be twice as likely as the other values.
     const random = seededRandom(2)
     const bound = 3 * 2 ** 30
     let low = 0

@@ -1,4 +1,4 @@
-// Tests the wait for a parked request: wake-up, timeout and a full queue.
+// Tests how a parked request waits until it is woken or times out, and what happens when the wait queue is full.
 
 import { expect } from 'chai'
 

@@ -87,7 +87,8 @@ describe('control characters in the output of the command line', () => {
         file.startsWith('src/cli/') &&
         /process\.std(out|err)|console\.|\bwrite(Out|Error)\b.* from '/.test(readFileSync(repoPath(file), 'utf8'))
     )
-    // The progress bar needs cursor control sequences, and a drill member writes only to its parent's pipe.
+    // Two files may bypass the escaping in process-io.ts. The progress bar needs cursor control sequences, and the
+    // consumer process of `weir drill` writes only to a pipe to its parent.
     expect(writers).to.have.members([
       'src/cli/process-io.ts',
       'src/cli/output/progress-bar.ts',

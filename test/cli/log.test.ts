@@ -88,7 +88,7 @@ function record(index: number): NewRecord {
   }
 }
 
-/** Writes a data directory as after a clean shutdown, with one partition, several segments and all indexes. */
+/** Creates the data directory of a cleanly stopped broker, with one partition, several segments and all indexes. */
 async function writeBroker(dir: string): Promise<string> {
   const { logs, log } = await openLog(dir)
   for (let offset = 0; offset < RECORDS; offset += 2) {
@@ -274,7 +274,7 @@ describe('weir log', () => {
     const after = await verify(broker)
     expect(after.code, JSON.stringify(after.verdict)).to.equal(0)
     expect(after.verdict.partitions[0]).to.deep.include({ records: RECORDS - 4, endOffset: RECORDS, warnings: [] })
-    // Without its final empty batch, the segment is indistinguishable from one truncated at a batch boundary.
+    // Remove the final empty batch. The segment then looks as if it had been truncated at a batch boundary.
     const log = logs()[1]!
     truncateSync(log, readFileSync(log).length - 61)
     await expectCorrupt(broker, `starts at offset ${to}, but the previous segment ends at ${to - 2}`)

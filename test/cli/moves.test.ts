@@ -16,7 +16,9 @@ const MOVE: PartitionMove = {
   isr: [1, 2]
 }
 
-/** Returns a fake cluster that reports each of `polls` in turn for partition a:1, which ends up on brokers 4 and 2. */
+/**
+ * Returns a fake cluster that is moving partition a:1 to brokers 4 and 2. Each poll returns the next item of `polls`.
+ */
 function cluster(polls: readonly PartitionMove[]) {
   const requests: Parameters<Admin['movePartitions']>[0][number][] = []
   const left = [...polls]

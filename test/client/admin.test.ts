@@ -15,7 +15,7 @@ describe('Admin', () => {
   let time: FakeTime
   let cluster: FakeCluster
   let weir: Weir
-  /** The queued responses of one test. Each function runs when its request arrives. */
+  /** Hooks that the test queues for CreateTopics requests. Each request runs the next hook before it responds. */
   let created: (() => Promise<void>)[]
   let deleted: (() => Promise<void>)[]
   /** The request ids of the mutating requests received. */
@@ -157,7 +157,7 @@ describe('Admin', () => {
     expect(await offsets({ timestamp: 99 }, [1])).to.deep.equal([[1, 3]])
   })
 
-  // Found by the simulator, seed 11857.
+  // Regression test for simulator seed 11857.
   it('does not skip a record that is written while its timestamp is looked up', async () => {
     cluster.create('t', 1)
     const listOffset = cluster.listOffset.bind(cluster)

@@ -285,7 +285,7 @@ describe('SDK arguments', () => {
 
   it('only warns about an extra key in a read-only call', async () => {
     await weir.admin.describeConfigs(untyped({ scope: 'broker', comment: 'a' }))
-    // The request reaches the cluster, which has no ACLs.
+    // SECURITY_DISABLED comes from the cluster, which proves that the SDK sent the request.
     expect(await failureOf(weir.admin.listAcls(untyped({ principal: 'User:bob', comment: 'a' })))).to.include({
       name: 'SECURITY_DISABLED'
     })

@@ -147,7 +147,7 @@ export class FakeCluster {
     for (const { name, address, handlers } of this.brokers) this.listen(name, address, handlers)
   }
 
-  /** The ports of an SDK client. */
+  /** Returns the clock, timers, random generator and network that an SDK client needs to use this cluster. */
   clientPorts(seed: number): ClientPorts {
     return { clock: this.#time, timers: this.#time, random: seededRandom(seed), network: this.network.node(CLIENT) }
   }
@@ -301,7 +301,10 @@ export class FakeCluster {
 
 type ServerFetchStream = MessageStream<FetchStreamResponse, FetchStreamRequest>
 
-/** Pushes one batch at a time while there is credit. As with a real broker, the last batch may exceed the credit. */
+/**
+ * The broker side of a fetch stream. It sends one batch at a time while the client has flow control credit. As with a
+ * real broker, the last batch may exceed the credit.
+ */
 export class FakeFetchStream {
   creditBytes = 0
   readonly #cluster: FakeCluster

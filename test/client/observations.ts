@@ -10,12 +10,12 @@ import type {
   QuorumVoter
 } from '../../src/client/types.ts'
 
-/** Deviations from a healthy cluster. By default, they apply to broker 2 and controller 2. */
+/** Overrides for the observation of a healthy cluster. Unless noted, they apply to broker 2 and controller 2. */
 export interface ObservationOverrides {
   readonly broker?: Partial<BrokerDescription>
   readonly probe?: Partial<NodeProbe>
   readonly node?: Partial<NodeStatus>
-  /** Deviations in the status of broker 1. */
+  /** Overrides for the status of broker 1. */
   readonly otherNode?: Partial<NodeStatus>
   readonly controller?: Partial<ControllerDescription>
   readonly voter?: Partial<QuorumVoter>

@@ -8,7 +8,7 @@ import { murmur2, partitionForKey, StickyPartition } from '../../src/client/prod
 const bytes = (text: string) => new TextEncoder().encode(text)
 
 describe('murmur2', () => {
-  // org.apache.kafka.common.utils.UtilsTest.testMurmur2
+  // These test vectors come from Kafka's org.apache.kafka.common.utils.UtilsTest.testMurmur2.
   const GOLDENS: readonly (readonly [string, number])[] = [
     ['21', -973932308],
     ['foobar', -790332482],

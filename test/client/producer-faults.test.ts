@@ -50,7 +50,7 @@ function injectFault(cluster: FakeCluster, random: () => number): void {
 function heal(cluster: FakeCluster, id: number): void {
   const broker = cluster.broker(id)
   cluster.unfreeze(id)
-  // The responses that a muted broker dropped will never arrive.
+  // Reset the connections of a broker that dropped responses, so that the client stops waiting for them.
   if (broker.isMute) cluster.resetConnections(id)
   broker.isMute = false
   cluster.restart(id)

@@ -79,7 +79,7 @@ async function createFixture(addressOf = (id: number) => `c${id}`) {
   for (const controller of controllers) await controller.listen(network)
   const states: string[] = []
   const rejections: string[] = []
-  /** Time that has elapsed while the broker's event loop was blocked, so that no timer fired. */
+  /** Simulates a blocked event loop. This time is added to the broker's clock without firing any timers. */
   const busy = { ms: 0 }
   const lifecycle = new BrokerLifecycle({
     clock: { monotonicMs: () => time.monotonicMs() + busy.ms, wallMs: () => time.wallMs() },

@@ -15,18 +15,19 @@ const MESSAGE_BYTES_MAX = 300_000
 
 describe('metadata split into parts', () => {
   let fixture: ControllerFixture
-  /** The topic metadata as received by a broker that does not accept parts. */
+  /** The hash of the topic metadata that a broker receives when the metadata is not split into parts. */
   let expectedHash = ''
   let wholeBytes = 0
   /**
-   * The responses received by a broker that was running when the topics were created, and by one that started later.
+   * `deltas` holds the responses to a broker that was running when the topics were created. `image` holds the responses
+   * to a broker that started later.
    */
   let deltas: readonly WatchResponse[]
   let image: readonly WatchResponse[]
 
   const bytesOf = (response: WatchResponse) => methods.brokerLink.watch.encodeResponse(response).length
 
-  /** Opens a feed as a broker without metadata, and returns the array in which its responses are collected. */
+  /** Opens a metadata stream like a broker that has no metadata yet. Returns the array that collects the responses. */
   function watch(brokerEpoch: number): WatchResponse[] {
     const responses: WatchResponse[] = []
     const stream = fixture.network.node('new').dial(fixture.activeNode!.address).open(methods.brokerLink.watch)

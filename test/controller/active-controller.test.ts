@@ -14,7 +14,7 @@ import { creation, newTopic, registration } from './state/cluster.ts'
 
 const ADDRESSES: Readonly<Record<number, string>> = { 1: 'c1:1', 2: 'c2:1', 3: 'c3:1' }
 
-/** Controller 1 and its Raft log. */
+/** A test fixture with controller 1 and a simulated Raft log. */
 class ActiveControllerFixture {
   readonly events: string[] = []
   readonly log: CommittedEntry[] = []
@@ -254,7 +254,7 @@ describe('active controller', () => {
         fixture.commit()
         return reply
       }
-      // With long topic ids, 600 partitions take as much space as 400,000 partitions with real ids.
+      // These topic ids are so long that 600 partitions take as much space as 400,000 partitions normally would.
       for (const name of ['a', 'b', 'c']) {
         const assignment = Array.from({ length: 200 }, () => [1])
         await run(creation([{ ...newTopic(name), topicId: name.padEnd(30_000, 'x'), assignment }]))
@@ -314,7 +314,7 @@ describe('active controller', () => {
 
   describe('requests with an id', () => {
     const topicIdOf = (reply: readonly { readonly topicId: string }[]) => reply[0]!.topicId
-    /** A retry has a different topic id. */
+    /** Returns the command for a retried topic creation, which has a different topic id than the first attempt. */
     const retry = (name: string) => creation([{ ...newTopic(name), topicId: 'r'.repeat(32) }])
 
     it('are executed once if retried while pending, and both attempts get the reply after the commit', async () => {
@@ -423,7 +423,7 @@ describe('active controller', () => {
       const lost = failureOf(fixture.controller.submit(create('a')))
       fixture.depose(2)
       expect(await lost).to.include({ name: 'NOT_CONTROLLER' })
-      // The entry was replicated, and is committed in the next term, in which this node leads again.
+      // The entry was already replicated. This node wins the next election and commits the entry in the new term.
       fixture.elect()
       fixture.commit(fixture.log.length - 1)
       expect(topicByName(fixture.controller.image, 'a')).to.not.equal(undefined)

@@ -95,7 +95,7 @@ describe('admin service', () => {
       const before = fixture.time.monotonicMs()
       slow!.freeze()
       await fixture.create('a')
-      // The frozen broker is fenced after its session timeout, which ends the wait.
+      // The request waits for the frozen broker until its session times out and it is fenced.
       expect(fixture.time.monotonicMs() - before).to.be.within(500, 800)
       expect([...quick!.image.topicIdByName.keys()]).to.deep.equal(['a'])
     })
@@ -573,7 +573,7 @@ describe('admin service', () => {
       const active = fixture.activeNode!
       await fixture.broker(1)
       const [standby, other] = fixture.standbys
-      // Without a majority, the command cannot commit. The standby can still reach the active controller.
+      // Cut the links from the active controller to both standbys, so that the command cannot commit.
       for (const node of [standby!, other!]) fixture.network.cut(active.name, node.name)
       const call = failureOf(
         fixture.network

@@ -151,7 +151,7 @@ describe('broker service', () => {
       const broker = await fixture.broker(1)
       await broker.register()
       await fixture.time.advance(200)
-      // Send the new epoch on the old registration's stream, which stays bound to the epoch that it was opened with.
+      // The heartbeats now carry the new broker epoch, but their stream is still bound to the old epoch.
       expect(statuses(broker).at(-1)).to.equal('STALE_BROKER_EPOCH')
       expect(broker.closed).to.equal(true)
       broker.responses = []

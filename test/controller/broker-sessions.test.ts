@@ -8,7 +8,7 @@ import { FakeTime } from '../support/fake-time.ts'
 
 const TIMEOUT_MS = 700
 const GRACE_MS = 20
-/** The maximum time until the next session check. */
+/** The maximum interval between two checks for expired sessions. */
 const LOOK_MS = 50
 
 describe('broker sessions', () => {

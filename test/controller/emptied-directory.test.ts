@@ -83,7 +83,7 @@ describe('controllers with an emptied data directory', () => {
     const leader = await fixture.elected()
     await fixture.commit('a')
     const [emptied, behind] = fixture.others(leader)
-    // `b` is on the leader and on one follower. That follower loses its store, and the leader loses power.
+    // Commit `b` on the leader and one follower only. Then that follower loses its data and the leader loses power.
     await behind!.powerLoss()
     await fixture.commit('b')
     await leader.powerLoss()
@@ -121,7 +121,7 @@ describe('controllers with an emptied data directory', () => {
     await emptied!.powerLoss()
     await emptied!.start()
     await fixture.time.advance(5_000)
-    // The leader must step down too, because it has no contact with a majority of voting stores.
+    // The emptied controller still cannot vote, so the leader has lost its majority and must step down.
     expect(canVote()).to.deep.equal([1, 2, 3].filter((id) => id !== other!.id).map((id) => id !== emptied!.id))
     expect(fixture.leader).to.equal(undefined)
     await other!.start()

@@ -54,7 +54,7 @@ class Quorum {
       })
   )
 
-  /** Elects a new leader, which has the first `kept` uncommitted entries. */
+  /** Makes controller `id` the leader of a new term. Only the first `kept` uncommitted entries survive. */
   elect(id: number, kept: number): void {
     this.log.length = Math.min(this.log.length, this.committed + kept)
     this.term++

@@ -1,4 +1,4 @@
-// Tests that leadership leaves a broker with a full disk only if another replica has had space for a while.
+// Tests that a broker with a full disk loses leadership only if another replica has had free space for a while.
 
 import { expect } from 'chai'
 
@@ -44,7 +44,7 @@ function fixture() {
   sessions.start()
   rebalancer.start()
   for (const id of [1, 2, 3]) sessions.ensureSession(id, 10)
-  /** Sends heartbeats for `ms` milliseconds, in which the given brokers report a full disk. */
+  /** Sends heartbeats from all brokers for `ms` milliseconds. The brokers in `full` report a full disk. */
   const beat = async (full: readonly number[], ms: number) => {
     for (let passed = 0; passed < ms; passed += 100) {
       for (const id of [1, 2, 3]) {

@@ -1,5 +1,5 @@
-// Tests the background tasks of the active controller on a Raft log that commits immediately: which commands it submits
-// and when, and how they affect the leader of a topic.
+// Tests which commands the active controller's background tasks submit, when they submit them, and how partition
+// leaders change as a result. The simulated Raft log commits entries immediately.
 
 import { expect } from 'chai'
 
@@ -214,7 +214,10 @@ describe('controller maintenance', () => {
   })
 
   describe('a failover between the entries of one command', () => {
-    /** Makes broker 1 the only replica of more partitions than one entry can change, by using long topic ids. */
+    /**
+     * Makes broker 1 the only replica of partitions with very long topic ids, so that fencing the broker takes more
+     * than one Raft entry.
+     */
     async function largeBroker() {
       const fixture = await new MaintenanceFixture().elect()
       await fixture.join(1)
@@ -243,7 +246,7 @@ describe('controller maintenance', () => {
     it('leaves no partition leaderless when the broker that was being fenced returns', async () => {
       const { fixture, submit, interrupt, leaders } = await largeBroker()
       await interrupt('fenceBroker')
-      // Only the heartbeat of a fenced broker has this effect.
+      // If the broker is now fenced, unfence it, as its next heartbeat would.
       if (fixture.isFenced(1)) await fixture.time.result(submit('unfenceBroker'))
       await fixture.pass(2 * SESSION_MS)
       expect([fixture.isFenced(1), leaders()]).to.deep.equal([false, [1]])
@@ -425,8 +428,8 @@ describe('controller maintenance', () => {
       const fixture = await afterRestart()
       await fixture.pass(REBALANCE_MS - HEARTBEAT_MS)
       expect(fixture.leader).to.equal(2)
-      // Checks run every quarter of the delay. One check must see the broker unfenced, and another must follow the
-      // delay.
+      // The rebalancer runs four times per delay. Both the start and the end of the delay can therefore be noticed up
+      // to a quarter of the delay late.
       await fixture.pass(REBALANCE_MS / 2 + HEARTBEAT_MS)
       expect(fixture.leader).to.equal(1)
     })
@@ -454,7 +457,7 @@ describe('controller maintenance', () => {
       const fixture = await new MaintenanceFixture().cluster()
       fixture.beating.set(1, full)
       await fixture.pass(1_000)
-      // Broker 2 is next in order, but its disk has just become full too.
+      // Broker 2 would be the next leader, but now its disk fills up too.
       fixture.beating.set(2, full)
       await fixture.pass(900)
       expect(fixture.leader).to.equal(1)

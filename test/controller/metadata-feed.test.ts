@@ -10,7 +10,7 @@ import type { MetadataRecord } from '../../src/metadata/records.ts'
 
 const topic = (name: string): MetadataRecord => ({ kind: 'topic', topicId: name.padEnd(32, '-'), name })
 
-/** A feed of the records that commands produce, along with the image at each offset. */
+/** A metadata feed to which the test commits records. It also tracks the resulting metadata image. */
 class FeedSource {
   image: MetadataImage = { ...EMPTY_IMAGE, offset: 0 }
   readonly feed: MetadataFeed

@@ -44,7 +44,7 @@ describe('raft driver', () => {
     let wakeUps = 0
     for (const timers of new Set(fixture.nodes.map(({ ports }) => ports.timers))) {
       const after = timers.after.bind(timers)
-      // The shorter timers belong to the fake network.
+      // Do not count timers of 5 ms or less, because they belong to the fake network.
       timers.after = (delayMs, fire) =>
         after(delayMs, () => {
           if (delayMs > 5) wakeUps++

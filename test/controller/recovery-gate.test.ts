@@ -7,7 +7,7 @@ import { RecoveryGate } from '../../controller/recovery-gate.ts'
 import { FakeLogger } from '../support/fake-ports.ts'
 
 describe('recovery gate', () => {
-  /** Passes a peer's hello to a gate whose own recovery epoch is 50. */
+  /** Creates a gate with recovery epoch 50, passes it a peer's handshake message, and returns the outcome. */
   function meet(own: { canVote: boolean; last: number }, other: { recoveryEpoch?: number; canVote?: boolean }) {
     let died = false
     const store = {

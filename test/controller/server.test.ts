@@ -92,7 +92,7 @@ describe('controller', () => {
       fixture = await new ControllerFixture(1).start()
       const [node] = fixture.nodes
       const broker = await fixture.broker(1)
-      // The response waits for a broker that never reports the new metadata.
+      // Freeze the broker, so that the request stays pending while the controller waits for it to apply the metadata.
       broker.freeze()
       const { time } = fixture
       const peer = fixture.network.node('app').dial('c1:1')

@@ -1,4 +1,5 @@
-// Tests marker ordering when a coordinator is reloaded in the same leader epoch, so its earlier markers are not fenced.
+// Tests the order of transaction markers when a coordinator is reloaded in the same leader epoch. In that case, the
+// markers sent before the reload are not fenced.
 
 import { expect } from 'chai'
 
@@ -41,7 +42,7 @@ describe('the markers of a reloaded coordinator', () => {
       seededRandom(1)
     )
     const failed = new ShardTimers(time)
-    // Broker 1 does not respond, so the marker of producer 99 is queued after the calls in flight.
+    // Broker 1 does not respond, so the marker of producer 99 stays queued until the in-flight calls finish.
     const before = Array.from({ length: 100 }, (_, id) => markers.write(markerOf(id), PARTITIONS, failed))
     await time.settle()
     failed.close()

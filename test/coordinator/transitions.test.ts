@@ -21,12 +21,18 @@ const LAST_EPOCH = 32_766
 const PRODUCER = { producerId: 7, producerEpoch: 3 }
 const NEW_ID = 8
 
-/** An error, `unchanged` for the same state object, or the fields that change apart from `lastUpdateMs`. */
+/**
+ * The expected result of a transition: an error name, `unchanged` if the same state object is returned, or the changed
+ * fields (ignoring `lastUpdateMs`).
+ */
 type Outcome = ErrorName | 'unchanged' | Partial<TransactionState>
 
 const partitionsOf = (...partitions: number[]) => new Map(partitions.length === 0 ? [] : [['t', new Set(partitions)]])
 
-/** Returns a state of `PRODUCER`. An open or prepared transaction has partition `t-0`. */
+/**
+ * Returns a transaction state for `PRODUCER` with the given status. An ongoing or prepared transaction includes
+ * partition `t-0`.
+ */
 function stateIn(status: TransactionStatus, fields: Partial<TransactionState> = {}): TransactionState {
   const isActive = status === 'Ongoing' || status.startsWith('Prepare')
   const transaction = isActive ? { partitions: partitionsOf(0), startMs: 2_000 } : {}

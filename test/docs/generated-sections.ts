@@ -76,7 +76,7 @@ function settings(keys: KeyTable): string {
   )
 }
 
-/** Returns a table of the settings in `all` that are not in `ours`, which exist only for Kafka's tools. */
+/** Returns a table of the settings that exist only for Kafka's tools, meaning those in `all` but not in `ours`. */
 function kafkaSettings(all: KeyTable, ours: KeyTable): string {
   const others = Object.entries(all)
     .filter(([name]) => !Object.hasOwn(ours, name))

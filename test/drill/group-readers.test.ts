@@ -1,4 +1,4 @@
-// Tests how the reports of a drill's group members are evaluated.
+// Tests how `weir drill` evaluates the reports from the members of its consumer group.
 
 import { expect } from 'chai'
 

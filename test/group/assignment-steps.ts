@@ -1,6 +1,6 @@
-// A worker thread that counts the steps needed for 10,000 partitions in each scenario. A step is one execution of a
-// code block, as counted by V8 coverage, or one element copied into or out of a Set. V8 counts only code compiled after
-// coverage is enabled, which is why this uses a thread and dynamic imports.
+// A worker thread that measures the cost of assigning 10,000 partitions in each scenario. The cost is counted in steps:
+// executions of a code block, as reported by V8 coverage, and elements copied into or out of a Set. V8 covers only code
+// that is compiled after coverage is enabled, so this file runs in its own thread and uses dynamic imports.
 
 import { Session } from 'node:inspector/promises'
 import { parentPort } from 'node:worker_threads'
@@ -59,7 +59,7 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   }
 }
 
-/** Subscribes each member to one in `oneIn` topics, on average. */
+/** Returns a subscription function that picks each topic with a probability of 1 / `oneIn`. */
 function randomTopics(oneIn: number): NonNullable<Shape['subscription']> {
   const random = seededRandom(1)
   return (_member, all) => all.filter(() => random.below(oneIn) === 0)

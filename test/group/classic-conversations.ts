@@ -1,5 +1,5 @@
-// Request sequences for the classic group protocol, one conversation for each rule. Kafka's responses are recorded in
-// kafka-responses.txt.
+// Scripted request sequences ("conversations") that each test one rule of the classic group protocol. Kafka's responses
+// are recorded in kafka-responses.txt.
 
 import {
   deleteGroups,

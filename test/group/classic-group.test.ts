@@ -326,7 +326,7 @@ describe('a classic group', () => {
       await a.commit(1)
       await a.commit(1, 'other')
       await fixture.time.advance(2 * DAY_MS)
-      // Members read only one of the topics.
+      // The offset of topic `other` has expired, because no member subscribes to that topic.
       expect(await committed()).to.deep.equal(['t-0'])
       a.leave()
       await fixture.time.advance(DAY_MS - 700_000)

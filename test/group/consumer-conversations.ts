@@ -1,4 +1,4 @@
-// Request sequences for the consumer protocol (KIP-848), one conversation for each rule.
+// Scripted request sequences ("conversations") that each test one rule of the consumer protocol (KIP-848).
 
 import {
   consumerGroupDescribe,
@@ -210,7 +210,7 @@ export const CONSUMER: readonly Conversation[] = [
     title: 'a classic member joins a consumer protocol group',
     only: 'newest',
     play: async (recorder) => {
-      // Assignors order members by id, and this id sorts before any id that a broker generates.
+      // Assignors order members by id, and the id '!' sorts before any id that a broker generates.
       const a = await ConsumerMember.of(recorder, '!')
       await a.join({ serverAssignor: 'range' })
       await a.confirm()

@@ -106,7 +106,8 @@ describe('a consumer protocol group', () => {
       await settleMembers(members)
       const counts = members.map((member) => member.partitions().length)
       expect([Math.min(...counts), Math.max(...counts)]).to.deep.equal([1, 2])
-      // A later member is assigned immediately, and a delayed assignment is completed by the next coordinator.
+      // A member that joins after a quiet period gets its assignment immediately. The assignment for the next member is
+      // delayed, and the new coordinator must complete it after a failover.
       await fixture.time.advance(1_000)
       const late = new TestMember(fixture, 'late')
       await late.join()

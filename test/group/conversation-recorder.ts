@@ -1,6 +1,6 @@
-// Runs one conversation with a group coordinator over the Kafka protocol and records the responses in a form that is
-// identical across runs and brokers. Generated ids are replaced by names, and generations and epochs are renumbered in
-// order of appearance, because brokers may skip some.
+// Sends a scripted request sequence (a "conversation") to a group coordinator over the Kafka protocol, and records the
+// responses. To make recordings comparable across runs and brokers, generated ids are replaced by names. Generations
+// and epochs are renumbered in order of appearance, because brokers may skip numbers.
 
 import { ErrorCode, errorName } from '../../src/base/error-code.ts'
 import type { Api } from '../../src/kafka/api.ts'
@@ -29,7 +29,7 @@ const EPOCHS: ReadonlySet<string> = new Set(['generationId', 'memberEpoch', 'gro
 const SHOWN_BYTES_MAX = 200
 const SHOWN_ELEMENTS_MAX = 100
 
-/** The oldest versions that Kafka 4 supports, for the APIs where Weir also supports older ones. */
+/** The oldest API versions that Kafka 4 supports. An API is listed only if Weir supports even older versions. */
 const OLDEST: Readonly<Record<string, number>> = { JoinGroup: 2, SyncGroup: 1, Heartbeat: 1, LeaveGroup: 1 }
 
 export interface Conversation {

@@ -71,7 +71,7 @@ export class TestClient implements GroupClient {
   }
 }
 
-/** A coordinator that defaults to the node's principal, for tests that are not about authorization. */
+/** A group coordinator whose methods use the node's principal by default, for tests that do not cover authorization. */
 class NodeGroupCoordinator extends GroupCoordinator {
   override leave(groupId: string, members: readonly LeavingMember[], principal = NODE) {
     return super.leave(groupId, members, principal)
@@ -98,12 +98,12 @@ export class CoordinatorFixture {
   readonly logger = new FakeLogger()
   /** The log of the only partition. */
   readonly batches: Uint8Array[] = []
-  /** Set to false to simulate that another broker was elected without this broker noticing. */
+  /** Set this to false to simulate a leader change that this broker has not noticed yet. */
   isStillLeader = true
   /** If true, every append fails. */
   rejectsWrites = false
   groupsMax = Infinity
-  /** Must be set for transactional offset commits. */
+  /** A test must set this field before it commits offsets in a transaction. */
   admission: GroupAdmission | undefined
   /** While false, writes are appended but not replicated. */
   #replicates = true

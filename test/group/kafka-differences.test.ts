@@ -282,7 +282,7 @@ describe('coordinators, like Kafka,', () => {
       userData: null
     })
     await client.send(syncGroup, 3, { groupId, memberId, generationId, assignments: [{ memberId, assignment }] })
-    // The first join begins a rebalance, and the second, with another subscription, interrupts it.
+    // The first JoinGroup starts a rebalance. The second one changes the subscription and interrupts that rebalance.
     await join(memberId)
     await client.send(joinGroup, 5, {
       groupId,

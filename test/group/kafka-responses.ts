@@ -1,4 +1,5 @@
-// Runs the conversations against a broker, and reads and writes the file of Kafka's recorded responses.
+// Runs the scripted request sequences ("conversations") against a broker. Also reads and writes the file of Kafka's
+// recorded responses.
 
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -28,7 +29,8 @@ export const SETTINGS = {
 }
 
 /**
- * By default Kafka delays consumer protocol assignments, computes them in another thread, and aborts transactions late.
+ * The settings for the real Kafka broker. They make Kafka compute consumer protocol assignments immediately and
+ * synchronously, and abort timed-out transactions promptly.
  */
 export const KAFKA_SETTINGS = {
   ...SETTINGS,

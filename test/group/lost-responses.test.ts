@@ -29,7 +29,7 @@ class TerseMember {
     this.#instanceId = isStatic ? id : null
   }
 
-  /** Returns whether the response had an assignment. */
+  /** Sends a heartbeat, and returns true if the response contained an assignment. */
   async heartbeat({ isLost = false } = {}): Promise<boolean> {
     const response = await this.#fixture.groups.consumerHeartbeat(
       heartbeatOf({

@@ -1,4 +1,4 @@
-// Tests the assignment and revocation steps that a stream member sends to its client.
+// Tests how partitions are assigned to and revoked from a client that joins a group over a gRPC stream.
 
 import { expect } from 'chai'
 

@@ -34,7 +34,7 @@ describe('records of consumer groups', () => {
       for (const value of values) {
         const record = decoded(bytesOf(key.key, key.hex), bytesOf(value.version, value.hex))
         const { value: fields } = record as { value: Record<string, unknown> }
-        // Only later versions have a topic id. It is decoded as an empty string if the record has none.
+        // Older record versions have no topic id, which the decoder reports as an empty string.
         if (fields['topicId'] === '') fields['topicId'] = undefined
         expect(record, `${key.name} v${value.version}`).to.deep.equal(meant(key, value))
       }

@@ -29,7 +29,7 @@ class Coordinator {
   readonly time = new FakeTime()
   rejectsWrites = false
   shard!: GroupShard
-  /** Each entry replays one record or marker. */
+  /** The log, stored as functions that each replay one record or transaction marker. */
   readonly #log: (() => void)[] = []
   #image: MetadataImage = EMPTY_IMAGE
 
@@ -38,7 +38,8 @@ class Coordinator {
   }
 
   /**
-   * Replaces the shard with one that replays the log. `missed` is applied to the metadata while no shard is running.
+   * Creates a new shard and replays the log into it. The `missed` metadata records are applied first, as if they had
+   * arrived while no shard was running.
    */
   load(...missed: readonly MetadataRecord[]): void {
     this.#applyToImage(missed)
@@ -128,7 +129,10 @@ class Coordinator {
     expect(responses[0]!.fault).to.equal(undefined)
   }
 
-  /** Returns the stable offset or the error. With `null`, all offsets of the group are requested. */
+  /**
+   * Fetches the stable committed offset, and returns it or the error. If `partitions` is null, the request covers all
+   * partitions of the group.
+   */
   async fetch(partitions: readonly (typeof PARTITION)[] | null = [PARTITION]): Promise<number | string | undefined> {
     const [found] = valueOf(
       await this.shard.fetch({

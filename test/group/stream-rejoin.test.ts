@@ -1,4 +1,4 @@
-// Tests a stream member that rejoins after losing its stream and commits without waiting for the join response.
+// Tests a group member that loses its gRPC stream, rejoins, and commits offsets before the join response arrives.
 
 import { expect } from 'chai'
 

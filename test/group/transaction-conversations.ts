@@ -1,6 +1,6 @@
-// Request sequences from transactional producers to the transaction and group coordinators, one conversation for each
-// rule. The oldest versions use transaction protocol version 1, and the newest use KIP-890. A KIP-890 commit of an
-// aborted transaction is omitted because it is a documented difference from Kafka.
+// Scripted request sequences ("conversations") that each test one rule for transactional producers. The oldest API
+// versions use transaction protocol version 1, and the newest use KIP-890. Committing an aborted transaction under
+// KIP-890 is not covered, because Weir's response is a documented difference from Kafka.
 
 import { errorName } from '../../src/base/error-code.ts'
 import {
@@ -175,7 +175,10 @@ class Producer {
     })
   }
 
-  /** If `retried` is given, repeats a request with that earlier id and epoch and does not apply the response. */
+  /**
+   * Sends EndTxn. If `retried` is given, the request is a retry with that earlier producer id and epoch, and the
+   * response does not update this producer.
+   */
   async end(result: 'commit' | 'abort', retried?: ProducerIdAndEpoch): Promise<void> {
     await this.#record(`EndTxn ${result}${retried === undefined ? '' : ', retried'}`, async () => {
       const response = await this.#recorder.observe(
@@ -198,7 +201,7 @@ function untilState(recorder: Recorder, isReached: (state: string) => boolean): 
   })
 }
 
-/** Records the offset of partition 0 of `talk`, once no transaction has one pending. */
+/** Waits until partition 0 of topic `talk` has no pending transactional offset, then records its committed offset. */
 async function noteStableOffset(recorder: Recorder): Promise<void> {
   await until(async () => {
     const {

@@ -1,5 +1,6 @@
-// Tests the error code that clients receive in each situation. The expected codes come from Kafka's source (KafkaApis,
-// ReplicaManager, and ProduceResponse and FetchResponse in 2.0) and from Kafka 4.4.0's responses to the same requests.
+// Tests the error code that clients receive in each situation. The expected codes come from Kafka 4.4.0's responses to
+// the same requests and from Kafka's source code: KafkaApis, ReplicaManager, and version 2.0 of ProduceResponse and
+// FetchResponse.
 
 import { expect } from 'chai'
 
@@ -490,7 +491,7 @@ describe('Kafka error codes under load', () => {
 
 describe('Kafka error codes by version', () => {
   const rows: readonly (readonly [Api, ErrorName, readonly (readonly [number, ErrorName])[]])[] = [
-    // Each expected code is paired with the first version that receives it.
+    // Each row has an API, an internal error, and pairs of [first API version, error code sent from that version on].
     [
       produce,
       'KAFKA_STORAGE_ERROR',

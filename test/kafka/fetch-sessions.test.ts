@@ -107,7 +107,8 @@ describe('Kafka fetch sessions', () => {
           answered = true
           return got
         })
-        // This is long enough for thousands of responses if fetches returned without waiting.
+        // Let some time pass with 50 round trips. A fetch that did not wait would have returned long before they
+        // finish.
         for (let count = 0; count < 50; count++) await writer.send(metadata, 12, { topics: [] })
         expect(answered).to.equal(false)
         await write(stays)

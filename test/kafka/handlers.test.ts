@@ -149,7 +149,7 @@ describe('Kafka listener', () => {
       )
       const { records, highWatermark, errorCode } = response.responses[0]!.partitions[0]!
       expect([errorCode, highWatermark]).to.deep.equal([0, 2 * batches.length])
-      // Compare everything except the fields that the leader sets, including the magic byte, CRC and checksummed data.
+      // Compare each batch from the magic byte onward. The first 16 bytes include fields that the leader overwrites.
       const lengths = batches.map(({ length }) => length)
       let at = 0
       for (const [index, length] of lengths.entries()) {

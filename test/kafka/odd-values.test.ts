@@ -12,7 +12,10 @@ import { createTopics } from '../../src/kafka/messages/topic-messages.ts'
 import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 
-/** A placeholder that `far` replaces with an int64 outside ±(2^53−1). */
+/**
+ * A placeholder value. The function `far` overwrites it in the encoded request with an int64 that is not a safe
+ * integer.
+ */
 const PLACEHOLDER = 0x1122334455667
 const FAR = [2n ** 63n - 1n, 2n ** 53n]
 

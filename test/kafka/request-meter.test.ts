@@ -15,13 +15,13 @@ import { FakeTime } from '../support/fake-time.ts'
 
 describe('the request time of a Kafka client', () => {
   /**
-   * Returns the throttle time under a quota of 500 ms per second. The handler yields once, and then spends `totalMs` on
-   * all items together.
+   * Returns the throttle time of one request under a quota of 500 ms per second. The handler yields once, then spends a
+   * total of `totalMs` processing the request's items.
    */
   async function throttleTimeAfter(items: number, totalMs: number): Promise<number> {
     const time = new FakeTime()
     const limits = new Map([[quotaKey({ user: null }), new Map([['request_percentage', '50']])]])
-    // Unlike FakeTime, Node.js runs promise callbacks after each immediate.
+    // Use the real setImmediate, because FakeTime does not run promise callbacks between immediates as Node.js does.
     const timers = {
       after: time.after.bind(time),
       cancel: noop,

@@ -114,7 +114,7 @@ describe('Kafka schema', () => {
     const topicIds = ['00'.repeat(16), 'ab'.repeat(16), 'ab'.repeat(16), `${'ab'.repeat(15)}ac`, '00'.repeat(16)]
     const shape = { texts: list(string), topicIds: list(uuid) }
     expect(read(shape, write(shape, { texts, topicIds }))).to.deep.equal({ texts, topicIds })
-    // First the character é in UTF-8, then its code point as a single byte, which is invalid UTF-8.
+    // The first string is é in UTF-8. The second is é as the single byte 0xe9, which is invalid UTF-8.
     const malformed = Uint8Array.from([3, 3, 0xc3, 0xa9, 2, 0xe9, 0])
     expect(read({ texts: list(string) }, malformed)).to.deep.equal({ texts: ['é', '?'] })
   })

@@ -1,5 +1,5 @@
-// Tests compaction on random logs, including crashes between any two file operations. A compacted log must contain the
-// latest record of each key, with unchanged bytes, offsets, leader epochs and producer state.
+// Tests compaction on random logs, including crashes between any two file operations. Compaction must keep the latest
+// record of each key, and must preserve record bytes, offsets, leader epochs and producer state.
 
 import { expect } from 'chai'
 

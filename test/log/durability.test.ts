@@ -1,5 +1,5 @@
-// Tests which records a log reports as durable, and verifies that they survive a power loss or crash before every
-// single disk operation of a scenario.
+// Tests which records a log reports as durable. A power loss or crash is injected before each disk operation of a
+// scenario, and the durable records must survive.
 
 import { expect } from 'chai'
 
@@ -226,7 +226,7 @@ const STEPS: readonly ((life: Scenario) => Promise<void> | void)[] = [
   },
   ({ log }) => log.flushNow(),
   ({ manager }) => manager.checkpoint(),
-  // As a follower, truncate below the flushed and checkpointed offset, then append and roll without flushing.
+  // Act as a follower. Truncate to below the flushed and checkpointed offset, then append and roll without flushing.
   ({ log }) => log.truncateTo(5),
   (life) => {
     life.follow(5, 3)
@@ -286,7 +286,7 @@ interface CrashState {
   readonly savedLogStart: number
 }
 
-/** Runs the scenario, calling `before` ahead of each step. */
+/** Runs the scenario, and calls the `before` callback at the start of each step. */
 async function runScenario(
   flushMode: LogConfig['flushMode'],
   crashPoint: CrashPoint,

@@ -150,7 +150,7 @@ describe('log manager, clean shutdown', () => {
     append(await manager.open(orders()), 3)
     await manager.close(undefined)
     expect(await fixture.disk.exists(MARK)).to.equal(false)
-    // The broker stopped before it learned its partitions, so they have not been recovered since the crash.
+    // Stop the broker before it opens any partition. The logs are still unrecovered, so this shutdown is not clean.
     const early = await fixture.open()
     await early.close(42)
     expect(await fixture.disk.exists(MARK)).to.equal(false)
@@ -158,7 +158,7 @@ describe('log manager, clean shutdown', () => {
     await whole.open(orders())
     await whole.close(43)
     const clean = await fixture.open()
-    // Logs that were not opened since the last clean shutdown are still clean at the next one.
+    // A log that stays closed between two shutdowns keeps its clean state.
     await clean.close(44)
     expect((await fixture.open()).previousBrokerEpoch).to.equal(44)
   })
@@ -332,7 +332,7 @@ describe('log manager, partitions', () => {
       expect([anew.logStartOffset, anew.logEndOffset, anew.highWatermark, anew.lastLeaderEpoch], what).to.deep.equal([
         0, 0, 0, -1
       ])
-      // No stale checkpoint may cause the next startup to trust unsynced records or to drop records.
+      // A checkpoint left by the old log must not make the next startup trust unsynced records or drop records.
       append(anew, 4)
       const crashed = kill(fixture)
       const found = await (await crashed.open()).open(orders({}, OTHER_ID))

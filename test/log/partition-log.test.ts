@@ -271,7 +271,8 @@ describe('partition log, idempotence', () => {
   const SENT = [0, 1, 2, 3, 4, 5, 6].map((first) => sequence(2 * first, 2))
 
   /**
-   * Resends all batches, and expects five duplicates and rejections for two gaps and for the batch before the window.
+   * Resends all seven batches. The last five must be recognized as duplicates, and the first two rejected as too old. A
+   * new batch with a sequence gap must be rejected too.
    */
   function expectKnown(log: PartitionLog, why: string): void {
     const end = log.logEndOffset

@@ -78,7 +78,7 @@ describe('producer state, check', () => {
     expect(verdict(state, { sequence: 0, records: 2 }, 1_000)).to.equal('append')
     state.update(sent({ sequence: 0, records: 2 }), 0)
     expect(verdict(state, { sequence: 2 }, 1_000)).to.equal('append')
-    // Known producers are checked against their batches instead.
+    // `expectRetry` has no effect on a known producer, whose sequence is checked against its stored batches.
     state.expectRetry(sent({ sequence: 9 }), 0, 1_000)
     expect(verdict(state, { sequence: 2 }, 1_000)).to.equal('append')
   })
@@ -111,7 +111,7 @@ describe('producer state, check', () => {
       'duplicate 110-111'
     ])
     expect(state.check(sent(SIX[2]!), 0, 0)).to.have.nested.property('value.timestamp', 1003)
-    // A batch with the same first but a different last sequence number is not a duplicate.
+    // A batch is not a duplicate if its first sequence number matches but its last sequence number differs.
     expect(verdict(state, { sequence: 2, records: 3 })).to.equal('OUT_OF_ORDER_SEQUENCE_NUMBER')
     expect(verdict(state, { sequence: 12 })).to.equal('append')
   })

@@ -84,7 +84,10 @@ class RandomScenario {
   #log!: PartitionLog
   /** All batches that the log should contain, including those deleted by retention. */
   #model: readonly Uint8Array[] = []
-  /** The histories as they were before each truncation. A power loss may undo a truncation that is not yet durable. */
+  /**
+   * The expected batches just before each truncation. They are kept because a power loss may undo a truncation that is
+   * not yet durable.
+   */
   readonly #cut: (readonly Uint8Array[])[] = []
   #epoch = 1
   /** The next sequence number of each producer. */
@@ -327,7 +330,7 @@ class RandomScenario {
     }
     if (this.#begun !== undefined) epochs.assign(this.#begun, this.#log.logEndOffset)
     epochs.truncateFromStart(this.#log.logStartOffset)
-    // An emptied log may still remember its last epoch.
+    // Skip the epoch check for an empty log, which may still have an entry for its last leader epoch.
     if (this.#log.logStartOffset < this.#log.logEndOffset) {
       expect(endsOf((epoch) => this.#log.endOffsetFor(epoch), this.#epoch + 1).join(), this.#why).to.equal(
         endsOf((epoch) => epochs.endOffsetFor(epoch, this.#log.logEndOffset), this.#epoch + 1).join()

@@ -128,8 +128,8 @@ describe('log recovery, torn tails', () => {
           corrupted[at] = kind === 'zeros' ? 0 : (corrupted[at]! + 1 + Math.floor(random() * 255)) & 0xff
         }
         const fixture = await withFiles(new Map([...files, [`${LAST}.log`, corrupted]]))
-        // The checksum does not cover the base offset and leader epoch, but an offset below the log end is still
-        // detected.
+        // The checksum does not cover the base offset or the leader epoch. Recovery still detects a base offset that is
+        // lower than the log end offset.
         const unchanged = corrupted.findIndex((byte, at) => byte !== log[at])
         await expectRecovered(
           fixture,

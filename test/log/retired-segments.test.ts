@@ -1,4 +1,4 @@
-// Tests retention on a partition log: which segments it removes, when their files are deleted, and in-flight reads.
+// Tests which segments retention removes, when their files are deleted, and how deletion affects in-flight reads.
 
 import { expect } from 'chai'
 

@@ -125,7 +125,7 @@ describe('segment, append', () => {
     const size = THREE[0]!.length
     const five = chain({ records: 3 }, { records: 3 }, { records: 3 }, { records: 3 }, { records: 3 })
     await (await segmentOf(disk, five, { indexIntervalBytes: size })).segment.syncIndexes()
-    // Two batches exceed one interval, so the third and fifth batches get an entry with their last offsets.
+    // The interval is exceeded after every two batches, so the index has the last offsets of batches 3 and 5.
     expect(Buffer.from(disk.copyOf(INDEX)).toString('hex')).to.equal(
       [8, size * 2, 14, size * 4].map((value) => value.toString(16).padStart(8, '0')).join('')
     )
@@ -323,8 +323,8 @@ describe('segment, recover', () => {
       const start = starts.findLast((each) => each <= at)!
       const field = at - start
       const { reason } = await segment.recover()
-      // The checksum does not cover the base offset and leader epoch. Corruption there is detected only through the
-      // next batch, so not in the last batch, and not if the epoch becomes negative.
+      // The checksum does not cover the base offset or the leader epoch, so recovery checks them against the next
+      // batch. Corruption in these fields goes undetected in the last batch, or if it makes the epoch negative.
       const isEpoch = field > 12 && field < 16
       const isHidden = field === 12 || (start === starts[2] && (isEpoch || (field >= 5 && field < 8)))
       if (isHidden) expect(reason, `byte ${at}`).to.equal(undefined)
@@ -340,7 +340,7 @@ describe('segment, recover', () => {
   it('truncates a batch with a lower leader epoch than the previous batch as a torn write', async () => {
     const disk = await diskWithDir()
     const whole = concat(...THREE, batch(106))
-    // The lowest byte of the third batch's epoch.
+    // Overwrite the lowest byte of the third batch's leader epoch.
     whole[THREE[0]!.length + THREE[1]!.length + 15] = 5
     disk.put(LOG, whole)
     const segment = await Segment.open(segmentOptions(disk))

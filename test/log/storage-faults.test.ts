@@ -288,8 +288,8 @@ describe('partition log, storage faults', () => {
     expect([next.logStartOffset, next.logEndOffset]).to.deep.equal([1, 5])
   })
 
-  // Found by simulator seed 1220. A follower deletes records without comparing them with the leader, which no longer
-  // has them.
+  // Regression test for simulator seed 1220. When the leader has already deleted records, a follower deletes its own
+  // copies without checking that they match the leader's.
   it('does not treat records as committed when they reappear because their deletion was not saved', async () => {
     const fixture = createDataDirFixture()
     const manager = await fixture.open()

@@ -18,8 +18,8 @@ function record(key: string, options: BatchOptions = {}): Uint8Array {
 const inTransaction = (producerId: number) => ({ producerId, producerEpoch: 0, baseSequence: 0, transactional: true })
 
 /**
- * Creates a sealed segment in which an aborted record follows a committed record with the same key, followed by an open
- * transaction.
+ * Creates a log whose sealed segment has a committed record and then an aborted record with the same key. An open
+ * transaction follows these records.
  */
 async function filled() {
   const fixture = await createLogFixture({}, quickDisk())

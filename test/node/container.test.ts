@@ -12,7 +12,7 @@ import { scratch } from '../support/scratch.ts'
 import { PROCESS_TIMEOUT_MS } from '../support/timeouts.ts'
 
 const CLI = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url))
-/** Creates two networks. The controllers are on the second one. */
+/** Shell commands that create two networks. The controllers use the second network. */
 const NETWORKS = `ip link set lo up && ip link add net2 type veth peer name net1 &&
   ip link set net1 up && ip link set net2 up && ip addr add 10.1.0.5/24 dev net1 &&
   ip addr add 10.2.0.5/24 dev net2 && ip addr add fd00::5/64 dev net2 nodad`
@@ -122,7 +122,7 @@ describe('nodes in a network namespace, configured by the environment', function
         WEIR_KAFKA_LISTEN: `${wildcard}:9092`,
         WEIR_HTTP: `${wildcard}:7301`
       })
-      // The broker advertises the address that the Kafka client connected to, even on the network without controllers.
+      // The broker advertises the address that the Kafka client connected to, even if no controller is on that network.
       const kafkaHost = wildcard === '[::]' ? '::ffff:10.1.0.5' : '10.1.0.5'
       expect(advertised('10.1.0.5')).to.deep.equal([`${host}:7201`, `${host}:7301`, kafkaHost])
       expect(log).to.contain(`"advertised":"${host}:7201"`).and.contain(`"advertised":"${host}:7301"`)

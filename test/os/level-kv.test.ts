@@ -29,7 +29,8 @@ describe('levelStore', () => {
     for (let key = 0; key < 10; key++) {
       await store.write([{ kind: 'put', key: Uint8Array.of(key), value: new Uint8Array(2 ** 20) }], 'sync')
     }
-    // LevelDB writes tables in the background, and depends on a table only after it has removed the corresponding log.
+    // Wait for LevelDB to finish writing tables in the background. A table file becomes essential only after LevelDB
+    // has removed the log file with the same data.
     const logs = () => readdirSync(path).filter((name) => name.endsWith('.log'))
     await until(() => Promise.resolve(logs().length === 1 ? undefined : `the logs ${logs().join(', ')}`))
     const log = logs()[0]!

@@ -62,7 +62,8 @@ describe('LineWriter', () => {
     const line = `${'x'.repeat(1023)}\n`
     for (let count = 0; count < 1024 + 5; count++) destination.writer.write(line)
     expect(destination.lost).to.equal(5)
-    // Partial progress must not end the gap, or new lines would appear before the report of the dropped ones.
+    // After a partial flush, the writer must keep dropping lines. Otherwise new lines would appear before the message
+    // that reports the dropped lines.
     destination.room = MIB / 2
     expect(destination.writer.flush()).to.equal(false)
     destination.writer.write('late\n')

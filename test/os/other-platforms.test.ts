@@ -17,7 +17,7 @@ interface FakePlatform {
   readonly name: string
   /** JavaScript statements that patch `fs`. */
   readonly patch: string
-  /** The available commands, as shell scripts. No others exist. */
+  /** The only commands available on the fake platform. Maps each command name to a shell script. */
   readonly commands?: Readonly<Record<string, string>>
 }
 
@@ -65,7 +65,7 @@ describe('faked platforms', () => {
           dir
         )
       }
-      // Earlier releases did not record the lock time.
+      // Test both lock file formats: without a timestamp, as earlier releases wrote it, and with a timestamp.
       for (const content of [`${process.pid} \n`, `${process.pid} @${Date.UTC(2020, 0)}\n`]) {
         expect(lock(`echo '${later}'`, content)).to.equal('locked')
         expect(lock(`echo '${earlier}'`, content)).to.equal('EBUSY')

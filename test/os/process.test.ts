@@ -16,7 +16,10 @@ interface ChildResult {
   readonly err: string
 }
 
-/** Runs `body` in a child process with the module under test as `os`. Sends a signal for each output line `signal`. */
+/**
+ * Runs `body` in a child process, where the module under test is imported as `os`. When the child prints `signal NAME`,
+ * it is sent that signal.
+ */
 async function run(body: string): Promise<ChildResult> {
   const script = `const os = await import(${JSON.stringify(PROCESS_MODULE)})
     const { writeError } = await import(${JSON.stringify(ERRORS_MODULE)})

@@ -49,7 +49,7 @@ function nicenesses(): readonly number[] {
     .sort((a, b) => a - b)
 }
 
-// The worker thread also loads this file, but has no test runner.
+// The worker thread also loads this file, and Mocha's `describe` is not defined there.
 if (typeof describe === 'function') {
   describe('thread', function () {
     it('returns values, and preserves DiskError', async () => {

@@ -58,7 +58,7 @@ describe('a TLS server', () => {
       socket.end('x')
     }
 
-    /** Connects, and returns whether the session was resumed along with the session to use next time. */
+    /** Connects to the server. Returns whether the TLS session was resumed, and the session for the next connection. */
     const visit = (more: object) =>
       new Promise<{ readonly reused: boolean; readonly session: Buffer }>((resolve) => {
         let session: Buffer

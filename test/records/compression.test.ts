@@ -173,7 +173,7 @@ describe('compression: own output', () => {
 })
 
 describe("compression: data that Kafka's Java clients cannot read", () => {
-  /** A frame with a match of 25 bytes, followed by zeros as literals. */
+  /** Returns an LZ4 frame with a 25-byte match, followed by `literals` zero bytes encoded as literals. */
   const lz4Ending = (literals: number) =>
     hex(
       `04224d18 6040 82 ${(6 + literals).toString(16).padStart(2, '0')}000000` +

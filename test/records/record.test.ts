@@ -101,7 +101,7 @@ describe('record', () => {
   })
 
   it('preserves the offsets of records in a compacted batch', () => {
-    // Only the second record of the golden batch.
+    // Build a batch that contains only the second record of the `GOLDEN` batch.
     const kept = new Uint8Array(Buffer.concat([GOLDEN.subarray(0, 61), GOLDEN.subarray(70, 77)]))
     writeInt32(kept, kept.length - 12, 8)
     const bytes = resealed(kept, (copy) => {

@@ -20,8 +20,10 @@ export const LIMITS: BatchLimits = {
 }
 
 /**
- * A batch written by kafka-python and verified with kafkajs. Its three records (key = value) are k = v, null = '', and
- * '' = null with the headers h = x and n = null. Their timestamps are NOW, NOW + 1 and NOW + 2.
+ * A batch written by kafka-python and verified with kafkajs. It has three records:
+ * - key 'k', value 'v', timestamp NOW
+ * - null key, empty value, timestamp NOW + 1
+ * - empty key, null value, timestamp NOW + 2, headers h = 'x' and n = null
  */
 export const GOLDEN = hex(
   '0000000000000000 0000004f ffffffff 02 cf9a3bfa 0000 00000002 0000018bcfe56800' +

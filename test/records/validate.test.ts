@@ -37,7 +37,7 @@ describe('validate: batch framing', () => {
     for (const options of [
       { producerId: 5, producerEpoch: 0, baseSequence: 0 },
       { producerId: FOREVER, producerEpoch: 32_767, baseSequence: 2_147_483_647, transactional: true },
-      // Some clients set these two fields even without a producer id.
+      // Some clients set the producer epoch and base sequence even without a producer id.
       { producerId: -1, producerEpoch: 0, baseSequence: 0 },
       { leaderEpoch: 0 }
     ])

@@ -78,7 +78,7 @@ async function brokerWith(...logs: readonly (readonly Uint8Array[])[]) {
         )
       )
     ).partitions
-  /** Subscribes to all partitions. Each element of `messages` is one message. */
+  /** Opens a fetch stream for all partitions. `messages` collects the results of each message that the broker sends. */
   const openStream = (creditBytes: number) => {
     const messages: (readonly FetchResult[])[] = []
     let handlers!: StreamHandlers<FetchStreamRequest>

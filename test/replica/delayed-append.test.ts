@@ -1,5 +1,5 @@
-// Tests that a batch is checked again at append time after it has waited for its transaction coordinator or for
-// recompression. The same applies to the marker that aborts a hanging transaction.
+// Tests that a batch is validated again just before it is appended, if it had to wait for transaction verification or
+// for recompression. The marker that aborts a hanging transaction is validated again too.
 
 import { expect } from 'chai'
 
@@ -20,7 +20,7 @@ const PARTITION = { topic: 't', partition: 0 }
 describe('a delayed append', () => {
   let time: FakeTime
   let broker: ReplicaFixture
-  /** Calling one of these makes the coordinator accept one verification request from the leader. */
+  /** One callback for each pending verification request. Calling it makes the coordinator accept the request. */
   let verifications: ((error: undefined) => void)[]
 
   beforeEach(async () => {

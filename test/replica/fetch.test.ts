@@ -132,7 +132,7 @@ describe('fetch size limits', () => {
         expect([afterMs, ...outcomes.map(outline)]).to.deep.equal([0, expected])
       }
       await reading.broker.stop()
-      // The cache is now empty.
+      // Restart the broker, so that the next fetch finds an empty cache.
       await reading.start()
       const { afterMs, outcomes } = await reading.fetch([{ offset: 3 }], { minBytes: MIB })
       expect([afterMs, ...outcomes.map(outline)]).to.deep.equal([0, '3-22'])

@@ -82,7 +82,7 @@ class FollowerStreamFixture {
     this.stream.subscribe(this.partition, request)
   }
 
-  /** Returns the pushes since the previous call. */
+  /** Returns a summary of each message that the leader has sent since the previous call. */
   async pushed(): Promise<string[]> {
     await this.time.advance(20)
     return this.sent.splice(0)
@@ -161,7 +161,7 @@ describe('stream to a follower', () => {
     followed.follow(0)
     followed.append(5)
     expect(await followed.pushed()).to.deep.equal(['0-1'])
-    // An acknowledgement beyond the offset that was sent is ignored.
+    // The leader ignores an acknowledgment for an offset that it has not sent yet.
     followed.stream.acknowledge(1, { ackOffset: 4, logStartOffset: 0 })
     expect(await followed.pushed()).to.deep.equal([])
     followed.stream.acknowledge(1, { ackOffset: 2, logStartOffset: 0 })

@@ -18,14 +18,14 @@ import { brokers, start, topic, type ReplicaFixture } from './replica-fixture.ts
 const TOPIC_ID = '1'.repeat(32)
 
 /**
- * A fixture in which broker 1 leads two partitions whose ISR broker 2 may join. The test sets the controller's
- * responses.
+ * A fixture in which broker 1 leads two partitions, and broker 2 is a follower outside their ISRs. The test sets the
+ * controller's responses.
  */
 class IsrFixture {
   readonly time = new FakeTime()
   readonly network = new FakeNetwork(this.time)
   readonly requests: AlterPartitionsRequest[] = []
-  /** The error for the following responses, or 'silence' to send no response. */
+  /** The error that the fake controller returns from now on, or 'silence' to make it stop responding. */
   response: ErrorName | 'silence' | undefined
   broker!: ReplicaFixture
   updates!: IsrUpdates
@@ -79,7 +79,7 @@ class IsrFixture {
     return this.broker.replicas.partition(TOPIC_ID, index)!
   }
 
-  /** Makes the follower catch up, so that the leader proposes to add it. */
+  /** Makes the follower catch up, so that the leader proposes adding the follower to the ISR. */
   join(index: number): void {
     const { length } = this.broker.proposals
     const partition = this.partition(index)

@@ -28,7 +28,10 @@ const SMALL: RequestShape = { partitions: 1, records: 1, bytes: 1 }
 
 const copies = <T>(length: number, item: T) => Array.from({ length }, () => item)
 
-/** One record with 21,000 headers, which takes several ticks to convert and 63 KB in the log. */
+/**
+ * A request with one record that has 21,000 headers. Converting the record takes several ticks, and its size in the log
+ * is 63 KB.
+ */
 const MANY_HEADERS = {
   acks: 1,
   timeoutMs: 0,

@@ -43,7 +43,10 @@ class ProduceFixture {
     })
   }
 
-  /** Sends a request. Once it completes, the result shows the base offset or the error of each partition as text. */
+  /**
+   * Sends a produce request. When the request completes, `text` in the returned object is set to the base offset or
+   * error of each partition.
+   */
   produce(acks: number, ...partitions: readonly Partial<ProducePartition>[]): { text?: string; afterMs?: number } {
     const response: { text?: string; afterMs?: number } = {}
     const fromMs = this.time.monotonicMs()

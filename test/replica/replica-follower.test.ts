@@ -255,7 +255,8 @@ describe('replica follower', () => {
       const pair = await new ReplicaPair().start()
       pair.replica(1).leader!.append(batch(0, { producerId: 7, producerEpoch: 0, baseSequence: 0 }))
       await pair.agree(1)
-      // For a follower outside the ISR, the only evidence that the logs match is that it has deleted these records too.
+      // A follower outside the ISR can assume that its log matched the leader's only if it has deleted the same
+      // records.
       if (isr.length === 1) pair.replica(1).leader!.deleteRecordsBefore(1, noop)
       await pair.time.advance(500)
       pair.network.cut('b1', 'b2')

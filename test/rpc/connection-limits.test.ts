@@ -203,7 +203,7 @@ describe('connection limits', () => {
     }
 
     it('closes a connection that does not complete its TLS handshake', async () => {
-      // Without the limit, Node.js would close it after two minutes.
+      // Node's default handshake timeout is two minutes, so closing within one minute proves that Weir's limit applies.
       await withTimeout(
         systemTimers(),
         closed(await start(tls)),

@@ -163,8 +163,8 @@ describe('direct connections', () => {
         await once(socket, 'connect')
         return socket
       }
-      // One connection has sent nothing yet, the other is in the middle of its first frame. The server accepts them in
-      // order, so the keepalive that it sends on the second one proves that it has accepted both.
+      // Open one connection that sends nothing and another that sends part of its first frame. The server accepts
+      // connections in order, so a keepalive on the second connection proves that both have been accepted.
       const silent = await dial()
       const begun = await dial()
       begun.write(open.subarray(0, 7))
@@ -263,7 +263,7 @@ describe('direct connections', () => {
       const begins: string[] = []
       const proxy = createServer((near) => {
         near.on('error', () => {
-          // The client may close the connection.
+          // Ignore errors, because the client may close the connection at any time.
         })
         near.once('data', (first: Buffer) => {
           begins.push(first.subarray(0, 3).toString())

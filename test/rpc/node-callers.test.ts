@@ -46,7 +46,7 @@ describe('inter-node services', () => {
             received.push(message)
           },
           close: () => {
-            // Not used in this test.
+            // This test ignores the close event.
           }
         })
       })

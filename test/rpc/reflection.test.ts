@@ -21,7 +21,7 @@ describe('the reflection service', () => {
     const stream = new Duplex({
       objectMode: true,
       read: () => {
-        // The test pushes the data itself.
+        // There is nothing to read here, because the test calls `push` directly.
       },
       write: (_bytes, _encoding, sent) => {
         unsent.push(sent)

@@ -129,8 +129,8 @@ describe('offset checkpoints', () => {
       { topic: 'x', partition: 1, offset: 45 }
     ])
     for (let cut = 0; cut < text.length; cut++) {
-      // The file is still valid without its final newline. A missing last digit cannot be detected from the entry
-      // count, which is why the file is always replaced and never modified in place.
+      // Skip the last two positions. The file is valid without its final newline, and the parser cannot detect a
+      // missing last digit. For that reason, the file is always replaced and never modified in place.
       if (cut < text.length - 2) expect(decodeOffsets(text.slice(0, cut)).ok, `cut at ${cut}`).to.equal(false)
     }
   })

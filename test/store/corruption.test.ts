@@ -34,7 +34,8 @@ async function expectRejected(fixture: StoreFixture, why: RegExp): Promise<void>
   expect(error.hint)
     .to.match(/cannot start with this state/)
     .and.to.match(/votes again once it has caught up/)
-  // A second attempt must fail in the same way, which shows that the first left nothing locked and repaired nothing.
+  // A second attempt must fail in the same way. This proves that the first attempt released its locks and did not
+  // repair the files.
   expect((await rejectionOf(fixture.open())).message).to.equal(error.message)
 }
 

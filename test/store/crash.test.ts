@@ -44,12 +44,12 @@ interface Crash {
   readonly when: 'before' | 'after'
 }
 
-/** Counts disk operations. Starting with the chosen operation, all of them fail. */
+/** Counts disk operations and simulates a crash at the chosen one. Every operation after the crash fails. */
 class DiskOperations {
   readonly #crash: Crash
   count = 0
   dead = false
-  /** The resources that a kill or a power loss must release or roll back. */
+  /** The file locks that must be released when the simulated process dies. */
   readonly locks: DiskLock[] = []
 
   constructor(crash: Crash) {
@@ -178,7 +178,7 @@ async function live(crash: Crash, steps = STEPS.length): Promise<StoreRun> {
 const NEVER: Crash = { at: -1, when: 'before' }
 
 describe('RaftStore and crashes', () => {
-  /** The contents that a start must find after each number of steps. */
+  /** The expected contents of the reopened store, indexed by the number of completed steps. */
   const after: StoreContents[] = []
   let effects = 0
   before(async () => {
@@ -201,7 +201,8 @@ describe('RaftStore and crashes', () => {
           const expected = after.slice(Math.max(acknowledged, 0), acknowledged + 2)
           const found = await reopened(fixture)
           expect(expected, why).to.deep.include(found)
-          // Whatever a start has loaded must remain durable, even if the previous process died without a sync.
+          // Data that the store has loaded at startup must be durable, even if the previous process died without a
+          // sync.
           if (death !== 'kill') fixture.losePower()
           const store = await fixture.open()
           expect(contentOf(store), why).to.deep.equal(found)

@@ -155,7 +155,8 @@ for (const [backend, make] of STORE_FIXTURES) {
         await fixture.removeFile(name)
         expect(await store.lostFile()).to.equal(`${fixture.dir}/${name}`)
         fixture.writeFile(name, bytes)
-        // Replacing an open file with a copy is detected. The other files are accessed by name, so a copy is harmless.
+        // The store detects when a file that it holds open is replaced by a copy. It accesses the snapshot and
+        // meta.properties by name, so replacing those is harmless.
         if (/snapshot|meta/.test(name)) expect(await store.lostFile()).to.equal(undefined)
         else expect(await store.lostFile()).to.equal(`${fixture.dir}/${name}`)
       }

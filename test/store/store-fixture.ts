@@ -26,7 +26,7 @@ export interface StoreFixture {
   tamper(task: (kv: KeyValueStore) => Promise<void>): Promise<void>
   /** Copies the LevelDB, and returns a function that restores the copy. */
   copyOfLevel(): Promise<() => Promise<void>>
-  /** `name` is relative to the directory. */
+  /** Reads a file. `name` is a path relative to the store's directory. */
   readFile(name: string): Uint8Array
   writeFile(name: string, bytes: Uint8Array): void
   removeFile(name: string): Promise<void>

@@ -1,4 +1,4 @@
-// Tests the voter state of a store. A new store is non-voting, and both its voter set and its promotion are persisted.
+// Tests that a new Raft store cannot vote, and that its voter set and its promotion to voter are persisted.
 
 import { expect } from 'chai'
 

@@ -26,7 +26,7 @@ await weir.consumer({ topics: ['a'], from: 'start' }).poll(5_000)
 describe('startCluster', () => {
   let forgetful: ChildProcessByStdio<null, null, Readable>
 
-  // Start it early, so that the other tests run during the 10 s before it prints its warning.
+  // Start the child process first, so that the other tests can run during the 10 s until it prints its warning.
   before(() => {
     forgetful = spawn(process.execPath, ['--input-type=module', '--eval', FORGETFUL], {
       stdio: ['ignore', 'ignore', 'pipe'],

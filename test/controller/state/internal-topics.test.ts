@@ -15,7 +15,7 @@ describe('internal topics', () => {
   const partitions = (cluster: StateCluster) => topicByName(cluster.image, OFFSETS)!.partitions
   const policy = (cluster: StateCluster) =>
     cluster.image.configs.topics.get(cluster.topicId(OFFSETS))?.get('cleanup.policy')
-  /** Sets up the state after an upgrade, in which an ordinary topic has the internal name. */
+  /** Returns a cluster in which an ordinary topic has the name of the offsets topic, as can happen after an upgrade. */
   const ofClient = () => {
     const cluster = new StateCluster().brokers(1, 2, 3)
     create(cluster, { partitions: 1 })
@@ -105,7 +105,8 @@ describe('internal topics', () => {
     expect(cluster.image.topics.has(before)).to.equal(false)
     expect(policy(cluster)).to.equal('compact')
     expect(partitions(cluster)).to.have.length(6)
-    // Clients ignore metadata whose epoch is lower than the epoch that they cached for the name.
+    // The leader epoch must increase, because clients ignore metadata with a lower epoch than the one they have cached
+    // for that topic name.
     expect(cluster.partition(OFFSETS).leaderEpoch).to.be.above(leaderEpoch)
   })
 

@@ -1,4 +1,5 @@
-// Tests that fenced brokers stay in an ISR that has no responsive member, and leave it if their logs may have changed.
+// Tests that an ISR keeps its fenced brokers while none of its members is responsive. A broker is still removed if its
+// log may have changed.
 
 import { expect } from 'chai'
 

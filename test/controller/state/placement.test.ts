@@ -14,7 +14,7 @@ function racked(racks: readonly string[]): StateCluster {
   return cluster
 }
 
-/** Counts how often each of the `brokers` broker ids occurs in `values`. */
+/** Returns how often each broker id from 0 to `brokers - 1` occurs in `values`. */
 function tally(values: readonly number[], brokers: number): number[] {
   return Array.from({ length: brokers }, (_, id) => values.filter((value) => value === id).length)
 }

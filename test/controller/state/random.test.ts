@@ -134,7 +134,7 @@ function checkState(image: MetadataImage): void {
         isThere && adding.length + removing.length > 0,
         `${what}: a reassignment that could complete is still pending`
       ).to.equal(false)
-      // Invariant M8: a fenced broker does not lead any partition.
+      // A fenced broker must not lead any partition (M8 in test/sim/INVARIANTS.md).
       expect(leader === -1 || unfencedIn(image)(leader), `${what}: the leader is fenced`).to.equal(true)
       expect(isr.length === 1 || isr.every((id) => image.brokers.has(id)), `${what}: unregistered`).to.equal(true)
     }
@@ -204,7 +204,8 @@ describe('random commands', () => {
           }
         }
         logged = cluster.log.length
-        // Invariant M4: at every offset, the replayed log, the snapshot and the image are equal.
+        // At every offset, replaying the log and loading a snapshot must both reproduce the current image (M4 in
+        // test/sim/INVARIANTS.md).
         expect(replay).to.deep.equal(cluster.image)
         const loaded = decodeSnapshot(encodeSnapshot(cluster.image), cluster.image.offset)
         expect(imageHash(loaded)).to.equal(imageHash(cluster.image))
