@@ -24,7 +24,7 @@ export function decodeBatches(bytes: Uint8Array): Struct[] {
       timestampType: batch.timestampType(bytes, at),
       codec: codecById(batch.codecOf(bytes, at))?.name,
       defect: batch.checkBatch(bytes, at, bytes.length),
-      // The value of a marker is the coordinator's epoch, which no client reads.
+      // Ignore the value of a transaction marker. It holds the coordinator's epoch, which no client reads.
       contents: contentsOf(bytes, at).map((record) => (isControl ? { ...record, value: null } : record))
     }
   })

@@ -143,7 +143,7 @@ async function grantClusterPermissions(client: KafkaClient): Promise<void> {
 }
 
 async function loadCoordinators(client: KafkaClient): Promise<void> {
-  // 50 names are enough to reach every partition of both coordinators.
+  // 50 keys are enough to cover every partition of the group and transaction coordinators' internal topics.
   const names = Array.from({ length: 50 }, (_, index) => `any-${index}`)
   await until(async () => {
     for (const keyType of [0, 1]) await client.send(findCoordinator, 4, { keyType, coordinatorKeys: names })

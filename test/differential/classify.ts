@@ -1,11 +1,11 @@
-// Separates the differences of one response into intended and unlisted ones.
+// Splits the differences between Kafka's and Weir's response into intended and unintended differences.
 
 import type { Difference } from './compare.ts'
 import { INTENDED_DIFFERENCES } from './intended-differences.ts'
 
 /**
- * Classifies the differences. An intended difference that changes broker state also allows other differences in the
- * same response item, but not in other items.
+ * Sorts differences into `listed` (intended) and `unlisted` (unintended). If an intended difference changes broker
+ * state, the other differences in the same response item, such as a partition, are ignored.
  */
 export function classify(differences: readonly Difference[]) {
   const entries = differences.map((one) => INTENDED_DIFFERENCES.find(({ allows }) => allows?.(one) === true))
@@ -19,8 +19,8 @@ export function classify(differences: readonly Difference[]) {
 }
 
 /**
- * True if `other` is in the same response item as the first difference. An item is the innermost struct with an error
- * code. A Fetch response is a single item, because its partitions share a size limit and a session.
+ * True if two differences are in the same response item, which is the innermost struct with an error code. A Fetch
+ * response counts as a single item, because its partitions share a size limit and a session.
  */
 function isInItemOf({ api, kafkaParents }: Difference, other: Difference): boolean {
   const item = kafkaParents.find((parent) => 'errorCode' in parent)

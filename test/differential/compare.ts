@@ -6,7 +6,10 @@ import { isStruct, toJson, type Exchange, type StepOutcome, type RequestStep, ty
 export interface Mismatch {
   /** The field path, such as `topics.partitions.errorCode`. Empty if the outcomes differ as a whole. */
   readonly path: string
-  /** Kafka's value, or undefined for a list element that only Weir returned. The reverse applies to `weir`. */
+  /**
+   * The value in Kafka's response. For a list element that only one broker returned, the other broker's value is
+   * undefined.
+   */
   readonly kafka: unknown
   readonly weir: unknown
   /** The structs that enclose the field, innermost first. */
@@ -19,12 +22,12 @@ export interface Difference extends Mismatch {
   readonly version: number
   readonly user: string
   readonly request: Struct
-  /** Kafka's side of the conversation before this step. */
+  /** The earlier steps of the conversation, with Kafka's responses. */
   readonly history: readonly Exchange[]
 }
 
 export interface Divergence {
-  /** Kafka's side of the conversation, up to and including the step that differs. */
+  /** The steps of the conversation with Kafka's responses, up to and including the step where Weir differs. */
   readonly exchanges: readonly Exchange[]
   readonly weir: StepOutcome
   /** The differences in the last step. Never empty. */
@@ -71,7 +74,10 @@ function* mismatches(mismatch: Mismatch): Generator<Mismatch> {
   } else if (toJson(kafka) !== toJson(weir)) yield mismatch
 }
 
-/** Pairs equal elements first, then those with the same identity, then those with the same name. */
+/**
+ * Pairs the elements of Kafka's list with those of Weir's. Equal elements are paired first, then elements with the same
+ * identifying fields, and then elements with the same name.
+ */
 function paired(kafka: readonly Struct[], weir: readonly Struct[], isOrdered: boolean) {
   const keys: readonly ((element: Struct) => unknown)[] =
     isOrdered || identityOf(kafka[0] ?? {}).length === 0

@@ -1,9 +1,9 @@
 // The API that generators use to send requests to Kafka. Every call becomes a step of a script, which is later replayed
 // against Weir.
 //
-// Responses are normalized: lists are sorted, error messages are removed, and generated ids, generations and member
-// epochs are replaced by symbols. Send a symbol back unchanged, because arithmetic on it yields a value that no broker
-// has issued.
+// Responses are normalized: lists are sorted and error messages are removed. Generated ids, generations and member
+// epochs are replaced by placeholder values, called symbols. A generator must not do arithmetic on a symbol, because
+// the result would not map to any value that a broker has issued.
 
 import type { Api } from '../../src/kafka/api.ts'
 import type { Received, Sent, Shape } from '../../src/kafka/schema.ts'
@@ -22,7 +22,7 @@ import type { UNAUTHENTICATED, User } from './users.ts'
 
 export interface Generator {
   readonly name: string
-  /** The generator's share of the seeds, relative to the other generators. */
+  /** The relative probability that a seed selects this generator. */
   readonly weight: number
   readonly run: (conversation: Conversation) => Promise<void>
 }
@@ -53,7 +53,10 @@ export class Conversation {
     this.admin = this.connect('admin')
   }
 
-  /** Returns a name that no other conversation uses. It may be embedded in any string or bytes field except records. */
+  /**
+   * Returns a resource name that no other conversation uses. The name may appear in any string or bytes field of a
+   * request, but not inside record batches.
+   */
   name(suffix: string): string {
     return OWN + suffix
   }
@@ -63,7 +66,8 @@ export class Conversation {
   }
 
   /**
-   * Returns a random API version from `min` to `max`, by default any that Weir advertises. `max` is the most likely.
+   * Returns a random API version from `min` to `max`, with a bias toward `max`. The range defaults to all versions that
+   * Weir advertises.
    */
   version(api: Pick<Api, 'first' | 'last'>, min = api.first, max = api.last): number {
     return this.dice.chance(0.2) ? max : this.dice.int(min, max)
@@ -122,7 +126,10 @@ export class Connection {
     return isStruct(outcome) ? responseOf<Res>(outcome) : undefined
   }
 
-  /** Sends a request that may stay pending. Follow it with a `poll` that shows that the broker has processed it. */
+  /**
+   * Sends a request without waiting for its response. The caller should then use `poll` to confirm that the broker has
+   * processed the request.
+   */
   async start<Req extends Shape, Res extends Shape>(
     api: Api<Req, Res>,
     request: Sent<Req>,
@@ -146,8 +153,8 @@ export class Connection {
   }
 
   /**
-   * Repeats a side-effect-free request until `isSettled` returns true or, by default, until two consecutive responses
-   * are equal. On replay, Weir is polled until it returns the same response. On timeout, the last response is used.
+   * Repeats a read-only request until `isSettled` returns true or, by default, until two consecutive responses are
+   * equal. On replay, Weir is polled until its response matches Kafka's. On timeout, the last response is used.
    */
   async poll<Req extends Shape, Res extends Shape>(
     api: Api<Req, Res>,

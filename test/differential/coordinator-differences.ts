@@ -98,7 +98,7 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'The assignment is computed at the next heartbeat of any member. Group epochs start at 2',
     why: 'gRPC members are notified of changes without sending a heartbeat',
     cost: 'Tools rarely show the `Assigning` state, and classic members of such a group rejoin sooner',
-    // An epoch may equal an epoch of an earlier classic or deleted group on one broker but not on the other.
+    // One broker may reuse an epoch number from an earlier classic or deleted group while the other broker does not.
     allows: (one) =>
       one.path === 'groups.groupState'
         ? one.kafka === 'Assigning' && (one.weir === 'Reconciling' || one.weir === 'Stable')

@@ -39,8 +39,8 @@ export function isStaticRejoin(one: Difference): boolean {
 }
 
 /**
- * True if Weir resent Kafka's last assignment, and the member's latest report of its partitions does not acknowledge
- * that assignment.
+ * True if Weir repeated the assignment that Kafka last sent to the member, and the member has not yet acknowledged that
+ * assignment.
  */
 export function isUnacknowledgedAssignment(one: Difference): boolean {
   const earlier = heartbeats(one)
@@ -79,7 +79,7 @@ export function dropsTopicWhileRevoking(one: Difference): boolean {
   )
 }
 
-/** True if either broker's epoch first appeared before the group was deleted. */
+/** True if Kafka or Weir returned an epoch that had already been used before the group was deleted. */
 export function isEpochOfDeletedGroup({ history, path, kafka, weir }: Difference): boolean {
   const deleted = history.findLastIndex((one) =>
     callsOf([one], 'DeleteGroups').some(({ response }) => errorAt(structsIn(response)) === 'NONE')
@@ -103,8 +103,8 @@ export function classicStates({ history }: Difference): unknown[] {
 }
 
 /**
- * True if a consumer protocol member is joining, or has joined, after a rebalance that was interrupted before
- * SyncGroup.
+ * True if a classic rebalance was interrupted before SyncGroup, and a consumer protocol member is joining or has joined
+ * the group.
  */
 export function isUpgradeAfterInterruption(one: Difference): boolean {
   const states = classicStates(one).filter((state) => state !== 'Dead' && state !== '')
@@ -150,8 +150,8 @@ export function isSuccessorOfLeader({ history, kafka, weir }: Difference): boole
 }
 
 /**
- * True if a JoinGroup request with a member id was sent to an empty consumer protocol group, and no member has joined
- * since.
+ * True if a JoinGroup request with an unknown member id was sent to an empty group of the consumer protocol, and no
+ * member has joined since.
  */
 export function followsStaleJoin({ history }: Difference): boolean {
   const members = new Set<unknown>()
@@ -208,8 +208,8 @@ export function isSuperseded({ history, weirParents: [partition, topic] }: Diffe
 }
 
 /**
- * True if a group received a commit with oversized metadata, and has had no successful commit or member since it was
- * last deleted.
+ * True if a group had an offset commit rejected for oversized metadata, and has never had a member or a successful
+ * commit. Events before the group's last deletion are ignored.
  */
 export function followsOversizedCommit({ history }: Difference): boolean {
   const isUnstored = new Map<unknown, boolean>()
@@ -229,14 +229,17 @@ export function followsOversizedCommit({ history }: Difference): boolean {
   return [...isUnstored.values()].includes(true)
 }
 
-/** True if a static member that replaced another member is committing with an epoch from before it joined. */
+/**
+ * True if a static member that replaced an earlier instance commits offsets with an epoch from before the replacement.
+ */
 export function isEpochOfPredecessor({ history, request }: Difference): boolean {
   const joins = callsOf(history, 'JoinGroup', 'ConsumerGroupHeartbeat')
   const instanceOf = (call: RecordedCall) => call.request['groupInstanceId'] ?? call.request['instanceId']
   const join = joins.find(({ response }) => response['errorCode'] === 0 && response['memberId'] === request['memberId'])
   if (join === undefined || typeof instanceOf(join) !== 'string') return false
   const epoch = Number(request['generationIdOrMemberEpoch'])
-  // Symbols are numbered in order of first appearance, so a smaller symbol is an earlier epoch.
+  // Epochs are replaced by symbols that are numbered in order of first appearance, so a smaller number is an earlier
+  // epoch.
   return (
     joins.find((call) => instanceOf(call) === instanceOf(join)) !== join &&
     epoch > 0 &&
@@ -244,7 +247,7 @@ export function isEpochOfPredecessor({ history, request }: Difference): boolean 
   )
 }
 
-/** True if the request has the epoch of an aborted transaction, and no new transaction has begun. */
+/** True if the request carries the producer epoch of an aborted transaction, and no new transaction has begun. */
 export function hasAbortedEpoch({ history, request }: Difference): boolean {
   const state = callsOf(history, 'DescribeTransactions')
     .flatMap(({ response }) => structsIn(response))
@@ -271,8 +274,8 @@ function earlierBatches({ history, request }: Difference, error: ErrorName): Str
 }
 
 /**
- * Returns the sequence numbers that the partition accepted in the batch's epoch. Transactional batches have one record
- * each.
+ * Returns the base sequence numbers of the earlier batches that the partition accepted with the current batch's
+ * producer epoch. Each transactional batch has one record.
  */
 function acceptedSequences(one: Difference): number[] {
   const { producerEpoch } = batchIn(one.request)
@@ -281,7 +284,10 @@ function acceptedSequences(one: Difference): number[] {
     .map(({ baseSequence }) => Number(baseSequence))
 }
 
-/** True if the partition has rejected a batch from this producer with a higher epoch than that of the current batch. */
+/**
+ * True if the partition rejected an earlier batch from this producer, and that batch had a higher epoch than the
+ * current batch.
+ */
 export function followsRejectedEpoch(one: Difference): boolean {
   const now = batchIn(one.request)
   const sequences = acceptedSequences(one)
@@ -328,7 +334,7 @@ export function followsFencedInit({ history }: Difference): boolean {
   return callsOf(history.slice(-1), 'InitProducerId').some(({ response }) => errorAt([response]) === 'PRODUCER_FENCED')
 }
 
-/** True if Weir's topic list equals Kafka's, restricted to the topics for which the conversation created an ACL. */
+/** True if Weir lists exactly the topics from Kafka's list for which the conversation created an ACL. */
 export function listsGrantedTopics({ history, kafka, weir }: Difference): boolean {
   const granted = new Set(
     callsOf(history, 'CreateAcls')

@@ -36,7 +36,7 @@ function codesIn(value: unknown, field: string): number[] {
 }
 
 export class Coverage {
-  /** Counts by API, then error, then version. */
+  /** The number of responses, keyed by API, then by error, and then by version. */
   readonly counts: Record<string, Record<string, Record<number, number>>> = {}
 
   add(exchanges: readonly Exchange[]): void {

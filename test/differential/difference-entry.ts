@@ -3,7 +3,10 @@
 import type { Difference } from './compare.ts'
 
 export interface IntendedDifference {
-  /** Weir's behavior. This field and the next three are the Markdown cells of a row in the table in docs/kafka.md. */
+  /**
+   * Weir's behavior. `here`, `kafka`, `why` and `cost` are Markdown, and form one table row in
+   * docs/kafka-compatibility.md.
+   */
   readonly here: string
   readonly kafka: string
   readonly why: string

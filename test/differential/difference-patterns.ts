@@ -16,7 +16,7 @@ export function errorAt(parents: readonly Struct[]): ErrorName | undefined {
 }
 
 /**
- * True if the difference is in a response item for which Kafka returned the error `kafka` and Weir returned any of
+ * True if, for the response item that differs, Kafka returned the error `kafka` and Weir returned one of the errors in
  * `weir`.
  */
 export function hasErrors({ kafkaParents, weirParents }: Difference, kafka: ErrorName, ...weir: ErrorName[]): boolean {
@@ -29,14 +29,19 @@ export function structsIn(value: unknown): Struct[] {
   return isStruct(value) ? [value, ...Object.values(value).flatMap(structsIn)] : []
 }
 
-/** Returns every struct in the request entries that have the same name as the response item that differs. */
+/**
+ * Finds the request entries with the same name as the response item that differs, and returns them with all of their
+ * nested structs.
+ */
 export function sentFor({ request, kafkaParents }: Difference): Struct[] {
   const item = kafkaParents.find((parent) => 'errorCode' in parent) ?? {}
   const field = ['name', 'resourceName'].find((one) => one in item)
   return field === undefined ? [] : structsIn(structsIn(request).filter((one) => one[field] === item[field]))
 }
 
-/** True if the request lists an item twice, and the brokers differ only in how often or where the response lists it. */
+/**
+ * True if the request lists an item twice, and the two responses differ only in how often or where they list that item.
+ */
 export function isCausedByDuplicate({ request, kafka, weir, kafkaParents, weirParents }: Difference): boolean {
   const element = kafka ?? weir
   if ((kafka !== undefined && weir !== undefined) || !isStruct(element)) return false

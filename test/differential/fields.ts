@@ -10,12 +10,18 @@ export interface FieldScope {
   readonly group: string
 }
 
-/** A kind of broker-generated value. In a script, each such value is replaced by a symbol of the same type. */
+/**
+ * A kind of broker-generated value, such as a producer id. Scripts store a placeholder of the same type, called a
+ * symbol, instead of the actual value.
+ */
 export interface SymbolKind {
   readonly fields: readonly string[]
   /** Returns false for values with a fixed meaning, such as -1. */
   readonly isGenerated: (value: unknown) => boolean
-  /** Creates a symbol. `number` is 100 × the id of the step that first returned the value, plus a counter. */
+  /**
+   * Creates the symbol with the given number. The number is `100 * stepId + counter`, where `stepId` identifies the
+   * step that first returned the value.
+   */
   readonly symbol: (number: number) => string | number
   /** The scope in which values are unique. Equal values in different scopes are unrelated. Default: global. */
   readonly scope?: keyof FieldScope
@@ -49,7 +55,10 @@ export const SYMBOL_KINDS: readonly SymbolKind[] = [
   }
 ]
 
-/** Response fields that are not compared, with the value that replaces them unless they are null or negative. */
+/**
+ * Response fields that are not compared, mapped to their replacement values. Null, empty and negative values are not
+ * replaced.
+ */
 export const MASKED: Struct = {
   throttleTimeMs: 0,
   host: 'host',
@@ -61,7 +70,10 @@ export const MASKED: Struct = {
   finalizedFeaturesEpoch: 0
 }
 
-/** Fields that are always replaced, by API. The metadata logs of Kafka and Weir are not comparable. */
+/**
+ * Response fields that are always replaced by fixed values, keyed by API. These fields describe the metadata log, which
+ * differs between Kafka and Weir.
+ */
 export const MASKED_IN: Readonly<Record<string, Struct>> = {
   DescribeQuorum: {
     leaderEpoch: 0,
@@ -89,7 +101,10 @@ export const TIMES: ReadonlySet<string> = new Set([
 ])
 export const NOW = 1_777_777_777_777
 
-/** Leader epoch fields. For a re-created topic, they are made relative to the topic's first epoch. */
+/**
+ * The fields that hold a leader epoch. For a re-created topic, their values are compared relative to the topic's first
+ * epoch.
+ */
 export const LEADER_EPOCHS: ReadonlySet<string> = new Set([
   'leaderEpoch',
   'currentLeaderEpoch',

@@ -1,4 +1,4 @@
-// The requests that a player sends in addition to its script, to wait until a change has reached the broker and to
+// Sends the auxiliary requests that are not part of a script. They wait for metadata changes to reach the broker, and
 // delete the resources that the script created.
 
 import { ErrorCode } from '../../src/base/error-code.ts'
@@ -17,7 +17,7 @@ import type { User } from './users.ts'
 const SETTLE_MS = 60_000
 const ANY = 1
 const WITNESS: User = 'bob'
-/** The APIs to which the controller responds before the broker has applied the change. */
+/** The APIs whose response may arrive before the broker has applied the metadata change. */
 const METADATA_CHANGES = new Set([
   'CreateTopics',
   'DeleteTopics',
@@ -34,7 +34,7 @@ const METADATA_CHANGES = new Set([
 export class Housekeeping {
   readonly #clientOf: (user: User) => Promise<KafkaClient>
   readonly #normalizer: Normalizer
-  /** The resource names that this player has sent, by API and field. */
+  /** The resource names that the script's requests have used, keyed by API and field. */
   readonly #names = new Map<string, Set<string>>()
   /** The first topic id seen for each topic name. */
   readonly #firstIds = new Map<string, string>()
@@ -50,7 +50,7 @@ export class Housekeeping {
     this.#collectNames(request, api)
     if (!METADATA_CHANGES.has(api) || request['validateOnly'] === true) return
     if (api === 'CreateTopics') {
-      // The new topics appear in Metadata once the change is applied, so no marker ACL is needed.
+      // Waiting for the new topics to appear in a Metadata response is enough to show that the change was applied.
       const created = (response['topics'] as Struct[]).filter(({ errorCode }) => errorCode === ErrorCode.NONE)
       return this.#awaitLeaders(created.map(({ name }) => name))
     }
@@ -74,13 +74,14 @@ export class Housekeeping {
   }
 
   /**
-   * Creates a marker ACL and waits until it takes effect. Brokers apply metadata in order, and Kafka applies ACLs last,
-   * so all earlier changes are then applied too. The ACL is checked with a request that it authorizes, because Weir
-   * forwards DescribeAcls to the controller.
+   * Waits until the broker has applied all earlier metadata changes, by creating a marker ACL and waiting for it to
+   * take effect. This works because brokers apply metadata in order, and Kafka applies ACLs last. DescribeAcls cannot
+   * detect the marker's arrival, because Weir forwards that request to the controller.
    */
   async #awaitMetadata(): Promise<void> {
     const [admin, witness] = [await this.#admin(), await this.#clientOf(WITNESS)]
-    // The name does not start with any player's prefix, so every player ignores it.
+    // The marker's prefix looks like that of another conversation, so the normalizer removes the marker from all
+    // responses.
     const key = `qzmarker-${this.#normalizer.prefix}${this.#markers.length}`
     this.#markers.push(key)
     await admin.send(createAcls, 3, {
@@ -112,7 +113,7 @@ export class Housekeeping {
       const existing = described.topics.filter(({ errorCode }) => errorCode === 0)
       if (!created.every((name) => existing.some((topic) => topic.name === name))) return false
       for (const { name, topicId, partitions } of existing) {
-        // Only a re-created topic may start above epoch 0: see the intended differences.
+        // Only a re-created topic may start with a leader epoch above 0 (see intended-differences.ts).
         if (!this.#firstIds.has(name!)) this.#firstIds.set(name!, topicId)
         if (this.#firstIds.get(name!) === topicId) continue
         for (const { partitionIndex, leaderEpoch } of partitions) {

@@ -47,8 +47,8 @@ describe('intended differences from Kafka', function () {
   })
 
   it('do not allow an arbitrary number in any recorded response', () => {
-    // Identity fields are left unchanged. Otherwise the element would be reported as missing, and its fields would not
-    // be compared.
+    // Do not change the fields that identify a list element. Otherwise the element would be reported as missing, and
+    // its other fields would not be compared.
     expect(
       allowed((value, field) =>
         typeof value === 'number' && !/errorCode$/i.test(field) && identityOf({ [field]: value }).length === 0

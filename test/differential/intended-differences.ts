@@ -37,8 +37,8 @@ const folded = (name: unknown) => String(name).replaceAll('.', '_')
 const [DYNAMIC_DEFAULT, STATIC] = [3, 4]
 
 /**
- * True if Weir lists the same synonyms of `min.insync.replicas` as Kafka, except for the dynamic default and the static
- * value that it comes from.
+ * True if Weir lists the same synonyms of `min.insync.replicas` as Kafka, except for Kafka's dynamic default and static
+ * broker entries.
  */
 function lacksDynamicDefault({ kafkaParents, weirParents }: Difference): boolean {
   const [kafka, weir] = [kafkaParents, weirParents].map((parents) => parents.find((one) => 'synonyms' in one))
@@ -50,8 +50,8 @@ function lacksDynamicDefault({ kafkaParents, weirParents }: Difference): boolean
 }
 
 /**
- * True if Kafka found the largest timestamp in a deleted record, and Weir found either no record or a remaining record
- * whose timestamp is not larger.
+ * True if Kafka's MAX_TIMESTAMP lookup returned a deleted record, while Weir returned either no record or a retained
+ * record with the same or an earlier timestamp.
  */
 function findsDeletedRecord({ request, history, kafkaParents: [kafka, topic], weirParents: [weir] }: Difference) {
   const entriesIn = (message: unknown) =>
@@ -75,8 +75,8 @@ function findsDeletedRecord({ request, history, kafkaParents: [kafka, topic], we
 }
 
 /**
- * True if Weir returned FENCED_LEADER_EPOCH for a partition that has been in the fetch session since before its topic
- * was re-created.
+ * True if Weir returned FENCED_LEADER_EPOCH for a partition that was added to the fetch session before its topic was
+ * re-created.
  */
 function hasEpochOfDeletedTopic({ api, request, history, weir, weirParents }: Difference): boolean {
   const isFenced = (one: Struct) => errorAt([one]) === 'FENCED_LEADER_EPOCH'
@@ -180,7 +180,8 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       hasErrors(one, 'NONE', 'NONE') &&
       typeof one.request['transactionalId'] === 'string' &&
       repeatsAbortedBatch(one) &&
-      // Each step adds at most one record or marker to a partition.
+      // Weir's offset must be below the number of steps, because each step adds at most one record or marker to a
+      // partition.
       Number(one.weir) > Number(one.kafka) &&
       Number(one.weir) < one.history.length,
     changesState: true

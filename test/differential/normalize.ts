@@ -50,9 +50,13 @@ export class Normalizer {
     for (const topic of [name.replace(this.prefix, OWN), topicId]) this.#firstEpochs.set(`${topic} ${partition}`, epoch)
   }
 
-  /** Returns the request to send for `step`. A symbol that no response has defined is sent unchanged. */
+  /**
+   * Returns the request to send for `step`, with symbols replaced by the broker's actual values. A symbol with no known
+   * value is sent unchanged.
+   */
   request({ api, request, version }: RequestStep): Struct {
-    // Drop the fields that this version lacks first, so that a topic id that is not sent does not affect leader epochs.
+    // First drop the fields that this version lacks, so that an unsent topic id cannot affect the translation of leader
+    // epochs.
     return walk(inVersion(request, apiNamed(api).request, version), '', scopeOf(request), (value, field, scope) => {
       if (value instanceof Uint8Array) {
         return field === 'records'
@@ -65,12 +69,16 @@ export class Normalizer {
     }) as Struct
   }
 
-  /** Normalizes a response. Generated values that appear for the first time are bound to new symbols of step `id`. */
+  /**
+   * Normalizes a response. Each broker-generated value that appears for the first time gets a new symbol, which is
+   * derived from the step's `id`.
+   */
   response(id: number, { api, request }: RequestStep, response: Struct): Struct {
     const scope = scopeOf(request)
     const comparable = api === 'Fetch' ? withMergedTopics(response) : masked(response, MASKED_IN[api])
     const own = this.#own(comparable, '', toJson(request))
-    // Symbols are numbered in order of appearance, so the order must not depend on the values that they replace.
+    // Sort the lists without regard to new broker-generated values, because symbols are numbered in order of appearance
+    // and must match on both brokers.
     const known: LeafMapper = (value, field, within) => {
       const kind = KINDS.get(field)
       return kind?.isGenerated(value) === true ? (this.#find(kind, within, 'actual', value)?.symbol ?? '?') : value
@@ -85,7 +93,7 @@ export class Normalizer {
     }) as Struct
   }
 
-  /** Like `response`, but does not keep the new symbols. */
+  /** Normalizes a response like `response`, but discards any symbols that were created in the process. */
   preview(id: number, step: RequestStep, response: Struct): Struct {
     const before = [...this.#bindings]
     const normalized = this.response(id, step, response)
@@ -97,7 +105,7 @@ export class Normalizer {
   #own(value: unknown, field: string, request: string): unknown {
     // Null records stay distinct from empty records, because librdkafka cannot parse null.
     if (field === 'records' && value instanceof Uint8Array) return this.#own(decodeBatches(value), '', request)
-    // Clients treat null like an empty list here, and Kafka sends either.
+    // Kafka may send either null or an empty list for this field, and clients treat both the same way.
     if (field === 'abortedTransactions' && value === null) return []
     if (value instanceof Uint8Array) return replaceInBytes(value, this.prefix, OWN)
     if (Array.isArray(value)) {
@@ -119,8 +127,8 @@ export class Normalizer {
   }
 
   /**
-   * True if the element belongs to another conversation. Internal topics are shared by all conversations, so they are
-   * foreign unless the request names them.
+   * True if a list element belongs to another conversation. Internal topics are shared, so they are treated as
+   * belonging to another conversation unless the request names them.
    */
   #isForeign(element: unknown, request: string): boolean {
     if (!isStruct(element)) return false
@@ -192,7 +200,10 @@ function masked(value: unknown, masks: Struct | undefined): unknown {
     : Object.fromEntries(Object.entries(value).map(([name, one]) => [name, masks[name] ?? masked(one, masks)]))
 }
 
-/** Returns a copy of `value` in which lists are sorted by the `view` of their elements. */
+/**
+ * Returns a deep copy of `value` with its lists sorted. The sort key of each element is derived from the result of
+ * `view`.
+ */
 function sorted(value: unknown, field: string, view: (element: unknown, field: string) => unknown): unknown {
   if (isStruct(value)) {
     return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, sorted(one, name, view)]))

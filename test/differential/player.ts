@@ -27,7 +27,7 @@ export interface PlayerTimeouts {
 }
 
 export const DEFAULT_TIMEOUTS: PlayerTimeouts = { responseMs: 20_000, pollMs: 3_000, quietMs: 20 }
-/** Longer timeouts and pauses, for confirming a difference that timing may have caused. */
+/** Longer timeouts and pauses, used to check that a difference was not caused by timing. */
 export const LONG_TIMEOUTS: PlayerTimeouts = { responseMs: 30_000, pollMs: 10_000, quietMs: 200 }
 
 /** Returns true when polling can stop. If undefined, polling stops when two consecutive responses are equal. */

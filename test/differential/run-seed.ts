@@ -16,8 +16,8 @@ export interface SeedResult extends Replay {
 }
 
 /**
- * Errors that overload can cause. Weir's internal calls time out after about 2 s, which concurrent conversations can
- * exceed on a busy machine.
+ * The errors that Weir may return when it is overloaded. Its internal calls time out after about 2 s, which can happen
+ * when many conversations run on a busy machine.
  */
 const DEADLINE_ERRORS: ReadonlySet<unknown> = new Set([
   'BROKER_NOT_AVAILABLE',
@@ -35,8 +35,8 @@ export function mayBeOverload(replayed: Replay): boolean {
 }
 
 /**
- * Runs one seed. `known` returns true for a difference that another seed has already confirmed, which skips
- * confirmation.
+ * Runs one seed. A difference is not confirmed again if `known` returns true, meaning that another seed has already
+ * confirmed it.
  */
 export async function runSeed(
   addresses: BrokerAddresses,

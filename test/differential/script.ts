@@ -1,7 +1,8 @@
 // The data format of a conversation: steps that can be run against any broker, and the outcome of each step.
 //
-// A script does not depend on the broker or the run, because its names begin with `OWN` and broker-generated ids are
-// replaced by symbols (normalize.ts). It can therefore be stored, replayed, and shortened by removing steps.
+// A script does not depend on the broker or the run. Its resource names begin with the placeholder prefix `OWN`, and
+// broker-generated ids are replaced by symbols (see normalize.ts). A script can therefore be stored, replayed, and
+// shortened by removing steps.
 
 import type { Api } from '../../src/kafka/api.ts'
 import type { Shape, FieldType } from '../../src/kafka/schema.ts'
@@ -16,8 +17,8 @@ export type Struct = Readonly<Record<string, unknown>>
  * - `send` waits for the response.
  * - `start` leaves the request pending; a `receive` step waits for its response.
  * - `tell` expects no response.
- * - `poll` repeats a request without side effects until the broker has settled.
- * - `retry` repeats a request while it gets CONCURRENT_TRANSACTIONS, so it takes effect once.
+ * - `poll` repeats a read-only request until the broker's state has settled.
+ * - `retry` repeats a request for as long as it fails with CONCURRENT_TRANSACTIONS.
  */
 export type RequestKind = 'send' | 'start' | 'tell' | 'poll' | 'retry'
 
@@ -58,7 +59,7 @@ export function apiNamed(name: string): Api {
   return found
 }
 
-/** Returns the request that `step` sends, or whose response it receives. */
+/** Returns `step` itself if it sends a request or, for a `receive` step, the step that sent the request. */
 export function requestOf(step: ScriptStep, steps: readonly ScriptStep[]): RequestStep | undefined {
   const found = step.kind === 'receive' ? steps.find(({ id }) => id === step.of) : step
   return found !== undefined && 'request' in found ? found : undefined

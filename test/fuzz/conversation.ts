@@ -1,5 +1,5 @@
-// Generates conversations with fast-check. A step is a valid request plus a few edits, so it is small, prints readably
-// and shrinks well, even if request-builder.ts expands it into a very large request.
+// Generates random request sequences (conversations) with fast-check. Each step is stored as a valid request plus a few
+// edits. This keeps steps readable and easy to shrink, even when they expand into very large requests.
 
 import * as fc from 'fast-check'
 
@@ -10,12 +10,15 @@ import type { FieldChange, FieldEdit, ByteCorruption, FuzzStep } from './step.ts
 
 export interface FuzzConversation {
   readonly identity: ClientIdentity
-  /** Names of messages that are sent unedited before the steps. */
+  /** The names of the valid setup requests that are sent before the fuzzed steps. */
   readonly opening: readonly string[]
   readonly steps: readonly FuzzStep[]
 }
 
-/** `small` excludes the requests that take a large fraction of a second to generate, send and process. */
+/**
+ * The request sizes to generate. `small` excludes requests that are large enough to take a significant part of a
+ * second.
+ */
 export type Sizes = 'small' | 'all'
 
 const MIB = 1024 * 1024
@@ -169,8 +172,8 @@ function steps({ name, versions }: FuzzMessage, changes: FieldChanges): fc.Arbit
 }
 
 /**
- * Field name patterns that group related messages. Related messages act on the same state, so a conversation often
- * draws from a single group.
+ * Field name patterns that define groups of related messages. A conversation often uses only one group, so that its
+ * requests act on the same state.
  */
 const SUBJECTS = [/group/i, /transactional|producerId/i, /partition/i, /topic|config/i, /broker|replica/i]
 

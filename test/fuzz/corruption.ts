@@ -17,7 +17,9 @@ export function corrupt(original: Uint8Array, corruptions: readonly ByteCorrupti
   )
 }
 
-/** Returns the bytes to send for a step. `frame` adds the protocol's framing to a message. */
+/**
+ * Frames a message, applies the step's corruptions, and returns the bytes to send. `frame` adds the protocol's framing.
+ */
 export function framed(step: FuzzStep, message: Uint8Array, frame: (message: Uint8Array) => Uint8Array): Buffer {
   const bytes = step.isFrameCorrupted
     ? corrupt(frame(message), step.corruptions)

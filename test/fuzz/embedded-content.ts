@@ -21,7 +21,7 @@ export interface EmbeddedContentOptions {
   readonly topic: string
   readonly issued: IssuedValues
   readonly random: SeededRandom
-  /** The number of records or topics. `bytes` is the size of each. */
+  /** The number of records or topic names to generate. `bytes` is the size of each record or name. */
   readonly count: number
   readonly bytes: number
   readonly corruptions: readonly ByteCorruption[]

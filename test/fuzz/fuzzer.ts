@@ -18,13 +18,13 @@ const POLL_MS = 10
 /** The nodes are considered idle if they use less CPU time than this between two polls. */
 const IDLE_CPU_MS = 4
 /**
- * The number of idle polls after which the fuzzer stops waiting for a response. Opening steps wait longer than other
- * steps, because later steps depend on them.
+ * The number of polls that must find the nodes idle before the fuzzer stops waiting for a response. The limit is higher
+ * for setup (`opening`) requests, because later steps depend on them.
  */
 const IDLE_POLLS = { sending: 50, large: 50, opening: 12, step: 4 }
 /** The CPU time after which a request is reported as hung. */
 const REQUEST_CPU_MS_MAX = 60_000
-/** The number of conversations after which a cluster is restored and its retained memory is checked. */
+/** The number of conversations between cleanups. Each cleanup restores the cluster and checks its retained memory. */
 const RESTORE_EVERY = 40
 const DETAIL_CHARS_MAX = 1_500
 

@@ -6,7 +6,10 @@ export interface FuzzField {
   /** The width of an integer field. */
   readonly bits?: number
   readonly repeated?: boolean
-  /** The maximum number of items that the fuzzer puts in this list. Default: the protocol's limit for a request. */
+  /**
+   * The maximum number of items that the fuzzer puts in this list. Defaults to the protocol's limit on list elements
+   * per request.
+   */
   readonly itemsMax?: number
   /** True if the field may be null or absent. */
   readonly optional?: boolean
@@ -57,8 +60,8 @@ export function fieldsByPath(fields: readonly FuzzField[], prefix = ''): (readon
 }
 
 /**
- * True if the field holds an address that a node may connect to. Such a field always has the address of the cluster's
- * own broker. It is never edited, and the bytes of its message are never corrupted.
+ * True if the field holds an address that a node may connect to. The fuzzer always sets address fields to its own
+ * broker's address. It never edits them, and never corrupts a message that contains one.
  */
 export function isAddress({ name }: FuzzField): boolean {
   return /address$/i.test(name)

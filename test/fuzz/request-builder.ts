@@ -10,7 +10,10 @@ import { samplesOf, type IssuedValues, type ConversationResources } from './voca
 
 /** The maximum encoded size of a list, slightly below the default of max.request.bytes. */
 const LIST_BYTES_MAX = 15 * 1024 * 1024
-/** The number of elements reserved for a request's other lists when one list is filled to the limit. */
+/**
+ * When one list is filled up to the per-request element limit, this many elements are left for the request's other
+ * lists.
+ */
 const SPARE_ELEMENTS = 10
 /** Lists that conflict with other fields, and are therefore usually empty in a valid request. */
 const USUALLY_EMPTY =
@@ -121,13 +124,13 @@ class RequestBuilder {
   }
 }
 
-/** Returns a distinct variation of `value` for item `index` of a list. */
+/** Returns a variant of `value` that is unique to `index`, so that the items of a list differ from each other. */
 function varied(value: Value, index: number): Value {
   if (index === 0) return value
   if (typeof value === 'bigint') return value + BigInt(index)
   if (!Buffer.isBuffer(value)) return value
   const suffix = index.toString(36)
-  // A long value keeps its length, which may be at a limit.
+  // Overwrite the end of a long value instead of appending to it, because its length may be exactly at a limit.
   const result = Buffer.concat([value], value.length < 16 ? value.length + suffix.length : value.length)
   result.write(suffix, result.length - suffix.length)
   return result

@@ -3,11 +3,13 @@
 import type { FuzzFinding, Fuzzer } from './fuzzer.ts'
 import { LISTENERS } from './listeners.ts'
 
-/** The number of `make fuzz` seeds reserved for each slice seed on each listener. */
+/** The number of consecutive fuzzer seeds that each `runSlice` seed covers. */
 const SEED_RANGE = 100
 const CONVERSATIONS_MIN = 5
 
-/** Runs one conversation for every two message types of each listener. `fuzzer` must have shrinking disabled. */
+/**
+ * Fuzzes each listener with half as many conversations as it has message types. `fuzzer` must have shrinking disabled.
+ */
 export async function runSlice(fuzzer: Fuzzer, seed: number): Promise<FuzzFinding[]> {
   const findings: FuzzFinding[] = []
   for (const listener of LISTENERS) {

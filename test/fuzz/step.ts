@@ -8,7 +8,7 @@ export type FieldChange =
   | { readonly to: 'text'; readonly unit: string; readonly bytes: number }
   /**
    * A list of `count` items, or as many as fit in a request. `vary` is the index of the field that differs between
-   * items, or -1 for identical items.
+   * items, or -1 if all items are identical.
    */
   | { readonly to: 'list'; readonly count: number; readonly vary: number }
   /** A record batch or another embedded message with `count` items of `bytes` each. */
@@ -30,7 +30,7 @@ export interface ByteCorruption {
 
 export interface FuzzStep {
   readonly message: string
-  /** The message version, counted back from the latest version (0). */
+  /** The number of versions to go back from the message's latest version. 0 selects the latest version. */
   readonly age: number
   /** The seed for choosing among valid field values. 0 chooses the most common values. */
   readonly variant: number

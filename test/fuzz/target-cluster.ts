@@ -22,7 +22,10 @@ import { IssuedValues, type ConversationResources } from './vocabulary.ts'
 import { WatchedNode, type PropertyViolation } from './watched-node.ts'
 
 const TOPICS = [{ name: 'topic' }, { name: 'topic-compacted', configs: { 'cleanup.policy': 'compact' } }]
-/** A cluster with more partitions than this is replaced, which is faster than deleting them. */
+/**
+ * If a cluster has more partitions than this, the fuzzer starts a new cluster, which is faster than deleting the
+ * partitions.
+ */
 const PARTITIONS_MAX = 300
 const CALL_TIMEOUT_MS = 20_000
 /**
@@ -128,8 +131,8 @@ export class TargetCluster {
   }
 
   /**
-   * Reverts the changes made by valid administrative requests, and then verifies that the cluster still serves a
-   * client. Rejects if it does not. Resolves with false if the cluster should be replaced instead.
+   * Reverts the changes made by valid administrative requests. Resolves with false if the cluster should be replaced
+   * instead, and rejects if the cluster can no longer serve a client.
    */
   async restore(): Promise<boolean> {
     const { admin } = this.#weir!

@@ -20,7 +20,7 @@ export interface ConversationResources {
   readonly clusterId: string
   readonly brokerAddress: string
   /**
-   * The epoch of broker 2, which is registered but has no process, so that the fuzzer can send requests in its role.
+   * The epoch of broker 2. That broker is registered but has no process, so the fuzzer can send requests on its behalf.
    */
   readonly brokerEpoch: number
 }
@@ -84,8 +84,8 @@ export const ODD_WORDS = [
 ]
 
 /**
- * Values for string fields without a matching row. Such fields usually accept any text, so a node checks only the
- * length.
+ * Values for string fields that match no rule in `STRINGS`. These fields usually accept any text, so a node checks only
+ * their length.
  */
 const FREE_TEXTS = ['word', 'other', 'word', '', 'x'.repeat(32_767), 'x'.repeat(32_768)]
 const CONFIG_VALUES = ['1', '0', '1024', '-1', 'true', 'compact', 'gzip', 'LogAppendTime', '0.5', '2147483647']
@@ -95,7 +95,7 @@ type SampleRule = readonly [
   samples: readonly Sample[] | ((subject: ConversationResources) => readonly Sample[])
 ]
 
-/** The first row that matches `Message:path.of.field` applies. */
+/** Sample values for string fields. The first rule whose pattern matches `Message:path.of.field` applies. */
 const STRINGS: readonly SampleRule[] = [
   [/address$/i, ({ brokerAddress }) => [brokerAddress]],
   [/votersHash$/, ['1']],

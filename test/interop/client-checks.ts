@@ -147,7 +147,10 @@ async function byTime({ cluster, program, topic }: CheckContext): Promise<void> 
   expect(await program.offset(topic, TIME + 2_001)).to.be.oneOf([null, 3])
 }
 
-/** Checks that a consumer starting at `from` receives only new records, while another instance keeps producing. */
+/**
+ * Checks that a consumer that starts at `from` receives only new records, while a second client process keeps
+ * producing.
+ */
 async function readNew({ program, second, topic }: CheckContext, from: number): Promise<void> {
   const writer = second()
   try {
@@ -209,7 +212,10 @@ async function sequences({ cluster, program, topic, lacks }: CheckContext): Prom
   expectSame(await program.read({ topic, from: LogPosition.START, count: 1_000 }), [...sent, ...sent], lacks)
 }
 
-/** Commits, aborts and commits a transaction. Each uses a new producer with the same transactional id. */
+/**
+ * Runs three transactions: one committed, one aborted and another committed. Each uses a new producer with the same
+ * transactional id.
+ */
 async function transactions({ cluster, program, topic }: CheckContext): Promise<void> {
   await cluster.createTopic(topic)
   const records = plain(8)

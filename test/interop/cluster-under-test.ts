@@ -20,8 +20,8 @@ const COORDINATOR_MS = 60_000
 /** How long to wait for an open transaction to complete. Longer than the clients' default transaction timeout. */
 const OPEN_TRANSACTION_MS = 90_000
 /**
- * A short session timeout, which the broker controls in the consumer protocol. Checks that kill a member wait for it to
- * expire.
+ * Shortens the consumer protocol's session timeout, which is a broker setting. This speeds up the checks that kill a
+ * member and wait for its session to expire.
  */
 const BROKER_CONFIG = { 'group.consumer.session.timeout.ms': '20000' }
 /** The position of the low byte of a batch's attributes. `CODEC_BITS` masks the codec in that byte. */
@@ -134,7 +134,10 @@ export class ClusterUnderTest implements AsyncDisposable {
         })
         const { abortedTransactions, highWatermark, lastStableOffset, records } = responses[0]!.partitions[0]!
         const aborted = [...(abortedTransactions ?? [])].sort((a, b) => a.firstOffset - b.firstOffset)
-        /** The producers with an aborted transaction in progress. Their records are skipped until their next marker. */
+        /**
+         * The ids of the producers whose transaction at the current offset was aborted. Their records are skipped up to
+         * the abort marker.
+         */
         const aborting = new Set<number>()
         const bytes = Buffer.from(records ?? [])
         for (const at of batchesIn(bytes)) {

@@ -1,5 +1,6 @@
-// Tests transactional consume-transform-produce with Kafka's TransactionalMessageCopier, both alternating with a Python
-// gRPC client and while brokers and the copier are killed. Every record must arrive exactly once, in order.
+// Tests transactional consume-transform-produce with Kafka's TransactionalMessageCopier. In one test the copier
+// alternates with a Python gRPC client, and in another the brokers and the copier are killed. Every record must arrive
+// exactly once, in order.
 
 import { expect } from 'chai'
 
@@ -113,7 +114,8 @@ describe('interop: transactional copiers', function () {
     const input = numbered(TURNS * PER_TURN)
     const producer = weir.producer()
     await Promise.all(input.map((value) => producer.send({ topic: 'first', value })))
-    // Each copier reads the other's committed and aborted output, and takes over its offset and transactional id.
+    // The Java and Python copiers take turns. Each resumes from the other's offset with the same transactional id, and
+    // the second stage reads the committed and aborted output of the first.
     for (const [from, to, order] of [
       ['first', 'second', [turns.python, turns.java]],
       ['second', 'third', [turns.java, turns.python]]

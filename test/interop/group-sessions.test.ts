@@ -179,7 +179,8 @@ describe('interop: group members on an unreliable network', function () {
                 frame
               ).response
               const key = JSON.stringify([memberId, memberEpoch, assignment])
-              // Never drop a member's first response, because the client derives its request timeout from it.
+              // Never drop the first response to a member, because the client derives its request timeout from that
+              // response.
               const isFirst = !seen.has(memberId ?? '')
               const isLost = !isFirst && assignment !== null && !seen.has(key)
               seen.add(key).add(memberId ?? '')

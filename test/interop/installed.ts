@@ -27,7 +27,7 @@ export interface Installation {
   readonly kind: string
   /** Files, relative to the root of the repository, that list what to install. */
   readonly inputs: readonly string[]
-  /** Anything else that the result depends on, such as the version of a tool. */
+  /** Extra text for the cache key, such as the version of a tool that affects the installation. */
   readonly salt?: string
   /** Installs into the directory. A nonzero exit code indicates failure. */
   readonly fill: (directory: string) => Promise<ProgramResult>

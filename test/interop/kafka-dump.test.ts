@@ -37,7 +37,10 @@ interface SentRecord {
   readonly timestamp: number
 }
 
-/** Returns a record with a null, empty or regular key and value, and up to two headers. Values are hard to compress. */
+/**
+ * Returns a test record with up to two headers. Its key and its value may each be null or empty. Other values are hard
+ * to compress.
+ */
 function record(number: number): Omit<SentRecord, 'timestamp'> {
   const noise = Array.from({ length: 8 }, (_, index) => (Math.imul(number * 8 + index, 0x9e3779b1) >>> 0).toString(36))
   const headers = [

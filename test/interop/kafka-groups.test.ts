@@ -109,8 +109,8 @@ describe('interop: consumer groups of Kafka clients', function () {
   }
 
   describe(RESUMES, () => {
-    // All clients use the same group in sequence. The last client also runs once here, so that the first has an offset
-    // to resume from.
+    // The clients use the same group one after another, and each resumes from the previous client's offset. This hook
+    // commits an initial offset for the first client by running the last client once.
     before(async () => {
       const topic = `resumes-${run}`
       await cluster.createTopic(topic)

@@ -20,8 +20,8 @@ const kills = Number(process.env['KILLS'] ?? 20)
 const TOPIC = 'kills'
 const PARTITIONS = 3
 /**
- * The number of distinct keys. Without keys, the producer sticks to one partition for seconds, and most kills would
- * miss the leader in use.
+ * The number of distinct record keys. Without keys, the producer would write to one partition for seconds at a time,
+ * and most kills would not hit that partition's leader.
  */
 const KEYS = 30
 const PER_SECOND = 2_000

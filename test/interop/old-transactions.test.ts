@@ -17,7 +17,7 @@ import type { ClientProgram } from './program.ts'
 import { within } from './within.ts'
 
 const WAIT_MS = 60_000
-/** gzip needs more than a second for 7 MB of random letters from an alphabet of four. */
+/** A value that takes gzip more than a second to compress: 7 MB of random letters from a to d. */
 const SLOW_TO_COMPRESS = Buffer.from(randomBytes(7_000_000).map((byte) => 97 + (byte % 4))).toString()
 
 const find = (name: string) => CLIENTS.find((client) => client.name === name)!.find()
@@ -28,8 +28,8 @@ describe('interop: transactions before KIP-890', function () {
   let local: LocalCluster | undefined
   after(() => local?.close())
 
-  // These clients send TxnOffsetCommit without a member id. None of them supports the consumer protocol, so
-  // confluent-kafka acts as the member in that case.
+  // These clients send TxnOffsetCommit without a member id. None of them supports the consumer protocol, so the tests
+  // of that protocol use confluent-kafka as the group member.
   for (const name of ['kafkajs', 'sarama', 'aiokafka']) {
     for (const [protocol, memberName] of [
       ['classic', name],
@@ -80,7 +80,8 @@ describe('interop: transactions before KIP-890', function () {
       const { nodeId } = await client.send(findCoordinator, 3, { keyType: 1, key: 'late', coordinatorKeys: [] })
       client.close()
       const { partition } = partitions.find(({ leader }) => leader !== nodeId)!
-      // kafkajs asks a random broker for the coordinator, so the abort does not always overtake the batch.
+      // Retry until the abort reaches the broker before the batch is written. The timing varies, because kafkajs sends
+      // FindCoordinator to a random broker.
       await within(WAIT_MS, async () =>
         (await abortDuringRecompression(producer, partition)) ? undefined : 'the batch was written before the abort'
       )

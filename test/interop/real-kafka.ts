@@ -9,7 +9,7 @@ import { findJars, type ClasspathLookup } from './jars.ts'
 
 const FIRST_PORT = 14_000
 const LAST_PORT = 14_980
-/** The offset of the controller port from the broker port in KafkaCluster. */
+/** The number that `KafkaCluster` adds to the broker port to get the controller port. */
 const CONTROLLER_DISTANCE = 10
 
 export const findRealKafka = (): Promise<ClasspathLookup> => findJars('test/bench/peers/kafka/pom.xml')

@@ -24,7 +24,10 @@ const MIRROR_MS = 180_000
 const recordOf = (value: Buffer) => ({ key: null, value: value.toString('base64'), headers: [], time: Date.now() })
 const recent = (records: readonly ClientRecord[]) => records.map((record) => ({ ...record, time: Date.now() }))
 
-/** The source topics in Kafka. Only `archive` retains records with the old timestamps that `plain` and `ODD` use. */
+/**
+ * The source topics in Kafka. The `plain` and `ODD` test records have old timestamps, which only the `archive` topic
+ * retains.
+ */
 const TOPICS = {
   archive: {
     records: () => [...ODD, ...plain(100)],

@@ -1,6 +1,9 @@
 // Polls for a condition that depends on external programs.
 
-/** Calls `reason` until it returns undefined, and fails with the last reason after `timeoutMs` of real time. */
+/**
+ * Polls `reason`, which describes why the condition is not yet met, until it returns undefined. After `timeoutMs` of
+ * real time, throws an error with the last description.
+ */
 export async function within(timeoutMs: number, reason: () => Promise<string | undefined>): Promise<void> {
   for (const deadlineMs = performance.now() + timeoutMs; ; ) {
     const unmet = await reason()

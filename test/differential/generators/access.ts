@@ -107,7 +107,7 @@ export const CREDENTIALS: Generator = {
             users: dice.times(0, 3, () => ({ name: name() }))
           })
       ],
-      // Kafka sends no response to this request if the caller is unauthorized, so it is sent as the super user.
+      // Send this request as the super user, because Kafka does not respond to it if the caller is unauthorized.
       [0.2, () => c.admin.send(describeUserScramCredentials, { users: null })]
     ])
   }
@@ -122,8 +122,8 @@ export const QUOTAS: Generator = {
     const name = () => c.name(dice.pick(['u', 'v']))
     const types = () =>
       dice.mostly(dice.some(['user', 'client-id']), [['user', 'user'], ['group'], ['user', 'ip']], 0.1)
-    // At least one component of each entity has a name from this conversation, so no quota applies to a real
-    // connection.
+    // Each quota entity includes at least one name that is unique to this conversation, so that no quota applies to a
+    // real connection.
     const entity = () =>
       types().map((entityType, _, [first]) => ({
         entityType,

@@ -22,7 +22,10 @@ import {
 /** The first API versions that support instance ids (static membership). */
 const STATIC_FROM = { join: 5, others: 3 }
 const KNOWN_IDS_FROM = 4
-/** Protocol lists, all in the same order of preference, because Kafka breaks a tied vote by the hashes of the names. */
+/**
+ * The protocol lists that members may send. All lists use the same order of preference to avoid a tied vote, which
+ * Kafka resolves by hashing the protocol names.
+ */
 const PROTOCOLS = [['range', 'sticky'], ['sticky'], ['other'], []]
 
 interface ClassicMemberState {
@@ -98,8 +101,8 @@ export class ClassicMembers {
     const vary = <T>(usual: T, unusual: readonly T[], probability: number) =>
       dice.mostly(usual, unusual, mayVary ? probability : 0)
     const { groupInstanceId } = member
-    // A static member restarts without its member id. It keeps its topics, because changing them would trigger an
-    // intended difference.
+    // Simulate the restart of a static member by clearing its member id. Its subscription stays the same, because Weir
+    // intentionally handles a changed subscription differently from Kafka.
     if (groupInstanceId !== null) member.memberId = vary(member.memberId, [''], 0.4)
     else member.topics = vary(member.topics, [this.#someTopics()], 0.2)
     const metadata = writeConsumerSubscription({ topics: member.topics, userData: null }, 1)

@@ -139,7 +139,7 @@ export class ConsumerMembers {
     const isJoin = request.memberEpoch === 0
     const caller = isJoin ? this.#fixture.caller() : conversation.admin
     const response = await caller.send(consumerGroupHeartbeat, request, version)
-    // An invalid request may carry a member id other than that of `member`.
+    // Look up the sender by member id, because an invalid request may carry another member's id.
     const sender = this.#members.find(({ memberId }) => memberId === request.memberId)
     if (sender === undefined) return
     if (response.errorCode === ErrorCode.UNKNOWN_MEMBER_ID && request.instanceId === sender.instanceId) {

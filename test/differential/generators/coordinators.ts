@@ -7,7 +7,8 @@ import { GroupFixture, NO_MEMBER, type WeightedAction, type SenderIdentity } fro
 import { ScriptedTransactionalProducer } from './transactional-producer.ts'
 
 /**
- * Returns the offset and group administration actions. Half of the conversations also commit offsets in transactions.
+ * Returns the actions that send offset and group administration requests. In half of the conversations, the actions
+ * include transactional offset commits.
  */
 async function groupActions(fixture: GroupFixture, sender: () => SenderIdentity): Promise<WeightedAction[]> {
   const actions = [...fixture.offsetActions(sender), ...fixture.adminActions()]
@@ -64,7 +65,7 @@ export const COORDINATORS: readonly Generator[] = [
     async run(conversation) {
       const { dice } = conversation
       const fixture = await GroupFixture.create(conversation)
-      // The range assignor sorts by member id, so at most one id may be random.
+      // The range assignor sorts members by id, so at most one member may have a random, broker-generated id.
       const classic = new ClassicMembers(fixture, dice.some([null, 'classic-1', 'classic-2'], 1, 2))
       const consumers = new ConsumerMembers(fixture, dice.some([null, 'consumer-1']), false)
       await classic.rebalance()

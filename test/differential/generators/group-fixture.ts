@@ -1,5 +1,5 @@
-// The shared fixture of coordinator conversations: topics, a group, a transactional id, and a user who may lack some
-// permissions. It also sends the offset and administration requests, which are the same for both group protocols.
+// The fixture for coordinator conversations: topics, a group, a transactional id, and a user who may lack some
+// permissions. The fixture also sends the offset and administration requests that both group protocols share.
 
 import {
   consumerGroupDescribe,

@@ -210,8 +210,8 @@ async function newProducer({ c }: TopicFixture): Promise<IdempotentProducerState
 function initAgain(fixture: TopicFixture, { producerId, epoch }: IdempotentProducerState) {
   const { c } = fixture
   const former = c.dice.pick([{}, { producerId, producerEpoch: epoch }, { producerId }, { producerEpoch: epoch }])
-  // WRITE permission on any topic authorizes this request, and other conversations grant that to alice, so she is not
-  // used.
+  // Do not send this request as the user alice. WRITE permission on any topic authorizes the request, and concurrent
+  // conversations may grant her that permission.
   const caller = c.dice.pick([c.admin, c.connect('operator'), c.connect('auditor')])
   return caller.send(initProducerId, { transactionTimeoutMs: c.dice.pick([60_000, 0, -1]), ...former })
 }
@@ -272,8 +272,8 @@ function fetchTopics(fixture: TopicFixture) {
 }
 
 /**
- * Sends a fetch. Size limits are either smaller or larger than every batch, because compressed sizes differ between
- * brokers.
+ * Sends a Fetch request. Each size limit is either smaller than all batches or larger than all batches, because
+ * compressed sizes differ between Kafka and Weir.
  */
 function read(fixture: TopicFixture) {
   const { dice } = fixture.c

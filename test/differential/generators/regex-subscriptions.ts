@@ -15,8 +15,8 @@ import { createTopic, grant } from './setup.ts'
 /** Alice is authorized to describe only the first two topics. */
 const TOPICS = ['named', 'a.1', 'A-22']
 /**
- * Each regular expression (without the conversation's prefix) and the topics that it matches. The last five are invalid
- * in RE2.
+ * Pairs of a regular expression (without the conversation's name prefix) and the topics that it matches. The last five
+ * expressions are invalid in RE2.
  */
 const EXPRESSIONS: readonly (readonly [string, readonly string[]])[] = [
   ['a.*', ['a.1']],

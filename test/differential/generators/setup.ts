@@ -23,8 +23,8 @@ export interface CreatedTopic {
 /** The timestamp of generated records, which is years in the past. */
 export const RECORD_TIME = 1_600_000_000_000
 /**
- * Disables time-based segment rolling. Batch timestamps are years apart, so Kafka would otherwise roll a segment
- * between them and end each fetch there.
+ * Disables time-based segment rolling. Batch timestamps are years apart, so Kafka would otherwise roll new segments,
+ * and its fetch responses would stop at each segment boundary.
  */
 export const ONE_SEGMENT = { 'segment.ms': '9000000000000' }
 /** A topic id that does not exist. */

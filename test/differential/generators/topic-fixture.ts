@@ -1,5 +1,5 @@
-// The fixture of one conversation: its topics and users, with helpers that pick random, sometimes invalid, references
-// to them.
+// The topics and users of one conversation, with helpers that pick one at random. The helpers sometimes return an
+// invalid name or id on purpose.
 
 import { deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import type { Operation } from '../../../src/metadata/acl.ts'

@@ -1,5 +1,5 @@
-// A transactional producer that uses either transaction protocol. It also sends requests as its fenced instances, and
-// reads back its records.
+// A transactional producer that uses the transaction protocol from either before or after KIP-890. It also sends
+// requests with fenced epochs, and reads back its records.
 
 import {
   describeProducers,
@@ -185,8 +185,8 @@ export class ScriptedTransactionalProducer {
   }
 
   /**
-   * Writes an abort marker, as Kafka's tool does for a hanging transaction. Uses the current epoch, because after a
-   * marker with a future epoch Kafka could not complete any further transaction.
+   * Writes an abort marker, as kafka-transactions.sh does for a hanging transaction. The marker has the current
+   * producer epoch, because a future epoch would prevent Kafka from completing later transactions.
    */
   #writeMarker(): Promise<unknown> {
     const { indexes, name } = this.#fixture.somePartitions()[0]!

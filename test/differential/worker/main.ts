@@ -10,7 +10,7 @@ import { replayStored, signatureOf } from '../replay.ts'
 
 const corpus = readCorpus('random')
 let weir: Broker | undefined
-// The cluster would otherwise keep this process alive after the mutant runner has exited.
+// Exit when the mutant runner disconnects, because the cluster would otherwise keep this process alive.
 process.once('disconnect', () => {
   process.exit()
 })

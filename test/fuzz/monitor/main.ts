@@ -84,7 +84,7 @@ function monitor(directory: string): void {
 function collectGarbage(): void {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as () => void
-  // The second collection finishes releasing the buffers that the first one found.
+  // Run garbage collection twice, because the first run may not finish releasing unreachable buffers.
   collect()
   collect()
 }

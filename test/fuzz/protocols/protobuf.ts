@@ -101,7 +101,7 @@ function decodeResponse(type: protobuf.Type, bytes: Buffer): unknown {
 function fieldsOf(message: protobuf.Type): FuzzField[] {
   return message.fieldsArray.map((field) => {
     const { id, name, partOf, repeated } = field.resolve()
-    // A field that is marked `optional` is the only member of a oneof.
+    // Protobuf represents an `optional` field as a oneof with a single member.
     const isOptional = partOf?.oneof.length === 1
     return {
       name,
@@ -175,7 +175,7 @@ const OPENINGS = [
   ['grpc.health.v1.Health/Watch']
 ]
 
-/** Returns the opening sequences that use only methods in `rpcs`. */
+/** Returns the sequences of setup requests that call only the methods in `rpcs`. */
 export function openingsOf(rpcs: readonly Rpc[]): string[][] {
   return OPENINGS.filter((opening) => opening.every((name) => rpcs.some((rpc) => rpc.name === name)))
 }

@@ -16,7 +16,7 @@ import { COUNTS, MAX_RUNS, worseCounts, type CountName } from './verdict.ts'
 
 export interface ComparisonRow extends CopyWorkload {
   readonly client: string
-  /** One outcome for each run. */
+  /** The results of the runs against Weir, one entry per run. */
   readonly weir: readonly RunCounts[]
   readonly kafka: readonly RunCounts[]
   readonly worse: readonly CountName[]
@@ -24,7 +24,10 @@ export interface ComparisonRow extends CopyWorkload {
 
 type ProgramFactory = (bootstrap: string) => ClientProgram
 
-/** True if the client can run against both brokers and has a copy loop. gRPC clients cannot connect to Kafka. */
+/**
+ * True if the client supports the `copy` command and can connect to both Weir and Kafka. gRPC clients cannot connect to
+ * Kafka.
+ */
 export const isComparable = ({ protocol, lacks }: Client) => protocol === 'kafka' && !lacks.includes('copy')
 
 export class Comparison implements AsyncDisposable {
@@ -70,7 +73,7 @@ export class Comparison implements AsyncDisposable {
 
   /**
    * Runs every workload that the client supports, and returns one row for each. The workloads run concurrently, because
-   * they mostly wait. `log` receives each note as it occurs.
+   * they mostly wait. `log` is called for each counted event, such as a rebalance or restart.
    */
   rowsOf(
     { name, lacks }: Client,

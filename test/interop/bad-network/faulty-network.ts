@@ -12,7 +12,9 @@ export class FaultyNetwork {
   readonly group = new GroupWatcher()
   /** The next fault to inject, or undefined once it has been injected. */
   pending: NetworkFault | undefined
-  /** A record value. A fault with the `fetch` trigger is injected at the response that contains this value. */
+  /**
+   * The record value that triggers a `fetch` fault. The fault is injected when a fetch response contains this value.
+   */
   awaitedValue: string | undefined
   readonly #proxy: TcpProxy
 

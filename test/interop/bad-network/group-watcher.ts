@@ -30,8 +30,8 @@ export class GroupWatcher {
 
   observe({ apiKey }: RequestHeader, frame: Buffer): void {
     if (apiKey === joinGroup.key) this.#note(decodeRequest(joinGroup, frame).memberId, JOINING)
-    // SyncGroup does not mark a member as stable, because a cooperative member may rejoin immediately. Its next
-    // heartbeat does.
+    // A member is marked as stable by its next heartbeat rather than by SyncGroup, because a cooperative member may
+    // rejoin immediately after SyncGroup.
     else if (apiKey === syncGroup.key) this.#generations.add(decodeRequest(syncGroup, frame).generationId)
     else if (apiKey === heartbeat.key) {
       const { memberId, generationId } = decodeRequest(heartbeat, frame)

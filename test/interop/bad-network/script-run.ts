@@ -134,8 +134,8 @@ class ScriptRun {
     network.awaitedValue = values[0]
     if (step.event === 'idle') await this.#closeIdleConnections()
     if (step.event === 'join') this.#addMember()
-    // Let a rebalance or heartbeat fault finish before producing. Records that overlapped with it would make the counts
-    // vary between runs.
+    // Wait for the rebalance or heartbeat fault to finish before producing. Otherwise the counts would depend on
+    // timing, and vary between runs.
     const isBeforeRecords = step.event === 'join' || step.fault?.trigger === 'heartbeat'
     let isAlive = !isBeforeRecords || (await this.#finishes(step))
     for (let at = 0; isAlive && at < values.length; at += RECORDS_PER_BATCH) {

@@ -23,7 +23,7 @@ export const STALL_MS = 2_000
 export const IDLE_MS = 1_500
 const STALLS = 2
 
-/** The messages at which a fault can occur, with the keys of the APIs that clients use for each. */
+/** The kinds of request that can trigger a fault, mapped to their Kafka API keys. */
 export const TRIGGERS = {
   fetch: [fetch.key],
   produce: [produce.key],
@@ -34,7 +34,7 @@ export const TRIGGERS = {
 } as const
 
 export interface NetworkFault {
-  /** Both kinds of fault affect all connections of the group's members. */
+  /** Whether connections are reset or stalled. In both cases, all connections of the group's members are affected. */
   readonly kind: 'reset' | 'stall'
   readonly trigger: keyof typeof TRIGGERS
   /** Whether the fault occurs before the broker receives the request, or before the client receives the response. */
@@ -42,14 +42,15 @@ export interface NetworkFault {
 }
 
 /**
- * One step of the script. It produces a batch to one partition, and waits until the group has committed the batch and
- * is stable. It then repeats this with a second batch, so that the client has recovered before the next fault.
+ * One step of the fault script. A step produces a batch to one partition, and waits until the group has committed its
+ * offset and is stable. A second batch follows, to confirm that the client has recovered before the next fault.
  */
 export interface FaultStep {
   readonly partition: number
   readonly fault?: NetworkFault
   /**
-   * An event that precedes the records. `idle` closes idle connections for a while, and `join` adds a second member.
+   * An event that occurs before the step's records are produced. `idle` closes idle connections for a while, and `join`
+   * adds a second member.
    */
   readonly event?: 'idle' | 'join'
 }
@@ -59,7 +60,8 @@ export function scriptOf(seed: number): readonly FaultStep[] {
   const pick = <const T>(items: readonly T[]) => items[random.below(items.length)]!
   const perRecord = ['produce', 'offsets', 'commit'] as const
   const steps: Omit<FaultStep, 'partition'>[] = [
-    // A lost response is the harder case for the broker, so every script loses one for each of these triggers.
+    // A lost response is harder for the broker to handle than a lost request, so every script drops one response for
+    // each of these triggers.
     ...(['fetch', ...perRecord, 'heartbeat'] as const).map((trigger) => ({
       fault: { kind: 'reset', trigger, before: 'response' } as const
     })),

@@ -12,9 +12,9 @@ export type CountName = (typeof COUNTS)[number]
 export const MAX_RUNS = 5
 
 /**
- * Returns the counts in which Weir is worse than Kafka. Any lost record is worse, because a client that is stuck with
- * both brokers would otherwise pass. With transactions, duplicates are worse if any Weir run has one and no Kafka run
- * does. Every other count is worse if Weir's best run exceeds Kafka's worst run.
+ * Returns the names of the counts on which Weir did worse than Kafka. In general, a count is worse if Weir's best run
+ * exceeds Kafka's worst run. There are two stricter rules. Any lost record fails, so that a client that hangs with both
+ * brokers does not pass. With transactions, any duplicate fails unless a Kafka run also had duplicates.
  */
 export function worseCounts(
   weir: readonly RunCounts[],
