@@ -1,5 +1,5 @@
 // A load generator process that authenticates to a cluster with SCRAM at a fixed rate until its stdin closes. It prints
-// one line after warming up, and finally a JSON report that covers the time since then.
+// one line when the warm-up is complete. Before it exits, it prints a JSON report of the period after the warm-up.
 
 import { createHmac, randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'

@@ -71,7 +71,7 @@ export async function compactionRow(harness: Harness): Promise<Measurement[]> {
   ]
 }
 
-/** Generates a log and measures its full compaction in the same cleaner thread that brokers use. */
+/** Generates a log and measures a full compaction of it, using the brokers' cleaner thread implementation. */
 async function measureCompaction(shape: LogShape): Promise<CompactionResult> {
   const dir = mkdtempSync(join(tmpdir(), 'weir-compaction-'))
   const cleaning = cleaningThread()

@@ -1,4 +1,4 @@
-// Measures failover time: how long no record is acknowledged after a node is killed or paused.
+// Measures failover time, which is the time without acknowledgments after a node is killed or paused.
 
 import { connect } from '../../src/client/index.ts'
 import { runDrill, type DrillReport } from '../../src/drill/drill-runner.ts'
@@ -68,7 +68,7 @@ function gapLines(report: DrillReport, { p50, p99 }: Expected): Measurement[] {
   ]
 }
 
-/** Summarizes the correctness of a drill. Lost records are in capitals, because they matter more than any timing. */
+/** Formats a drill's correctness counts. "LOST" is printed in capitals, because data loss matters more than timing. */
 function formatCorrectness({ acked, ackedLost, duplicated, reordered, corrupt, failed }: DrillReport): string {
   const wrong = [
     [ackedLost, 'LOST'],

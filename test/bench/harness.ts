@@ -47,7 +47,7 @@ export class Harness {
     return this.#limits
   }
 
-  /** Returns the cluster that is shared by all rows that inject no faults. */
+  /** Returns the shared cluster, which is used by all benchmarks that do not inject faults. */
   cluster(): Promise<LocalCluster> {
     this.#cluster ??= this.newCluster()
     return this.#cluster
@@ -84,7 +84,10 @@ export class Harness {
     }
   }
 
-  /** Returns a function that reports the CPU use since this call of all processes except the cluster's and this one. */
+  /**
+   * Starts measuring the CPU use of all processes except this process and the cluster's nodes. The returned function
+   * reports the result.
+   */
   async otherLoad(): Promise<() => number> {
     return otherLoad([process.pid, ...pidsOf(await this.cluster())])
   }

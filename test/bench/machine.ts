@@ -18,16 +18,16 @@ export interface DiskLimits {
   readonly syncP50Ms: number
   readonly mbPerSecond16: number
   readonly mbPerSecond128: number
-  /** The combined rate of three such loops that run concurrently in separate processes. */
+  /** The combined rate of synced 4 KiB appends from three concurrent processes. */
   readonly threeSyncsPerSecond: number
-  /** The throughput of each of three concurrent loops. */
+  /** The throughput per process when three processes append and sync concurrently. */
   readonly threeMbPerSecond16: number
   readonly threeMbPerSecond128: number
 }
 
 /**
- * `dir` should be on the same disk as the cluster's data. `mainFile` is the entry point, which runs the concurrent
- * loops.
+ * Measures the speed of synced writes in `dir`, which should be on the same disk as the cluster's data. `mainFile` is
+ * the script that is spawned for each concurrent writer.
  */
 export async function diskLimits(dir: string, mainFile: string): Promise<DiskLimits> {
   const mbPerSecond = ({ perSecond }: { readonly perSecond: number }, bytes: number) => (perSecond * bytes) / MB

@@ -26,7 +26,8 @@ const mainFile = fileURLToPath(import.meta.url)
 type Row = (harness: Harness) => Promise<readonly Measurement[]>
 
 /**
- * The rows in the order in which they run. Those that need an idle machine come first. Drills use their own clusters.
+ * The benchmarks ("rows") in execution order. Benchmarks that need an idle machine run first. Drills use their own
+ * clusters.
  */
 const ROWS: Readonly<Record<string, Row>> = {
   limits: limitsRow,
@@ -49,7 +50,9 @@ const ROWS: Readonly<Record<string, Row>> = {
   growth: growthRow,
   'large-log': largeLogRow
 }
-/** These rows run only when BENCH selects them. They take many minutes, and `large-log` needs 41 GB of disk. */
+/**
+ * The benchmarks that run only when BENCH selects them. They take many minutes, and `large-log` needs 41 GB of disk.
+ */
 const ON_REQUEST = new Set(['growth', 'large-log'])
 
 async function limitsRow(harness: Harness): Promise<Measurement[]> {
@@ -125,7 +128,7 @@ async function main(args: readonly string[]): Promise<void> {
   }
 }
 
-/** Runs one row. A failure is reported as a FAILED line and does not stop the other rows. */
+/** Runs one benchmark. A failure is reported as a FAILED line and does not stop the other benchmarks. */
 async function measured(harness: Harness, row: string): Promise<RowMeasurement[]> {
   process.stderr.write(`${row} …\n`)
   try {

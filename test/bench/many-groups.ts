@@ -16,7 +16,8 @@ const FAILOVER_TIMEOUT_MS = 60_000
 const POLL_MS = 5
 
 /**
- * Creates a group that has committed offset 1 in partition 0 of a topic. Returns false if its coordinator has changed.
+ * Creates a group and commits offset 1 for partition 0 of a topic. Returns false if the group's coordinator has
+ * changed.
  */
 export type CreateGroup = (coordinator: KafkaClient, groupId: string) => Promise<boolean>
 

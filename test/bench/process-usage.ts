@@ -38,8 +38,8 @@ function busySeconds(): number | undefined {
 }
 
 /**
- * Returns a function that reports the CPU use of processes other than `pids` since this call, as a percentage of all
- * cores.
+ * Starts measuring the CPU use of all processes except `pids`. The returned function reports the result as a percentage
+ * of all cores.
  */
 export function otherLoad(pids: readonly number[]): () => number {
   const ours = () => pids.reduce((sum, pid) => sum + (cpuSeconds(pid) ?? 0), 0)

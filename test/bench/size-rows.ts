@@ -23,8 +23,8 @@ const TIMEOUT_MS = 300_000
 const REST_MS = 12_000
 const GIGABYTES = [1, 10, 40]
 /**
- * At this size each record gets its own batch and index entry, like a full batch of a Kafka client with default
- * settings.
+ * A record size at which each record gets its own batch and index entry. It is about the default batch size of a Kafka
+ * client.
  */
 const RECORD_BYTES = 16_000
 const APPENDS_AT_ONCE = 2_500
@@ -50,7 +50,10 @@ async function seconds(act: () => Promise<unknown>): Promise<number> {
   return (performance.now() - beganMs) / 1000
 }
 
-/** Measures creation time, restart time, idle CPU and memory as the number of partitions grows. Each has one record. */
+/**
+ * Measures creation time, restart time, idle CPU and memory as the number of partitions grows. Each partition holds one
+ * record.
+ */
 export function growthRow({ options }: Harness): Promise<Measurement[]> {
   return onOneBroker(async (cluster, weir) => {
     const lines: Measurement[] = []

@@ -1,5 +1,5 @@
-// Finds breaking changes between two interface listings, whose lines have the form `name = facts`. Additions are
-// allowed.
+// Finds breaking changes between the interface listings of two releases. A listing has one `name = facts` line for each
+// flag, setting or other public item. Adding an item is allowed.
 
 /** Returns a message for each breaking change from the listing `then` to the listing `now`. */
 export function breakingChanges(then: readonly string[], now: readonly string[]): string[] {
@@ -31,8 +31,8 @@ function factsByName(lines: readonly string[]): Map<string, string> {
 }
 
 /**
- * Returns true if users must provide the item. The word "required" does not count when it is a setting's default, one
- * of its allowed values, or its value in a running cluster.
+ * Returns true if the listing marks the option, argument or setting as required. Ignores "required" where the word is
+ * only a value of a setting (its default, an allowed value or its current value).
  */
 function isRequired(name: string, facts: string): boolean {
   return !name.includes(' setting ') && /\brequired\b/.test(facts.replace(/; (default "|range ).*/, ''))

@@ -1,4 +1,4 @@
-// Lists the lines of a sample that a later release changed deliberately, because the old behavior gave wrong results.
+// Lists the deliberate changes to the recorded interfaces of earlier releases. Each change fixed incorrect behavior.
 
 export interface Correction {
   /** The original line in a file of `interface/`. `is` holds the line that replaces it. */

@@ -106,7 +106,8 @@ export async function topicLines(weir: Weir, name: string): Promise<string[]> {
       ])
       return [
         `partition ${label} ${JSON.stringify({ replicas, start: start!.offset, end: end!.offset })}`,
-        // If a producer has no batch in its current epoch, its timestamp is the time the broker loaded it, so omit it.
+        // Omit the timestamp of a producer that has no batch in its current epoch. In that case the timestamp is only
+        // the time at which the broker loaded the producer's state.
         ...producers.map(
           (producer) =>
             `producer ${label} ${JSON.stringify(

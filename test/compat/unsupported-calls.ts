@@ -7,7 +7,7 @@ export interface UnsupportedCalls {
   readonly statement: string
 }
 
-/** The unsupported calls of each sample, keyed by format version. */
+/** The calls that each earlier release did not support, keyed by the release's format version. */
 export const UNSUPPORTED_CALLS: Readonly<Record<string, UnsupportedCalls>> = {
   v1: {
     command: 'weir consume flights --group readers',

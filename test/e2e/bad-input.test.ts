@@ -281,7 +281,7 @@ describe('invalid input on the gRPC listener', () => {
       new Promise<void>((resolve) => {
         drained = resolve
       })
-    // Once the broker has responded to this many other requests, it has had enough time to read the stream.
+    // Sends 500 unrelated requests. By the time they complete, the broker has had enough time to read the stream.
     const servesOtherRequests = async (signal: AbortSignal) => {
       for (let call = 0; call < 500 && !signal.aborted; call++) {
         await leader.call(methods.data.getMetadata, { topics: ['.'] }, TIMEOUT_MS)
@@ -365,7 +365,7 @@ describe('invalid input on the gRPC listener', () => {
 
   for (const codec of ['gzip', 'snappy', 'lz4', 'zstd']) {
     it(`rejects a decompression bomb (${codec})`, async () => {
-      // Snappy compresses zeros only about 20:1, so its bomb is a block that declares 1 GiB but contains four bytes.
+      // Snappy compresses zeros only about 20:1, so use a forged block that declares 1 GiB but contains four bytes.
       const bomb =
         codec === 'snappy'
           ? asSnappyBatch(Uint8Array.of(0x80, 0x80, 0x80, 0x80, 0x04, 0x0c, 1, 2, 3, 4))

@@ -1,4 +1,4 @@
-// Tests that a replica that was down for longer than delete.retention.ms catches up to the same state as the others.
+// Tests that a replica catches up to the same state as the others after being down for longer than delete.retention.ms.
 
 import { expect } from 'chai'
 

@@ -28,7 +28,7 @@ describe('files deleted under running nodes', () => {
     await cluster?.close()
   })
 
-  /** Returns the node's files, except the log and the configuration that the test needs to inspect and restart it. */
+  /** Lists the node's files, except `log` and `config.json`, which the test needs to inspect and restart the node. */
   const files = ({ dir }: LocalNode) => readdirSync(dir).filter((name) => !['log', 'config.json'].includes(name))
 
   /**

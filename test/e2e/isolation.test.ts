@@ -7,7 +7,7 @@ import { NO_VIOLATIONS, pause } from '../support/ledger.ts'
 import { othersOf, useCluster } from '../support/cluster-fixture.ts'
 import { expectSameReplicas } from '../support/replicas.ts'
 
-/** This is shorter than broker.session.timeout.ms, so an isolation of this length does not fence the broker. */
+/** An isolation time shorter than broker.session.timeout.ms, so that the isolated broker is not fenced. */
 const SHORT_CUT_MS = 250
 
 describe('isolation under load', () => {

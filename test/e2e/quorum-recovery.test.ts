@@ -40,7 +40,7 @@ describe('weir quorum recover', () => {
   }
 
   /**
-   * Sends a value with a new producer. If its producer id had been used before, the records would be dropped as
+   * Sends a value with a new producer. If the cluster reused an old producer id, the records would be dropped as
    * duplicates.
    */
   async function send(value: string): Promise<void> {

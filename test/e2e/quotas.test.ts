@@ -57,8 +57,8 @@ describe('quotas of a cluster', () => {
     ).throttleTimeMs
 
   /**
-   * Repeats a request until its throttling matches `throttled`, because brokers apply a quota shortly after the
-   * controller.
+   * Repeats a request until it is throttled, or until it is no longer throttled if `throttled` is false. A quota change
+   * takes a moment to reach the brokers.
    */
   async function until(throttled: boolean, ask: () => Promise<number>): Promise<void> {
     while ((await ask()) > 0 !== throttled)

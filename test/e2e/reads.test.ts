@@ -34,7 +34,7 @@ describe('reads and weaker acks settings', () => {
       await broker.kill()
       await ledger.progress()
       await broker.restart()
-      // Otherwise the next broker to be killed could be the only ISR member, leaving the partition without a leader.
+      // Wait for the ISR to recover. If its only member were killed next, the partition would have no leader.
       await allInSync(fixture.weir, topic)
       await ledger.progress()
     }

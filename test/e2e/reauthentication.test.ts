@@ -18,7 +18,7 @@ import { scratch } from '../support/scratch.ts'
 const PASSWORD = 'the same password'
 const TOPIC = 't'
 const WAIT_MS = 20_000
-/** This exceeds the 2 s token lifetime plus the interval at which the broker checks its connections. */
+/** The time after which a session has certainly expired: the 2 s token lifetime plus the broker's check interval. */
 const EXPIRED_MS = 3_500
 
 describe('re-authentication', () => {

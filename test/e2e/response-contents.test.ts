@@ -1,5 +1,5 @@
-// Checks that responses leak no more than their row of the contents table allows, using secrets planted in a real
-// cluster.
+// Tests that responses reveal only the information that the caller is allowed to see. The test stores secret values in
+// a real cluster and searches the responses for them.
 
 import { expect } from 'chai'
 

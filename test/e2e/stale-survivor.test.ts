@@ -1,4 +1,5 @@
-// Shows what a quorum recovery from a stale controller loses, and why the old disks must not be started together.
+// Tests which metadata changes are lost when the quorum is recovered from a stale controller. Also shows why a majority
+// of the controllers must not be restarted on their old disks.
 
 import { expect } from 'chai'
 import { readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'

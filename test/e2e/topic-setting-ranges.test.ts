@@ -10,7 +10,7 @@ import { useCluster } from '../support/cluster-fixture.ts'
 import { until } from '../support/ledger.ts'
 import { allInSync } from '../support/replicas.ts'
 
-/** Each row is one batch. A record is written as its key followed by a version, where `-` means a tombstone. */
+/** The batches to write. `a1` stands for version 1 of key a, and `d-` for a tombstone of key d. */
 const BATCHES = [
   ['a0', 'b0'],
   ['a1', 'c1', 'd-'],
@@ -24,7 +24,8 @@ const WAIT_MS = 60_000
 const LONG_MAX = '9223372036854775807'
 
 /**
- * Rolls a segment for each batch by both age and size, so that rolling still works when one setting is at its maximum.
+ * Settings that roll a new segment for each batch. They limit both age and size, so that segments still roll when the
+ * test sets one of the limits to its maximum.
  */
 const ROLLING = { 'segment.bytes': '1024', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0.01' }
 /** The other settings that each setting needs in order to have an effect. */

@@ -160,7 +160,7 @@ describe('users with passwords', () => {
       () => Promise.reject(new Error('async')),
       () => `${token}\n`
     ]
-    // Each call site is identified by its stack trace, and its first three calls fail.
+    // The token callback fails the first three times for each caller. Callers are identified by their stack trace.
     const calls = new Map<string | undefined, number>()
     await using weir = await connect({
       bootstrap: cluster.bootstrap,

@@ -2,7 +2,7 @@
 
 import type { Mutant } from './mutant.ts'
 
-/** Larger than the number of conversations in the corpus, so that every conversation is run. */
+/** The seed budget. It exceeds the number of request sequences in the corpus, so that every sequence is run. */
 const budget = 200
 
 export const DIFFERENTIAL_MUTANTS: readonly Mutant[] = [

@@ -1,4 +1,5 @@
-// Mutants that swarm seeds must detect. They take effect only when features are combined or during a long fault.
+// Mutants that the simulator must detect in swarm mode, which combines random features. These bugs appear only when
+// features are combined or during a long fault.
 
 import type { Mutant } from './mutant.ts'
 

@@ -2,7 +2,10 @@
 
 import type { SeededRandom } from '../../src/base/seeded-random.ts'
 
-/** Chosen randomly for each seed, so that each kind of fault is frequent in some runs and absent from others. */
+/**
+ * The fault rates of a run. They are chosen randomly for each seed, so that each kind of fault is frequent in some runs
+ * and absent from others.
+ */
 export interface FaultProfile {
   readonly voters: number
   /** The maximum number of messages in flight. At the limit, each new message evicts a random one. */

@@ -21,7 +21,10 @@ export interface PersistedState {
 export interface ObservedVoter {
   readonly id: number
   readonly persisted: PersistedState
-  /** The wiped stores of this node. Their acknowledgments may still be in flight and count toward a quorum. */
+  /**
+   * The state of this node's store before each wipe. Acknowledgments sent before a wipe may still be in flight and
+   * count toward a quorum.
+   */
   readonly wipedStores: readonly PersistedState[]
   readonly status:
     | { readonly term: number; readonly role: string; readonly commit: number; readonly applied: number }

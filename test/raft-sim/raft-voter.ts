@@ -36,7 +36,10 @@ const META = '/data/meta'
 const TICK_MS = 1
 /** The maximum number of ticks for which the driver sleeps. */
 const SLEEP_TICKS_MAX = 4
-/** The driver's read timeout. Timers between a few ticks and this value are retries after a full disk. */
+/**
+ * The driver's read timeout. The simulator treats a shorter timer as a disk-full retry, unless it is short enough to be
+ * a Raft tick.
+ */
 const READ_TIMEOUT_MS = 2_000
 const NO_VOTER_STATE: VoterState = { storeId: 0, canVote: false, initialVoters: [] }
 
@@ -57,8 +60,8 @@ export class SimVoter implements ObservedVoter {
   /** The process state. `opening` means that the store is still being opened. */
   state: 'down' | 'opening' | 'up' = 'down'
   /**
-   * True if LevelDB was restored from an older copy. Startup may reject the copy, and must reject it if it lacks an
-   * acknowledged write.
+   * True if LevelDB was restored from an older copy. The node may then fail to start, and it must fail if the copy
+   * lacks an acknowledged write.
    */
   #restored = false
   #outdated = false
@@ -263,8 +266,8 @@ export class SimVoter implements ObservedVoter {
   }
 
   /**
-   * Copies the LevelDB store, and returns a function that restores the copy but not the rollback guard file. Call both
-   * functions only while the node is down after a power loss.
+   * Copies the LevelDB store, and returns a function that restores the copy. The file that detects rollbacks is not
+   * restored. Copy and restore only while the node is down after a power loss.
    */
   copyLevelDb(): () => void {
     const then = this.#sequence()

@@ -77,7 +77,7 @@ describe('known Raft failures: elections, reads, voters', () => {
     node(2).step(plainMessage('vote-reply', 3, 2, 2))
     node(2).readIndex(7)
     second!.take()
-    // The followers have the entry and confirm the round while the leader is still writing it.
+    // The followers acknowledge the entry and the heartbeat while the leader is still writing the entry.
     for (const from of [1, 3]) {
       node(2).step(plainMessage('append-reply', from, 2, 2, { index: 2 }))
       node(2).step(plainMessage('heartbeat-reply', from, 2, 2, { context: 1 }))

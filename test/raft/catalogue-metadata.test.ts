@@ -226,7 +226,7 @@ describe('known metadata failures', () => {
       expect(entries[0]?.index ?? begin + 1).to.be.at.most(begin + 1)
       expect(image === undefined || Buffer.from(image.data).toString() === `image at ${image.index}`).to.equal(true)
     }
-    // The node's own older snapshot does not replace a newer one that the leader has sent meanwhile.
+    // A local snapshot must not replace a newer snapshot that arrives from the leader while the local one is saved.
     const storage = memoryStoreFixture()
     const store = await storage.open()
     await store.save(change({ hardState: hard(1, 1, 4), entries: run(1, 4, 1) }))

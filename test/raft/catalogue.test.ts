@@ -20,7 +20,10 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     fixture = undefined
   })
 
-  /** Blocks the follower write that `provoke` triggers. `before` has the messages that the follower sent until then. */
+  /**
+   * Calls `provoke` to make a follower write to its store, and blocks that write. In the result, `before` holds the
+   * messages that the follower sent before the write.
+   */
   async function heldWrite(provoke: (fixture: RaftFixture, id: number) => void) {
     fixture = await new RaftFixture(3).start()
     const leader = await fixture.elected()
@@ -102,8 +105,8 @@ describe('known Raft failures: durability, logs, snapshots', () => {
   })
 
   it('A03 an entry of an older term is not committed by counting replicas', () => {
-    // Figure 8 of the Raft paper: only S1 has x of term 2, only S5 has an entry of term 3. S1 leads term 4 and copies x
-    // to S2 and S3.
+    // Figure 8 of the Raft paper. Only S1 has entry x from term 2, and only S5 has an entry from term 3. S1 becomes the
+    // leader of term 4 and replicates x to S2 and S3.
     const { members, node, away, wire, settle, lead, tick } = cluster(5, { maxAppendBytes: 1 })
     const start = (id: number, term: number, entries: LogEntry[]) => {
       members[id - 1]!.crash()
@@ -130,7 +133,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     expect(members.slice(1, 5).every(({ disk }) => disk.entries.length <= 2)).to.equal(true)
     for (const message of wire.splice(0)) if (message.kind === 'append-reply') node(message.to).step(message)
     expect(node(1).status()).to.include({ role: 'leader', commit: 0 })
-    // S1 crashes. S5 may win the next election, since the others lack the entry of term 4, and replaces x.
+    // S1 crashes. The other nodes lack the entry from term 4, so S5 can win the next election and overwrite x.
     members[0]!.crash()
     away.clear()
     tick(10, 2, 3, 4)
@@ -163,7 +166,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
       node(1).propose([bytes('x')])
       const [leader, follower] = members
       leader!.take()
-      // One of two followers has the entry, so the leader's own copy would make a majority.
+      // One of the two followers has the entry, so it would be committed if the leader counted its own unsynced copy.
       if (follower !== undefined) {
         for (const message of wire.splice(0)) if (message.to === 2) node(2).step(message)
         follower.work()
@@ -329,7 +332,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     )
     expect(done(node)).to.deep.include({ committed: [] })
     expect(done(node).committed.map(({ index }) => index)).to.deep.equal([6, 7])
-    // Check the same across restarts, with a snapshot at every index.
+    // Also check that each entry is applied exactly once across restarts, with a snapshot at every index.
     fixture = await new RaftFixture(1, { snapshotEntries: 1 }).start()
     const words: string[] = []
     for (const word of ['a', 'b', 'c', 'd']) {

@@ -72,7 +72,7 @@ export class Member {
   readonly #options: ClusterOptions
   /** The Raft node, or undefined while the member is down. */
   node: RaftNode | undefined
-  /** The applied entries as `term:data`, stored at their index minus 1. A snapshot is this array as JSON. */
+  /** The applied entries as `term:data`. Position 0 holds log index 1. A snapshot is this array encoded as JSON. */
   machine: string[] = []
   /** The contexts of the served reads, each with the applied index at the time it was served. */
   servedReads: { readonly context: number; readonly applied: number }[] = []
@@ -122,7 +122,8 @@ export class Member {
   }
 
   /**
-   * Starts processing a Ready by taking it and sending its immediate messages. Returns false if there is none to take.
+   * Takes the next Ready and sends the messages that need not wait for `persist`. Returns false if no Ready is
+   * available.
    */
   take(): boolean {
     if (this.node === undefined || this.#taken !== undefined || !this.node.hasReady()) return false
@@ -137,7 +138,9 @@ export class Member {
     this.disk.persist(this.#taken)
   }
 
-  /** Finishes the Ready after `persist`: sends its other messages, applies its entries and advances the node. */
+  /**
+   * Completes the current Ready after `persist`. Sends the remaining messages, applies the entries and calls `advance`.
+   */
   finish(): void {
     const ready = this.#taken
     assert(ready !== undefined && this.node !== undefined, 'no Ready has been taken')
@@ -167,7 +170,7 @@ export class Member {
     }
   }
 
-  /** Takes a snapshot of the state machine, and removes all entries that it covers from the disk. */
+  /** Takes a snapshot of the state machine, and deletes the entries covered by the snapshot from the disk. */
   compact(): void {
     const index = this.machine.length
     if (this.node === undefined || index === 0 || index <= (this.disk.snapshot?.index ?? 0)) return

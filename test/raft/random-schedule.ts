@@ -1,5 +1,5 @@
 // Runs one random history of a Raft cluster and checks Raft's invariants after each step. The faults are slow disks,
-// crashes that lose unsynced data, and a network that drops, duplicates and reorders messages or partitions.
+// crashes that lose unsynced data, network partitions, and dropped, duplicated or reordered messages.
 
 import { assert } from '../../src/base/assert.ts'
 import type { SeededRandom } from '../../src/base/seeded-random.ts'
@@ -28,7 +28,7 @@ export class RandomSchedule {
   readonly #readFloors = new Map<number, number>()
   readonly #leaderOf = new Map<number, number>()
   readonly #voteOf = new Map<string, number>()
-  /** The committed entries, stored at their index minus 1. They never change once recorded. */
+  /** The committed entries, which never change once recorded. Position 0 holds log index 1. */
   readonly #committed: string[] = []
   readonly #leading = new Set<number>()
   #crashed = new Set<number>()
@@ -117,7 +117,7 @@ export class RandomSchedule {
     }
   }
 
-  /** Runs half of the processing of a Ready, so that a crash can occur between taking, persisting and finishing it. */
+  /** Either takes a Ready, or persists and finishes the Ready taken earlier. The node can crash between these steps. */
   #processHalfReady(member: Member): void {
     if (member.node === undefined) return
     if (member.taken === undefined) {
@@ -323,7 +323,7 @@ export class RandomSchedule {
   }
 }
 
-/** Returns the durable log, including the entries covered by the snapshot, as `term:data` at index minus 1. */
+/** Returns the durable log as `term:data` strings, including the entries in the snapshot. Position 0 holds index 1. */
 function onDisk({ disk }: Member): string[] {
   const before = disk.snapshot === undefined ? [] : (JSON.parse(text(disk.snapshot.data)) as string[])
   return [...before, ...disk.entries.map(({ term, data }) => `${term}:${text(data)}`)]

@@ -11,7 +11,10 @@ import type { WorkloadDependencies } from './workload-dependencies.ts'
 const KEYS = 4
 const RECORDS_AT_ONCE = 10
 const SEND_TIMEOUT_MS = 15_000
-/** With 8 s of retention, most readers must see every tombstone. With 0, replicas that were down must be rebuilt. */
+/**
+ * The values of delete.retention.ms to test. With 8 s, most reads are fast enough to see every tombstone. With 0, a
+ * replica that was down has to be rebuilt.
+ */
 const DELETE_RETENTIONS_MS = [8_000, 0]
 
 export class CompactedTopic {
@@ -51,7 +54,7 @@ export class CompactedTopic {
           const value = written.isDeletion ? null : '.'.repeat(random.below(80))
           const { offset } = await producer.send({ topic: COMPACTED_TOPIC, partition: 0, key: written.key, value })
           this.history.acknowledged(written, offset)
-          // Sometimes retire the key, because a later write would hide a replica that missed this tombstone.
+          // Sometimes stop using a deleted key, because a later write would hide that a replica missed the tombstone.
           if (written.isDeletion && random.below(2) === 0) this.history.retire(written)
         } catch (error) {
           note(error)

@@ -7,7 +7,7 @@ import type { ProcessLifetime } from './process-lifetime.ts'
 import { unit, type Links } from './links.ts'
 import type { World } from './world.ts'
 
-/** The keepalive timeout. An endpoint closes the connection after one to two times this long without traffic. */
+/** The keepalive timeout. An endpoint closes the connection after it has received nothing for one to two timeouts. */
 const KEEPALIVE_MS = 10_000
 
 /** The part of the network that a connection uses. */
@@ -80,7 +80,10 @@ export class Connection {
     return end === this.client ? this.server : this.client
   }
 
-  /** Delivers a frame after all earlier frames of `from`. `sum` is the checksum of its bytes, for the trace hash. */
+  /**
+   * Sends a frame, which is delivered after all earlier frames from the same endpoint. `sum` is the checksum of the
+   * frame, for the trace hash.
+   */
   send(from: ConnectionEnd, kind: string, detail: string, deliver: () => void, sum = 0): void {
     if (!from.open || !from.lifetime.alive) return
     this.#network.sending(from.host, kind, detail)

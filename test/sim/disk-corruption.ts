@@ -47,7 +47,9 @@ function recoveryPoint({ dir, disk }: SimNode, { index, topic }: ReplicaId): num
   return entries.find((entry) => entry.topic === topic && entry.partition === index)?.offset ?? 0
 }
 
-/** Truncates the last segment of a stopped broker at a random durable batch. Returns false if it has none. */
+/**
+ * Truncates the last segment of a stopped broker at a random durable batch. Returns false if there is no such batch.
+ */
 export function loseWrites(node: SimNode, target: ReplicaId, random: Random): boolean {
   const batches = logFiles(node, target)
     .slice(-1)
@@ -61,8 +63,9 @@ export function loseWrites(node: SimNode, target: ReplicaId, random: Random): bo
 }
 
 /**
- * Flips one bit in a batch before `endOffset`, at least half of the time in its header. Returns false if there is no
- * such batch. The base offset is left intact in a compacted log, where offset gaps make its corruption undetectable.
+ * Flips one bit in a batch before `endOffset`, or returns false if there is no such batch. At least half of the flips
+ * hit the batch header. In a compacted log the base offset is never changed, because offset gaps would make that
+ * corruption undetectable.
  */
 export function flipBit(
   node: SimNode,
@@ -83,7 +86,10 @@ export function flipBit(
   return true
 }
 
-/** Describes a replica on this broker with a flipped bit above its log start offset, or returns undefined. */
+/**
+ * Describes a replica on this broker that still has a corrupt batch after its log start offset. Returns undefined if
+ * there is none.
+ */
 export function findUnrepaired(node: SimNode): string | undefined {
   for (const replica of node.broker?.replicas.partitions() ?? []) {
     const { logEndOffset, logStartOffset } = replica.log

@@ -162,7 +162,8 @@ describe('a transaction that spans several polls', () => {
       expect(outcome).to.equal('STALE_MEMBER_EPOCH')
     }))
 
-  // The consumer cannot distinguish these two cases, so it must not commit the last poll in either.
+  // The consumer cannot know whether the application has buffered some or all of the last poll's records, so it must
+  // not commit their offsets in either case.
   for (const buffered of [1, 2]) {
     it(`fails in onRevoked during close, with ${buffered} of 2 polled records buffered`, () =>
       scenario(38, 2, async ({ weir }) => {

@@ -1,5 +1,5 @@
-// Implements each kind of fault. Only `lostWrites` may lose acknowledged data, because bit rot affects only one broker,
-// and at most one broker and one controller have a faulty disk at a time.
+// Implements each kind of fault. Only `lostWrites` may lose acknowledged data. The other disk faults are safe because
+// bit rot affects only one broker, and at most one broker and one controller have a faulty disk at a time.
 
 import type { Weir } from '../../src/client/types.ts'
 import type { Random } from '../../src/ports.ts'
@@ -10,7 +10,10 @@ import { flipBit, loseWrites } from './disk-corruption.ts'
 import type { SimNode } from './sim-node.ts'
 
 const CLIENTS = ['setup', 'pa', 'pb', 'p1', 'p0', 'tail', 'reread', 'admin']
-/** The RPC paths that carry acknowledgments or state changes. A crash right after such a message is most revealing. */
+/**
+ * The RPC paths that carry acknowledgments or state changes. A crash right after one of these messages is the most
+ * likely to expose a bug.
+ */
 const CRASH_POINT_PATHS = [
   '/weir.v1.Raft/Exchange',
   '/weir.v1.Replica/FetchStream',

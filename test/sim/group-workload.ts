@@ -32,7 +32,10 @@ export class GroupWorkload {
     this.members = Array.from({ length: group.members }, (_, index) => new GroupMember(`m${index}`, this.#deps))
   }
 
-  /** Returns undefined if each partition has exactly one owner that has committed since `sinceMs`, or else a reason. */
+  /**
+   * Checks that each partition has exactly one owner that has committed since `sinceMs`. Returns a description of the
+   * problem, or undefined if there is none.
+   */
   problemSince(sinceMs: number): string | undefined {
     const running = this.members.filter(({ servedAtMs }) => servedAtMs !== undefined)
     if (running.length === 0) return undefined

@@ -115,8 +115,9 @@ export class History {
   }
 
   /**
-   * Checks a lookup of the timestamp of `sent`, after which the consumer read `first`. The result must not be after
-   * `sent`. It may be earlier, because a deposed leader that lacks the record returns its log end offset.
+   * Checks an offset lookup by the timestamp of a sent record. `first` is the first record read after the lookup, and
+   * must not come after the sent record. It may come earlier, because a deposed leader that lacks the sent record
+   * returns its log end offset.
    */
   foundByTime({ log, location: target, timestamp }: TrackedSend, first: ConsumedRecord): void {
     if (this.groundTruth?.lossy.has(log) === true || target === undefined) return

@@ -7,7 +7,7 @@ import { scenario, type Scenario } from './scenario.ts'
 
 const DEFAULT_LAG_MS = 10_000
 const FAILOVER_MS = 3_000
-/** Longer than leader.rebalance.delay.ms, replica.lag.time.max.ms and the keepalive of connections. */
+/** An isolation time longer than leader.rebalance.delay.ms, replica.lag.time.max.ms and the keepalive timeout. */
 const LONG_CUT_MS = 80_000
 
 function partitionOf({ cluster }: Scenario, topic = 't'): PartitionImage {
@@ -18,7 +18,10 @@ function otherBrokers({ cluster }: Scenario, name: string): readonly string[] {
   return cluster.brokers.map((node) => node.name).filter((other) => other !== name)
 }
 
-/** Starts producing. The returned function stops, verifies the records, and returns the maximum produce latency. */
+/**
+ * Starts producing. The returned function stops the producer, verifies the records, and returns the maximum produce
+ * latency.
+ */
 function startWriting({ weir, world }: Scenario): () => Promise<number> {
   const producer = weir.producer()
   const sends: Promise<number>[] = []

@@ -22,7 +22,7 @@ describe('transaction marker scenarios', () => {
         const producer = weir.producer({ transactionalId: ID })
         await producer.transaction((transaction) => transaction.send({ topic: 't', value: 'x' }))
         const coordinator = coordinatorPartition(cluster.image!, TRANSACTIONS_TOPIC, ID)!.leader
-        // Delay the coordinator's metadata: it applies no later update until it has created all these logs.
+        // Delay the coordinator's metadata by making it create 400 logs on a slow disk before it applies later updates.
         const { disk } = cluster.node(`b${coordinator}`)
         disk.syncMs = 300
         await weir.admin.createTopic({ name: 'large', assignment: Array.from({ length: 400 }, () => [coordinator]) })

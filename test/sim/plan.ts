@@ -33,7 +33,10 @@ export const FAULTS = [
 ] as const
 /** The faults that can lose acknowledged records. Few seeds include them, and brokers must report any loss. */
 export const BEYOND_GUARANTEES = ['lostWrites'] as const
-/** The last three faults are enabled by separate random streams. Half of the seeds never reassign a partition. */
+/**
+ * The name of a fault. `movePartitions`, `bitRot` and `cutBrokerFromBrokers` are each enabled by a separate random
+ * stream. Half of the seeds never reassign a partition.
+ */
 export type FaultName =
   (typeof FAULTS)[number] | (typeof BEYOND_GUARANTEES)[number] | 'movePartitions' | 'bitRot' | 'cutBrokerFromBrokers'
 /** One in this many seeds includes the faults in `BEYOND_GUARANTEES`. */
@@ -160,7 +163,10 @@ export interface PlannedFault {
   readonly random: Random
 }
 
-/** Returns all faults in chronological order. They are independent, except that each time is relative to the last. */
+/**
+ * Returns all faults in chronological order. Each fault uses its own random stream to choose its kind and its delay
+ * after the previous fault.
+ */
 export function drawFaults({ faultsMs, faultEveryMs, script, weights }: Plan): readonly PlannedFault[] {
   const faults: PlannedFault[] = []
   const sum = weights.reduce((total, [, weight]) => total + weight, 0)

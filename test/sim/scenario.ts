@@ -1,4 +1,4 @@
-// The fixture for scenario tests: a simulated cluster without random faults, in which the test injects its own.
+// The fixture for scenario tests. It provides a simulated cluster whose only faults are those that the test injects.
 
 import type { Weir } from '../../src/client/types.ts'
 import { ClusterCheckers } from './checkers/cluster-checkers.ts'

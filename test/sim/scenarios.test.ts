@@ -105,8 +105,9 @@ describe('scenarios', () => {
       expect(await readAll(weir)).to.deep.equal(['before', 'meanwhile'])
     }))
 
-  // Found by seed 100. Raft appends an empty entry before a wiped store becomes a voter again. If the state machine
-  // counts only the entries that it proposed, every later offset is one too low and responses precede the commit.
+  // Found by seed 100. Raft appends an empty entry before a wiped node becomes a voter again. If the state machine
+  // counted only its own proposals, every later offset would be too low by one, and the controller would respond before
+  // the commit.
   it('the active controller responds only after the commit, even after a wiped controller has rejoined', () =>
     scenario(16, 1, async ({ world, cluster, weir }) => {
       const active = cluster.activeController!
@@ -144,8 +145,8 @@ describe('scenarios', () => {
       expect((await search)[0]).to.deep.include({ offset: 0, timestamp })
     }))
 
-  // Found by seed 20433. A follower outside the ISR may know a high watermark above its own flushed offset. It must
-  // flush before it leads after an unclean election, or it would serve records that are not durable as committed.
+  // Found by seed 20433. A follower outside the ISR may know a high watermark above its own flushed offset. If it wins
+  // an unclean election, it must flush first. Otherwise consumers could read records that are not durable.
   it('records read from an uncleanly elected leader with a slow disk survive its power loss', () =>
     scenario(18, 1, async ({ world, cluster, weir, leader }) => {
       const set = { 'unclean.leader.election.enable': 'true' }

@@ -13,7 +13,7 @@ export interface ShrinkOptions {
 
 /** The initial estimate of how many steps are needed to reproduce the failure. */
 const NEEDED = 4
-/** The factor that reduces the probability that a step is needed, after a run has failed without that step. */
+/** If a run still fails without a step, the estimated probability that the step is needed is scaled by this factor. */
 const DOUBT = 0.1
 
 /** Removes steps until no more can be removed or time is up, and returns the shortest failing run. */

@@ -167,7 +167,7 @@ export class SimDisk {
     this.isFaulty = true
   }
 
-  /** Prevents asynchronous operations that start from now on from completing until `ms` have passed. */
+  /** Stalls the disk for `ms`. Asynchronous operations that start during the stall do not complete until it ends. */
   stall(ms: number): void {
     this.#stalledUntilMs = Math.max(this.#stalledUntilMs, this.#world.nowMs + ms)
   }
@@ -369,7 +369,7 @@ export class SimDisk {
     return this.#walk(names, names.length)
   }
 
-  /** Returns the entry at the first `count` path components. */
+  /** Resolves the first `count` components of a path, and returns the file or directory that they name. */
   #walk(names: readonly string[], count: number): DirectoryEntry | undefined {
     let entry: DirectoryEntry | undefined = this.#root
     for (let at = 0; at < count; at++) entry = entry instanceof SimDirectory ? entry.live.get(names[at]!) : undefined

@@ -13,14 +13,17 @@ interface Stage {
   /** The content of each sector before this stage first changed it, keyed by sector number. */
   readonly before: Map<number, Uint8Array>
   sizeBefore: number
-  /** The smallest size to which the file was truncated in this stage. */
+  /** The smallest size to which the file was truncated between the two syncs, or undefined if it was not truncated. */
   cutTo: number | undefined
   /** True if the sync of this stage failed. The kernel then marks the pages clean, so no later sync writes them. */
   lost: boolean
 }
 
 export class SimFile {
-  /** The masks of flipped bits, keyed by position. Processes read the flipped bits, but checkers read the original. */
+  /**
+   * The XOR masks of corrupt bytes, keyed by position. Simulated processes read the corrupt bytes, but checkers read
+   * the original bytes.
+   */
   readonly rot = new Map<number, number>()
   #bytes = NO_BYTES
   #size = 0
@@ -103,7 +106,7 @@ export class SimFile {
     if (this.#stages.length === 0) this.#open = false
   }
 
-  /** Makes sectors from earlier failed syncs durable if `stage` has rewritten them. */
+  /** Makes the sectors of earlier failed syncs durable if they were written again in `stage`. */
   #cover(stage: Stage): void {
     const at = this.#stages.indexOf(stage)
     const size = this.#stages[at + 1]?.sizeBefore ?? this.#size
@@ -143,7 +146,8 @@ export class SimFile {
   #undo(stage: Stage, random: Random): void {
     const { before, sizeBefore, cutTo } = stage
     const sizeAfter = this.#size
-    // A truncation reaches the disk atomically. If it is lost, the whole stage is lost.
+    // A truncation reaches the disk atomically. If it is lost, all other writes between the same two syncs are lost
+    // too.
     const all = cutTo !== undefined && random.below(2) === 0
     const fate = stage.lost || all ? 0 : random.below(4)
     const kept: number =

@@ -163,7 +163,7 @@ export async function expectSoon(
   await cluster.world.sleep(0)
 }
 
-/** Resumes all brokers, because a drain whose response was lost may have taken effect without being resumed. */
+/** Resumes all brokers. A drain request whose response was lost may have left a broker drained. */
 export async function resumeAll(cluster: SimCluster): Promise<void> {
   const weir = await cluster.connect({ name: 'operator' })
   for (const { id } of cluster.brokers) await weir.admin.resumeBroker(id)

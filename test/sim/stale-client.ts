@@ -1,5 +1,5 @@
-// A client that sends stale and duplicate requests. Brokers must reject requests with an old leader epoch, which
-// simulate network delays, and must append an idempotent batch only once however often it is sent.
+// A client that sends stale and duplicate requests, as a slow network could. Brokers must reject requests with an old
+// leader epoch, and must append an idempotent batch only once, no matter how often it is sent.
 
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import { WeirError } from '../../src/base/error-code.ts'

@@ -229,7 +229,7 @@ export class Workload {
     await weir.close()
   }
 
-  /** Repeatedly looks up the timestamp of an acknowledged record, and checks the first record returned. */
+  /** Repeatedly consumes from the timestamp of an acknowledged record, and checks the first record that is returned. */
   async #byTime(random: Random): Promise<void> {
     const weir = await this.#connect('bytime')
     while (!this.#stopping) {

@@ -14,7 +14,7 @@ import { Trace } from './trace.ts'
 
 /** The number of events between two iterations of the real event loop, in which Node reports unhandled rejections. */
 const EVENTS_PER_ITERATION = 2_000
-/** More events than this at the same virtual time are reported as an infinite loop. */
+/** The maximum number of events at the same virtual time. Exceeding it is reported as an infinite loop. */
 const STUCK_EVENTS = 200_000
 const SOON_PER_EVENT = 10_000_000
 const realImmediate = setImmediate

@@ -1,5 +1,5 @@
-// A transactional producer that sends duplicate and late requests, after its transaction has completed or another
-// instance has taken over its transactional id. None of these requests may have any effect.
+// A transactional producer that sends duplicate and late requests. It sends them after its transaction has completed,
+// or after another instance has taken over its transactional id. None of these requests may have any effect.
 
 import { WeirError } from '../../src/base/error-code.ts'
 import { topicByName } from '../../src/metadata/image.ts'

@@ -55,7 +55,9 @@ export class FakeMetrics implements Metrics {
 
 export const noMetrics: Metrics = { count: () => {}, gauge: () => {}, observe: () => {} }
 
-/** Fails the test for an error that an error boundary caught, by rethrowing it as an uncaught exception. */
+/**
+ * Rethrows an internal error as an uncaught exception, so that the test fails even though the node caught the error.
+ */
 export function failOnInternalError(error: unknown): void {
   queueMicrotask(() => {
     throw error
@@ -93,7 +95,7 @@ export function fakeData(time: FakeTime): FakeData {
 
 export interface FakePorts extends Ports {
   readonly logger: FakeLogger
-  /** The arguments of each call to `die`. */
+  /** The fatal errors that the node has reported by calling `die`. */
   readonly deaths: { readonly reason: string; readonly cause: unknown }[]
   /** Collects later internal errors in the returned array instead of failing the test. */
   captureInternalErrors(): unknown[]

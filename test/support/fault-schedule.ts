@@ -132,7 +132,9 @@ function summarizeFailures({ failures }: Ledger): string[] {
   })
 }
 
-/** Starts consuming from the beginning and reports problems in `ledger.misread`. Returns a function that stops it. */
+/**
+ * Starts a consumer at offset 0 that reports problems in `ledger.misread`. Returns a function that stops the consumer.
+ */
 function startConcurrentReader(weir: Weir, ledger: Ledger): () => Promise<void> {
   const consumer = weir.consumer({ topics: [TOPIC], from: 'start' })
   const see = ledger.reader('the concurrent reader')

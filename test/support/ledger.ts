@@ -15,7 +15,7 @@ import { crc32c } from '../../src/records/crc32c.ts'
 import { Readers } from './readers.ts'
 
 const TICK_MS = 4
-/** Limits catching up: one tick sends at most the records that are due in this many ms. */
+/** Limits bursts after a delay. One tick sends at most this many milliseconds' worth of records. */
 const BURST_MS = 20
 const POLL_MS = 10
 /** The workload pauses while this many records are in flight. */
@@ -40,7 +40,7 @@ export interface LedgerReport extends ViolationCounts {
   readonly acked: number
   /** The number of records whose `send` was rejected. They may or may not have been written. */
   readonly failed: number
-  /** The longest time that any partition had records in flight without acknowledging one. */
+  /** The longest time for which a partition had records in flight but none was acknowledged. */
   readonly unavailableMs: number
 }
 
@@ -62,7 +62,7 @@ export class Ledger {
   /** Descriptions of the inconsistencies that readers have observed. */
   readonly misread: string[] = []
   readonly #failures: WeirError[] = []
-  /** For each partition with records in flight, the time since which it has acknowledged nothing. */
+  /** The time at which each partition with records in flight started waiting for its next acknowledgment. */
   readonly #waitingSince = new Map<number, number>()
   readonly #inFlightByPartition = new Map<number, number>()
   readonly #padding: string
@@ -260,7 +260,13 @@ function parse(text: string, key: string): { readonly key: string; readonly numb
   return checksum(body) === text.slice(0, 8) && named === key ? { key, number: Number(number) } : undefined
 }
 
-function locationOf({ partition, offset }: { readonly partition: number; readonly offset: number }): AcknowledgedLocation {
+function locationOf({
+  partition,
+  offset
+}: {
+  readonly partition: number
+  readonly offset: number
+}): AcknowledgedLocation {
   return { log: String(partition), offset }
 }
 

@@ -57,7 +57,8 @@ export class LevelFixture implements KvFixture {
   }
 
   /**
-   * Closes the store, then restores its files to their content before the close, truncated to the lengths from `left`.
+   * Simulates a crash. Closes the store, undoes any writes caused by closing it, and truncates each file to the length
+   * that `left` returns.
    */
   async #crash(path: string, left: (name: string, bytes: Uint8Array) => number): Promise<void> {
     const files = readdirSync(path).map((name) => ({ name, bytes: readFileSync(join(path, name)) }))

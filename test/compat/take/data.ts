@@ -146,7 +146,7 @@ async function crash(weir: Weir, document: UpDocument, release: Release): Promis
   try {
     await until('all replicas are in sync', async () => (await weir.admin.listPartitions([], true)).length === 0)
     const before = await storedLines(weir)
-    // Broker 3 stays without a clean shutdown marker, so its next start runs log recovery.
+    // Kill broker 3, so that it has no clean shutdown marker and runs log recovery at its next start.
     kill(document, 3, 'SIGKILL')
     await send(producer, 'rich', 6, 'without broker 3')
     await producer.close()
@@ -179,8 +179,8 @@ async function produceAll(weir: Weir): Promise<void> {
 }
 
 /**
- * Sends all records but one together and then the remaining one alone, to create multi-record and single-record
- * batches.
+ * Sends `count - 1` records together and one record separately, so that the log contains both multi-record and
+ * single-record batches.
  */
 async function send(producer: Producer, topic: string, count: number, text: string): Promise<void> {
   const records = Array.from({ length: count }, (_unset, index) => recordOf(topic, index, text))

@@ -117,8 +117,8 @@ async function kafkaLines({ document }: RunningCluster): Promise<string[]> {
 // ---- the command line -------------------------------------------------------------------------------------
 
 /**
- * Runs each command in `directory`/commands.txt except `omitted` with `--format json`, and lists its exit code and
- * fields.
+ * Runs each command in `directory`/commands.txt with `--format json`, and lists its exit code and JSON fields. Skips
+ * the command `omitted`.
  */
 export async function commandOutput(
   { release, document }: RunningCluster,
@@ -160,7 +160,7 @@ export async function commandOutput(
   })
 }
 
-/** Lists every field of the documents with the types of its values. All elements of an array share one path. */
+/** Lists the path and the value types of every field in the JSON documents. All elements of an array share one path. */
 function fieldLines(name: string, documents: readonly unknown[]): string[] {
   const types = new Map<string, Set<string>>()
   const visit = (path: string, value: unknown) => {

@@ -61,7 +61,7 @@ export class ClusterCheckers {
     return late.length === 0 ? undefined : `${late.join(', ')} of ${image?.offset}`
   }
 
-  /** Treats any later controller election as a violation. */
+  /** Treats any controller election after this call as a violation. */
   forbidElections(): void {
     this.#stableTerm = this.#term
   }

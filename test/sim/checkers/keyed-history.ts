@@ -27,7 +27,7 @@ export interface CompactedRead {
 export class KeyedHistory {
   readonly #fail: (what: string) => void
   readonly #writes = new Map<string, KeyWrite[]>()
-  /** The number of times that the key of each writer slot has been retired. */
+  /** The number of keys that each writer has retired, keyed by the writer's `slot`. */
   readonly #generations = new Map<number, number>()
 
   constructor(fail: (what: string) => void) {
@@ -53,7 +53,10 @@ export class KeyedHistory {
     this.#generations.set(slot!, generation! + 1)
   }
 
-  /** Checks a read. Set `seesDeletions` if it took less than delete.retention.ms, so it cannot miss a tombstone. */
+  /**
+   * Checks the result of a read. Set `seesDeletions` if the read took less than delete.retention.ms and therefore
+   * cannot have missed a tombstone.
+   */
   check({ end, found }: CompactedRead, seesDeletions: boolean): void {
     for (const [key, writes] of this.#writes) {
       const last = writes.at(-1)!

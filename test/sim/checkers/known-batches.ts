@@ -74,7 +74,8 @@ export class ReplicaLogReader {
 
   /**
    * Reads new batches up to the log end offset. Batches below `highWatermark` must be identical on all replicas, unless
-   * the partition is lossy. Batches before `start` are logically deleted and are not compared.
+   * the partition may have lost acknowledged records. Batches before `start` are logically deleted and are not
+   * compared.
    */
   advance(
     {

@@ -43,7 +43,7 @@ export class LogScanner {
     }
   }
 
-  /** The number of bytes after the last batch read in the current file, or 0 if they are preallocated space. */
+  /** The number of unread bytes in the current file, or 0 if only preallocated space remains. */
   get rest(): number {
     const rest = new Uint8Array((this.#file?.size ?? 0) - this.#position)
     this.#file?.read(rest, this.#position)

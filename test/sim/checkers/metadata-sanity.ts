@@ -30,7 +30,7 @@ export class MetadataSanity {
       if (before === undefined) this.#checkNewTopic(id, topic.name)
       topic.partitions.forEach((partition, index) => {
         this.#check(`${topic.name}-${index}`, before?.partitions[index], partition)
-        // Check only consecutive images, because the ISR may have expanded and shrunk in between.
+        // Check elections only between consecutive images, because the ISR may have changed in a skipped image.
         if (next.offset === (previous?.offset ?? -1) + 1) {
           this.#checkElection(`${topic.name}-${index}`, before?.partitions[index], partition)
         }

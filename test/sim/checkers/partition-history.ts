@@ -17,7 +17,7 @@ export interface PartitionHistory {
   readonly knownBatches: KnownBatches
   /** The scanners that read the durable part of each replica's log, keyed by broker id. */
   readonly durable: Map<number, LogScanner>
-  /** The maximum high watermark of any leader that was current according to the committed metadata. */
+  /** The maximum high watermark that any leader reached while the committed metadata named it as the leader. */
   committedHighWatermark: number
   /** The maximum high watermark of any leader, including deposed leaders. Consumers may have read up to it. */
   visibleHighWatermark: number

@@ -75,7 +75,8 @@ export class ProducerLogs {
       fold.add(batch)
       this.#decisions.appended(name, batch)
     })
-    // The producer state is incomplete during a repair, when the log rejects batches and blocks read_committed readers.
+    // Skip the comparison during a log repair, when the producer state is incomplete. Until the repair ends, the log
+    // rejects batches and blocks read_committed readers.
     if (scanner.next === log.logEndOffset && log.hasCompleteProducerState) fold.compare(log)
   }
 

@@ -8,7 +8,10 @@ import { TransactionDecisions } from './transaction-decisions.ts'
 const KINDS = { i: 'idempotent', t: 'transactional', c: 'COMMIT', a: 'ABORT' } as const
 const STATUSES = { o: 'Ongoing', c: 'PrepareCommit', a: 'PrepareAbort' } as const
 
-/** Parses text such as `t00 t01 c1` into single-record batches of producer 7. Each word is kind, epoch, sequence. */
+/**
+ * Parses text such as `t00 t01 c1` into single-record batches of producer 7. The characters of each word are the batch
+ * kind (see `KINDS`), the producer epoch and the sequence number.
+ */
 const batchesOf = (text: string) =>
   text.split(' ').map(
     ([kind, epoch, sequence], base): ProducerBatch => ({

@@ -158,7 +158,7 @@ export class Replication implements GroundTruth {
     if (logStartOffset > highWatermark) {
       this.#fail(`${name}: log start offset ${logStartOffset} is beyond the high watermark ${highWatermark}`)
     }
-    // A follower may discard a compacted log to rebuild it. `#checkCandidate` verifies that it has left the ISR.
+    // A follower may discard a compacted log to rebuild it. `#checkCandidate` checks that the follower left the ISR.
     const isCleared = role === 'follower' && mayBeCompacted(partition.topic) && logEndOffset === logStartOffset
     if (isCleared && node.loggedProblems.has(REBUILT)) return
     if (logEndOffset < seen.highWatermark && !(isLossy && node.loggedProblems.has(TRUNCATED))) {
@@ -251,7 +251,7 @@ export class Replication implements GroundTruth {
     if (this.#cluster.brokers.some(believes)) coverage.reached('two brokers act as leader of one partition')
   }
 
-  /** Marks a partition as lossy. Its leader may lack acknowledged records, which the followers will then truncate. */
+  /** Records that the partition may have lost acknowledged records. Followers then truncate what the leader lacks. */
   #markLossy({ topicId, topic, index }: Pick<ObservedReplica, 'topicId' | 'topic' | 'index'>): void {
     const history = this.#histories.of({ topicId, index })
     if (history.isLossy) return

@@ -9,7 +9,7 @@ export class TransactionDecisions {
   readonly #fail: (what: string) => void
   readonly #registered = new Set<string>()
   readonly #decided = new Map<string, string>()
-  /** The decisions made in each producer epoch without KIP-890, where several transactions share an epoch. */
+  /** The commit and abort decisions of producers without KIP-890, which run several transactions in the same epoch. */
   readonly #sharedDecisions = new Set<string>()
   /** The batches to check at the end of the run, because a batch may be scanned before its coordinator record. */
   readonly #batches: { readonly log: string; readonly batch: ProducerBatch }[] = []

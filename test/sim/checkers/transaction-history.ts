@@ -53,7 +53,10 @@ export class TransactionHistory {
     return cycle === undefined ? found : [`cycle: ${cycle.map(({ name }) => name).join(' after ')}`, ...found]
   }
 
-  /** Maps each transaction to its predecessors: the writers of the values it read, and its client's previous one. */
+  /**
+   * Maps each transaction to its dependencies, which are the transactions whose writes it read and the previous
+   * transaction of the same client.
+   */
   #dependencies(writers: ReadonlyMap<string, ObservedTransaction>): Graph {
     const latest = new Map<string, ObservedTransaction>()
     return new Map(

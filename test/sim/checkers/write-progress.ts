@@ -22,17 +22,20 @@ export class WriteProgress {
   readonly #name: string
   readonly #fail: (what: string) => void
   /**
-   * The ISR at the last successful write, from which the leader must come. Using the current ISR would hide a bug that
-   * shrinks the ISR to the wrong side of a network partition.
+   * The ISR at the time of the last successful write. The next leader must be one of these brokers. Using the current
+   * ISR would hide a bug that shrinks the ISR to the wrong side of a network partition.
    */
   #eligible: readonly string[] | undefined
-  /** The eligible brokers whose replica a reassignment has deleted, until they rejoin the ISR. */
+  /** The brokers in `#eligible` that lost their replica in a reassignment and have not rejoined the ISR yet. */
   readonly #deleted = new Set<string>()
   /** The start time of the first write in the current series of failures. */
   #failingSinceMs: number | undefined
   /** The time since which writes have been failing although enough nodes are available. */
   #overdueSinceMs: number | undefined
-  /** The time of the first healthy report among those requested `HEALTH_WITHIN_MS` or more into the current outage. */
+  /**
+   * The time at which the cluster first reported healthy although writes had been failing for at least
+   * `HEALTH_WITHIN_MS`.
+   */
   #healthyAtMs: number | undefined
   #hasFailedSinceHealthy = false
 
@@ -66,7 +69,7 @@ export class WriteProgress {
     this.#healthyAtMs = undefined
   }
 
-  /** Records a failed write. `promise` is undefined while the set of faults is changing and no deadline applies. */
+  /** Records a failed write. `deadline` is undefined while faults are being injected or healed. */
   failed(
     write: { readonly beganMs: number; readonly endedMs: number },
     state: PartitionState,
@@ -106,7 +109,10 @@ export class WriteProgress {
   }
 }
 
-/** Finds a fully connected set of a controller majority and `minIsr` replicas that includes an ISR member. */
+/**
+ * Finds a set of nodes that is sufficient to accept writes: a majority of the controllers, and `minIsr` replicas
+ * including at least one ISR member. All of these nodes must be able to reach each other.
+ */
 function findWritableSet({ isr, minIsr, replicas }: PartitionState, topology: Topology): readonly string[] | undefined {
   const majorities = subsets(topology.controllers, Math.floor(topology.controllers.length / 2) + 1)
   return subsets(replicas, minIsr)

@@ -1,4 +1,5 @@
-// Tests the checks built into the swarm clients and the log recorder, by violating each on a cluster without faults.
+// Tests the invariant checks in the swarm simulator's clients and log recorder. Each test deliberately violates one
+// invariant on a cluster without faults.
 
 import { expect } from 'chai'
 

@@ -32,7 +32,10 @@ export function rereadPartitions(swarm: Swarm): Promise<void> {
   })
 }
 
-/** Reads every replica of the idle cluster. Describes the first that is unreadable or still has a deleted key. */
+/**
+ * Reads every replica once the cluster is idle. Describes the first replica that is unreadable or still has a deleted
+ * key.
+ */
 export async function readReplicas(swarm: Swarm, connections: KafkaConnections): Promise<string | undefined> {
   const random = swarm.plan.script.randomFor('last reader')
   for (const log of swarm.recorder.liveLogs) {

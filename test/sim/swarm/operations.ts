@@ -91,7 +91,10 @@ export class Operations {
     )
   }
 
-  /** Runs `command` now and again after the faults, because a change that timed out may still take effect later. */
+  /**
+   * Runs `command`, which undoes a change, and runs it again after the faults are healed. The second run is needed
+   * because a change that timed out may still take effect later.
+   */
   #undo(command: () => Promise<unknown>): Promise<void> {
     this.#undoCommands.push(command)
     return this.#retryUntilSuccess(command)

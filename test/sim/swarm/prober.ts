@@ -19,7 +19,7 @@ import type { Swarm } from './swarm.ts'
 const PROBE_EVERY_MS = 500
 const PROBE_TIMEOUT_MS = 1_000
 const RETRY_BACKOFF_MS = 100
-/** Writes must resume within this time plus replica.lag.time.max.ms, which covers removing a follower from the ISR. */
+/** The time allowed for writes to resume, in addition to the replica.lag.time.max.ms that an ISR shrink can take. */
 const RESUME_WITHIN_MS = 10_000
 /** The errors caused by a topic setting or an ACL. They do not indicate that the partition is unavailable. */
 const INTENDED_REJECTIONS: ReadonlySet<number> = new Set([
@@ -95,7 +95,7 @@ export class Prober {
           // Drop idle connections, because a stale connection to a restarted broker would fail the next write.
           connections.closeIdle()
           script.trace(`prober ${log.name}`, String(error))
-          // A log that has grown counts as progress, because over a slow link records commit after the probe times out.
+          // Count log growth as progress, because on a slow link a record may be committed after its request timed out.
           return (
             log.endOffset > endOffset || (error instanceof KafkaResponseError && INTENDED_REJECTIONS.has(error.code))
           )
@@ -111,7 +111,10 @@ export class Prober {
     this.#progress.delete(log)
   }
 
-  /** Writes one record. Retries once after a leader change, because the prober sees new metadata before the broker. */
+  /**
+   * Writes one record. Retries once on NOT_LEADER_OR_FOLLOWER, because this client learns of a leader change before the
+   * new leader does.
+   */
   async #write(connections: KafkaConnections, log: CommittedLog, random: Random): Promise<void> {
     const write = () => produceBatch(this.#swarm, connections, { writer: UNCOMPRESSED_WRITER, log, random })
     try {

@@ -17,7 +17,10 @@ export interface SdkProcess {
   readonly random: Random
   /** True once the process has started closing. */
   readonly isClosing: boolean
-  /** Registers a resource that the simulated signal handler may close instead of the connection, and returns it. */
+  /**
+   * Registers `resource` and returns it. On a simulated shutdown signal, the process closes either its client or one of
+   * the registered resources, chosen at random.
+   */
   own<T extends { close(): Promise<void> }>(resource: T): T
   /** Simulates record processing, which is usually instant but sometimes slow or blocks the event loop. */
   work(): Promise<void>

@@ -8,8 +8,8 @@ import type { Script } from '../script.ts'
 import { FEATURES, type Feature } from './features.ts'
 
 /**
- * The faults that only regular seeds inject. The first two modify the files from which the partition histories are
- * recorded, and swarm seeds reassign replicas only through their features.
+ * The faults that are never injected in swarm mode. `lostWrites` and `bitRot` would modify the files from which the
+ * partition histories are recorded. `movePartitions` is omitted because swarm mode has its own reassignment operations.
  */
 const OMITTED_FAULTS: ReadonlySet<FaultName> = new Set(['lostWrites', 'bitRot', 'movePartitions'])
 /** Excludes gzip, because its output depends on the Node.js version and a seed must replay on every version. */
@@ -77,7 +77,10 @@ function drawTopic(name: string, features: ReadonlySet<Feature>, random: Random)
   return { name, partitions: 1 + random.below(2), configs }
 }
 
-/** Picks a random topic setting, with its minimum or maximum if it is numeric and otherwise with any valid value. */
+/**
+ * Picks a random topic setting and a value for it. A numeric setting gets its minimum or maximum, and any other setting
+ * gets a random valid value.
+ */
 export function drawExtremeSetting(features: ReadonlySet<Feature>, random: Random): readonly [string, string] {
   const [name, key] = pick(
     random,

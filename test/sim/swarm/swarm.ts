@@ -20,7 +20,7 @@ export class Swarm {
   readonly topics: readonly string[]
   readonly recorder: LogRecorder
   readonly writes: WriteHistory
-  /** A function per client that describes its remaining work, or returns undefined once the client has caught up. */
+  /** One function per client. It describes the client's remaining work, or returns undefined if the client is done. */
   readonly goals = new Map<string, () => string | undefined>()
   readonly errors = new Map<string, number>()
   /** In the `draining` phase, clients write no new records, and SDK programs neither stall nor close. */

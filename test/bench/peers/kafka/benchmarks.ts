@@ -20,11 +20,12 @@ const TUNED = ['acks=all', 'batch.size=131072', 'linger.ms=5']
 const PARTITIONS = 6
 const RUN_SECONDS = 6
 /**
- * The size of the calibration run by record size. That run warms up both ends and estimates the rate for `RUN_SECONDS`.
+ * The number of records in the calibration run, keyed by record size. The calibration run warms up the client and the
+ * cluster, and estimates how many records can be sent in `RUN_SECONDS`.
  */
 const CALIBRATION_RECORDS = { 100: 300_000, 1024: 150_000 } as const
 const READ_RECORDS = 800_000
-/** A single pass takes only a second or two, so it would mostly measure the client's JIT compiler. */
+/** The number of times the records are read. A single pass is so short that it would mostly measure JIT warm-up. */
 const READ_PASSES = 5
 const PACE_SECONDS = 10
 const FAULT_SECONDS = 18
@@ -131,7 +132,8 @@ export function benchmarks(clients: KafkaClients): ReadonlyMap<string, Benchmark
     sdk: sdk(clients),
     idle: idle(),
     tls: tls(clients),
-    // These run after all throughput benchmarks, because a restart discards a node's warm-up, which hurts Kafka most.
+    // The kill benchmarks run after the throughput benchmarks, because a restarted node must warm up again, which would
+    // penalize Kafka more than Weir.
     'kill-coordinator': killCoordinator(),
     'kill-leader': kill(clients, 'leader'),
     'kill-follower': kill(clients, 'follower'),

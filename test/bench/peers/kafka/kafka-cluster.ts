@@ -61,7 +61,8 @@ export class KafkaCluster {
   }
 
   /**
-   * `dir` is created on start. Brokers use consecutive ports from `port`. Controller ports are 10 higher, TLS ports 20.
+   * `dir` is created when the cluster starts. Broker ports start at `port`, controller ports at `port + 10`, and TLS
+   * ports at `port + 20`.
    */
   constructor(
     classpath: string,

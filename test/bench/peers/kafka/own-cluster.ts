@@ -1,7 +1,8 @@
 // Starts a dedicated Kafka or Weir cluster for a benchmark that starts and stops all nodes.
 //
-// The cluster's files stay in `parent` until the whole comparison has finished. For minutes after thousands of files
-// are deleted, ext4 without a journal creates files at a third of its speed, which would penalize the second cluster.
+// The cluster's files stay in `parent` until the whole comparison has finished. Deleting them earlier would penalize
+// the second cluster, because ext4 without a journal creates files three times more slowly for several minutes after a
+// mass deletion.
 
 import { mkdtempSync } from 'node:fs'
 

@@ -1,4 +1,4 @@
-// Preloaded with `node --import`, this makes the `weir` command print its command tree instead of running a command.
+// A module to preload with `node --import`. It makes `weir` print its command tree instead of running a command.
 
 import { createRequire } from 'node:module'
 import { realpathSync } from 'node:fs'
