@@ -68,8 +68,9 @@ export interface Disk {
   list(dir: string): Promise<readonly string[]>
   exists(path: string): Promise<boolean>
   /**
-   * Returns an identifier of the file or directory at `path` that is independent of its content, or undefined if the
-   * path does not exist. A file that replaces it has a different identifier, at least while the original is open.
+   * Returns an identifier of the file or directory at `path`, or undefined if the path does not exist. The identifier
+   * does not depend on the content. If the file is replaced, the new file has a different identifier, at least while
+   * the original file is still open.
    */
   identityOf(path: string): Promise<string | undefined>
   /**
@@ -271,9 +272,9 @@ export interface StreamHandlers<In> {
 
 interface HandlerAuthentication {
   /**
-   * Rejects with WeirError if the caller may not call this method. A listener uses this check to avoid reading requests
-   * from unauthenticated callers and to time out their connections. `run` performs the same check itself, so calling
-   * this is optional.
+   * Rejects with WeirError if the caller may not call this method. A listener calls this function before it reads a
+   * request, and closes connections that do not authenticate in time. Calling it is optional, because `run` performs
+   * the same check.
    */
   readonly authenticate?: (caller: Caller) => Promise<unknown>
 }
@@ -325,9 +326,10 @@ export interface Network {
 export interface Peer {
   readonly address: string
   /**
-   * Makes a unary call. Rejects with WeirError if the server returned an error. Otherwise failures are a NetworkError:
-   * UNAVAILABLE if there is no connection or it was lost (the outcome is then unknown), or TIMEOUT after `timeoutMs`,
-   * which must be positive. `forwarded` is set when the call is made on behalf of another principal.
+   * Makes a unary call. Rejects with WeirError if the server returned an error. Rejects with the NetworkError
+   * UNAVAILABLE if there is no connection. The same error is used if the connection is lost, in which case the outcome
+   * is unknown. Rejects with the NetworkError TIMEOUT after `timeoutMs`, which must be positive. `forwarded` is set
+   * when the call is made on behalf of another principal.
    */
   call<Req, Res>(method: Method<Req, Res>, request: Req, timeoutMs: number, forwarded?: ForwardedCaller): Promise<Res>
   open<Req, Res>(method: Method<Req, Res>): MessageStream<Req, Res>
@@ -346,7 +348,7 @@ export class NetworkError extends Error {
 
 /** The credentials and address of a client of the HTTP endpoint. */
 export interface HttpClient {
-  /** These fields have the same meaning as in `Caller`. */
+  /** The user name in the client's certificate. `Caller` describes the fields of this interface in more detail. */
   readonly certificate: string | undefined
   readonly authorization: string | undefined
   readonly peer: string

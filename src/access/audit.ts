@@ -5,8 +5,8 @@ import { principalText, type Principal } from '../base/principal.ts'
 import type { Clock, LogFields, Logger } from '../ports.ts'
 
 /**
- * The maximum number of denials logged per `PERIOD_MS`. Failed changes have a separate limit of the same size. Further
- * events are only counted, so that a retrying client cannot fill the disk.
+ * The maximum number of denied requests that are logged per `PERIOD_MS`. Failed administrative changes have a separate
+ * limit of the same size. Events over the limit are only counted, so that a retrying client cannot fill the disk.
  */
 const LINES_MAX = 100
 const PERIOD_MS = 10_000
@@ -37,7 +37,7 @@ const UNKNOWN_OUTCOME_ERRORS: ReadonlySet<number> = new Set([
 
 /** An attempt to change one resource, as recorded by the node that is responsible for the resource. */
 export interface AuditedChange {
-  /** The name of the operation. Both protocols use the gRPC method name if an equivalent gRPC method exists. */
+  /** The name of the operation. A Kafka request is logged under the name of the equivalent gRPC method, if any. */
   readonly method: string
   /** The resource, formatted as `TYPE:name`. */
   readonly resource: string

@@ -18,8 +18,8 @@ export async function runAuthorized<Item, Out>(
   const faults = items.map(authorize)
   const allowed = items.filter((_item, index) => faults[index] === undefined)
   const results = allowed.length === 0 && items.length > 0 ? [] : await run(allowed)
-  // A retried request receives its original response. If the ACLs have changed in the meantime, that response covers a
-  // different set of items.
+  // If this request is a retry, `run` returns the results of the first attempt. If the ACLs have changed since then,
+  // those results belong to a different set of authorized items.
   if (results.length !== allowed.length) {
     throw weirError(
       'INVALID_REQUEST',

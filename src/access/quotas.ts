@@ -141,8 +141,8 @@ export class Quotas {
   }
 
   /**
-   * Evicts the fullest half of the buckets. Keeping the emptiest buckets prevents a client from resetting its throttle
-   * by using many client ids.
+   * Evicts the half of the token buckets that are closest to full. The emptiest buckets are kept, so that a throttled
+   * client cannot get its own bucket evicted by using many client ids.
    */
   #evictBuckets(): void {
     const byUse = [...this.#buckets]

@@ -25,7 +25,8 @@ export function findTopic(
   image: MetadataImage,
   name: string
 ): Result<TopicImage> {
-  // Invalid names skip authorization, because clients that only need the broker list request an invalid topic name.
+  // An invalid topic name is not checked against the ACLs. Some clients deliberately request such a name when they need
+  // only the list of brokers.
   const denial = topicNameFault(name) === undefined ? access.authorize(principal, 'describeTopic', name) : undefined
   if (denial !== undefined) return errFrom(denial)
   const topic = topicByName(image, name)

@@ -220,8 +220,8 @@ export class Authenticator {
 }
 
 /**
- * Returns a retriable authentication error. It uses the same code as NO_METADATA, because clients of every release
- * treat that code as "not executed" and retry.
+ * Returns a retriable authentication error. Like NO_METADATA, it uses the code LEADER_NOT_AVAILABLE, because clients of
+ * every release retry a request that fails with this code.
  */
 function unavailable(reason: string): WeirError {
   return weirError('LEADER_NOT_AVAILABLE', `authentication is temporarily unavailable: ${reason}`, 'retry')

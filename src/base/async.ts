@@ -39,7 +39,10 @@ export class SerialQueue {
   }
 }
 
-/** Limits the number of concurrent tasks. Excess tasks wait in an unbounded FIFO queue, so callers must limit them. */
+/**
+ * Limits the number of concurrent tasks. Excess tasks wait in an unbounded FIFO queue, so callers must limit how many
+ * tasks they submit.
+ */
 export class Semaphore {
   readonly #waiting = new Fifo<() => void>(Infinity)
   #free: number

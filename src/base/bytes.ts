@@ -179,7 +179,8 @@ export class ByteReader {
       return decoder.decode(view)
     } catch (error) {
       if (!(error instanceof TypeError)) throw error
-      // `replaceAll` would build a rope, which takes dozens of bytes for each match and is slow to flatten.
+      // Split and join instead of calling `replaceAll`. V8 would represent the result of `replaceAll` as a tree of
+      // substrings, which takes dozens of bytes per match and is slow to flatten.
       return lenientDecoder.decode(view).split('\uFFFD').join('?')
     }
   }

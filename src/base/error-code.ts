@@ -184,7 +184,10 @@ export function errFrom(reason: Fault): Err {
   return { ok: false, fault: reason }
 }
 
-/** Messages may quote names from requests, and must fit in a Kafka protocol string of 32,767 bytes. */
+/**
+ * Longer error messages are truncated. A message may quote long names from a request, but it must fit in a Kafka
+ * protocol string (32,767 bytes).
+ */
 const MESSAGE_CHARACTERS_MAX = 8_000
 
 export function fault(name: ErrorName, text: string, hint?: string): Fault {

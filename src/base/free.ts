@@ -1,10 +1,13 @@
-// Frees large buffers explicitly. V8 runs a full garbage collection for every 64 MiB of unreleased buffers, which would
-// take a fifth of the CPU time of a busy broker.
+// Frees large buffers explicitly. Otherwise V8 would run a full garbage collection for every 64 MiB of unreleased
+// buffers, and these collections would take a fifth of the CPU time of a busy broker.
 
 /** Smaller buffers are cheaper to garbage-collect than to free explicitly. */
 const FREED_BYTES_MIN = 16 * 1024
 
-/** Transferring a buffer through a closed port releases its memory. Node.js 20 lacks `ArrayBuffer.transfer`. */
+/**
+ * A closed MessagePort. Transferring a buffer to this port frees the buffer's memory. This is a substitute for
+ * `ArrayBuffer.transfer`, which Node.js 20 lacks.
+ */
 let closedPort: InstanceType<typeof MessageChannel>['port1'] | undefined
 
 /** True if `bytes` is large and spans its entire ArrayBuffer, which means that it is not a slice of a pool. */

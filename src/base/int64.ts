@@ -16,8 +16,8 @@ export function readClampedInt64(bytes: Uint8Array, at: number): number {
 }
 
 /**
- * Clamps `value` to ±(2^53−1). It may be an int64 that was rounded to a double, because rounding never turns an
- * out-of-range value into an in-range value.
+ * Clamps `value` to ±(2^53−1). It is safe to pass an int64 that was rounded to a double, because rounding never turns
+ * an out-of-range value into an in-range value.
  */
 export function clampInt64(value: number): number {
   return Math.min(Math.max(value, Number.MIN_SAFE_INTEGER), Number.MAX_SAFE_INTEGER)
@@ -47,7 +47,7 @@ export function writeInt64(bytes: Uint8Array, value: number, at: number): void {
 }
 
 function outside(bytes: Uint8Array, at: number): RangeError {
-  return new RangeError(`int64 at ${at} is past the end (${bytes.length} bytes)`)
+  return new RangeError(`the int64 at position ${at} does not fit in a buffer of ${bytes.length} bytes`)
 }
 
 export function readInt32(bytes: Uint8Array, at: number): number {

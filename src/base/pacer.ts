@@ -5,11 +5,11 @@ import { yieldToEventLoop, noop } from './async.ts'
 
 const ITEMS_PER_TICK = 1_000
 /**
- * The maximum number of pending items per list. Pending items use memory, and they may all resume in the same event
- * loop iteration.
+ * The maximum number of items of one list that may be in progress at the same time. Such items use memory, and they may
+ * all resume in the same event loop iteration.
  */
 const WAITING_MAX = 2_000
-/** The number of characters of a string that cost as much as one ordinary item. */
+/** For pacing, a long string counts as several items. This is the number of characters per item. */
 const ITEM_CHARACTERS = 256
 const SORTED_AT_ONCE = 2_000
 
@@ -27,7 +27,10 @@ export type MapPaced = <T, Out>(
   weight?: Weight<T>
 ) => Promise<Out[]>
 
-/** Creates the pacer for one request. Nested and concurrent calls share its budget per event loop iteration. */
+/**
+ * Creates the `MapPaced` function for one request. Nested and concurrent calls of that function share one limit on the
+ * number of items that start in an event loop iteration.
+ */
 export function pacer(timers: { soon(run: () => void): void }): MapPaced {
   let startedInTick = 0
   let pendingYield: Promise<void> | undefined

@@ -34,7 +34,8 @@ function createRule(pattern: string, replacement: string, letterCase: string): P
   const whole = new RegExp(`^(?:${everywhere.source})$`, everywhere.flags.replace('g', ''))
   return (name) => {
     if (!whole.test(name)) return undefined
-    // As in Kafka, the whole name must match, and then every match within it is replaced.
+    // As in Kafka, a rule applies only if its pattern matches the whole name. The replacement is then applied to every
+    // match of the pattern in the name.
     let user = ''
     let end = 0
     for (const match of name.matchAll(everywhere)) {

@@ -5,7 +5,7 @@ import { assert } from './assert.ts'
 /** A 128-bit seed, as four 32-bit words. */
 export type Seed = readonly [number, number, number, number]
 
-/** Mirrors the Random port, which src/base is not allowed to import. */
+/** A copy of the `Random` interface in src/ports.ts, because src/base is not allowed to import that file. */
 export interface SeededRandom {
   /** Returns a uniformly distributed integer in [0, 2^32). */
   uint32(): number

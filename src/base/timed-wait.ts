@@ -1,5 +1,5 @@
-// Waits for parked requests with a timeout. A request is parked in a bounded queue until an event occurs, such as the
-// high watermark reaching its offset.
+// Adds a timeout to parked requests. A parked request waits in a bounded queue for an event. For example, a produce
+// request waits for the high watermark to reach its offset.
 
 /** Removes a parked request from its queue. Has no effect once the request has been woken. */
 export type Unpark = () => void

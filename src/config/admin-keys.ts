@@ -1,6 +1,6 @@
 // The settings that admin requests can describe and alter. These are the settings in keys.ts, plus Kafka settings that
-// have no effect in Weir. The Kafka settings are accepted, unless the value would be misleading, so that scripts and
-// mirroring tools written for Kafka keep working.
+// have no effect in Weir. Weir accepts those Kafka settings so that scripts and mirroring tools written for Kafka keep
+// working. However, it rejects a value that would appear to enable an unsupported feature.
 
 import { fault, type Fault } from '../base/error-code.ts'
 import { fixed, KAFKA_BROKER_KEYS, shapeOf } from './kafka-broker-keys.ts'

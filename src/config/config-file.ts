@@ -73,9 +73,9 @@ function lineAt(text: string, index: number): number {
 }
 
 /**
- * Parses JSON that is formatted exactly as JSON.stringify formats it, which guarantees that parsing loses nothing.
- * Returns undefined for any other text. `weir up` writes such files, because loading the YAML library would add 40 ms
- * to the startup of a node.
+ * Parses JSON that is formatted exactly as JSON.stringify would format it, so that parsing cannot lose information.
+ * Returns undefined for any other text. `weir up` writes its configuration files in this format, because loading the
+ * YAML library would add 40 ms to the startup of a node.
  */
 function parsePlainJson(text: string): readonly FileEntry[] | undefined {
   let content: unknown

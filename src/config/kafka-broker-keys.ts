@@ -53,7 +53,10 @@ const TOPIC_DEFAULTS = {
   'unclean.leader.election.enable': 'unclean.leader.election.enable'
 } as const satisfies Readonly<Record<string, keyof typeof TOPIC_KEYS>>
 
-/** Topic settings for which Kafka's DescribeConfigs lists no default synonym, although a broker setting exists. */
+/**
+ * The topic settings for which Kafka's DescribeConfigs response does not name a broker setting as the source of the
+ * default value, even though such a broker setting exists.
+ */
 const WITHOUT_SYNONYM: ReadonlySet<string> = new Set(['flush.ms', 'retention.ms', 'segment.ms'])
 const SYNONYMS: ReadonlyMap<string, string> = new Map([
   ...Object.entries(TOPIC_DEFAULTS).map(([name, topicKey]) => [topicKey, name] as const),
@@ -68,7 +71,10 @@ const SYNONYMS: ReadonlyMap<string, string> = new Map([
   )
 ])
 
-/** Returns the broker setting that Kafka's DescribeConfigs lists as the default synonym of a topic setting, if any. */
+/**
+ * Returns the broker setting that provides the default of a topic setting, if Kafka's DescribeConfigs response lists
+ * one among the setting's synonyms.
+ */
 export function defaultSynonymOf(topicKey: string): string | undefined {
   return WITHOUT_SYNONYM.has(topicKey) ? undefined : SYNONYMS.get(topicKey)
 }
@@ -84,9 +90,9 @@ export const KAFKA_BROKER_KEYS: KeyTable = {
   'authorizer.class.name': fixed('text', '', 'Not used. ACLs are enforced when super.users is set'),
   'auto.leader.rebalance.enable': fixed('bool', 'true', 'Governed by the controller setting leader.rebalance.delay.ms'),
   'broker.id': derived('int', '-1', 'The value of node.id'),
-  'broker.rack': derived('text', '', 'The value of rack'),
+  'broker.rack': derived('text', '', 'The value of the `rack` setting'),
   'controlled.shutdown.enable': fixed('bool', 'true', 'On SIGTERM, a broker transfers leadership before it exits'),
-  'controller.quorum.voters': derived('list', '', 'The value of controllers'),
+  'controller.quorum.voters': derived('list', '', 'The value of the `controllers` setting'),
   'delete.topic.enable': fixed('bool', 'true', 'Topic deletion is always enabled'),
   'follower.replication.throttled.rate': fixed('long', NO_LIMIT, NO_THROTTLE),
   'leader.replication.throttled.rate': fixed('long', NO_LIMIT, NO_THROTTLE),

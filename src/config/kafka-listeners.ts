@@ -33,15 +33,14 @@ export function kafkaListeners(config: KafkaListenConfig): readonly ListenerConf
   const protocols = readProtocols(config['kafka.security'])
   if (listeners === undefined || advertised === undefined) {
     throw invalid(
-      'listener names must be unique in kafka.listen and in kafka.advertised',
+      `listener names must be unique in ${listeners === undefined ? 'kafka.listen' : 'kafka.advertised'}`,
       'example: INSIDE://h:9092,OUTSIDE://h:9093'
     )
   }
   const unknown = [...advertised.keys(), ...protocols.keys()].find((name) => !listeners.has(name))
   if (unknown !== undefined && listeners.size > 0) {
-    throw invalid(
-      `listener ${JSON.stringify(unknown)} in kafka.advertised or kafka.security is not defined in kafka.listen`
-    )
+    const setting = advertised.has(unknown) ? 'kafka.advertised' : 'kafka.security'
+    throw invalid(`listener ${JSON.stringify(unknown)} in ${setting} is not defined in kafka.listen`)
   }
   return [...listeners].map(([name, address]) => {
     const protocol = protocols.get(name) ?? defaultProtocol(config)

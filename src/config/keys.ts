@@ -410,8 +410,8 @@ const NODE_KEYS = {
     values: ['off', 'accepted', 'used', 'required'],
     default: 'off',
     doc:
-      'How this node uses TLS. `accepted` accepts both TLS and plaintext connections. `used` also uses TLS for ' +
-      'outgoing connections. `required` rejects plaintext connections'
+      'How this node uses TLS. With `accepted`, it accepts both TLS and plaintext connections. With `used`, it ' +
+      'also uses TLS for outgoing connections. With `required`, it also rejects plaintext connections'
   },
   'tls.cert.file': {
     type: 'text',
@@ -729,7 +729,7 @@ export const BROKER_KEYS = {
     default: 4,
     doc:
       'The maximum number of concurrent fsync calls. The limit is multiplied by 8 while more than 64 files are ' +
-      'waiting'
+      'waiting for an fsync'
   },
   'log.cleaner.backoff.ms': {
     type: 'int',
@@ -826,8 +826,8 @@ export const BROKER_KEYS = {
     max: 600_000,
     default: 3_000,
     doc:
-      'How long the first rebalance of an empty group that uses the classic protocol waits for more members to ' +
-      'join. `weir up` and test clusters use 0'
+      'How long the first rebalance of an empty group waits for more members to join. Applies only to the classic ' +
+      'protocol. `weir up` and test clusters set this to 0'
   },
   'group.min.session.timeout.ms': {
     type: 'int',
@@ -868,9 +868,9 @@ export const BROKER_KEYS = {
     max: 60_000,
     default: -1,
     doc:
-      "How long a group member may take to reconnect before it is removed from the group. 0 means the member's " +
-      'session timeout. -1 means the session timeout for Kafka clients, and group.grpc.connection.loss.grace.ms ' +
-      'for gRPC clients'
+      "How long a group member may take to reconnect before it is removed from the group. With 0, the member's " +
+      'session timeout applies. With -1, Kafka clients get their session timeout, while gRPC clients get ' +
+      'group.grpc.connection.loss.grace.ms'
   },
   'group.grpc.connection.loss.grace.ms': {
     type: 'int',
@@ -879,9 +879,9 @@ export const BROKER_KEYS = {
     max: 60_000,
     default: 200,
     doc:
-      'How long a gRPC group member may take to reconnect before it is removed from the group, unless ' +
-      "group.connection.loss.grace.ms is set. 0 means the member's session timeout. `weir up` and test clusters " +
-      'use 100'
+      'How long a gRPC group member may take to reconnect before it is removed from the group. Applies only if ' +
+      "group.connection.loss.grace.ms is -1. With 0, the member's session timeout applies. `weir up` and test " +
+      'clusters set this to 100'
   },
   'group.consumer.session.timeout.ms': {
     type: 'int',
@@ -908,8 +908,8 @@ export const BROKER_KEYS = {
     values: ['bidirectional', 'upgrade', 'downgrade', 'disabled'],
     default: 'bidirectional',
     doc:
-      'Whether a non-empty group may be converted from the classic protocol to the consumer protocol ' +
-      '(`upgrade`), in the opposite direction (`downgrade`), or both'
+      'The directions in which a non-empty group may change its protocol. `upgrade` allows a change from the ' +
+      'classic protocol to the consumer protocol, `downgrade` allows the reverse, and `bidirectional` allows both'
   },
   'offsets.topic.num.partitions': {
     type: 'int',
@@ -919,7 +919,7 @@ export const BROKER_KEYS = {
     default: 50,
     doc:
       'The number of partitions with which __consumer_offsets is created. Groups are distributed across these ' +
-      'partitions. `weir up` and test clusters use 6'
+      'partitions. `weir up` and test clusters set this to 6'
   },
   'offsets.topic.replication.factor': {
     type: 'int',
@@ -975,7 +975,7 @@ export const BROKER_KEYS = {
     default: 50,
     doc:
       'The number of partitions with which __transaction_state is created. Transactional ids are distributed ' +
-      'across these partitions. `weir up` and test clusters use 6'
+      'across these partitions. `weir up` and test clusters set this to 6'
   },
   'transaction.state.log.replication.factor': {
     type: 'int',
@@ -1103,8 +1103,9 @@ export const CONTROLLER_KEYS = {
     type: 'bool',
     default: true,
     doc:
-      'Whether to fence a broker without waiting for broker.session.timeout.ms if it has lost its connection to ' +
-      'the active controller, or if it has stopped sending heartbeats and two other brokers cannot reach it'
+      'Whether to fence a broker before broker.session.timeout.ms expires. This happens in two cases: the broker ' +
+      'has lost its connection to the active controller, or its heartbeats have stopped while two other brokers ' +
+      'cannot reach it'
   },
   'broker.connection.loss.grace.ms': {
     type: 'int',

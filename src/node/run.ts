@@ -33,7 +33,7 @@ type NodeConfig = CommonConfig & TlsConfig
 export interface RunningNode {
   readonly address: string
   health(): Health
-  /** See `EndpointOptions.authorize`. */
+  /** Returns the reason for denying a client access to the HTTP endpoint, or undefined to allow access. */
   readonly authorizeHttpRequest: (client: HttpClient) => Promise<string | undefined>
   /** Transfers leadership, flushes to disk and shuts down. */
   close(): Promise<void>

@@ -4,7 +4,10 @@ import type { Disk, DiskSpace, Logger, Metrics, Timer, Timers } from '../ports.t
 import { DiskError } from '../ports.ts'
 
 const CHECK_INTERVAL_MS = 1_000
-/** A volume is nearly full if its free space is below both this fraction of its size and `AMPLE_BYTES`. */
+/**
+ * A volume counts as nearly full if its free space is below this fraction of its size, unless at least `AMPLE_BYTES`
+ * are free.
+ */
 const LOW_SHARE = 0.1
 const AMPLE_BYTES = 10 * 1024 ** 3
 /** The number of checks between repeated warnings while a volume remains nearly full. */

@@ -40,8 +40,8 @@ export const METRICS: readonly MetricRow[] = [
     name: 'weir_internal_errors_total',
     kind: 'counter',
     help:
-      'Total number of unexpected errors that failed a request, closed a stream or reloaded a coordinator. ' +
-      "Stack traces are in the node's log."
+      'Total number of unexpected errors. Each caused a request to fail, a stream to close or a coordinator to ' +
+      "reload. Stack traces are in the node's log."
   },
   {
     name: 'weir_controller_commands_total',
@@ -57,8 +57,8 @@ export const METRICS: readonly MetricRow[] = [
     name: 'weir_broker_fences_total',
     kind: 'counter',
     help:
-      'Total number of times this controller fenced a broker because its connection was lost, its session timed ' +
-      'out, or other brokers could not reach it.'
+      "Total number of times this controller fenced a broker because the broker's connection was lost, its " +
+      'session timed out, or other brokers could not reach it.'
   },
   {
     name: 'weir_produced_batches_total',
@@ -160,7 +160,7 @@ export const METRICS: readonly MetricRow[] = [
     name: 'weir_log_damaged_records',
     kind: 'gauge',
     labels: ['topic', 'partition', 'offsets'],
-    help: 'Number of offsets in each corrupt range on this broker that has not been repaired yet.'
+    help: 'Number of offsets in each unrepaired range of corrupt records on this broker.'
   },
   {
     name: 'weir_log_damage_found_total',

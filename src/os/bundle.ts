@@ -1,5 +1,6 @@
-// Runs a bundled script with V8's code cache. The cache file is stored next to the script, so that modifying it
-// requires the same permissions. If that directory is not writable, the script is compiled at every startup.
+// Runs a bundled script with V8's code cache. The cache file is stored in the script's directory, so that modifying the
+// cache requires the same permissions as replacing the script. If that directory is not writable, the script is
+// compiled at every startup.
 
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'

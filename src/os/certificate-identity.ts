@@ -7,7 +7,7 @@ import type { PrincipalMapping } from '../base/principal-mapping.ts'
 import { hasNodeUri } from './certificates.ts'
 
 /**
- * The attributes from which the order of a subject (most specific name first or last) can be inferred. Other
+ * The attributes whose positions show whether a certificate's subject lists its most specific name first or last. Other
  * attributes, such as an email address, may appear at any position.
  */
 const HIERARCHY: ReadonlySet<string> = new Set(['DC', 'C', 'ST', 'L', 'O', 'OU', 'CN'])
@@ -34,7 +34,8 @@ export function subjectText({ raw }: PeerCertificate): string | undefined {
 }
 
 function commonName({ raw, subject }: PeerCertificate): string | undefined {
-  // Contrary to the declared types, an empty subject may be undefined, and multiple common names are an array.
+  // Contrary to the declared types, `subject` may be undefined if it is empty, and `CN` is an array if the certificate
+  // has several common names.
   const names = (subject as { readonly CN?: string | readonly string[] } | undefined)?.CN
   if (typeof names !== 'object') return names
   const isCommonName = readSubject(raw)
@@ -55,5 +56,5 @@ export function checkServerCertificate(host: string, certificate: PeerCertificat
   const withoutCommonName = { ...certificate, subject: { ...certificate.subject, CN: '' } }
   return checkServerIdentity(host, withoutCommonName) === undefined
     ? undefined
-    : new Error(`the server's certificate has ${host} only as its common name: it must be a subject alternative name`)
+    : new Error(`the server's certificate must list ${host} as a subject alternative name, not only as its common name`)
 }

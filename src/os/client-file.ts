@@ -66,7 +66,8 @@ function validate(found: unknown): string | undefined {
   const invalid = Object.entries(tls).find(
     ([field, path]) => !['ca', 'cert', 'key'].includes(field) || typeof path !== 'string' || path === ''
   )
-  return invalid === undefined
-    ? undefined
-    : `tls.${invalid[0]}: the allowed fields are ca, cert and key, and each must be a path`
+  if (invalid === undefined) return undefined
+  return ['ca', 'cert', 'key'].includes(invalid[0])
+    ? `tls.${invalid[0]} must be a path`
+    : `tls.${invalid[0]} is not a known field: expected ca, cert or key`
 }

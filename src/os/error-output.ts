@@ -78,9 +78,10 @@ function writeNowTo(logFile: string | undefined): WriteNow {
 }
 
 /**
- * Returns a non-blocking descriptor for stderr, on which writes fail with EAGAIN instead of blocking. Reopening stderr
- * yields a descriptor with its own mode. A socket cannot be reopened, so in that case `process.stderr` sets the mode,
- * which also affects other processes that share the socket.
+ * Returns a non-blocking descriptor for stderr, on which writes fail with EAGAIN instead of blocking. Stderr is
+ * reopened, so that the non-blocking mode applies only to the new descriptor. A socket cannot be reopened, so in that
+ * case the descriptor of `process.stderr` is used. Node.js makes it non-blocking, which also affects other processes
+ * that share the socket.
  */
 function openNonBlocking(): number {
   const { O_WRONLY, O_NONBLOCK, O_NOCTTY } = fs.constants
@@ -104,7 +105,7 @@ function rotate(path: string): void {
     fs.copyFileSync(path, `${path}.1`)
   } catch (error) {
     if (errnoOf(error) === undefined) throw error
-    // The volume may have no space for the copy but still enough for new lines, so give up on the copy.
+    // Give up on the copy and remove it. A volume that is too full for the copy may still have space for new log lines.
     fs.rmSync(`${path}.1`, { force: true })
   }
 }

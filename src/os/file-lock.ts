@@ -14,7 +14,7 @@ import type { DiskLock } from '../ports.ts'
 import { commandOutputSync } from './command-output.ts'
 import { asDiskError, diskError, errnoOf } from './disk-error.ts'
 
-/** The paths locked by this process, which prevents it from locking the same path twice. */
+/** The paths that this process has locked. They are tracked so that the process cannot lock the same path twice. */
 const held = new Set<string>()
 
 /** 'kernel' requires flock(1), 'file' works everywhere, and 'auto' prefers the kernel lock. */
@@ -54,8 +54,8 @@ export async function lockPath(path: string, scheme: LockScheme = 'auto'): Promi
 const FLOCK_CONFLICT = 1
 
 /**
- * Acquires a kernel lock and returns its release function, or undefined if flock(1) is unavailable. The file is never
- * removed, because two processes could then lock different files at the same path.
+ * Acquires a kernel lock and returns a function that releases it. Returns undefined if flock(1) is unavailable. The
+ * lock file is never removed, because otherwise two processes could lock different files at the same path.
  */
 async function kernelLock(path: string): Promise<(() => void) | undefined> {
   const fd = fs.openSync(path, fs.constants.O_RDWR | fs.constants.O_CREAT, 0o644)
@@ -72,7 +72,10 @@ async function kernelLock(path: string): Promise<(() => void) | undefined> {
   throw busy(path, nameOf(holderIn(path)))
 }
 
-/** Records the holder in the file. This is only for error messages, so a full volume is ignored. */
+/**
+ * Writes the identity of this process to the lock file. The content is used only in error messages, so it is not an
+ * error if the volume is full.
+ */
 function recordHolder(fd: number): void {
   fs.ftruncateSync(fd)
   try {
@@ -98,9 +101,9 @@ function flock(fd: number): Promise<number | undefined> {
 // ---- lock file --------------------------------------------------------------------------------------------
 
 /**
- * The process that holds a lock. `started` distinguishes processes with the same pid. Its value is the result of
- * `startOf`. On systems without /proc, the value is `@` followed by the lock time in ms since the Unix epoch. It may be
- * empty in a file from an older release.
+ * The process that holds a lock. `started` distinguishes processes with the same pid, and is normally the result of
+ * `startOf`. On systems without /proc, `started` is `@` followed by the time of locking in ms since the Unix epoch. In
+ * a lock file from an older release, `started` may be empty.
  */
 interface LockHolder {
   readonly pid: number
@@ -141,7 +144,10 @@ function createWith(path: string, content: string): boolean {
   }
 }
 
-/** Removes the lock file of a dead holder. Restores the file if another process had replaced it in the meantime. */
+/**
+ * Removes the lock file of a process that has died. If the removed file turns out to be a new lock that another process
+ * has just created, the file is restored.
+ */
 function removeStaleLock(path: string, found: string): void {
   const aside = `${path}.${randomBytes(6).toString('hex')}`
   try {
@@ -155,7 +161,8 @@ function removeStaleLock(path: string, found: string): void {
 }
 
 function isAlive(holder: LockHolder, path: string): boolean {
-  // A dead holder may have had the same pid as this process. Locks that this process holds are tracked in `held`.
+  // This process does not hold the lock, as `held` has already been checked. A holder with the same pid must therefore
+  // be an earlier process that has died.
   if (holder.pid === process.pid) return false
   try {
     process.kill(holder.pid, 0)
@@ -228,5 +235,5 @@ function read(path: string): string | undefined {
 }
 
 function busy(path: string, holder: string): Error {
-  return diskError('EBUSY', path, `lock: held by ${holder}; stop it, or use another directory`)
+  return diskError('EBUSY', path, `lock: held by ${holder}; stop that process, or use another directory`)
 }

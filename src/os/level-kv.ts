@@ -25,8 +25,8 @@ export const levelStore: OpenKeyValueStore = async (path) => {
   } catch (error) {
     throw levelError(error, path, 'open the store')
   }
-  // LevelDB renames CURRENT last and does not sync the directory. Without these syncs, a power loss could leave the
-  // store unusable.
+  // The last step of opening a LevelDB store is to rename a file to CURRENT, but LevelDB does not sync the directory
+  // afterwards. Without these syncs, a power loss could leave the store unusable.
   await nodeDisk().syncDir(path)
   await nodeDisk().syncDir(dirname(path))
   const store = new LevelStore(database, path)
@@ -37,7 +37,7 @@ export const levelStore: OpenKeyValueStore = async (path) => {
 class LevelStore implements KeyValueStore {
   readonly #database: Database
   readonly #path: string
-  /** The name and identity of each file that LevelDB keeps open, by kind, as of the previous check. */
+  /** The files that LevelDB had open at the previous check, keyed by the kind of file (manifest or log). */
   readonly #open = new Map<string, { readonly name: string; readonly identity: string }>()
 
   constructor(database: Database, path: string) {

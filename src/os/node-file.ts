@@ -12,7 +12,10 @@ const read = promisify(fs.read)
 const fdatasync = promisify(fs.fdatasync)
 const ftruncate = promisify(fs.ftruncate)
 
-/** Reads up to this size are synchronous, because a thread pool round trip costs as much as such a read from an SSD. */
+/**
+ * Reads up to this size are synchronous. Reading this much from an SSD takes no longer than handing the read to the
+ * thread pool.
+ */
 const SMALL_READ_BYTES = 16 * 1024
 
 export class NodeFile implements DiskFile {
@@ -20,7 +23,8 @@ export class NodeFile implements DiskFile {
   readonly #path: string
   #size: number
   /**
-   * The number of calls in the thread pool. `close` must wait for them, as the descriptor number can be reused at once.
+   * The number of calls on this file that are running in the thread pool. `close` must wait for them, because the
+   * operating system can reuse the number of a closed descriptor immediately.
    */
   #running = 0
   #onIdle: (() => void) | undefined

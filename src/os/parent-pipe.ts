@@ -1,6 +1,6 @@
-// Lets a node detect that its parent process has exited. The node's stdin is a pipe to which the parent never writes,
-// and the kernel closes it regardless of how the parent exits. The node then also removes the directory of a temporary
-// cluster.
+// Lets a node detect that its parent process has exited. The node's stdin is a pipe to which the parent never writes.
+// The kernel closes the pipe regardless of how the parent exits. If the node belongs to a temporary cluster, it then
+// also removes the cluster's directory.
 
 import { rmSync } from 'node:fs'
 

@@ -11,8 +11,8 @@ import { weirError } from '../base/error-code.ts'
 
 const HOST = '127.0.0.1'
 /**
- * The range is below the ephemeral port range (from 32768 on Linux and 49152 elsewhere). Otherwise an outgoing
- * connection could take a port before its node starts listening, or while the node restarts.
+ * Ports are reserved from a range below the ephemeral ports, which start at 32768 on Linux and at 49152 elsewhere.
+ * Otherwise an outgoing connection could take a reserved port while its node is not listening.
  */
 const PORT_MIN = 12_000
 const PORT_MAX = 32_000

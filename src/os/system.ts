@@ -8,7 +8,10 @@ import type { Clock, Random, Timer, Timers } from '../ports.ts'
 
 /** The maximum delay of setTimeout. With a longer delay, Node.js fires the timer immediately. */
 const LONGEST_TIMEOUT_MS = 2 ** 31 - 1
-/** Delays of at least this length are padded by 1 ms, because a timer that fires early wakes the process twice. */
+/**
+ * Timers with at least this delay are set 1 ms later. A Node.js timer that fires too early has to be set again, which
+ * wakes the process a second time.
+ */
 const PADDED_MS_MIN = 20
 
 export function systemClock(): Clock {

@@ -16,7 +16,8 @@ export function systemTcp(tls?: TlsAcceptance): Tcp {
         address,
         (socket) => {
           const user = verifiedName(socket, own)
-          // The TLS handshake accepts a trusted certificate even if it yields no user name.
+          // The TLS handshake succeeds for any trusted certificate, so a certificate without a user name is rejected
+          // here.
           if (user === undefined && own?.needsCertificate === true) socket.destroy()
           else connect(socket, user, accept)
         },
@@ -60,7 +61,7 @@ function connect(
               }
         )
       }
-      // Uncork on the next tick, so that all responses released by one fsync are sent in a single write.
+      // Uncork on the next tick, so that all responses that were waiting for the same fsync are sent in a single write.
       process.nextTick(uncork)
       // Returning false here is always followed by 'drain', even on TLS sockets, whose high-water mark is lower.
       return socket.writableLength < HIGH_WATER_BYTES

@@ -94,8 +94,8 @@ export function acceptTls(tls: TlsAcceptance, accept: (socket: Socket) => void):
 /** Tracks the connections that have not sent their first byte or are still in the TLS handshake. */
 class Handshakes {
   /**
-   * The remote ports by address. Sockets cannot be the key, because a TLS socket is a different object from its TCP
-   * socket.
+   * The remote ports of the tracked connections, grouped by IP address. Connections are not tracked by socket object,
+   * because a TLS socket is a different object from its underlying TCP socket.
    */
   readonly #pending = new Map<string, Set<number>>()
   #count = 0
@@ -168,8 +168,8 @@ export function verifiedNames(socket: Socket): string | undefined {
 }
 
 /**
- * Returns the verified certificate. It may be empty, because a resumed TLS 1.3 session is `authorized` even without
- * one.
+ * Returns the client's verified certificate. The result may be an empty object, because Node.js marks a resumed TLS 1.3
+ * session as `authorized` even if the client has no certificate.
  */
 function verified(socket: Socket): PeerCertificate | undefined {
   return socket instanceof TLSSocket && socket.authorized ? socket.getPeerCertificate() : undefined

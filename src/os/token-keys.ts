@@ -14,8 +14,9 @@ export interface TokenRules {
 }
 
 /**
- * The result of verifying a token: the user and the expiry time (wall clock, ms), the reason for rejecting the token,
- * or the reason why it cannot be verified at the moment. The result never contains any part of the token.
+ * The result of verifying a token. A valid token yields its user and its expiry time in ms since the Unix epoch.
+ * Otherwise the result says why the token was rejected, or why it cannot be verified at the moment. The result never
+ * contains any part of the token.
  */
 export type CheckedToken =
   | { readonly user: string; readonly expiresMs: number }
@@ -54,7 +55,7 @@ async function verify(token: string, keys: JWTVerifyGetKey | undefined, rules: T
     const user = payload[rules.nameClaim]
     if (typeof user !== 'string' || user === '')
       return { rejected: `the ${rules.nameClaim} claim must be a non-empty string` }
-    // The claim may be any number, but the remaining session time is sent to clients as an int64.
+    // Cap the expiry time. The `exp` claim may be any number, but the remaining session time must fit in an int64.
     return { user, expiresMs: Math.min(Math.floor(payload.exp! * 1000), Number.MAX_SAFE_INTEGER) }
   } catch (error) {
     return error instanceof errors.JWKSNoMatchingKey ? UNKNOWN_KEY : { rejected: (error as Error).message }

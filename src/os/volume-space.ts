@@ -1,8 +1,8 @@
 // Measures the size and free space of a volume.
 //
-// statfs(2) counts in fragments, but not every Node.js release reports the fragment size. The block size is usually the
-// same, but on a Docker Desktop mount it is hundreds of times larger. The fragment size is therefore derived from the
-// output of df(1).
+// statfs(2) reports sizes in units called fragments, but not every Node.js release exposes the fragment size. The block
+// size usually equals the fragment size, but on a Docker Desktop mount it is hundreds of times larger. The fragment
+// size is therefore derived from the output of df(1).
 
 import * as fs from 'node:fs'
 import { resolve } from 'node:path'

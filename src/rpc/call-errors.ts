@@ -15,7 +15,10 @@ export class ErrorResponses {
     this.#onInternalError = onInternalError
   }
 
-  /** Returns the status for a handler's error. Anything but a WeirError is a bug, and is reported but not disclosed. */
+  /**
+   * Returns the gRPC status for an error that a handler threw. Any error other than WeirError is a bug. It is reported
+   * as an internal error, and the client receives only a generic status.
+   */
   fromError(error: unknown, path: string): StatusObject {
     if (error instanceof WeirError) return statusOfFault(error.fault())
     this.#onInternalError(error, { method: path })

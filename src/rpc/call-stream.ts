@@ -19,7 +19,10 @@ const FRAME_BYTES = 5
 export interface StreamTransport {
   /** The maximum size of an outgoing message. */
   readonly maxMessageBytes: number
-  /** The in-flight limit. The next message is written only while fewer than this many bytes await their `done` call. */
+  /**
+   * The maximum number of bytes in flight. A write is in flight until its `done` callback is called. At the limit,
+   * further messages are queued.
+   */
   readonly windowBytes: number
   write(parts: readonly Uint8Array[], done: () => void): void
   /** Requests the next event, which is either a message or the peer's half-close. */
@@ -84,7 +87,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
       this.#fail(
         status.RESOURCE_EXHAUSTED,
         'OVERSIZE',
-        `a message of ${bytes} bytes is larger than max ${this.#transport.maxMessageBytes} (maxMessageBytes)`
+        `a message of ${bytes} bytes is larger than maxMessageBytes (${this.#transport.maxMessageBytes})`
       )
       return true
     }

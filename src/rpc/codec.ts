@@ -6,15 +6,15 @@ import type { Steps } from '../ports.ts'
 import { CONVERSION, decodeStepwise, type DecodeLimits } from './stepwise-decoder.ts'
 import { BoundedReader, WireReader } from './wire-reader.ts'
 
-/** A message up to this size is decoded in one step. Its size also bounds its number of elements. */
+/** A message up to this size is decoded in one step. Such a message is too small to exceed the limit on elements. */
 export const STEP_BYTES = 16 * 1024
 /**
- * A message that is too large for one step still uses the faster generated decoder if it stays within these limits on
- * bytes and fields.
+ * A message larger than `STEP_BYTES` is still decoded in one step if it is within these limits on bytes and fields,
+ * because the decoder that protobufjs generates is faster than the incremental decoder.
  */
 const GENERATED_BYTES_MAX = 4 * 1024 * 1024
 const GENERATED_FIELDS_MAX = 48_000
-/** The maximum number of list items, and the target number of bytes, encoded in one step. */
+/** One encoding step covers at most `STEP_ITEMS` list items, and aims to produce about `STEP_ENCODED_BYTES` bytes. */
 const STEP_ITEMS = 1_000
 const STEP_ENCODED_BYTES = 128 * 1024
 /**

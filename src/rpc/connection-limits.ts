@@ -34,7 +34,9 @@ export class ConnectionLimits {
   /** Keyed by the client's `address:port`, which is all that grpc-js exposes about the connection of a call. */
   readonly #connections = new Map<string, LimitedConnection>()
   readonly #countByAddress = new Map<string, number>()
-  /** One close function for each connection that has not authenticated yet, oldest first. */
+  /**
+   * The connections that have not authenticated yet, oldest first. Each is represented by a function that closes it.
+   */
   readonly #unauthenticated = new Set<(reason: string) => void>()
   #count = 0
 

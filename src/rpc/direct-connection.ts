@@ -1,5 +1,6 @@
-// A direct connection is a TCP connection that carries a single stream with Weir's own framing. It bypasses HTTP/2,
-// which splits messages into small frames and copies them several times, and would be the largest cost of replication.
+// A direct connection is a TCP connection that carries a single stream with Weir's own framing instead of HTTP/2.
+// HTTP/2 splits messages into small frames and copies them several times. That overhead would be the largest cost of
+// replication.
 
 import type { Socket } from '../os/sockets.ts'
 import { frameHead, frameKind, DirectFrameReader } from './direct-frames.ts'

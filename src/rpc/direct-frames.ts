@@ -72,10 +72,10 @@ export class DirectFrameReader {
     this.#length = this.#head.readUInt32BE(1)
     const [lengthMax, setting] =
       this.#head[0] === frameKind.open
-        ? [OPEN_BYTES_MAX, 'limit of the first frame']
+        ? [OPEN_BYTES_MAX, 'the limit for the first frame']
         : [this.#lengthMax, 'maxMessageBytes']
     if (this.#length > lengthMax) {
-      throw new RangeError(`a message of ${this.#length} bytes is larger than max ${lengthMax} (${setting})`)
+      throw new RangeError(`a message of ${this.#length} bytes is larger than ${setting} (${lengthMax})`)
     }
     this.#payload = this.#length === 0 ? EMPTY : Buffer.allocUnsafe(Math.min(this.#length, INITIAL_BUFFER_BYTES))
   }

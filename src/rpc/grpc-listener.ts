@@ -32,9 +32,15 @@ import { ErrorResponses } from './call-errors.ts'
 import { nodeOf, type ServerTls } from './node-certificate.ts'
 
 const KEEPALIVE_MS = 10_000
-/** The in-flight limit per stream. It is enough to fill packets, but uses little memory if the client is slow. */
+/**
+ * The maximum number of bytes in flight per stream. The limit is high enough to fill network packets, and low enough
+ * that a slow client ties up little memory.
+ */
 const INFLIGHT_BYTES_MAX = 256 * 1024
-/** A request above this size may contain long names that the response repeats, so the response is encoded in steps. */
+/**
+ * The response to a request above this size is encoded incrementally, because the request may contain long names that
+ * are repeated in the response.
+ */
 const LARGE_REQUEST_BYTES = 4 * 1024 * 1024
 
 export interface ListenerOptions {

@@ -8,11 +8,14 @@ import { GrpcPeer } from './grpc-peer.ts'
 import { directMethods, type DirectMethods } from './direct-methods.ts'
 import type { ServerTls } from './node-certificate.ts'
 
-/** Headroom for the rest of a message that contains the largest batch: other fields and other partitions' records. */
+/**
+ * The space that a message may need in addition to the largest possible batch. It covers the message's other fields and
+ * the records of other partitions.
+ */
 const SLACK_BYTES = 8 * 1024 * 1024
 /**
- * The default maximum message size. It must fit the largest stored batch, or that batch would permanently block
- * replication and consumers.
+ * The default maximum message size. The largest stored batch must fit in a message, or that batch would permanently
+ * block replication and consumers.
  */
 const MESSAGE_BYTES = STORED_BATCH_BYTES_MAX + SLACK_BYTES
 /**

@@ -59,7 +59,7 @@ export class GrpcPeer implements Peer {
         new NetworkError(
           'OVERSIZE',
           `${method.path}: a request of ${bytes.length} bytes is ` +
-            `larger than max ${maxMessageBytes} (maxMessageBytes): send smaller requests`
+            `larger than maxMessageBytes (${maxMessageBytes}): send smaller requests`
         )
       )
     }
@@ -75,7 +75,7 @@ export class GrpcPeer implements Peer {
         onReceiveMetadata: () => {},
         onReceiveMessage: (message: Buffer) => {
           response = message
-          // grpc-js delivers the status only after another read.
+          // Read again, because grpc-js does not deliver the call's final status until another read has been started.
           call.startRead()
         },
         onReceiveStatus: (callStatus) => {
@@ -245,7 +245,7 @@ function decodeResult<Req, Res>(
 function transportOf(call: ClientCall, maxMessageBytes: number): StreamTransport {
   return {
     maxMessageBytes,
-    // The grpc-js client keeps only one message in flight in any case.
+    // A larger window would have no effect, because the grpc-js client keeps only one message in flight.
     windowBytes: 1,
     write: ([bytes], done) => {
       call.sendMessageWithContext(

@@ -112,8 +112,8 @@ const STATUS_BY_NAME: { readonly [Name in ErrorName]?: status } = {
 }
 
 /**
- * Maps gRPC status codes to NetworkError codes. The status CANCELLED is deliberately absent: local cancellations are
- * handled elsewhere, so this status indicates a lost connection.
+ * Maps gRPC status codes to NetworkError codes. CANCELLED is deliberately not listed, so it becomes UNAVAILABLE. Local
+ * cancellations are handled elsewhere, so a CANCELLED status here means that the connection was lost.
  */
 const NETWORK_CODE: { readonly [Code in status]?: NetworkError['code'] } = {
   [status.DEADLINE_EXCEEDED]: 'TIMEOUT',
@@ -162,7 +162,7 @@ export function errorOfStatus(from: StatusObject, path: string): WeirError | Net
     return weirError(
       'UNSUPPORTED_VERSION',
       text,
-      'the server is an older release or the wrong kind of node for this request'
+      'the server runs an older release, or is the wrong kind of node for this request'
     )
   }
   const code = NETWORK_CODE[from.code] ?? 'UNAVAILABLE'

@@ -61,13 +61,14 @@ export class IncomingStream extends CallStream<unknown, unknown> {
         this.decodingFailed(error)
       }
     })
-    // Synchronous decoding may already have queued the next message. Do not overwrite its cancel function.
+    // If this message was decoded synchronously, the next message may already be in the decode queue. In that case
+    // `#cancelDecode` belongs to the next message and must not be overwritten.
     if (cancelDecode !== noop) this.#cancelDecode = cancelDecode
   }
 
   /** Calls the handler, which must call `handle` on the stream before it returns. */
   run(connection: LimitedConnection | undefined): void {
-    // A failure is ignored here, because the handler itself closes the stream of an unauthenticated caller.
+    // An authentication failure is ignored here, because the handler itself closes the stream in that case.
     if (this.#caller.node !== undefined) {
       this.#handler.authenticate?.(this.#caller).then(connection?.authenticated, noop)
     }

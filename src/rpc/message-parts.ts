@@ -9,12 +9,14 @@ const EMPTY = new Uint8Array(0)
 
 type MessageFields = Readonly<Record<string, unknown>>
 
-/** Below this amount of data, the general-purpose encoder is faster. */
+/**
+ * A message with less record data than this is encoded by the general-purpose encoder, which is faster at that size.
+ */
 const BULK_BYTES = 16 * 1024
 
 /**
- * Wraps `codec`, the general-purpose codec of `type`, so that bulk data is copied once instead of three times. See
- * `partsEncoder` for `items` and `bulk`.
+ * Wraps `codec`, the general-purpose codec of `type`, so that large byte fields are copied once instead of three times.
+ * `items` names a repeated field, and `bulk` names the large byte field in each of its elements.
  */
 export function bulkCodecOf(codec: Codec, type: protobuf.Type, items: string, bulk: string): Codec {
   const parts = partsEncoder(type, items, bulk)

@@ -103,8 +103,8 @@ function checkSecuritySettings(config: TlsConfig): void {
     throw weirError(
       'INVALID_CONFIG',
       'sasl.enabled.mechanisms requires tls.mode=required and tls.client.auth=none',
-      'passwords must be sent over TLS, and clients with a certificate need no password; ' +
-        'use kafka.security to configure a single listener differently'
+      'these settings encrypt passwords and admit clients that have no certificate; ' +
+        'to enable SASL on a single Kafka listener instead, use kafka.security'
     )
   }
   if (mechanisms === '' && isRequired && config['tls.client.auth'] === 'none') {
@@ -118,8 +118,12 @@ function checkSecuritySettings(config: TlsConfig): void {
   if (mechanisms.includes('OAUTHBEARER') ? missing.length > 0 : missing.length < TOKEN_KEYS.length) {
     throw weirError(
       'INVALID_CONFIG',
-      `OAUTHBEARER in sasl.enabled.mechanisms requires ${TOKEN_KEYS.join(', ')}`,
-      'enable OAUTHBEARER and set all of these settings, or remove both OAUTHBEARER and the settings'
+      mechanisms.includes('OAUTHBEARER')
+        ? `OAUTHBEARER in sasl.enabled.mechanisms requires ${missing.join(', ')}`
+        : `${TOKEN_KEYS.filter((name) => config[name] !== '').join(', ')} cannot be used without OAUTHBEARER`,
+      mechanisms.includes('OAUTHBEARER')
+        ? 'set each of these settings'
+        : 'add OAUTHBEARER to sasl.enabled.mechanisms, or remove these settings'
     )
   }
   if (config['super.users'] !== '' && !isRequired) {

@@ -23,7 +23,10 @@ import { NO_LIMITS, REQUEST_LIMITS } from './stepwise-decoder.ts'
 
 const PACKAGE = 'weir.v1'
 
-/** For each message with bulk data: its repeated field, and the field of each item that contains the data. */
+/**
+ * Locates the record data in each message type that carries it. Each entry names a repeated field, followed by the
+ * field that holds the record data in each element.
+ */
 const BULK: Readonly<Record<string, readonly [items: string, data: string]>> = {
   ProduceRequest: ['partitions', 'batch'],
   FetchStreamResponse: ['partitions', 'batches'],
@@ -31,8 +34,9 @@ const BULK: Readonly<Record<string, readonly [items: string, data: string]>> = {
 }
 
 /**
- * The requests in which clients may send any int64 as an offset or timestamp. The value is clamped to the nearest safe
- * integer and then treated like any offset or time outside the log. Other messages with such a value are rejected.
+ * The requests in which clients may send any int64 as an offset or timestamp. A value outside ±(2^53−1) is clamped to
+ * that range, and is then treated like any other offset or time outside the log. In all other messages, such a value is
+ * an error.
  */
 const CLAMPED: ReadonlySet<string> = new Set([
   'ProduceRequest',

@@ -93,7 +93,7 @@ interface ReflectionMessage {
  */
 async function withMapEntries(definitions: PackageDefinition): Promise<PackageDefinition> {
   const { FileDescriptorProto } = (await import('protobufjs/ext/descriptor.js')).default
-  // Every message has the same list of file descriptors, which is all that reflection needs.
+  // Reflection needs only the list of file descriptors. Every message definition has the same list, so take the first.
   const message = Object.values(definitions).find((one) => 'fileDescriptorProtos' in one) as MessageTypeDefinition<
     object,
     object

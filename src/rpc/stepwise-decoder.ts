@@ -1,6 +1,6 @@
-// Decodes a large message incrementally. An element takes only one or two bytes on the wire, but about 100 bytes of
-// memory and up to a microsecond to decode. The decoders that protobufjs generates cannot be suspended, so this module
-// walks the descriptors instead and produces the same result.
+// Decodes a large protobuf message incrementally. A list element can be as small as one or two bytes on the wire, yet
+// decoding it takes about 100 bytes of memory and up to a microsecond. The decoders that protobufjs generates cannot be
+// suspended, so this module walks the descriptors instead and produces the same result.
 
 import protobuf from 'protobufjs'
 
@@ -41,7 +41,7 @@ interface FieldPlan {
   readonly isRepeated: boolean
   /** The other members of the field's oneof, which are cleared when this field is set. */
   readonly excludes: readonly string[]
-  /** The plan of a nested message, or the name of the reader method for a scalar. */
+  /** How to decode the field: the decoding plan of a nested message, or the name of the reader method for a scalar. */
   readonly content: MessagePlan | ScalarMethod
 }
 

@@ -36,7 +36,7 @@ export function soon(run: () => void): void {
   setImmediate(run)
 }
 
-/** Exposes `after` and `soon` as a `Timers` port. */
+/** Implements the `Timers` interface with the functions `after` and `soon` of this module. */
 export const TIMERS: Timers = {
   after: (delayMs, fire) => ({ id: after(delayMs, fire) }),
   cancel: ({ id }) => {

@@ -25,7 +25,8 @@ export class WireReader extends protobuf.Reader {
   }
 
   #int64(): number {
-    // Collect the 64-bit two's complement value, 7 bits per byte, in parts of 28, 28 and 8 bits. `high` has the sign.
+    // Read the 64-bit two's complement value, 7 bits per byte, into `low` (28 bits), `middle` (28 bits) and `high` (8
+    // bits, including the sign bit).
     let low = 0
     let middle = 0
     let high = 0

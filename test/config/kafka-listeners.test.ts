@@ -37,14 +37,8 @@ describe('Kafka listeners', () => {
   it('are rejected when their settings are inconsistent', () => {
     for (const [wrong, reason] of [
       [{ 'kafka.listen': 'A://h:1,A://h:2' }, 'names must be unique'],
-      [
-        { 'kafka.listen': 'A://h:1', 'kafka.advertised': 'B://h:2' },
-        'listener "B" in kafka.advertised or kafka.security is not defined'
-      ],
-      [
-        { 'kafka.listen': 'A://h:1', 'kafka.advertised': 'h:2' },
-        'listener "" in kafka.advertised or kafka.security is not defined'
-      ],
+      [{ 'kafka.listen': 'A://h:1', 'kafka.advertised': 'B://h:2' }, 'listener "B" in kafka.advertised is not defined'],
+      [{ 'kafka.listen': 'A://h:1', 'kafka.advertised': 'h:2' }, 'listener "" in kafka.advertised is not defined'],
       [{ 'kafka.listen': 'A://h:1', 'kafka.security': 'A:SSL' }, 'requires TLS'],
       [{ 'kafka.listen': 'A://h:1', 'kafka.security': 'A:SASL_PLAINTEXT' }, 'requires sasl.enabled.mechanisms']
     ] as const)

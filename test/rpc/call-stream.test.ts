@@ -228,7 +228,7 @@ describe('CallStream', () => {
     await Promise.resolve()
     expect(seen()).to.deep.equal([
       'write abc',
-      `abort ${status.RESOURCE_EXHAUSTED} a message of 4 bytes is larger than max 3 (maxMessageBytes)`,
+      `abort ${status.RESOURCE_EXHAUSTED} a message of 4 bytes is larger than maxMessageBytes (3)`,
       'close OVERSIZE'
     ])
   })

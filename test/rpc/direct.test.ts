@@ -55,7 +55,7 @@ describe('direct connections', () => {
     })
     expect(() => {
       reader.push(frameHead(1, 1_001))
-    }).to.throw(RangeError, '1001 bytes is larger than max 1000')
+    }).to.throw(RangeError, '1001 bytes is larger than maxMessageBytes (1000)')
   })
 
   it('encode a message in parts without changing it or copying its data', () => {
@@ -213,7 +213,9 @@ describe('direct connections', () => {
       expect(await closed).to.equal('OVERSIZE')
       peer.close()
       const before = opened.length
-      expect(await sendRaw(frameHead(frameKind.open, 1_025))).to.include('1025 bytes is larger than max 1024')
+      expect(await sendRaw(frameHead(frameKind.open, 1_025))).to.include(
+        '1025 bytes is larger than the limit for the first frame (1024)'
+      )
       expect(opened).to.have.length(before)
     })
 

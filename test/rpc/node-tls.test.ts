@@ -80,7 +80,7 @@ describe('the security settings of a node', () => {
       },
       'OAUTHBEARER in sasl.enabled.mechanisms requires'
     ],
-    [{ ...LOGIN, 'sasl.oauthbearer.expected.issuer': 'issuer' }, 'OAUTHBEARER in sasl.enabled.mechanisms requires'],
+    [{ ...LOGIN, 'sasl.oauthbearer.expected.issuer': 'issuer' }, 'issuer cannot be used without OAUTHBEARER'],
     [{ 'tls.mode': 'used', 'super.users': 'User:admin' }, 'super.users requires tls.mode=required'],
     [{ 'allow.everyone.if.no.acl.found': true }, 'requires super.users'],
     [{ 'ssl.principal.mapping.rules': 'RULE:(' }, 'RULE:(']

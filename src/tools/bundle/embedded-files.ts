@@ -1,5 +1,5 @@
 // Embeds data files into the compiled modules that would otherwise read them at run time. A bundler follows only
-// imports, so without this step the nodes and applications that use the SDK could not run from a bundle.
+// imports, so without this step neither a node nor an application that uses the SDK could run from a bundle.
 
 import { build } from 'esbuild'
 import { readFileSync } from 'node:fs'

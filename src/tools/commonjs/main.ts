@@ -1,5 +1,5 @@
-// Writes dist/commonjs, a CommonJS copy of the SDK and the testing API. Node.js does not need it, because its `require`
-// can load ES modules, but other loaders such as Jest's cannot.
+// Writes dist/commonjs, a CommonJS copy of the SDK and the testing API. The copy is for module loaders, such as Jest's,
+// that cannot `require` an ES module. Node.js itself does not need it.
 
 import { transformFileSync, type Options } from '@swc/core'
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
