@@ -217,8 +217,8 @@ function subscribe(broker: BrokerFixture, receive: (results: readonly FetchResul
 }
 
 /**
- * The test clients, keyed by name. Each factory returns a function that sends one request and passes the number of
- * bytes received to `got`.
+ * Factories for the test clients, keyed by name. Each factory returns a function that sends one request. That function
+ * calls `got` with the number of bytes received.
  */
 const CLIENTS: Readonly<
   Record<string, (broker: BrokerFixture, got: (bytes: number) => void) => () => Promise<unknown>>
@@ -273,7 +273,9 @@ const CLIENTS: Readonly<
     })
 }
 
-/** Returns the bytes that `copies` instances of the named client read or write within `RUN_MS`. */
+/**
+ * Runs `copies` instances of the named client for `RUN_MS`, and returns the number of bytes that they read or wrote.
+ */
 async function transferred(name: string, batchBytes: number, copies: number): Promise<number> {
   await using broker = await startBroker(batchBytes)
   let received = 0
@@ -376,7 +378,8 @@ describe('a quota of 100 kB/s', () => {
     await using broker = await startBroker(1.5e6)
     const send = broker.connect()
     const served = new Set<number>()
-    // The quota leaves every second response empty, so all non-empty responses list the same partition first.
+    // Because of the quota, every second response is empty. The partition order also alternates, so every non-empty
+    // response lists the same partition first.
     for (let count = 0; count < 40; count++) {
       const order = count % 2 === 0 ? [0, 1] : [1, 0]
       const results = await broker.time.result(fetchPartitions(send, order))

@@ -23,8 +23,8 @@ export interface ExpectedContents {
   /** The `PLANTED` values that the operator user may see but the tenant user may not. */
   readonly operator?: readonly PlantedSecret[]
   /**
-   * The `PLANTED` values that only a user with all permissions may see. Finding them in that user's responses proves
-   * that the requests cover the filtered data.
+   * The `PLANTED` values that only a user with all permissions may see. That user's responses must contain these
+   * values, which proves that the test's requests really reach them.
    */
   readonly filtered?: readonly PlantedSecret[]
   /**
@@ -160,7 +160,8 @@ export function kafkaContents(topicId: string): Readonly<Record<string, Expected
       ]
     },
     ListGroups: { operator: ['group'] },
-    // As in Kafka, the subscriptions and assignments of classic members are opaque bytes.
+    // As in Kafka, topic names are not filtered out of the subscriptions and assignments of classic members, because
+    // the broker treats those fields as opaque bytes.
     DescribeGroups: { everybody: ['topic'], probes: [of({ groups: [MIXED.classic] })] },
     ConsumerGroupDescribe: { filtered: ['topic'], probes: [of({ groupIds: [MIXED.consumer, MIXED.classic] })] },
     DescribeTransactions: { filtered: ['topic'], probes: [of({ transactionalIds: [MIXED.transaction] })] },
@@ -266,7 +267,7 @@ export function grpcContents(topicId: string): Readonly<Record<string, ExpectedC
       filtered: ['topic'],
       probes: [of({ transactionalIds: [MIXED.transaction] })]
     },
-    // The planted topic was created with this request id.
+    // Reuse the request id that created `PLANTED.topic`, to check that a retry does not reveal that topic.
     'Admin/CreateTopics': {
       probes: [
         of({

@@ -1,4 +1,4 @@
-// Tests that stored credentials of any size are either rejected or safe to use.
+// Tests stored credentials whose parts have an unexpected size. Such a credential must be rejected or be safe to use.
 
 import { expect } from 'chai'
 

@@ -1,4 +1,5 @@
-// Tests ByteReader and ByteWriter, including varints against a BigInt reference and malformed input.
+// Tests ByteReader and ByteWriter, also on malformed input. Varints are compared with a BigInt reference
+// implementation.
 
 import { expect } from 'chai'
 

@@ -1,4 +1,4 @@
-// Tests the error table against Kafka's published codes, and the conversion between Fault and WeirError.
+// Tests that Weir's error codes match Kafka's published codes. Also tests the conversion between Fault and WeirError.
 
 import { expect } from 'chai'
 

@@ -1,4 +1,4 @@
-// Tests that large buffers are freed explicitly, and that small buffers and partial views are left intact.
+// Tests freeing a buffer explicitly. Large buffers are freed, but small buffers and partial views are left intact.
 
 import { markAsUntransferable } from 'node:worker_threads'
 

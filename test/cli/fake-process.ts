@@ -86,8 +86,8 @@ export async function* chunksOf(chunks: readonly Uint8Array[]): AsyncGenerator<U
 }
 
 /**
- * A fake SDK client with the admin methods that the test provides. Produced records are appended to `sent`, and
- * consumers read from `stored`.
+ * A fake SDK client. The test supplies its admin methods. Its producers append records to `sent`, and its consumers
+ * read records from `stored`.
  */
 export class FakeWeir {
   connectedWith: ConnectOptions | undefined

@@ -17,7 +17,8 @@ const MOVE: PartitionMove = {
 }
 
 /**
- * Returns a fake cluster that is moving partition a:1 to brokers 4 and 2. Each poll returns the next item of `polls`.
+ * Returns a fake cluster in which partition 1 of topic `a` is moving to brokers 4 and 2. Each poll returns the next
+ * item of `polls`.
  */
 function cluster(polls: readonly PartitionMove[]) {
   const requests: Parameters<Admin['movePartitions']>[0][number][] = []

@@ -157,7 +157,7 @@ describe('Admin', () => {
     expect(await offsets({ timestamp: 99 }, [1])).to.deep.equal([[1, 3]])
   })
 
-  // Regression test for simulator seed 11857.
+  // This is a regression test for a bug that the cluster simulator found with seed 11857.
   it('does not skip a record that is written while its timestamp is looked up', async () => {
     cluster.create('t', 1)
     const listOffset = cluster.listOffset.bind(cluster)

@@ -1,5 +1,5 @@
-// An in-memory cluster for SDK tests. Its brokers share one log per partition. Tests can kill and freeze brokers, make
-// them reject requests or drop responses, and change leaders.
+// An in-memory cluster for SDK tests. Its brokers share one log per partition. A test can change leaders, kill a broker
+// or freeze it. It can also make a broker reject requests or drop responses.
 
 import { ErrorCode, isRetriable, type ErrorName } from '../../src/base/error-code.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'

@@ -27,7 +27,10 @@ describe('metadata split into parts', () => {
 
   const bytesOf = (response: WatchResponse) => methods.brokerLink.watch.encodeResponse(response).length
 
-  /** Opens a metadata stream like a broker that has no metadata yet. Returns the array that collects the responses. */
+  /**
+   * Opens a metadata stream, acting as a broker that has no metadata yet. Returns the array that collects the
+   * responses.
+   */
   function watch(brokerEpoch: number): WatchResponse[] {
     const responses: WatchResponse[] = []
     const stream = fixture.network.node('new').dial(fixture.activeNode!.address).open(methods.brokerLink.watch)

@@ -1,5 +1,5 @@
-// The minimum and maximum, or all allowed values, of every topic setting. They match Kafka 4.4 (LogConfig), except that
-// Weir adds flush.mode, allows a smaller segment.bytes, and rejects negative segment sizes.
+// The valid values of every topic setting, given as a range or as a list. They match LogConfig in Kafka 4.4, with three
+// exceptions: Weir adds flush.mode, allows a smaller segment.bytes, and rejects negative segment sizes.
 
 const INT_MAX = '2147483647'
 const LONG_MAX = '9223372036854775807'

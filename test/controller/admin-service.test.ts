@@ -95,7 +95,7 @@ describe('admin service', () => {
       const before = fixture.time.monotonicMs()
       slow!.freeze()
       await fixture.create('a')
-      // The request waits for the frozen broker until its session times out and it is fenced.
+      // The request waits until the frozen broker's session has timed out and the broker is fenced.
       expect(fixture.time.monotonicMs() - before).to.be.within(500, 800)
       expect([...quick!.image.topicIdByName.keys()]).to.deep.equal(['a'])
     })

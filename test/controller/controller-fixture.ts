@@ -1,5 +1,5 @@
-// A test fixture with complete controllers on fake ports, a client, and fake brokers that register, send heartbeats and
-// apply metadata.
+// A test fixture with a client, fake brokers, and complete controllers that run on a fake network, disk and clock. The
+// fake brokers register, send heartbeats and apply metadata.
 
 import { startController, type RunningController } from '../../controller/server.ts'
 import { loadConfig } from '../../src/config/config.ts'
@@ -143,7 +143,10 @@ export class ControllerNode {
   }
 }
 
-/** A broker that, after `open`, sends a heartbeat every 100 ms and applies metadata. It throws on a metadata gap. */
+/**
+ * A fake broker. After `open` is called, it sends a heartbeat every 100 ms and applies the metadata that it receives.
+ * It throws if a metadata record is missing.
+ */
 export class FakeBroker {
   readonly id: number
   epoch = -1

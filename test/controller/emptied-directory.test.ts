@@ -83,7 +83,7 @@ describe('controllers with an emptied data directory', () => {
     const leader = await fixture.elected()
     await fixture.commit('a')
     const [emptied, behind] = fixture.others(leader)
-    // Commit `b` on the leader and one follower only. Then that follower loses its data and the leader loses power.
+    // Commit `b` on only the leader and one follower. Then cut the leader's power and erase that follower's data.
     await behind!.powerLoss()
     await fixture.commit('b')
     await leader.powerLoss()

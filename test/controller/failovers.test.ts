@@ -29,7 +29,10 @@ class Quorum {
   committed = this.log.length
   term = 0
   leader = 0
-  /** The number of applied entries and the latest known term of each node, indexed by node id − 1. */
+  /**
+   * For each node, `applied` is the number of entries that it has applied, and `knows` is the latest term that it has
+   * seen. The index is the node id minus 1.
+   */
   readonly applied = [0, 0, 0]
   readonly knows = [0, 0, 0]
   readonly nodes = [1, 2, 3].map(
@@ -41,7 +44,7 @@ class Quorum {
         queueMax: 100,
         addressOf: () => 'c:1',
         propose: (data) => {
-          // A leader that has not noticed that it was deposed appends only to its own log, and those entries are lost.
+          // A deposed leader may still accept proposals. Its entries never reach the shared log, so they are lost.
           if (this.leader === id) this.log.push({ index: this.log.length + 1, term: this.term, data })
           return true
         },

@@ -1,4 +1,5 @@
-// Tests that a broker with a full disk loses leadership only if another replica has had free space for a while.
+// Tests leader changes when a broker's disk is full. The broker loses leadership only if another replica's disk has had
+// free space for some time.
 
 import { expect } from 'chai'
 

@@ -104,7 +104,7 @@ class MaintenanceFixture {
     })
   }
 
-  /** Commits only the next entry, and loses the remaining entries in a failover. */
+  /** Commits the next entry, and then simulates a failover that discards the other uncommitted entries. */
   async failOverAfterOneEntry(): Promise<void> {
     expect(this.#log.length - this.#committed, 'uncommitted entries').to.be.above(1)
     this.#log.length = this.#committed + 1
@@ -143,7 +143,10 @@ class MaintenanceFixture {
     await time.result(controller.submit({ kind: 'unfenceBroker', brokerId: id, brokerEpoch }))
   }
 
-  /** Creates brokers 1 to 3 and a topic `t` with one partition on all of them, led by broker 1. */
+  /**
+   * Creates brokers 1 to 3 and topic `t`. The topic has one partition, which has a replica on each broker and is led by
+   * broker 1.
+   */
   async cluster(): Promise<this> {
     await this.elect()
     for (const id of [1, 2, 3]) await this.join(id)
@@ -414,7 +417,7 @@ describe('controller maintenance', () => {
   })
 
   describe('preferred leaders', () => {
-    /** Sets up a state in which broker 2 leads, and broker 1 is back in the ISR after being fenced. */
+    /** Fences broker 1, so that broker 2 becomes the leader. Then adds broker 1 back to the ISR. */
     const afterRestart = async (more: Partial<MaintenanceDependencies> = {}): Promise<MaintenanceFixture> => {
       const fixture = await new MaintenanceFixture(more).cluster()
       fixture.beating.delete(1)
@@ -428,8 +431,8 @@ describe('controller maintenance', () => {
       const fixture = await afterRestart()
       await fixture.pass(REBALANCE_MS - HEARTBEAT_MS)
       expect(fixture.leader).to.equal(2)
-      // The rebalancer runs four times per delay. Both the start and the end of the delay can therefore be noticed up
-      // to a quarter of the delay late.
+      // The rebalancer runs at intervals of a quarter of the delay. It can notice the broker's return one interval
+      // late, and the end of the delay another interval late.
       await fixture.pass(REBALANCE_MS / 2 + HEARTBEAT_MS)
       expect(fixture.leader).to.equal(1)
     })

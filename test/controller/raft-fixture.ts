@@ -88,7 +88,7 @@ export class Voter {
   leadership: LeaderAndTerm = { leaderId: -1, term: 0 }
   applied: string[] = []
   running = false
-  /** The changes saved and the messages sent since the last start. */
+  /** `saves` and `sent` record the node's store updates and outgoing messages since its last start. */
   saves: StoreUpdate[] = []
   sent: Message[] = []
   restores = 0

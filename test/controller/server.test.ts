@@ -92,7 +92,8 @@ describe('controller', () => {
       fixture = await new ControllerFixture(1).start()
       const [node] = fixture.nodes
       const broker = await fixture.broker(1)
-      // Freeze the broker, so that the request stays pending while the controller waits for it to apply the metadata.
+      // Freeze the broker. The request then stays pending, because the controller waits for the broker to apply the
+      // change.
       broker.freeze()
       const { time } = fixture
       const peer = fixture.network.node('app').dial('c1:1')

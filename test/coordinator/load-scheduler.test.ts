@@ -1,4 +1,4 @@
-// Tests how loading coordinator shards share the event loop.
+// Tests how coordinator shards share the event loop while they load their state from the log.
 
 import { expect } from 'chai'
 

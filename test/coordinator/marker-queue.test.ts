@@ -1,4 +1,5 @@
-// Tests that the marker queue limits the calls to one broker and returns each transaction's own results.
+// Tests the queue of transaction markers for one broker. The queue must limit the number of calls to the broker, and
+// give each transaction the results of its own markers.
 
 import { expect } from 'chai'
 

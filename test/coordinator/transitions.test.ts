@@ -73,7 +73,7 @@ describe('transaction state transitions', () => {
   })
 
   describe('prepareEndTxn', () => {
-    /** The outcomes of a commit and of an abort in each state. */
+    /** Each row is [transaction status, outcome of a commit, outcome of an abort]. */
     type Table = readonly (readonly [TransactionStatus, Outcome, Outcome])[]
 
     function describeTable(

@@ -1,4 +1,5 @@
-// Starts a real Kafka and a Weir cluster with the same settings, users and coordinators. Each has one broker.
+// Starts a real Kafka cluster and a Weir cluster, each with one broker. Both have the same settings, users and
+// coordinators.
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

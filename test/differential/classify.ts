@@ -4,8 +4,9 @@ import type { Difference } from './compare.ts'
 import { INTENDED_DIFFERENCES } from './intended-differences.ts'
 
 /**
- * Sorts differences into `listed` (intended) and `unlisted` (unintended). If an intended difference changes broker
- * state, the other differences in the same response item, such as a partition, are ignored.
+ * Splits the differences into `listed` (intended) and `unlisted` (unintended). An intended difference may change the
+ * broker's state. In that case, other differences in the same part of the response, such as the same partition, are
+ * ignored.
  */
 export function classify(differences: readonly Difference[]) {
   const entries = differences.map((one) => INTENDED_DIFFERENCES.find(({ allows }) => allows?.(one) === true))

@@ -153,8 +153,9 @@ export class Connection {
   }
 
   /**
-   * Repeats a read-only request until `isSettled` returns true or, by default, until two consecutive responses are
-   * equal. On replay, Weir is polled until its response matches Kafka's. On timeout, the last response is used.
+   * Repeats a read-only request until `isSettled` returns true. Without `isSettled`, repeats it until two consecutive
+   * responses are equal. On replay, the request is repeated until Weir's response matches Kafka's. If polling times
+   * out, the last response is used.
    */
   async poll<Req extends Shape, Res extends Shape>(
     api: Api<Req, Res>,

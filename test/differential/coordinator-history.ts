@@ -94,7 +94,7 @@ export function isEpochOfDeletedGroup({ history, path, kafka, weir }: Difference
 
 // ---- classic groups ---------------------------------------------------------------------------------------
 
-/** Returns the states of the classic group, as polled after each request that could change the state. */
+/** Returns the classic group's states in order. The state was polled after each request that could change it. */
 export function classicStates({ history }: Difference): unknown[] {
   return callsOf(
     history.filter(({ step }) => step.kind === 'poll'),
@@ -103,8 +103,8 @@ export function classicStates({ history }: Difference): unknown[] {
 }
 
 /**
- * True if a classic rebalance was interrupted before SyncGroup, and a consumer protocol member is joining or has joined
- * the group.
+ * True if a consumer protocol member is joining, or has joined, a classic group in which a rebalance was interrupted
+ * before SyncGroup.
  */
 export function isUpgradeAfterInterruption(one: Difference): boolean {
   const states = classicStates(one).filter((state) => state !== 'Dead' && state !== '')
@@ -150,8 +150,8 @@ export function isSuccessorOfLeader({ history, kafka, weir }: Difference): boole
 }
 
 /**
- * True if a JoinGroup request with an unknown member id was sent to an empty group of the consumer protocol, and no
- * member has joined since.
+ * True if an empty consumer protocol group received a JoinGroup request with an unknown member id, and no member has
+ * joined since then.
  */
 export function followsStaleJoin({ history }: Difference): boolean {
   const members = new Set<unknown>()
@@ -208,8 +208,8 @@ export function isSuperseded({ history, weirParents: [partition, topic] }: Diffe
 }
 
 /**
- * True if a group had an offset commit rejected for oversized metadata, and has never had a member or a successful
- * commit. Events before the group's last deletion are ignored.
+ * True if an offset commit with oversized metadata was rejected for an unused group. A group is unused if it has had no
+ * members and no successful commits. Events before the group's last deletion are ignored.
  */
 export function followsOversizedCommit({ history }: Difference): boolean {
   const isUnstored = new Map<unknown, boolean>()
@@ -274,8 +274,8 @@ function earlierBatches({ history, request }: Difference, error: ErrorName): Str
 }
 
 /**
- * Returns the base sequence numbers of the earlier batches that the partition accepted with the current batch's
- * producer epoch. Each transactional batch has one record.
+ * Returns the base sequence numbers of the batches that the partition has already accepted. Only batches with the same
+ * producer epoch as the current batch are included. Each transactional batch has one record.
  */
 function acceptedSequences(one: Difference): number[] {
   const { producerEpoch } = batchIn(one.request)
@@ -285,8 +285,7 @@ function acceptedSequences(one: Difference): number[] {
 }
 
 /**
- * True if the partition rejected an earlier batch from this producer, and that batch had a higher epoch than the
- * current batch.
+ * True if the partition has already rejected a batch from this producer with a higher epoch than the current batch has.
  */
 export function followsRejectedEpoch(one: Difference): boolean {
   const now = batchIn(one.request)

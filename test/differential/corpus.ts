@@ -30,8 +30,8 @@ export function writeCorpus(name: CorpusName, conversations: readonly StoredConv
 }
 
 /**
- * Returns the coverage goals that a conversation reaches: each API and error code, each API version that succeeded, and
- * each topic setting that was accepted.
+ * Returns the coverage goals that a conversation reaches. There is one goal for each pair of API and error code, one
+ * for each API version that succeeded, and one for each topic setting that was accepted.
  */
 function goalsOf({ exchanges }: StoredConversation): Set<string> {
   const settings = structsIn(exchanges.map(({ outcome }) => outcome)).filter((one) => one['configSource'] === 1)

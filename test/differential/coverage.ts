@@ -11,7 +11,8 @@ export interface CoverageCell {
 }
 
 /**
- * Returns a cell for each distinct error code in each response. NONE is included only for a response without errors.
+ * Returns one cell of the coverage table for each distinct error code in each response. The code NONE is counted only
+ * if the response has no errors.
  */
 export function cellsOf(exchanges: readonly Exchange[]): CoverageCell[] {
   const steps = exchanges.map(({ step }) => step)

@@ -16,8 +16,8 @@ export function errorAt(parents: readonly Struct[]): ErrorName | undefined {
 }
 
 /**
- * True if, for the response item that differs, Kafka returned the error `kafka` and Weir returned one of the errors in
- * `weir`.
+ * Checks the error codes of the response item that differs. Returns true if Kafka's error is `kafka` and Weir's error
+ * is one of `weir`.
  */
 export function hasErrors({ kafkaParents, weirParents }: Difference, kafka: ErrorName, ...weir: ErrorName[]): boolean {
   return errorAt(kafkaParents) === kafka && weir.some((error) => errorAt(weirParents) === error)

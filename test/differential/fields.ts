@@ -46,7 +46,8 @@ export const SYMBOL_KINDS: readonly SymbolKind[] = [
     isGenerated: (value) => typeof value === 'string' && value !== '',
     symbol: (number) => `member-${number}`
   },
-  // Brokers may skip generations and epochs, so only their equality is compared.
+  // Brokers may skip generations and epochs. The comparison therefore ignores the actual numbers, and checks only which
+  // of them are equal to each other.
   {
     fields: ['generationId', 'memberEpoch', 'groupEpoch', 'assignmentEpoch', 'generationIdOrMemberEpoch'],
     isGenerated: isPositive,

@@ -50,7 +50,7 @@ export class Housekeeping {
     this.#collectNames(request, api)
     if (!METADATA_CHANGES.has(api) || request['validateOnly'] === true) return
     if (api === 'CreateTopics') {
-      // Waiting for the new topics to appear in a Metadata response is enough to show that the change was applied.
+      // Once the new topics appear in a Metadata response, the broker has applied the change.
       const created = (response['topics'] as Struct[]).filter(({ errorCode }) => errorCode === ErrorCode.NONE)
       return this.#awaitLeaders(created.map(({ name }) => name))
     }
@@ -80,7 +80,7 @@ export class Housekeeping {
    */
   async #awaitMetadata(): Promise<void> {
     const [admin, witness] = [await this.#admin(), await this.#clientOf(WITNESS)]
-    // The marker's prefix looks like that of another conversation, so the normalizer removes the marker from all
+    // The marker's name looks as if it belonged to another conversation, so the normalizer removes the marker from all
     // responses.
     const key = `qzmarker-${this.#normalizer.prefix}${this.#markers.length}`
     this.#markers.push(key)

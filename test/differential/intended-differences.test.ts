@@ -21,7 +21,10 @@ function changed(value: unknown, change: FieldMutation, field = ''): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, changed(one, change, name)]))
 }
 
-/** Applies `change` to every recorded response, and returns the changed fields that an intended difference allows. */
+/**
+ * Applies `change` to every recorded response. Returns the fields whose change is accepted as an intended difference
+ * from Kafka.
+ */
 function allowed(change: FieldMutation): string[] {
   const found = new Set<string>()
   for (const { exchanges } of corpus) {

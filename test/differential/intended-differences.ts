@@ -37,8 +37,8 @@ const folded = (name: unknown) => String(name).replaceAll('.', '_')
 const [DYNAMIC_DEFAULT, STATIC] = [3, 4]
 
 /**
- * True if Weir lists the same synonyms of `min.insync.replicas` as Kafka, except for Kafka's dynamic default and static
- * broker entries.
+ * True if Weir and Kafka list the same synonyms for `min.insync.replicas`. Kafka's synonyms from the dynamic default
+ * config and the static broker config are ignored.
  */
 function lacksDynamicDefault({ kafkaParents, weirParents }: Difference): boolean {
   const [kafka, weir] = [kafkaParents, weirParents].map((parents) => parents.find((one) => 'synonyms' in one))
@@ -50,8 +50,8 @@ function lacksDynamicDefault({ kafkaParents, weirParents }: Difference): boolean
 }
 
 /**
- * True if Kafka's MAX_TIMESTAMP lookup returned a deleted record, while Weir returned either no record or a retained
- * record with the same or an earlier timestamp.
+ * True if a MAX_TIMESTAMP lookup found a deleted record in Kafka. Weir must have found either no record, or a retained
+ * record whose timestamp is not later than that of Kafka's record.
  */
 function findsDeletedRecord({ request, history, kafkaParents: [kafka, topic], weirParents: [weir] }: Difference) {
   const entriesIn = (message: unknown) =>

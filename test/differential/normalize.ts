@@ -38,7 +38,8 @@ export class Normalizer {
     .toString(36)
     .padStart(6, '0')}-`
   /**
-   * The first leader epoch of each partition of a re-created topic, keyed by topic (script name or id) and partition.
+   * The first leader epoch of each partition of a re-created topic. The key consists of the topic and the partition
+   * number. The topic is given by its name in the script or by its id.
    */
   readonly #firstEpochs = new Map<string, number>()
   #bindings: SymbolBinding[] = []
@@ -77,8 +78,8 @@ export class Normalizer {
     const scope = scopeOf(request)
     const comparable = api === 'Fetch' ? withMergedTopics(response) : masked(response, MASKED_IN[api])
     const own = this.#own(comparable, '', toJson(request))
-    // Sort the lists without regard to new broker-generated values, because symbols are numbered in order of appearance
-    // and must match on both brokers.
+    // Sort the lists first, ignoring broker-generated values that have no symbol (placeholder) yet. Symbols are
+    // numbered in order of appearance, so that order must be the same for both brokers.
     const known: LeafMapper = (value, field, within) => {
       const kind = KINDS.get(field)
       return kind?.isGenerated(value) === true ? (this.#find(kind, within, 'actual', value)?.symbol ?? '?') : value
@@ -127,8 +128,8 @@ export class Normalizer {
   }
 
   /**
-   * True if a list element belongs to another conversation. Internal topics are shared, so they are treated as
-   * belonging to another conversation unless the request names them.
+   * True if a list element belongs to another conversation. Also true for an internal topic that the request does not
+   * name, because all conversations share the internal topics.
    */
   #isForeign(element: unknown, request: string): boolean {
     if (!isStruct(element)) return false

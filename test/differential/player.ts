@@ -22,7 +22,7 @@ export interface PlayerTimeouts {
   readonly responseMs: number
   /** How long a `poll` step waits for its condition. */
   readonly pollMs: number
-  /** The pause after a request that stays pending, and the initial pause between polls. */
+  /** How long to pause after sending a request that stays pending. This is also the initial pause between polls. */
   readonly quietMs: number
 }
 

@@ -35,8 +35,8 @@ export function mayBeOverload(replayed: Replay): boolean {
 }
 
 /**
- * Runs one seed. A difference is not confirmed again if `known` returns true, meaning that another seed has already
- * confirmed it.
+ * Runs one seed. `known` returns true for a difference that another seed has already confirmed. Such a difference is
+ * not confirmed a second time.
  */
 export async function runSeed(
   addresses: BrokerAddresses,

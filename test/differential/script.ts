@@ -59,7 +59,7 @@ export function apiNamed(name: string): Api {
   return found
 }
 
-/** Returns `step` itself if it sends a request or, for a `receive` step, the step that sent the request. */
+/** Returns the step that sent the request of `step`. This is `step` itself, unless `step` is a `receive` step. */
 export function requestOf(step: ScriptStep, steps: readonly ScriptStep[]): RequestStep | undefined {
   const found = step.kind === 'receive' ? steps.find(({ id }) => id === step.of) : step
   return found !== undefined && 'request' in found ? found : undefined

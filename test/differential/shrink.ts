@@ -47,7 +47,10 @@ export async function shrink(addresses: BrokerAddresses, found: Divergence, limi
   return best
 }
 
-/** Returns every copy of `value` that results from removing one element from a list with at least two elements. */
+/**
+ * Returns smaller copies of `value`. Each copy lacks one element of one list. Lists with a single element are never
+ * emptied.
+ */
 function withoutOneElement(value: unknown): unknown[] {
   if (isStruct(value)) {
     return Object.entries(value).flatMap(([name, one]) =>

@@ -76,7 +76,10 @@ function settings(keys: KeyTable): string {
   )
 }
 
-/** Returns a table of the settings that exist only for Kafka's tools, meaning those in `all` but not in `ours`. */
+/**
+ * Returns a table of the settings that exist only for Kafka's tools. These are the settings in `all` that are not in
+ * `ours`.
+ */
 function kafkaSettings(all: KeyTable, ours: KeyTable): string {
   const others = Object.entries(all)
     .filter(([name]) => !Object.hasOwn(ours, name))

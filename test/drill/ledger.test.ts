@@ -1,4 +1,4 @@
-// Tests how the ledger of a drill compares acknowledged records with the records that are read back.
+// Tests how `weir drill` compares the acknowledged records with the records that it reads back.
 
 import { expect } from 'chai'
 import { Readable } from 'node:stream'

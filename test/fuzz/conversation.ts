@@ -16,8 +16,8 @@ export interface FuzzConversation {
 }
 
 /**
- * The request sizes to generate. `small` excludes requests that are large enough to take a significant part of a
- * second.
+ * The request sizes to generate. `small` excludes large requests, which can take a sizable fraction of a second to
+ * process.
  */
 export type Sizes = 'small' | 'all'
 
@@ -172,8 +172,8 @@ function steps({ name, versions }: FuzzMessage, changes: FieldChanges): fc.Arbit
 }
 
 /**
- * Field name patterns that define groups of related messages. A conversation often uses only one group, so that its
- * requests act on the same state.
+ * Each pattern selects a set of related messages by their field names. A conversation often uses only one set, so that
+ * its requests act on the same state.
  */
 const SUBJECTS = [/group/i, /transactional|producerId/i, /partition/i, /topic|config/i, /broker|replica/i]
 

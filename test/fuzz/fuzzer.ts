@@ -18,8 +18,8 @@ const POLL_MS = 10
 /** The nodes are considered idle if they use less CPU time than this between two polls. */
 const IDLE_CPU_MS = 4
 /**
- * The number of polls that must find the nodes idle before the fuzzer stops waiting for a response. The limit is higher
- * for setup (`opening`) requests, because later steps depend on them.
+ * The fuzzer stops waiting for a response after this many polls have found the nodes idle. Setup requests (`opening`)
+ * get more polls than ordinary steps, because later steps depend on them.
  */
 const IDLE_POLLS = { sending: 50, large: 50, opening: 12, step: 4 }
 /** The CPU time after which a request is reported as hung. */

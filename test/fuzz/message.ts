@@ -19,7 +19,7 @@ export interface FuzzField {
   readonly id?: number | undefined
   /** The members of a struct. */
   readonly fields?: readonly FuzzField[]
-  /** Valid values, the most common first. Default: the values in vocabulary.ts. */
+  /** Valid values for the field, starting with the most common value. Defaults to the values in vocabulary.ts. */
   readonly samples?: readonly Sample[] | undefined
   /** True if many messages share the field, as with a header. Shared fields are edited less often. */
   readonly isShared?: boolean
@@ -60,8 +60,8 @@ export function fieldsByPath(fields: readonly FuzzField[], prefix = ''): (readon
 }
 
 /**
- * True if the field holds an address that a node may connect to. The fuzzer always sets address fields to its own
- * broker's address. It never edits them, and never corrupts a message that contains one.
+ * True if the field holds an address that a node may connect to. The fuzzer always sets such a field to the address of
+ * its own broker. It never edits the field, and never corrupts a message that contains the field.
  */
 export function isAddress({ name }: FuzzField): boolean {
   return /address$/i.test(name)

@@ -42,7 +42,7 @@ export interface Session {
 
 export interface Protocol {
   readonly messages: readonly FuzzMessage[]
-  /** Sequences of valid messages that set up state that random messages rarely reach. */
+  /** Sequences of valid setup messages. Each sequence puts the node into a state that random messages rarely reach. */
   readonly openings: readonly (readonly string[])[]
   /** Weir's limit on the number of list elements in one request. */
   readonly elementsMax: number

@@ -11,8 +11,8 @@ import { samplesOf, type IssuedValues, type ConversationResources } from './voca
 /** The maximum encoded size of a list, slightly below the default of max.request.bytes. */
 const LIST_BYTES_MAX = 15 * 1024 * 1024
 /**
- * When one list is filled up to the per-request element limit, this many elements are left for the request's other
- * lists.
+ * A request may contain only a limited number of list elements. When the fuzzer fills one list, it reserves this many
+ * elements for the request's other lists.
  */
 const SPARE_ELEMENTS = 10
 /** Lists that conflict with other fields, and are therefore usually empty in a valid request. */

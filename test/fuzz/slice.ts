@@ -8,7 +8,8 @@ const SEED_RANGE = 100
 const CONVERSATIONS_MIN = 5
 
 /**
- * Fuzzes each listener with half as many conversations as it has message types. `fuzzer` must have shrinking disabled.
+ * Fuzzes each listener briefly. The number of conversations is half the listener's number of message types, but at
+ * least `CONVERSATIONS_MIN`. `fuzzer` must have shrinking disabled.
  */
 export async function runSlice(fuzzer: Fuzzer, seed: number): Promise<FuzzFinding[]> {
   const findings: FuzzFinding[] = []

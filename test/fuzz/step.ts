@@ -4,7 +4,7 @@ export type FieldChange =
   | { readonly to: 'null' }
   | { readonly to: 'number'; readonly value: string }
   | { readonly to: 'word'; readonly word: string }
-  /** `unit` repeated to a length of `bytes`. Each character of `unit` stands for one byte. */
+  /** A string that repeats `unit` until it is `bytes` bytes long. Each character of `unit` stands for one byte. */
   | { readonly to: 'text'; readonly unit: string; readonly bytes: number }
   /**
    * A list of `count` items, or as many as fit in a request. `vary` is the index of the field that differs between

@@ -14,7 +14,7 @@ export type StepsPerPartition = Record<string, number>
 
 interface Shape {
   readonly topics: number
-  /** The number of members that initially own all partitions, and the number of members that join them. */
+  /** `existing` is the number of members that own all partitions at first. `joining` is the number of new members. */
   readonly existing: number
   readonly joining: number
   /** The topics that each member subscribes to. Default: every topic. */

@@ -29,8 +29,8 @@ export const SETTINGS = {
 }
 
 /**
- * The settings for the real Kafka broker. They make Kafka compute consumer protocol assignments immediately and
- * synchronously, and abort timed-out transactions promptly.
+ * The settings for the real Kafka broker. They make Kafka compute consumer protocol assignments synchronously and
+ * without delay. They also make Kafka abort timed-out transactions promptly.
  */
 export const KAFKA_SETTINGS = {
   ...SETTINGS,

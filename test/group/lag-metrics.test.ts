@@ -1,4 +1,5 @@
-// Tests the consumer lag metrics: a record count and an age for each topic, which are removed with their group.
+// Tests the consumer lag metrics, which report a record count and an age for each topic. Deleting a group removes its
+// metrics.
 
 import { expect } from 'chai'
 

@@ -106,7 +106,9 @@ describe('a consumer group whose heartbeat responses are lost', () => {
     expect(countOf(b.owned)).to.equal(3)
   })
 
-  /** Drops the response that assigns partitions to `b`, then reassigns all of them to other members. */
+  /**
+   * Drops the response that assigns partitions to member `b`. Then reassigns all of those partitions to other members.
+   */
   async function reassignUnseenPartitions(): Promise<readonly [TerseMember, TerseMember]> {
     const [a, b] = await pair()
     await a.heartbeat()

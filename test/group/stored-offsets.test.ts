@@ -1,4 +1,5 @@
-// Tests that committed and pending offsets are bound to a topic id, and that pending offsets prevent expiration.
+// Tests that a stored offset, whether committed or pending in a transaction, is tied to a topic id. Also tests that
+// pending offsets prevent expiration.
 
 import { expect } from 'chai'
 
@@ -130,8 +131,8 @@ class Coordinator {
   }
 
   /**
-   * Fetches the stable committed offset, and returns it or the error. If `partitions` is null, the request covers all
-   * partitions of the group.
+   * Fetches the stable committed offset. Returns the offset, or the error if there is one. If `partitions` is null, the
+   * request covers all partitions of the group.
    */
   async fetch(partitions: readonly (typeof PARTITION)[] | null = [PARTITION]): Promise<number | string | undefined> {
     const [found] = valueOf(

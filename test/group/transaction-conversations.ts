@@ -75,7 +75,7 @@ class Producer {
     return { transactionalId: this.#recorder.group, ...this.ids }
   }
 
-  /** Sends the request until its error is not transient, and records that error. */
+  /** Resends the request for as long as it fails with a transient error, and records the final error code. */
   async #record(title: string, send: () => Promise<number>): Promise<void> {
     let error = ''
     await until(async () => (TRANSIENT.has((error = errorName(await send()))) ? `${title}: ${error}` : undefined))
@@ -176,8 +176,8 @@ class Producer {
   }
 
   /**
-   * Sends EndTxn. If `retried` is given, the request is a retry with that earlier producer id and epoch, and the
-   * response does not update this producer.
+   * Sends EndTxn. To simulate a retry, pass the earlier producer id and epoch as `retried`. The response to a retry
+   * does not update this producer.
    */
   async end(result: 'commit' | 'abort', retried?: ProducerIdAndEpoch): Promise<void> {
     await this.#record(`EndTxn ${result}${retried === undefined ? '' : ', retried'}`, async () => {

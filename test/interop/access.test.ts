@@ -1,5 +1,5 @@
-// Tests real clients with ACLs enabled: a librdkafka regex subscription, and the audit log entries caused by Kafka's
-// tools.
+// Tests real clients with ACLs enabled. The tests cover a regex subscription in librdkafka, and the entries that Weir
+// writes to its audit log when Kafka's tools are used.
 
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'

@@ -19,15 +19,18 @@ export type Capability =
   | 'write idempotently'
   | 'reset'
   | 'distinguish null from empty'
-  /** Reading the framed snappy format that Java and some other clients write. */
+  /** The client can read the framed snappy format, which Java and some other clients write. */
   | 'read framed snappy'
-  /** Transactions, including offset commits and aborts. */
+  /** The client supports transactions, including aborts and transactional offset commits. */
   | 'transactions'
-  /** A consume-transform-produce loop in a group. */
+  /** The client can run a consume-transform-produce loop as a member of a group. */
   | 'copy'
-  /** The KIP-848 group protocol, in which the coordinator assigns partitions. */
+  /** The client supports the KIP-848 group protocol, in which the coordinator assigns partitions. */
   | 'consumer protocol'
-  /** Transactions in a KIP-848 group, which require the client to send its member epoch with transactional offsets. */
+  /**
+   * The client supports transactions in a KIP-848 group. To do so, it must send its member epoch with transactional
+   * offset commits.
+   */
   | 'transactions in the consumer protocol'
   | 'static members'
   | 'cooperative rebalances'
@@ -128,8 +131,8 @@ function go(name: string, ...lacks: readonly Capability[]): Client {
 }
 
 /**
- * Returns a Node.js client. `runtime` names an npm package with a Node binary, for a client that needs a newer Node
- * than Weir.
+ * Returns a Node.js client. If the client needs a newer Node version than Weir does, `runtime` names an npm package
+ * that contains the Node binary.
  */
 function node(
   name: string,

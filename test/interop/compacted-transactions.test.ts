@@ -1,5 +1,5 @@
-// Tests that Java and librdkafka read a compacted topic correctly with `read_committed`, from a replica that was
-// offline when transaction markers and tombstones were written.
+// Tests that Java and librdkafka read a compacted topic correctly with `read_committed`. They read from a replica that
+// was offline when the transaction markers and tombstones were written.
 
 import { expect } from 'chai'
 import { writeFileSync } from 'node:fs'

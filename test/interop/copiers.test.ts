@@ -1,6 +1,6 @@
-// Tests transactional consume-transform-produce with Kafka's TransactionalMessageCopier. In one test the copier
-// alternates with a Python gRPC client, and in another the brokers and the copier are killed. Every record must arrive
-// exactly once, in order.
+// Tests transactional consume-transform-produce with Kafka's TransactionalMessageCopier. In one test, the copier takes
+// turns with a Python gRPC client. Another test kills the brokers and the copier. Every record must arrive exactly once
+// and in order.
 
 import { expect } from 'chai'
 
@@ -114,8 +114,8 @@ describe('interop: transactional copiers', function () {
     const input = numbered(TURNS * PER_TURN)
     const producer = weir.producer()
     await Promise.all(input.map((value) => producer.send({ topic: 'first', value })))
-    // The Java and Python copiers take turns. Each resumes from the other's offset with the same transactional id, and
-    // the second stage reads the committed and aborted output of the first.
+    // The Java and Python copiers take turns. They share a transactional id, and each resumes from the other's offset.
+    // The second stage reads the output of the first stage, which includes aborted transactions.
     for (const [from, to, order] of [
       ['first', 'second', [turns.python, turns.java]],
       ['second', 'third', [turns.java, turns.python]]

@@ -52,7 +52,7 @@ export function tailOf({ out, err }: ProgramResult): string {
 }
 
 /**
- * Skips the current test, or all tests of the calling `before` hook, and prints the reason, which Mocha does not do.
+ * Skips the current test, or the whole suite if called from a `before` hook. Prints the reason, because Mocha does not.
  */
 export function skip(context: Mocha.Context, reason: string): never {
   console.log(`    skipped: ${reason}`)

@@ -12,8 +12,8 @@ import { buildGoTests } from './installed.ts'
 const RECORDS = 5_000
 const TEST_MS = 300_000
 /**
- * The number of subtests, which cover assignors in the classic and KIP-848 protocols, with and without static
- * membership.
+ * The number of subtests. They cover the assignors of the classic and KIP-848 protocols, with static and dynamic
+ * members.
  */
 const VARIANTS = 6
 

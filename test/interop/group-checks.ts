@@ -116,7 +116,7 @@ export class GroupUnderTest {
 
 const textOf = (base64: string | null) => Buffer.from(base64 ?? '', 'base64').toString()
 
-/** Starts two members, adds a third, and then kills it. Checks that all records are consumed at each stage. */
+/** Starts two members, adds a third, and then kills the third. Checks that all records are consumed at each stage. */
 async function members(context: GroupCheckContext, settings: Partial<JoinCommand> = {}): Promise<void> {
   const { cluster, name, start } = context
   await cluster.createTopic(name, PARTITIONS)
@@ -216,8 +216,8 @@ async function resets({ cluster, name, start }: GroupCheckContext): Promise<void
 }
 
 /**
- * Checks that a member with auto-commit resumes from the group's offset, consumes all records, and has committed them
- * after it leaves.
+ * Checks that a member with auto-commit resumes from the group's offset and consumes all records. After the member has
+ * left, the committed offset must cover all of those records.
  */
 export async function resumes({ cluster, name, start }: GroupCheckContext): Promise<void> {
   const from = Math.max(0, await cluster.committed(name, name))
@@ -225,7 +225,7 @@ export async function resumes({ cluster, name, start }: GroupCheckContext): Prom
   const member = start()
   await member.join({ group: name, topics: [name], autoCommit: true })
   const records = [...(await readBy(member, 1))]
-  // Earlier records may remain if the previous client's check failed.
+  // If the previous client's check failed, its unread records come first. Keep reading up to the last new record.
   while (textOf(records.at(-1)!.value) !== written.at(-1)) records.push(...(await readBy(member, 1)))
   await member.leave()
   expect(records.map(({ offset }) => offset)).to.deep.equal(records.map((_, index) => from + index))

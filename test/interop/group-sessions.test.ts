@@ -1,6 +1,6 @@
-// Tests that live members stay in their group, and that groups converge, when connections break, responses are lost or
-// the broker pauses. The broker runs as a process with the `weir up` settings, and Kafka clients connect through a
-// proxy.
+// Tests consumer groups with broken connections, lost responses and a paused broker. Live members must stay in their
+// group, and the group must converge. The broker runs as a process with the `weir up` settings. Kafka clients connect
+// to it through a proxy.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
@@ -58,7 +58,7 @@ describe('interop: group members on an unreliable network', function () {
     let consumer: Consumer
     afterEach(() => consumer.disconnect())
 
-    /** Produces `count` records, and returns the offsets passed to the handler up to and including the last record. */
+    /** Produces `count` records and consumes up to the last one. Returns the offsets that were passed to `handle`. */
     async function consume(count: number, handle: (offset: number) => Promise<void>): Promise<readonly number[]> {
       const producer = weir.producer()
       await Promise.all(Array.from({ length: count }, () => producer.send({ topic: TOPIC, partition: 0, value: 'v' })))
@@ -148,7 +148,7 @@ describe('interop: group members on an unreliable network', function () {
       await Promise.all(groups.map((members) => settled(members)))
       const broker = cluster.brokers[0]!
       for (let pause = 0; pause < 3; pause++) {
-        // Two groups get a second member just before each pause.
+        // Just before each pause of the broker, add a second member to two of the groups.
         await Promise.all(
           [2 * pause, 2 * pause + 1].map(async (index) => {
             groups[index]!.push(await join({ group: names[index]!, protocol: 'consumer' }))

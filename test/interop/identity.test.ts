@@ -1,5 +1,5 @@
-// Tests Kafka clients with a certificate that has two common names, and with a token whose signing keys are temporarily
-// unavailable.
+// Tests two cases of Kafka client authentication: a certificate with two common names, and a token whose signing keys
+// are temporarily unavailable.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'

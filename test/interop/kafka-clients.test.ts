@@ -99,8 +99,8 @@ describe('interop: Kafka clients', function () {
     })
 
     /**
-     * Creates a topic with the edge-case records in every codec. Snappy goes to partition 1, and all other codecs to
-     * partition 0.
+     * Creates a topic and writes the edge-case records once with each codec. The snappy records go to partition 1, and
+     * all other records go to partition 0.
      */
     async function write(client: Client, program: ClientProgram): Promise<string> {
       const topic = `from-${client.name}-${run}`

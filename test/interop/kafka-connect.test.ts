@@ -36,7 +36,7 @@ describe('interop: Kafka Connect', function () {
     classpath = jars.classpath
   })
 
-  /** A source file, a sink file, the connectors between them, and the lines written so far. */
+  /** A pair of connectors that copy a source file to a sink file. This class also tracks the lines written so far. */
   class FilePipeline {
     readonly source: ConnectSettings
     readonly sink: ConnectSettings

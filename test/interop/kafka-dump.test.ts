@@ -38,8 +38,8 @@ interface SentRecord {
 }
 
 /**
- * Returns a test record with up to two headers. Its key and its value may each be null or empty. Other values are hard
- * to compress.
+ * Returns a test record with up to two headers. The key and the value may each be null or empty. A non-empty value is
+ * hard to compress.
  */
 function record(number: number): Omit<SentRecord, 'timestamp'> {
   const noise = Array.from({ length: 8 }, (_, index) => (Math.imul(number * 8 + index, 0x9e3779b1) >>> 0).toString(36))

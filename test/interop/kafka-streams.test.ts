@@ -1,5 +1,5 @@
-// Tests that a Kafka Streams word count survives a broker failure, and a restart of the application with an empty state
-// directory. After the restart, it restores its counts from its changelog, which is a compacted topic.
+// Tests that a Kafka Streams word count survives a broker failure. The application is also restarted with an empty
+// state directory, and must then restore its counts from its compacted changelog topic.
 
 import { expect } from 'chai'
 

@@ -74,8 +74,8 @@ describe('interop: transactions before KIP-890', function () {
     })
     await producer.connect()
     try {
-      // Use a partition that the coordinator does not lead, because on a shared connection EndTxn would wait for
-      // Produce.
+      // Use a partition whose leader is not the coordinator's broker. Otherwise EndTxn and Produce would share a
+      // connection, and EndTxn would wait for Produce.
       const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
       const { nodeId } = await client.send(findCoordinator, 3, { keyType: 1, key: 'late', coordinatorKeys: [] })
       client.close()

@@ -84,7 +84,7 @@ export interface CopyCommand {
   readonly topic: string
   /** The output topic. */
   readonly to: string
-  /** If null, records are copied at least once, without transactions. */
+  /** The transactional id. If it is null, records are copied without transactions, with at-least-once delivery. */
   readonly transactionalId: string | null
   readonly protocol: 'classic' | 'consumer'
   /** The session timeout. Applies only to the classic protocol. */
@@ -193,7 +193,9 @@ export class ClientProgram {
     return this.#request({ op: 'committed', group, topic, partition }) as Promise<Committed>
   }
 
-  /** Copies records as a member of a group, and rejects with the first error that the client does not recover from. */
+  /**
+   * Copies records as a member of a group. The promise rejects on the first error that the client cannot recover from.
+   */
   copy(settings: CopyCommand) {
     return this.#request({ op: 'copy', ...settings }, COPY_MS)
   }

@@ -187,7 +187,7 @@ describe('interop: a secure cluster', function () {
       return program
     }
 
-    /** Writes records, reads them as a member of a group, and commits. */
+    /** Writes records, reads them as a member of a group, and commits the offset. */
     async function use({ lacks }: Client, program: ClientProgram, name: string): Promise<void> {
       await weir.admin.createTopic({ name, partitions: 1, replicationFactor: 3 })
       await program.produce({ topic: name, records: RECORDS, idempotent: !lacks.includes('write idempotently') })

@@ -1,5 +1,5 @@
-// Tests common Kafka topic settings and large records with real clients: kafkajs, and MirrorMaker 2, which copies
-// topics from a real Kafka to Weir while a Java client writes and reads them.
+// Tests common Kafka topic settings and large records with kafkajs and MirrorMaker 2. MirrorMaker copies topics from a
+// real Kafka to Weir, while a Java client writes and reads the records.
 
 import { expect } from 'chai'
 import { randomBytes } from 'node:crypto'
@@ -25,8 +25,8 @@ const recordOf = (value: Buffer) => ({ key: null, value: value.toString('base64'
 const recent = (records: readonly ClientRecord[]) => records.map((record) => ({ ...record, time: Date.now() }))
 
 /**
- * The source topics in Kafka. The `plain` and `ODD` test records have old timestamps, which only the `archive` topic
- * retains.
+ * The source topics in Kafka. The test records from `plain` and `ODD` have old timestamps, so only the `archive` topic
+ * retains those records.
  */
 const TOPICS = {
   archive: {

@@ -18,8 +18,8 @@ const TOPIC = 'bills'
 const ID = 'billing'
 
 /**
- * Writes a committed record at offset 0, aborted records at 2 and 3, and an open transaction at 5. Returns the producer
- * id.
+ * Writes a committed record at offset 0, aborted records at offsets 2 and 3, and a record of an open transaction at
+ * offset 5. Returns the producer id.
  */
 async function write(weir: Weir): Promise<number> {
   const producer = weir.producer({ transactionalId: ID })

@@ -1,5 +1,5 @@
-// Tests a franz-go application that commits offsets with the leader epoch left at Go's zero value. The next group
-// member validates the offset against that epoch, which works only if the topic started at epoch 0.
+// Tests a franz-go application that commits offsets without setting the leader epoch, which Go then defaults to 0. The
+// next group member validates the offset against epoch 0. This works only if the topic's first leader epoch is 0.
 
 import { expect } from 'chai'
 

@@ -1,6 +1,6 @@
-// Tests the error code that clients receive in each situation. The expected codes come from Kafka 4.4.0's responses to
-// the same requests and from Kafka's source code: KafkaApis, ReplicaManager, and version 2.0 of ProduceResponse and
-// FetchResponse.
+// Tests the error code that clients receive in each situation. The expected codes come from two sources: the responses
+// of Kafka 4.4.0 to the same requests, and Kafka's source code (KafkaApis, ReplicaManager, and the 2.0 versions of
+// ProduceResponse and FetchResponse).
 
 import { expect } from 'chai'
 

@@ -1,4 +1,4 @@
-// Tests that every version of every API has an error response for a handler that fails unexpectedly.
+// Tests that every version of every API returns an error response when its handler fails unexpectedly.
 
 import { expect } from 'chai'
 

@@ -1,5 +1,6 @@
-// Tests the error codes of Fetch by version and situation. Each expected code makes Java, librdkafka, franz-go, sarama
-// and kafkajs look up the leader or an offset again. Other codes make some of these clients throw.
+// Tests the error codes of Fetch by version and situation. Each expected code makes a client repeat its leader lookup
+// or offset lookup. This holds for Java, librdkafka, franz-go, sarama and kafkajs. Other codes make some of these
+// clients throw.
 
 import { expect } from 'chai'
 

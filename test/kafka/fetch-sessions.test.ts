@@ -1,4 +1,4 @@
-// Tests the limits of fetch sessions, and sessions in which one of two topics is deleted or re-created.
+// Tests the limits on fetch sessions. Also tests a session with two topics when one topic is deleted or re-created.
 
 import { expect } from 'chai'
 

@@ -1,6 +1,6 @@
-// Generates one fixed message for each API, direction and version, and for each key and value type in
-// `__consumer_offsets`. Also reads and writes the golden file, which holds the bytes that Kafka's own classes produced
-// for these messages. `make kafka-messages` regenerates that file.
+// Generates fixed sample messages: one for each API, direction and version, and one for each type of key or value in
+// `__consumer_offsets`. This module also reads and writes the golden file, which holds these messages as encoded by
+// Kafka's own classes. `make kafka-messages` regenerates that file.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 

@@ -10,7 +10,7 @@ interface SampleSizes {
   readonly bytes: readonly number[]
   readonly elements: number
 }
-/** The default sizes. They include short byte arrays, which the writer copies, and long ones, which it does not. */
+/** The default sizes. They include both short and long byte arrays, because the writer copies only the short ones. */
 const ALL: SampleSizes = { texts: ['', 'a', 'flights', 'Ünïcode ✈', 'x'.repeat(200)], bytes: [0, 3, 5000], elements: 3 }
 export const SHORT: SampleSizes = { texts: ['', 'a', '✈'], bytes: [0, 3], elements: 2 }
 

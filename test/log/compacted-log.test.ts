@@ -92,7 +92,10 @@ describe('segment replacement', () => {
     return on.disk === undefined ? fixture : createLogFixture({ disk: on.disk }, disk)
   }
 
-  /** Replaces the segments at 4 and 8 with one segment in which the first batch is removed and the last is empty. */
+  /**
+   * Merges the segments at offsets 4 and 8 as compaction would. The first of their four batches is removed, and the
+   * last is replaced by an empty batch.
+   */
   async function compact(fixture: LogFixture): Promise<SegmentList> {
     const { segments } = await loadLog(fixture.deps, CONFIG, CLEAN)
     const list = new SegmentList(fixture.deps, segments)

@@ -1,4 +1,4 @@
-// Tests that corrupt batches are never served, do not affect other records, and are repaired from a valid replica.
+// Tests corrupt batches. They must never be served or affect other records, and they are repaired from a valid replica.
 
 import { expect } from 'chai'
 
@@ -95,7 +95,8 @@ describe('a flipped bit in a log', () => {
       const sound = await stopped()
       const peer = await started(copyOf(sound))
       for (let at = 0; at < 6 * BYTES; at++) {
-        // Flipping the low bytes of the base offset, length, epoch and last offset delta produces plausible values.
+        // Try more bit flips in the lowest byte of the base offset, length, leader epoch and last offset delta, because
+        // such flips produce plausible values.
         for (const mask of [7, 11, 15, 26].includes(at % BYTES) ? [1, 2, 4, 8] : [1 << (at % 8)]) {
           const why = `byte ${at % BYTES} of batch ${Math.floor(at / BYTES)} ^ ${mask}`
           const fixture = copyOf(sound, without)
@@ -226,7 +227,7 @@ describe('a flipped bit in a log', () => {
 })
 
 describe('log repair', () => {
-  /** Creates a log in which the last two batches of the first segment and the final batch are overwritten. */
+  /** Creates a log with three corrupt batches: the last two of the first segment, and the last one of the log. */
   async function corrupted() {
     const fixture = await stopped()
     fixture.disk.put(`${FILES[0]}.log`, fixture.disk.copyOf(`${FILES[0]}.log`).fill(0, BYTES + 30))

@@ -226,7 +226,8 @@ const STEPS: readonly ((life: Scenario) => Promise<void> | void)[] = [
   },
   ({ log }) => log.flushNow(),
   ({ manager }) => manager.checkpoint(),
-  // Act as a follower. Truncate to below the flushed and checkpointed offset, then append and roll without flushing.
+  // Act as a follower. First truncate the log below the offset that was flushed and checkpointed. Then append batches
+  // and roll the segment without flushing.
   ({ log }) => log.truncateTo(5),
   (life) => {
     life.follow(5, 3)
@@ -340,8 +341,8 @@ function isEqual(one: Uint8Array, other: Uint8Array | undefined): boolean {
 }
 
 /**
- * Verifies that all durable records survived, that the recovered batches were once appended in the same order, and that
- * the derived state matches them.
+ * Verifies the log after a crash. All durable records must have survived. The recovered batches must be in the order in
+ * which they were appended, and the derived state must match those batches.
  */
 async function check(
   crashState: CrashState,
@@ -392,7 +393,7 @@ async function check(
 }
 
 function checkCrashes(flushMode: LogConfig['flushMode']): void {
-  /** The batches in the files before each step and after the last one. */
+  /** The batches that the files contained before each step, with a final entry for the state after the last step. */
   const histories: (readonly Uint8Array[])[] = []
   let effects = 0
   before(async () => {

@@ -1,4 +1,4 @@
-// Tests that logs work with few file descriptors and leave some for client connections.
+// Tests that logs work under a low file descriptor limit, and that some descriptors remain for client connections.
 
 import { expect } from 'chai'
 

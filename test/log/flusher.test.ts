@@ -1,4 +1,5 @@
-// Tests group commit across many logs: fairness, the concurrency limit, and that no flush request is lost.
+// Tests group commit across many logs. Flushes must be fair and respect the concurrency limit, and no flush request may
+// be lost.
 
 import { expect } from 'chai'
 

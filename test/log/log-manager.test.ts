@@ -332,7 +332,8 @@ describe('log manager, partitions', () => {
       expect([anew.logStartOffset, anew.logEndOffset, anew.highWatermark, anew.lastLeaderEpoch], what).to.deep.equal([
         0, 0, 0, -1
       ])
-      // A checkpoint left by the old log must not make the next startup trust unsynced records or drop records.
+      // The old log may have left a checkpoint. At the next startup, that checkpoint must not cause the new log to drop
+      // records or to treat unsynced records as durable.
       append(anew, 4)
       const crashed = kill(fixture)
       const found = await (await crashed.open()).open(orders({}, OTHER_ID))

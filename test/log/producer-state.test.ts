@@ -1,4 +1,5 @@
-// Tests how the producer state classifies batches as new, duplicate or invalid, and its snapshot format.
+// Tests how the producer state classifies batches as new, duplicate or invalid. Also tests the producer snapshot
+// format.
 
 import { expect } from 'chai'
 

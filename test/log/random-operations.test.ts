@@ -52,7 +52,10 @@ interface CompletedTransaction {
   readonly isAborted: boolean
 }
 
-/** Returns the first offsets of the open transactions by producer id, and the completed transactions. */
+/**
+ * Returns the transactions in `history`. `open` maps a producer id to the first offset of its open transaction, and
+ * `ended` lists the completed transactions.
+ */
 function transactionsIn(history: readonly Uint8Array[]): {
   readonly open: Map<number, number>
   readonly ended: readonly CompletedTransaction[]

@@ -125,7 +125,7 @@ describe('segment, append', () => {
     const size = THREE[0]!.length
     const five = chain({ records: 3 }, { records: 3 }, { records: 3 }, { records: 3 }, { records: 3 })
     await (await segmentOf(disk, five, { indexIntervalBytes: size })).segment.syncIndexes()
-    // The interval is exceeded after every two batches, so the index has the last offsets of batches 3 and 5.
+    // The index interval is exceeded after every two batches, so the index holds the last offsets of batches 3 and 5.
     expect(Buffer.from(disk.copyOf(INDEX)).toString('hex')).to.equal(
       [8, size * 2, 14, size * 4].map((value) => value.toString(16).padStart(8, '0')).join('')
     )
@@ -323,8 +323,9 @@ describe('segment, recover', () => {
       const start = starts.findLast((each) => each <= at)!
       const field = at - start
       const { reason } = await segment.recover()
-      // The checksum does not cover the base offset or the leader epoch, so recovery checks them against the next
-      // batch. Corruption in these fields goes undetected in the last batch, or if it makes the epoch negative.
+      // The checksum does not cover the base offset or the leader epoch, so recovery compares these fields with those
+      // of the next batch. Recovery misses corruption of these fields in two cases: the batch is the last one, or the
+      // epoch has become negative.
       const isEpoch = field > 12 && field < 16
       const isHidden = field === 12 || (start === starts[2] && (isEpoch || (field >= 5 && field < 8)))
       if (isHidden) expect(reason, `byte ${at}`).to.equal(undefined)

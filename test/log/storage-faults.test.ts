@@ -288,8 +288,8 @@ describe('partition log, storage faults', () => {
     expect([next.logStartOffset, next.logEndOffset]).to.deep.equal([1, 5])
   })
 
-  // Regression test for simulator seed 1220. When the leader has already deleted records, a follower deletes its own
-  // copies without checking that they match the leader's.
+  // This is a regression test for a bug that the cluster simulator found with seed 1220. When the leader has already
+  // deleted records, a follower deletes its own copies without checking that they match the leader's.
   it('does not treat records as committed when they reappear because their deletion was not saved', async () => {
     const fixture = createDataDirFixture()
     const manager = await fixture.open()

@@ -18,8 +18,8 @@ function record(key: string, options: BatchOptions = {}): Uint8Array {
 const inTransaction = (producerId: number) => ({ producerId, producerEpoch: 0, baseSequence: 0, transactional: true })
 
 /**
- * Creates a log whose sealed segment has a committed record and then an aborted record with the same key. An open
- * transaction follows these records.
+ * Creates a log with a sealed segment that holds two records with the same key. The first record is committed, and the
+ * second is aborted. An open transaction follows these records.
  */
 async function filled() {
   const fixture = await createLogFixture({}, quickDisk())

@@ -108,7 +108,8 @@ describe('the metrics table', () => {
   it('defines exactly the metrics that the servers use', () => {
     const used = new Set<string>()
     for (const file of sourceFiles().filter((name) => /^(src|broker|controller)\//.test(name))) {
-      // Skip the table itself, and the benchmarks, which read prom-client's metrics from other processes.
+      // Skip the file that defines the metrics. Also skip the benchmarks, which read prom-client's metrics from other
+      // processes.
       if (file === 'src/observe/metrics-table.ts' || file.startsWith('src/bench/')) continue
       for (const [name] of readFileSync(repoPath(file), 'utf8').matchAll(/(?<=')weir_[a-z0-9_]+[a-z0-9](?=')/g)) {
         used.add(name)

@@ -6,7 +6,7 @@ import { LineWriter } from '../../src/os/line-writer.ts'
 
 const MIB = 1024 * 1024
 
-/** A destination that accepts `room` bytes and then fails like a system call. */
+/** A fake destination that accepts `room` bytes. Further writes throw an error like that of a failed system call. */
 class FakeDestination {
   room = Infinity
   code = 'ENOSPC'

@@ -1,4 +1,5 @@
-// Tests that port reservations skip reserved and used ports, and still let a server listen on the reserved port.
+// Tests port reservations. A new reservation skips ports that are already reserved or in use. A server can still listen
+// on a reserved port.
 
 import { expect } from 'chai'
 import { once } from 'node:events'

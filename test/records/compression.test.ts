@@ -41,8 +41,8 @@ const BY_JAVA: Readonly<Record<CodecName, Uint8Array>> = {
 const MIB = 2 ** 20
 const WEIR_LOG = text('weir log '.repeat(8_000))
 /**
- * Written by the lz4 tool 1.9.4. The first frame has linked 64 KiB blocks, checksums and a content size. The second has
- * 256 KiB blocks and none of these.
+ * Two frames written by the lz4 tool 1.9.4. The first has linked 64 KiB blocks, checksums and a content size. The
+ * second has independent 256 KiB blocks, no checksums and no content size.
  */
 const LZ4_LINKED = hex(
   '04224d185c40401901000000000011130100009f77656972206c6f67200900' +

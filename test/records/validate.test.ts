@@ -15,7 +15,10 @@ import { GOLDEN, GOLDEN_RECORDS, LIMITS, NOW, hex, message, record, resealed, te
 const HOUR_MS = 3_600_000
 const FOREVER = 2 ** 53 - 1
 
-/** Returns the golden batch's header followed by the given records, with a matching count and checksum. */
+/**
+ * Returns a batch that has the header of the sample batch `GOLDEN` and the given records. The record count and checksum
+ * are updated to match.
+ */
 function withRecords(digits: string, count = 1): Uint8Array {
   const bytes = new Uint8Array(Buffer.concat([GOLDEN.subarray(0, 61), hex(digits)]))
   writeInt32(bytes, bytes.length - 12, 8)

@@ -1,4 +1,5 @@
-// Tests that highly compressed batches are deferred when they exceed the decompression budget of one tick.
+// Tests that highly compressed batches are deferred when they exceed the decompression budget of one event loop
+// iteration.
 
 import { expect } from 'chai'
 
@@ -23,7 +24,7 @@ function zeros(bytes: number, options: Parameters<typeof buildBatch>[1] = {}): U
 describe('a batch that exceeds the expansion budget', () => {
   let time: FakeTime
   let broker: ReplicaFixture
-  /** Two of these batches use up the budget of one tick. */
+  /** A large batch. Two such batches use up the decompression budget of one event loop iteration. */
   let large: Uint8Array
 
   before(() => {

@@ -1,5 +1,5 @@
-// Tests that a batch is validated again just before it is appended, if it had to wait for transaction verification or
-// for recompression. The marker that aborts a hanging transaction is validated again too.
+// Tests batches that wait for transaction verification or recompression. Such a batch must be validated again just
+// before it is appended. The same applies to a marker that aborts a hanging transaction.
 
 import { expect } from 'chai'
 

@@ -1,5 +1,5 @@
-// Tests that a gRPC Produce with very many records or partitions is spread over several ticks, and stays in order on
-// its connection.
+// Tests gRPC Produce requests with very many records or partitions. Such a request is processed over several event loop
+// iterations, but must stay in order with the other requests on its connection.
 
 import { expect } from 'chai'
 

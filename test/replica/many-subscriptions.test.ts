@@ -1,5 +1,5 @@
-// Tests that a message with very many subscriptions, as sent by followers of earlier releases, is spread over several
-// ticks.
+// Tests that the leader processes a message with very many subscriptions over several event loop iterations. Followers
+// that run an earlier release send such messages.
 
 import { expect } from 'chai'
 

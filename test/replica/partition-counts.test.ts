@@ -1,4 +1,4 @@
-// Tests the gauges for hosted and led partitions, which are recounted only for the topics that change.
+// Tests the gauges that count the partitions that a broker hosts and leads. Only changed topics are counted again.
 
 import { expect } from 'chai'
 

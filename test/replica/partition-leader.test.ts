@@ -58,7 +58,10 @@ class LeaderFixture {
     })
   }
 
-  /** Applies a controller decision as the next partition image in the same leader epoch. */
+  /**
+   * Applies `change` to the partition's metadata, as the controller would. Only the partition epoch is incremented, not
+   * the leader epoch.
+   */
   decide(change: Partial<PartitionImage>): void {
     const { image } = this.partition
     this.partition.update({ ...image, partitionEpoch: image.partitionEpoch + 1, ...change })

@@ -17,7 +17,7 @@ import { brokers, start, topic, type ReplicaFixture } from './replica-fixture.ts
 const TOPIC_ID = '1'.repeat(32)
 const TIMEOUT_MS = 1_000
 
-/** A fixture in which broker 1 leads `orders-0`, with broker 2 as follower, and `orders-1`, which has no followers. */
+/** A fixture in which broker 1 leads two partitions. Broker 2 follows `orders-0`, and `orders-1` has no followers. */
 class ProduceFixture {
   readonly time = new FakeTime()
   broker!: ReplicaFixture

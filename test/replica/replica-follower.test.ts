@@ -130,8 +130,8 @@ describe('replica follower', () => {
     await pair.stop()
   })
 
-  // Regression test for simulator seed 1156, where a delayed registration from an earlier process forced the broker to
-  // re-register.
+  // This is a regression test for a bug that the cluster simulator found with seed 1156. A delayed registration request
+  // from the broker's previous process forced the broker to register again.
   it('joins the ISR after its broker re-registers without a restart', async () => {
     const pair = await new ReplicaPair().start()
     await pair.time.advance(200)
@@ -255,8 +255,8 @@ describe('replica follower', () => {
       const pair = await new ReplicaPair().start()
       pair.replica(1).leader!.append(batch(0, { producerId: 7, producerEpoch: 0, baseSequence: 0 }))
       await pair.agree(1)
-      // A follower outside the ISR can assume that its log matched the leader's only if it has deleted the same
-      // records.
+      // Delete the record on broker 1 too if it will be outside the ISR. Such a follower can assume that its log
+      // matched the leader's only if both have deleted the same records.
       if (isr.length === 1) pair.replica(1).leader!.deleteRecordsBefore(1, noop)
       await pair.time.advance(500)
       pair.network.cut('b1', 'b2')

@@ -39,7 +39,10 @@ async function brokerWith(settings: Readonly<Record<string, string>>, partitions
     addOrVerifyPartition: () => Promise.resolve(undefined)
   }
   const logOf = (partition: number) => broker.replicas.partition(TOPIC_ID, partition)!.log
-  /** Produces a batch. Resolves with the error, or with the number of unflushed records when it was acknowledged. */
+  /**
+   * Produces a batch. Resolves with the error, or with the number of records that were still unflushed when the batch
+   * was acknowledged.
+   */
   const send = (bytes: Uint8Array, acks = -1, partition = 0) =>
     new Promise<number | string>((resolve) => {
       const sent = { topic: 'orders', partition, leaderEpoch: -1, batch: bytes }

@@ -13,7 +13,7 @@ type StreamOpener = (stream: Partial<MessageStream<unknown, unknown>>, caller: P
 describe('inter-node services', () => {
   const senderOf = ({ replicaId }: { readonly replicaId?: number }) => replicaId
 
-  /** Returns `ok`, or the reason why a caller with this node identity is rejected. */
+  /** Calls the service with the identity `node`. Returns `ok`, or the reason why the call was rejected. */
   async function call(node: string | undefined, replicaId?: number): Promise<string> {
     const [handler] = forNodesOnly('broker', senderOf, [
       unary(methods.replica.knownEpoch, () => Promise.resolve({ leaderEpoch: 1 }))

@@ -1,4 +1,5 @@
-// Tests the worker thread and the backpressure of the reflection service, whose responses are far larger than requests.
+// Tests the reflection service's worker thread and backpressure. The service's responses are far larger than its
+// requests.
 
 import { execFile } from 'node:child_process'
 import { Duplex } from 'node:stream'

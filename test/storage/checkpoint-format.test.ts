@@ -129,8 +129,9 @@ describe('offset checkpoints', () => {
       { topic: 'x', partition: 1, offset: 45 }
     ])
     for (let cut = 0; cut < text.length; cut++) {
-      // Skip the last two positions. The file is valid without its final newline, and the parser cannot detect a
-      // missing last digit. For that reason, the file is always replaced and never modified in place.
+      // Skip the last two cut positions. The file is still valid without its final newline, and the parser cannot
+      // detect a missing last digit. This is why the file is always replaced as a whole instead of being modified in
+      // place.
       if (cut < text.length - 2) expect(decodeOffsets(text.slice(0, cut)).ok, `cut at ${cut}`).to.equal(false)
     }
   })

@@ -155,8 +155,8 @@ for (const [backend, make] of STORE_FIXTURES) {
         await fixture.removeFile(name)
         expect(await store.lostFile()).to.equal(`${fixture.dir}/${name}`)
         fixture.writeFile(name, bytes)
-        // The store detects when a file that it holds open is replaced by a copy. It accesses the snapshot and
-        // meta.properties by name, so replacing those is harmless.
+        // The store notices if one of its open files is replaced by a copy. Replacing the snapshot or meta.properties
+        // is harmless, because the store accesses those files by name.
         if (/snapshot|meta/.test(name)) expect(await store.lostFile()).to.equal(undefined)
         else expect(await store.lostFile()).to.equal(`${fixture.dir}/${name}`)
       }

@@ -1,4 +1,4 @@
-// Test fixtures for the Raft store: a store in memory or on real files, and ways to corrupt it.
+// Test fixtures for the Raft store. They create a store in memory or on real files, and provide helpers to corrupt it.
 
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,5 @@
-// Tests that a new Raft store cannot vote, and that its voter set and its promotion to voter are persisted.
+// Tests that a new Raft store starts as a non-voter. Also tests that the store persists its voter set and its promotion
+// to voter.
 
 import { expect } from 'chai'
 

@@ -7,7 +7,7 @@ import { nameOf, StateCluster } from './cluster.ts'
 
 type Alter = CommandOf<'alterPartition'>
 
-/** Returns `command` with the fields in `more` applied to its only proposal. */
+/** Returns a copy of `command` in which `more` overrides fields of the command's only ISR proposal. */
 function changed(command: Alter, more: Partial<IsrProposal>): Alter {
   return { ...command, partitions: [{ ...command.partitions[0]!, ...more }] }
 }

@@ -105,8 +105,7 @@ describe('internal topics', () => {
     expect(cluster.image.topics.has(before)).to.equal(false)
     expect(policy(cluster)).to.equal('compact')
     expect(partitions(cluster)).to.have.length(6)
-    // The leader epoch must increase, because clients ignore metadata with a lower epoch than the one they have cached
-    // for that topic name.
+    // The leader epoch must increase. Clients cache the epoch by topic name, and ignore metadata with a lower epoch.
     expect(cluster.partition(OFFSETS).leaderEpoch).to.be.above(leaderEpoch)
   })
 

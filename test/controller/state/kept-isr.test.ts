@@ -1,5 +1,5 @@
-// Tests that an ISR keeps its fenced brokers while none of its members is responsive. A broker is still removed if its
-// log may have changed.
+// Tests that fenced brokers stay in an ISR as long as no member of that ISR is responsive. As an exception, a broker is
+// removed if its log may have changed.
 
 import { expect } from 'chai'
 

@@ -128,7 +128,8 @@ function checkState(image: MetadataImage): void {
         [...adding, ...removing].every((id) => replicas.includes(id)),
         what
       ).to.equal(true)
-      // The first ISR proposal of an uncleanly elected leader ends its recovery.
+      // After an unclean election, a reassignment cannot complete until the leader has recovered. The leader's first
+      // ISR proposal marks the end of its recovery.
       const isThere = !leaderRecovering && replicas.every((id) => isr.includes(id) || removing.includes(id))
       expect(
         isThere && adding.length + removing.length > 0,

@@ -1,4 +1,5 @@
-// Members of the classic group protocol. Each has its own connection, because JoinGroup and SyncGroup stay pending.
+// Simulates members of a classic protocol group. Each member has its own connection, because a pending JoinGroup or
+// SyncGroup request blocks its connection.
 
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { writeConsumerAssignment, writeConsumerSubscription } from '../../../src/kafka/consumer-protocol.ts'

@@ -35,7 +35,7 @@ export class GroupFixture {
   readonly groupId: string
   readonly transactionalId: string
   readonly topics: CreatedTopic[] = []
-  /** Deleted topics, and one that never existed. */
+  /** The topics that have been deleted, plus one topic that never existed. */
   readonly #missing: CreatedTopic[]
   readonly #user: Connection
   #lastOffset = 0

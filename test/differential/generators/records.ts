@@ -210,8 +210,8 @@ async function newProducer({ c }: TopicFixture): Promise<IdempotentProducerState
 function initAgain(fixture: TopicFixture, { producerId, epoch }: IdempotentProducerState) {
   const { c } = fixture
   const former = c.dice.pick([{}, { producerId, producerEpoch: epoch }, { producerId }, { producerEpoch: epoch }])
-  // Do not send this request as the user alice. WRITE permission on any topic authorizes the request, and concurrent
-  // conversations may grant her that permission.
+  // Do not send this request as the user alice. WRITE permission on any topic is enough to authorize the request, and
+  // another test conversation could grant alice that permission at any time.
   const caller = c.dice.pick([c.admin, c.connect('operator'), c.connect('auditor')])
   return caller.send(initProducerId, { transactionTimeoutMs: c.dice.pick([60_000, 0, -1]), ...former })
 }

@@ -11,8 +11,8 @@ import type { FuzzEndpoint } from '../protocol.ts'
 
 const HOST = '127.0.0.1'
 /**
- * The byte positions at which a message is split into separate writes. They fall inside and just after the typical
- * length prefixes.
+ * The byte positions at which a message is split into separate writes. The positions are chosen to fall inside a
+ * typical length prefix or just after it.
  */
 const CUTS = [1, 3, 5, 9]
 const CHUNK_BYTES = 128 * 1024

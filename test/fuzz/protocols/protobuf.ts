@@ -33,8 +33,8 @@ const UNKNOWN_FIELD: FuzzField = {
 }
 
 /**
- * The maximum list length in Raft messages. Controllers trust each other, and process a whole envelope in one event
- * loop iteration regardless of its size.
+ * The maximum length of the lists that the fuzzer generates in Raft messages. The limit is low because controllers
+ * trust each other, and process a message of any size in a single event loop iteration.
  */
 const RAFT_ITEMS_MAX = 100
 

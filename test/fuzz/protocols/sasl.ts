@@ -98,8 +98,8 @@ class SaslSession implements Session {
   }
 
   /**
-   * Sends a SASL token. Returns the broker's token, or the outcome if the broker rejected the token or closed the
-   * connection.
+   * Sends a SASL token, and returns the token in the broker's response. If the broker rejects the token or closes the
+   * connection, returns that outcome instead.
    */
   async #sendToken(step: FuzzStep, bytes: Buffer, isBare: boolean): Promise<Buffer | FuzzReply['outcome']> {
     const authBytes = step.isFrameCorrupted ? bytes : corrupt(bytes, step.corruptions)

@@ -1,5 +1,6 @@
-// The entry point of `make bad-network`, which prints the table of bad-network.test.ts for the clients in CLIENTS and
-// the fault script for SEED. The events of each step go to standard error. FORMAT=json prints the rows as JSON.
+// The entry point of `make bad-network`, which prints the same table as bad-network.test.ts. CLIENTS selects the
+// clients, SEED selects the fault script, and FORMAT=json prints the rows as JSON. The events of each step are written
+// to standard error.
 
 import { SELECTED } from '../clients.ts'
 import { findRealKafka } from '../real-kafka.ts'

@@ -1,5 +1,5 @@
-// Runs the fault script once. A consumer group copies a topic through the faulty network, and lost records, duplicates,
-// rebalances and restarts are counted.
+// Runs the script of network faults once, while a consumer group copies a topic over the faulty network. The run counts
+// lost records, duplicates, rebalances and restarts.
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -13,7 +13,9 @@ import { describeStep, IDLE_MS, PARTITIONS, RECORDS_PER_BATCH, type FaultStep } 
 
 /** The session timeout for both group protocols. Every fault in the script is much shorter. */
 export const SESSION_MS = 15_000
-/** The timeout of a step, which is longer than the session timeout. When it expires, the members are restarted once. */
+/**
+ * The timeout of one step. It is longer than the session timeout. If a step times out, the members are restarted once.
+ */
 const STEP_MS = 35_000
 /**
  * The timeout of the first step, in which clients and coordinators start. That step has no fault and is not counted.

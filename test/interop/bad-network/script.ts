@@ -42,8 +42,9 @@ export interface NetworkFault {
 }
 
 /**
- * One step of the fault script. A step produces a batch to one partition, and waits until the group has committed its
- * offset and is stable. A second batch follows, to confirm that the client has recovered before the next fault.
+ * One step of the fault script. The step produces a batch to one partition. It then waits until the consumer group is
+ * stable and has committed the batch's offset. Finally, it produces a second batch to confirm that the client has
+ * recovered before the next fault.
  */
 export interface FaultStep {
   readonly partition: number

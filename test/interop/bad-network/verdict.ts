@@ -12,9 +12,10 @@ export type CountName = (typeof COUNTS)[number]
 export const MAX_RUNS = 5
 
 /**
- * Returns the names of the counts on which Weir did worse than Kafka. In general, a count is worse if Weir's best run
- * exceeds Kafka's worst run. There are two stricter rules. Any lost record fails, so that a client that hangs with both
- * brokers does not pass. With transactions, any duplicate fails unless a Kafka run also had duplicates.
+ * Returns the names of the counters, such as `lost` or `duplicates`, on which Weir did worse than Kafka. Normally, Weir
+ * did worse if the count of its best run exceeds that of Kafka's worst run. Two rules are stricter:
+ * - A single lost record is a failure. Otherwise, a client that hangs with both brokers would pass.
+ * - With transactions, a single duplicate is a failure, unless a Kafka run also had duplicates.
  */
 export function worseCounts(
   weir: readonly RunCounts[],
