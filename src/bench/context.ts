@@ -16,7 +16,7 @@ export interface BenchContext {
   readonly scrape: (address: string) => Promise<string>
   /** The nodes whose CPU time is measured. Default: all brokers. */
   readonly nodes?: readonly { readonly name: string; readonly http: string }[]
-  /** Stops the run early. The report then covers only the time until the abort. */
+  /** Aborting this signal stops the benchmark early. The report then covers only the time until the abort. */
   readonly signal: AbortSignal
   /** Called with the number of records (or partitions) processed so far. */
   readonly onProgress: (done: number) => void

@@ -25,7 +25,10 @@ export interface FetchReport extends Rates {
   readonly nodes: readonly NodeMetrics[]
 }
 
-/** A fetch implementation. It stops after `load.records`, after `load.durationMs`, or at the end of the topic. */
+/**
+ * Reads the topic for the fetch benchmark. Stops after `load.records` records, after `load.durationMs`, or at the end
+ * of the topic, whichever comes first.
+ */
 export type FetchPath = (context: BenchContext, load: Load, topic: BenchTopic) => Promise<FetchReport>
 
 /** Runs the fetch benchmark. A temporary topic is filled with records first. */
@@ -59,8 +62,8 @@ export const fetchBySdk: FetchPath = async (context, load, topic) => {
 }
 
 /**
- * Measures the brokers' maximum throughput by decoding only batch headers. Byte counts are batch sizes, not value
- * sizes.
+ * Measures the brokers' maximum fetch throughput. Decodes only batch headers, so the reported bytes are the sizes of
+ * whole batches instead of the sizes of record values.
  */
 export const fetchRaw: FetchPath = async (context, load, topic) => {
   const { admin } = context.weir
@@ -127,7 +130,7 @@ interface RawReaderOptions {
   readonly endOf: ReadonlyMap<number, number>
 }
 
-/** Reads from one broker over one stream until each partition has reached its end. */
+/** Reads partitions from one broker over a single stream, up to the end offset of each partition. */
 class RawReader {
   readonly #options: RawReaderOptions
   readonly #done = deferred<void>()
@@ -180,7 +183,7 @@ class RawReader {
     return this.#done.promise
   }
 
-  /** Counts the records in a response and returns its size in batch bytes. */
+  /** Counts the records in a fetch response. Returns the total size of the response's batches in bytes. */
   #handleResponse({ partitions }: FetchStreamResponse): number {
     const { meter, endOf, context } = this.#options
     let bytes = 0

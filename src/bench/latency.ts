@@ -31,8 +31,8 @@ export interface LatencyReport {
 }
 
 /**
- * Sends `rate` records per second until `load.durationMs` or `load.records` is reached. Rejects with the first send
- * error.
+ * Runs the latency benchmark, which sends `rate` records per second until `load.durationMs` or `load.records` is
+ * reached. If a send fails, rejects with that error.
  */
 export function benchLatency(context: BenchContext, load: Load, rate: number): Promise<LatencyReport> {
   return withTopic(context, load, async (topic) => {
@@ -72,7 +72,7 @@ class FixedRateRun {
   readonly #topic: BenchTopic
   readonly #rate: number
   readonly #values: readonly Uint8Array[]
-  /** Identifies the records of this run. It is sent in the `bench` header. */
+  /** Identifies this benchmark run. Every record carries this id in its `bench` header. */
   readonly #runId: string
   readonly #produce = new Latencies()
   readonly #consume = new Latencies()

@@ -13,7 +13,7 @@ export interface Rates {
   readonly ms: number
   /** The throughput over the whole run, including the warm-up. */
   readonly wholeRecordsPerSecond: number
-  /** The throughput after the warm-up, during which code is JIT-compiled and buffers fill. */
+  /** The throughput without the warm-up period, in which code is JIT-compiled and buffers fill up. */
   readonly recordsPerSecond: number
   readonly mbPerSecond: number
 }

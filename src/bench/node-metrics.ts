@@ -4,7 +4,10 @@ import { rounded } from './latencies.ts'
 import type { BenchContext } from './context.ts'
 
 const GB = 1e9
-/** The event loop lag metric measures the time between samples, so the sampling interval must be subtracted. */
+/**
+ * The interval at which a node samples its event loop lag. The lag metric includes this interval, so the interval is
+ * subtracted to get the actual delay.
+ */
 const LOOP_SAMPLING_MS = 20
 
 export interface NodeMetrics {

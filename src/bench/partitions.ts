@@ -18,7 +18,7 @@ export interface PartitionsReport {
   readonly deleteMs: number
 }
 
-/** Runs the benchmark. On failure, deletes the topic if it was created and rejects with WeirError. */
+/** Runs the partitions benchmark. If it fails, deletes any topic that it created and then rejects with WeirError. */
 export async function benchPartitions(
   context: BenchContext,
   partitions: number,

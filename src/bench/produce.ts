@@ -15,7 +15,7 @@ const OVERHEAD_BYTES = 200
 const BUFFER_BYTES = 32 * 1024 * 1024
 /** The number of records sent per event loop iteration. */
 const BURST = 256
-/** The sampling interval for latency, as a number of records. */
+/** Latency is measured for one in this many records. */
 const SAMPLE_EVERY = 32
 
 export interface ProduceReport extends Rates {

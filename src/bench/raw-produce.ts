@@ -17,7 +17,10 @@ import { leaderAddresses, withTopic, type BenchTopic } from './topic.ts'
 import { randomValues } from './random-values.ts'
 import type { BenchContext, Load } from './context.ts'
 
-/** Requests in flight per stream, as in the SDK. Each request has one batch per partition that the broker leads. */
+/**
+ * The maximum number of requests in flight per stream, which is the same as in the SDK. Each request has one batch for
+ * each partition that the broker leads.
+ */
 const IN_FLIGHT = 5
 const RECORD_OVERHEAD_BYTES = 12
 const BATCH_OVERHEAD_BYTES = 61
@@ -89,7 +92,7 @@ class RawProduceRun {
     this.meter = new Meter(context.clock, load)
   }
 
-  /** Reserves records for a request of `batches` batches. Returns false if the run is complete. */
+  /** Counts the records of `batches` batches as sent. Returns false instead if the benchmark should stop sending. */
   tryReserve(batches: number): boolean {
     if (
       this.context.signal.aborted ||

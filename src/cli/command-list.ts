@@ -28,7 +28,10 @@ const LOADERS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   completion: async () => (await import('./commands/completion.ts')).addCompletion
 }
 
-/** Loads the command that `args` names. Loads no command for `--version`, and all commands in any other case. */
+/**
+ * Loads only the command that `args` names. If `args` names no known command, loads all commands. `--version` needs no
+ * command, so nothing is loaded for it.
+ */
 export async function commandsFor(args: readonly string[]): Promise<readonly AddCommand[]> {
   if (args[0] === '--version' || args[0] === '-V') return []
   let at = 0

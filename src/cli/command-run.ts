@@ -24,7 +24,10 @@ export type ExitCode = (typeof EXIT)[keyof typeof EXIT]
 
 /** The process facilities that commands use. Tests provide a fake implementation. */
 export interface ProcessIo {
-  /** Writes to stdout and resolves when the write completes. Only record payloads may be passed as bytes. */
+  /**
+   * Writes to stdout and resolves when the write completes. Pass a Uint8Array only for record payloads, and a string
+   * for all other output.
+   */
   readonly out: (text: string | Uint8Array) => Promise<void>
   readonly isOutTerminal: boolean
   /** Writes to stderr without waiting for the write to complete. */
@@ -36,7 +39,7 @@ export interface ProcessIo {
   /** Prompts the user and resolves with the reply, without the trailing newline. */
   readonly prompt: (question: string) => Promise<string>
   readonly input: AsyncIterable<Uint8Array>
-  /** Returns the descriptor and read position of stdin if it is a regular file, which can be read twice. */
+  /** If stdin is a regular file, returns its descriptor and read position, so that the input can be read twice. */
   readonly inputFile: () => { readonly fd: number; readonly start: number } | undefined
   /** Loads the SDK modules that `connect` needs. Loading can take seconds on a busy machine. */
   readonly loadSdk: () => Promise<unknown>
@@ -46,8 +49,8 @@ export interface ProcessIo {
   /** Resolves with an error message if all addresses are definitely unreachable, and with undefined otherwise. */
   readonly diagnoseUnreachable: (addresses: readonly string[]) => Promise<string | undefined>
   /**
-   * Calls `stop` on the first SIGINT, SIGTERM or SIGHUP. A second signal terminates the process. With `withParent`,
-   * `stop` is also called when the parent process exits, provided that WEIR_PARENT_PIPE is set. Returns a function that
+   * Calls `stop` on the first SIGINT, SIGTERM or SIGHUP. A second signal terminates the process. If `withParent` is
+   * passed and WEIR_PARENT_PIPE is set, `stop` is also called when the parent process exits. Returns a function that
    * removes the signal handlers.
    */
   readonly onInterrupt: (stop: (signal: string) => void, withParent?: 'withParent') => () => void
@@ -65,14 +68,14 @@ interface GlobalOptions {
   readonly format: Format
 }
 
-/** Records which global options the user set explicitly, as opposed to leaving them at their defaults. */
+/** For each global option, true if the user set the option explicitly. */
 interface ExplicitOptions {
   readonly timeout: boolean
   readonly bootstrap: boolean
 }
 
 interface ConnectionOptions extends Pick<ConnectOptions, 'lazy'> {
-  /** If true, keeps retrying while connections are refused, as an explicit --timeout does. */
+  /** If true, refused connections are retried until the timeout, because the cluster may still be starting. */
   readonly mayBeStarting?: boolean
 }
 
@@ -150,8 +153,8 @@ export class CommandRun {
   }
 
   /**
-   * The cluster addresses and credentials, taken from --bootstrap and --client if either is set, and otherwise from the
-   * current context. Throws WeirError INVALID_CONFIG if a client or context file cannot be used.
+   * The cluster addresses and credentials. They come from the current context, unless --bootstrap or --client is set.
+   * Throws WeirError INVALID_CONFIG if a client file or context file cannot be used.
    */
   get access(): ClientFile {
     const isExplicit = this.#explicit.bootstrap || this.#globals.client !== undefined

@@ -39,8 +39,8 @@ function valueText(value: string, unit: string | null): string {
 }
 
 /**
- * Guesses the node type from the settings in `file`. A file that is valid for both types is a controller file if its
- * `listen` port equals the port that `controllers` lists for its `node.id`.
+ * Guesses from the settings in `file` whether it configures a broker or a controller. If the settings fit both, the
+ * node is taken to be a controller when `controllers` lists its `node.id` with its `listen` port.
  */
 function detectNodeKind(file: string): NodeKind {
   const entries = new Map(readConfigFile(file).map(({ name, text }) => [name, text]))

@@ -192,8 +192,8 @@ export function collectText(text: string, previous: readonly string[] = []): str
 }
 
 /**
- * Parses an output directory. Rejects a leading `~`, because shells do not expand it in `--data=~/weir` and a directory
- * named `~` is dangerous to delete.
+ * Parses the path of an output directory. Rejects a leading `~`, because shells do not expand it in `--data=~/weir`.
+ * The command would create a directory named `~`, which is dangerous to delete.
  */
 export function parseDirectory(text: string): string {
   if (text !== '' && !text.startsWith('~')) return text

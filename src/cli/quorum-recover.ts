@@ -1,5 +1,5 @@
-// Implements `weir quorum recover`, which shows the metadata of a stopped controller and, after confirmation, makes
-// that controller the seed of a new quorum.
+// Implements `weir quorum recover`. It shows the metadata of a stopped controller and asks for confirmation. That
+// controller then becomes the seed of a new quorum, from which the other controllers copy the metadata.
 
 import { recoverQuorum, votersHash, type RecoveryPlan } from '../../controller/quorum-recovery.ts'
 import { ConfigError, loadConfig } from '../config/config.ts'

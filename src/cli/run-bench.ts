@@ -15,7 +15,10 @@ import { scrape } from './scrape.ts'
 import type { CommandRun } from './command-run.ts'
 import { keyValueTable } from './output/table.ts'
 
-/** The minimum request timeout. A cluster under load or with thousands of partitions responds slowly. */
+/**
+ * The minimum request timeout for benchmarks. A cluster responds slowly when it is under load or has thousands of
+ * partitions.
+ */
 const TIMEOUT_MS_MIN = 60_000
 
 export async function benchProduceCommand(run: CommandRun, load: Load, raw: boolean): Promise<void> {

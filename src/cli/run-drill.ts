@@ -173,12 +173,14 @@ function reportText(report: DrillReport): string {
       : [
           ['bits flipped', String(report.rot.flipped)] as const,
           ['found and repaired', String(report.rot.repaired)] as const,
-          ['corrupt records served', String(report.rot.served)] as const,
-          ['with all replicas corrupt', report.rot.withoutGoodCopy] as const
+          ['trials where a consumer saw corruption', String(report.rot.served)] as const,
+          ['error when all replicas were corrupt', report.rot.withoutGoodCopy] as const
         ]),
     ...(report.isolation === undefined ? [] : [['unstable partitions', String(report.isolation.unstable)] as const]),
     [report.rot === undefined ? 'unavailable' : 'time from restart to repair', formatSpread(unavailableMs)],
-    ...(metadataCommitMs === undefined ? [] : [['next metadata commit', formatSpread(metadataCommitMs)] as const]),
+    ...(metadataCommitMs === undefined
+      ? []
+      : [['time from fault to metadata commit', formatSpread(metadataCommitMs)] as const]),
     ...(restartMs === undefined ? [] : [['time from restart to ready', formatSpread(restartMs)] as const]),
     ['verdict', report.verdict]
   ])

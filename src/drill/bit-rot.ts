@@ -1,6 +1,7 @@
 // The `bit-rot` drill. Each trial stops a broker, flips one bit in a sealed segment, restarts the broker and makes it
-// the partition leader. In every other trial a consumer reads the segment. In the remaining trials the background scrub
-// must find the corruption. The drill measures the time from the restart until the file is repaired.
+// the partition leader. In half of the trials, a consumer then reads the segment. In the other half, the broker's
+// background checksum scan (scrub) must find the corruption. The drill measures the time from the restart until the
+// file is repaired.
 
 import { sleep } from '../base/async.ts'
 import { ErrorCode, WeirError } from '../base/error-code.ts'
@@ -143,7 +144,10 @@ export class RotDrill {
     return { partition, preferredLeader, file, position, mask: 1 << random.below(8), endOffset: parseInt(second!, 10) }
   }
 
-  /** XORs the byte that contains the bit with `mask`, and resolves with its previous value. A mask of 0 only reads. */
+  /**
+   * XORs the byte at `position` in the segment file with `mask`, and resolves with the byte's previous value. Pass a
+   * mask of 0 to read the byte without changing it.
+   */
   async #xor({ dir }: RestartableBroker, { file, position }: SegmentBit, mask: number): Promise<number> {
     const opened = await this.#deps.disk.open(`${dir}/${file}`, { create: false })
     try {

@@ -21,13 +21,14 @@ export interface CopierDependencies {
 }
 
 /**
- * Waits until all committed and aborted transactions have their markers. A commit is acknowledged before its markers
- * are written, and read_committed consumers see the records only after that.
+ * Waits until the transaction markers of all committed and aborted transactions have been written. A commit is
+ * acknowledged before its markers are written, but read_committed consumers do not see its records until the markers
+ * exist.
  */
 export function waitForMarkers(ports: Pick<CopierDependencies, 'clock' | 'timers'>, weir: Weir): Promise<void> {
   return until(
     ports,
-    'the markers of all completing transactions',
+    'all transaction markers to be written',
     async () => !(await weir.admin.listTransactions()).some(({ state }) => state.startsWith('Prepare'))
   )
 }
@@ -75,7 +76,7 @@ export class Copiers {
       if (clock.monotonicMs() > deadlineMs) {
         throw weirError(
           'REQUEST_TIMED_OUT',
-          `${from} was not copied within ${DONE_WITHIN_MS} ms`,
+          `topic ${from} was not fully copied within ${DONE_WITHIN_MS} ms`,
           'check the node logs'
         )
       }

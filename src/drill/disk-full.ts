@@ -12,14 +12,14 @@ import { until } from './polling.ts'
 const CHUNK = new Uint8Array(4 * 1024 * 1024)
 const FILLER = 'filler'
 /**
- * If no record is acknowledged for this long, the drill assumes that all brokers are rejecting writes and that any
- * resulting leader change has already happened.
+ * If no record is acknowledged for this long, the drill assumes that all brokers are rejecting writes. Any leader
+ * change caused by the full disk would have happened by then.
  */
 const SILENT_MS = 3_000
 const TOPIC = 'trimmed'
 const RECORDS = 100
 
-/** A volume that the drill can fill at least to the brokers' free space limit. */
+/** A volume that the drill can fill until its free space falls below the brokers' `log.min.free.bytes`. */
 export interface Volume {
   readonly disk: Disk
   /** A directory on the volume. */
@@ -127,7 +127,7 @@ async function fill({ timers, volume: { disk, marginBytes } }: DiskFullDependenc
   }
 }
 
-/** Checks that consuming, trimming and deleting a topic work while the disk is full. */
+/** Checks that a topic can still be consumed, trimmed and deleted while the disk is full. */
 async function verifyOperationsOnFullDisk(weir: Weir): Promise<void> {
   let records = 0
   for await (const { value } of weir.consumer({ topics: [TOPIC], from: 'start', until: 'end' })) {

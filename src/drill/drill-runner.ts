@@ -81,7 +81,10 @@ export interface DrillReport extends DrillFindings {
   readonly metadataCommitMs: Spread | undefined
   readonly limitMs: number
   readonly verdict: 'green' | 'red'
-  /** The time from restarting the killed nodes until all are ready. Only set for `restartFirst` drills. */
+  /**
+   * The time from restarting the killed nodes until all of them are ready. Only set for drills that restart nodes
+   * immediately (`restartFirst`).
+   */
   readonly restartMs: Spread | undefined
   /** The reason why the drill failed, or undefined if it passed. */
   readonly reason: string | undefined

@@ -1,5 +1,6 @@
-// Manages the consumer group members of a drill, which are processes that continuously consume and commit. Their
-// reports are used to detect records that were never consumed and committed offsets that moved backwards.
+// Manages the consumer group members of a drill. Each member is a process that continuously consumes records and
+// commits offsets. The members' reports reveal whether a record was never consumed or a committed offset moved
+// backwards.
 
 import type { Random } from '../ports.ts'
 import { GapTracker } from './gap-tracker.ts'
@@ -27,7 +28,7 @@ export interface GroupVerdict {
   readonly unread: number
   /** The number of redeliveries, which are expected after a member or the coordinator is killed. */
   readonly readAgain: number
-  /** The number of times a member started reading before an offset whose commit had been acknowledged. */
+  /** The number of times a member started reading a partition below an offset that had already been committed. */
   readonly wentBack: number
   /** The number of members that exited unexpectedly. */
   readonly crashed: number

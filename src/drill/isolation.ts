@@ -11,7 +11,10 @@ import { untilSteady } from './polling.ts'
 const DIRECTIONS = ['both', 'inbound', 'outbound'] as const
 export type CutDirection = (typeof DIRECTIONS)[number]
 
-/** How long the isolation continues after writes resume. It exceeds the interval at which leaders check the ISR. */
+/**
+ * How long the broker stays isolated after writes resume. This is longer than the interval at which leaders check the
+ * ISR.
+ */
 const HOLD_MS = 3_000
 
 /** The network between the brokers. */
@@ -22,8 +25,8 @@ export interface BrokerNetwork {
 
 export interface IsolationVerdict {
   /**
-   * The number of partitions, summed over all trials, whose leader or ISR changed again after recovery, or whose ISR
-   * still contained the isolated broker.
+   * The number of unstable partitions, summed over all trials. A partition is unstable if its leader or ISR changed
+   * again after recovery. It is also unstable if the isolated broker was still in its ISR.
    */
   readonly unstable: number
 }

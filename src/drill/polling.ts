@@ -1,4 +1,4 @@
-// Polling helpers for drills, which wait for partitions to recover from a fault or for an arbitrary condition.
+// Polling helpers that let a drill wait until partitions recover from a fault, or until any other condition is true.
 
 import { sleep } from '../base/async.ts'
 import { weirError } from '../base/error-code.ts'
@@ -19,7 +19,8 @@ export async function untilSteady(
   lastMs: (partition: number) => number,
   faultMs: number
 ): Promise<void> {
-  // Progress may stall only a moment after the fault is injected, so require a period of steady progress.
+  // A partition may keep making progress for a moment after the fault and then stall, so require a period of steady
+  // progress.
   let steadySinceMs = clock.monotonicMs()
   for (;;) {
     await sleep(timers, POLL_MS)

@@ -8,7 +8,10 @@ export interface AcknowledgedLocation {
 }
 
 export interface SentRecord {
-  /** Identifies a sequence of records sent in order to one partition, whose numbers and offsets increase together. */
+  /**
+   * Identifies the sequence that this record belongs to. The records of a sequence are sent in order to one partition,
+   * so a higher record number must have a higher offset.
+   */
   readonly sequence: string
   readonly number: number
   /** The acknowledged position, or undefined if not acknowledged. The offset is -1 if the broker reported none. */
@@ -86,7 +89,7 @@ export class ReadBack<Sent extends SentRecord> {
       const { location, sequence } = record
       if (location === undefined) continue
       this.#checkLocation(record, location)
-      // A lost record has already been reported, and its offset may have been reused.
+      // Skip a lost record. The loss has already been reported, and another record may now have its offset.
       if (!this.#found.has(record)) continue
       const before = highestAcked.get(sequence) ?? -1
       if (location.offset >= 0 && location.offset <= before) {

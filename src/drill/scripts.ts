@@ -1,6 +1,9 @@
 // Defines the drills: the faults that each one injects, and how long the cluster may be unavailable.
 
-/** The nodes that a drill can target: the leader and a follower of one partition, and the active controller. */
+/**
+ * The nodes that a drill can target: the leader of one partition, a follower of that partition, and the active
+ * controller.
+ */
 export interface ClusterRoles {
   /** The id of the broker that leads the partition chosen for this trial. */
   readonly leader: number
@@ -22,15 +25,18 @@ export interface FaultAction {
 export interface DrillScript {
   readonly name: string
   readonly about: string
-  /** The maximum allowed 99th percentile of the unavailable time across all trials. */
+  /**
+   * The limit on how long the cluster may be unavailable after a fault. It applies to the 99th percentile over all
+   * trials.
+   */
   readonly limitMs: number
   /** Restarts killed nodes immediately. By default, they stay down until the cluster has recovered without them. */
   readonly restartFirst?: true
   /** Fills the brokers' volume instead of killing a process. Measures the recovery time after space is freed. */
   readonly fillsDisk?: true
   /**
-   * Kills a member or the coordinator of a consumer group that reads the topic. Measures how long a partition goes
-   * without a read (member) or a commit (coordinator).
+   * The process to kill in a consumer group drill. For 'member', the drill measures how long a partition goes without
+   * being read. For 'coordinator', it measures how long a partition goes without an offset commit.
    */
   readonly groupTarget?: 'member' | 'coordinator'
   /** Copies the records to another topic in transactions, and checks that each record is copied exactly once. */

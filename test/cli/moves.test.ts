@@ -132,6 +132,8 @@ describe('weir node drain', () => {
     })
     const ran = await run([addNode], ['node', 'drain', '3'], { weir })
     expect(ran.code).to.equal(1)
-    expect(ran.err).to.contain('broker 3 has the only replica of alone:0 (other partition leaders moved: 1)')
+    expect(ran.err).to.contain(
+      'cannot finish draining broker 3: it has the only replica of alone:0; the leadership of 1 partition was moved to other brokers'
+    )
   })
 })

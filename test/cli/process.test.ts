@@ -245,7 +245,9 @@ describe('a local cluster @slow', () => {
     cluster.killAll()
     await cluster.close()
     expect(cluster.controllers).to.have.length(2)
-    expect(notes[0]).to.equal('warning: use an odd number of controllers: 2 tolerate no more failures than 1')
+    expect(notes[0]).to.equal(
+      'warning: use an odd number of controllers: 2 controllers tolerate the same number of failures as 1'
+    )
   })
 
   it('reports why startup failed and removes its temporary directory', async () => {

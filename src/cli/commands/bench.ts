@@ -41,9 +41,9 @@ export function addBench(program: Command, cli: CommandLine): void {
   withLoad(
     bench
       .command('fetch')
-      .description('measure fetch throughput by reading a whole topic; a temporary topic is filled first')
+      .description('measure fetch throughput by reading a whole topic (without --topic, first fills a temporary topic)')
   )
-    .option('--raw', 'bypass the SDK and count batches without decoding them to measure maximum broker throughput')
+    .option('--raw', 'measure maximum broker throughput: bypass the SDK and do not decode records')
     .action(
       cli.action(async (run, options: BenchOptions) =>
         (await runners()).benchFetchCommand(run, loadOf(options), options.raw === true)

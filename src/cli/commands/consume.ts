@@ -34,8 +34,11 @@ export function addConsume(program: Command, cli: CommandLine): void {
   program
     .command('consume')
     .argument('<topic...>')
-    .description('print records from topics until --until or --max is reached, or until interrupted')
-    .option('-r, --regex', 'treat each <topic> as a regular expression that matches whole names of existing topics')
+    .description('print records from topics; runs until interrupted, unless --until or --max is set')
+    .option(
+      '-r, --regex',
+      'treat each <topic> as a regular expression; it must match the whole name of an existing topic'
+    )
     .option('-p, --partition <p>', 'read only this partition', option(integer(0, 2 ** 31 - 1)))
     .option(
       '--from <position>',
@@ -79,7 +82,8 @@ async function consume(run: CommandRun, topics: readonly string[], options: Cons
   const onCommitError = ({ message }: WeirError) => {
     run.note(`failed to commit offsets: ${message}`)
   }
-  // Fail if the first join times out. A member that has already joined keeps retrying during an outage.
+  // Fail if the first attempt to join the group times out. A member that has already joined keeps retrying during an
+  // outage.
   const onCoordinatorTimeout = (error: WeirError, { hasJoined }: { readonly hasJoined: boolean }) => {
     if (!hasJoined) throw error
     run.note(`warning: ${error.message}; retrying`)
@@ -92,7 +96,7 @@ async function consume(run: CommandRun, topics: readonly string[], options: Cons
   const stop = new AbortController()
   const removeHandler = run.io.onInterrupt(() => {
     stop.abort()
-    // A group member must commit before closing, so let its current poll finish, which takes little time.
+    // A group member must commit before it closes, so it is allowed to finish its current poll. Polls are short.
     if (options.group === undefined) void consumer.close()
   })
   const printer = new RecordPrinter(run, options, selection)

@@ -28,7 +28,7 @@ export function addGroup(program: Command, cli: CommandLine): void {
   group
     .command('reset')
     .argument('<group>')
-    .description('reset the offsets of an inactive group (dry run unless --execute)')
+    .description('reset the offsets of an inactive group (a dry run unless --execute is set)')
     .requiredOption(
       '--to <position>',
       'new position: start, end, OFFSET, @TIME, or +N or -N to shift the committed offset',
@@ -36,7 +36,7 @@ export function addGroup(program: Command, cli: CommandLine): void {
     )
     .option(
       '--topic <name>',
-      'reset only this topic, or TOPIC:P for one partition (repeatable; default: all with committed offsets)',
+      'topic or TOPIC:PARTITION to reset (repeatable; default: all partitions that have a committed offset)',
       option(collectText)
     )
     .option('--execute', 'apply the new offsets')

@@ -9,7 +9,7 @@ interface NodeOptions {
 }
 
 function configHelp(kind: string): string {
-  return `JSON or YAML configuration file (optional with WEIR_* variables); see \`weir config list --node ${kind}\``
+  return `JSON or YAML configuration file (not needed if WEIR_* environment variables provide the settings); see \`weir config list --node ${kind}\``
 }
 
 function argumentsOf({ config }: NodeOptions): string[] {

@@ -111,16 +111,16 @@ async function drain(run: CommandRun, id: number): Promise<void> {
       if (led.length > 0 && led.every(({ replicas }) => replicas.length === 1)) {
         throw weirError(
           'ELIGIBLE_LEADERS_NOT_AVAILABLE',
-          `broker ${id} has the only replica of ${formatPartitionNames(led, led.length)} ` +
-            `(other partition leaders moved: ${moved})`,
+          `cannot finish draining broker ${id}: it has the only replica of ${formatPartitionNames(led, led.length)}; ` +
+            leadershipMovedText(moved),
           'reassign these partitions with `weir partition move`, or they will be offline while the broker is stopped'
         )
       }
       if (isTimedOut) {
         throw weirError(
           'REQUEST_TIMED_OUT',
-          `broker ${id} still leads ${formatPartitionNames(led, step.remaining)} after ${run.timeoutMs} ms ` +
-            `(partition leaders moved: ${moved})`,
+          `broker ${id} still leads ${formatPartitionNames(led, step.remaining)} after ${run.timeoutMs} ms; ` +
+            leadershipMovedText(moved),
           'these partitions have no other in-sync replica; check `weir partition list --unhealthy`, or increase --timeout'
         )
       }
@@ -129,8 +129,12 @@ async function drain(run: CommandRun, id: number): Promise<void> {
   }
   await run.print(
     { id, moved, remaining: 0 },
-    () => `drained broker ${id} (partition leaders moved: ${moved}); undo with \`weir node resume ${id}\`\n`
+    () => `drained broker ${id}: ${leadershipMovedText(moved)}; undo with \`weir node resume ${id}\`\n`
   )
+}
+
+function leadershipMovedText(partitions: number): string {
+  return `the leadership of ${partitions} partition${partitions === 1 ? '' : 's'} was moved to other brokers`
 }
 
 async function resume(run: CommandRun, id: number): Promise<void> {
@@ -178,7 +182,7 @@ async function decommission(run: CommandRun, id: number, options: { readonly yes
         throw weirError(
           'REQUEST_TIMED_OUT',
           `broker ${id} still has ${remaining} replicas after ${run.timeoutMs} ms`,
-          'reassignments in progress continue (see `weir partition moves`); retry with a longer --timeout to move the rest'
+          'reassignments that have started will continue (see `weir partition moves`); retry with a longer --timeout to move the rest'
         )
       }
       await sleep(POLL_MS)

@@ -79,7 +79,10 @@ async function list(run: CommandRun, options: ListOptions): Promise<void> {
   )
 }
 
-/** Queries each leader for its compaction progress. If a leader fails, prints a warning and omits its partitions. */
+/**
+ * Queries each leader for its compaction progress. If a query fails, prints a warning and omits the partitions of that
+ * leader.
+ */
 async function listCompaction(run: CommandRun, admin: Admin, listed: readonly PartitionListing[]): Promise<void> {
   const leaders = [...new Set(listed.map(({ leader }) => leader))].filter((id) => id !== -1)
   const found = new Map<string, CompactionProgress>()

@@ -43,19 +43,19 @@ export function addProduce(program: Command, cli: CommandLine): void {
   program
     .command('produce')
     .argument('<topic>')
-    .description('write records to a topic from lines of text, JSON or a whole file')
+    .description('write records to a topic; the input can be lines of text, JSON, or a whole file')
     .option('--file <path>', 'read this file instead of stdin; the whole file is validated before any record is sent')
     .option('-k, --key <text>', 'key for records that have no key')
     .option(
       '-K, --key-separator <text>',
-      'split each line into key and value at this text; lines without it have no key',
+      'text that separates the key from the value in each line; lines without this text have no key',
       expandEscapes
     )
     .option('-H, --header <k=v>', 'add a header to every record (repeatable)', option(collectHeader))
     .option('-D, --record-separator <text>', String.raw`record delimiter, such as \0 (default: newline)`, expandEscapes)
     .option(
       '--null-marker <text>',
-      "send keys and values equal to this text as null; use '' to send empty values as tombstones"
+      "send null for any key or value that equals this text; use '' to send empty values as tombstones"
     )
     .option('--whole-file', 'send the entire input, unmodified, as a single record')
     .option(
@@ -65,7 +65,7 @@ export function addProduce(program: Command, cli: CommandLine): void {
     )
     .option(
       '--encoding <name>',
-      `input encoding, such as windows-1252; ${BINARY} keeps all bytes, including a byte-order mark and ` +
+      `input encoding, such as windows-1252; the value "${BINARY}" keeps all bytes, including a byte-order mark and ` +
         String.raw`\r (default: UTF-8, or UTF-16 if the input has a UTF-16 byte-order mark)`,
       option(parseEncoding)
     )
@@ -198,7 +198,10 @@ function producerOptions(run: CommandRun, options: ProduceOptions): ProducerOpti
 // ---- input ------------------------------------------------------------------------------------------------
 
 interface InputSource {
-  /** Returns up to `bytes` of the input. A file is opened lazily, so that the reader receives any open error. */
+  /**
+   * Returns up to `bytes` bytes of the input. A file is not opened until the first read, so that a failure to open it
+   * is thrown to the code that reads.
+   */
   readonly read: (bytes?: number) => AsyncIterable<Uint8Array>
   readonly isRereadable: boolean
 }

@@ -21,7 +21,10 @@ export function addQuorum(program: Command, cli: CommandLine): void {
   quorum
     .command('recover')
     .description('rebuild the quorum from this stopped controller after a majority of controllers lost their data')
-    .option('--config <file>', 'configuration file of this controller (optional with WEIR_* variables)')
+    .option(
+      '--config <file>',
+      'configuration file of this controller (not needed if WEIR_* environment variables provide the settings)'
+    )
     .option('--dry-run', 'show the stored metadata and the possible data loss without changing anything')
     .option('--yes', 'skip the confirmation prompt')
     .action(

@@ -31,7 +31,7 @@ export function addQuota(program: Command, cli: CommandLine): void {
   quota
     .command('set')
     .description(
-      'set quotas for a user, a client id, both, or an IP address; ' +
+      'set quotas for a user, a client id, a combination of the two, or an IP address; ' +
         'use the name * to set a default quota, and the value `none` to remove a limit'
     )
     .option('--user <name>', 'user name')

@@ -41,7 +41,7 @@ export function addSecure(program: Command, cli: CommandLine): void {
     .command('init')
     .argument('<dir>', 'output directory for the CA and the certificates', option(parseDirectory))
     .description(
-      'create a CA and certificates for all nodes and an `admin` client; run again to renew the certificates'
+      'create a CA, a certificate for each node, and a client certificate named `admin`; run again to renew the certificates'
     )
     .requiredOption(...clusterId)
     .requiredOption(
@@ -107,10 +107,10 @@ async function init(run: CommandRun, dir: string, options: InitOptions): Promise
 }
 
 /**
- * Returns the nodes with the host names for their certificates. If there is one Kafka address per broker, each broker's
- * certificate includes the host of its own Kafka address. Otherwise the Kafka addresses are treated as shared bootstrap
- * addresses (for example, a load balancer), and every broker's certificate includes all Kafka hosts that are not the
- * host of a broker.
+ * Returns the nodes, each with the host names to include in its certificate.
+ * If there is one Kafka address per broker, each broker's certificate includes the host of its own Kafka address.
+ * Otherwise the Kafka addresses are treated as shared, as with a load balancer. Every broker's certificate then
+ * includes all of these hosts, except those that belong to another broker.
  */
 function nodesOf({ brokers, controllers, kafka = [] }: InitOptions): SecuredNode[] {
   const hostsOf = (addresses: readonly string[]) => addresses.map((address) => bareHost(parseAddress(address)!.host))

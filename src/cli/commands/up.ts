@@ -32,7 +32,7 @@ export function addUp(program: Command, cli: CommandLine): void {
     .option('--ephemeral', 'delete all data on shutdown (default unless --data is set)')
     .option(
       '--port <base>',
-      'base port; the first ports are base+1 (controller gRPC), base+101 (broker gRPC), base+1992 (Kafka), ' +
+      'base port; the ports of node 1 are base+1 (controller gRPC), base+101 (broker gRPC), base+1992 (Kafka), ' +
         'base+201 (broker HTTP) and base+301 (controller HTTP)',
       option(integer(BASE_MIN, BASE_MAX)),
       7_100

@@ -40,7 +40,7 @@ while (!stop.signal.aborted) {
   try {
     await consumer.commit()
   } catch (error) {
-    // The commit fails if a partition was reassigned. Its new owner reads these records again.
+    // The commit fails if a partition was reassigned. The partition's new owner then reads these records again.
     if (!(error instanceof WeirError)) throw error
     continue
   }

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import type { DrillMember, MemberReport } from '../../drill/group-readers.ts'
 
 const ENTRY = fileURLToPath(new URL('./main.js', import.meta.url))
-/** A member that has not left the group after this time is killed. */
+/** How long a stopping member has to leave the consumer group before its process is killed. */
 const LEAVE_TIMEOUT_MS = 10_000
 
 export function startDrillMember(
@@ -17,7 +17,8 @@ export function startDrillMember(
   report: (what: MemberReport) => void
 ): DrillMember {
   const child = spawn(process.execPath, [ENTRY, bootstrap.join(','), topic, group], {
-    // Detached, so that Ctrl-C reaches only the parent. The child stops when the parent exits and closes its stdin.
+    // The child is detached, so that Ctrl-C reaches only the parent. When the parent exits, the child's stdin closes,
+    // which stops the child.
     stdio: ['pipe', 'pipe', 'inherit'],
     detached: true
   })

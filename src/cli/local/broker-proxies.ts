@@ -35,7 +35,9 @@ export class BrokerProxies implements BrokerNetwork {
   readonly #brokers = deferred<readonly ProxiedBroker[]>()
   #cut: { readonly brokerId: number; readonly direction: CutDirection } | undefined
 
-  /** Starts the proxies. Accepted connections wait until `forwardTo` is called. Throws UsageError except on Linux. */
+  /**
+   * Starts the proxies. They forward no data until `forwardTo` is called. Throws UsageError if the system is not Linux.
+   */
   static async listen(brokers: number): Promise<BrokerProxies> {
     if (!canSeeConnections()) {
       throw new UsageError('this drill requires /proc/net/tcp to distinguish brokers from clients', 'run it on Linux')

@@ -156,7 +156,7 @@ class NodeSupervisor {
   readonly #failed = deferred<never>()
   #state: 'starting' | 'running' | 'stopping' = 'starting'
 
-  /** `release` frees the lock on `options.data` and the ports when the cluster is closed. */
+  /** `release` is called when the cluster is closed. It releases the reserved ports and unlocks `options.data`. */
   constructor(options: LocalClusterOptions, ports: PortPlan, release: () => Promise<void>) {
     this.#options = options
     this.#release = release
@@ -193,7 +193,7 @@ class NodeSupervisor {
     this.controllers = ports.controllers.map((one, index) => node('controller', one, index))
     this.brokers = ports.brokers.map((one, index) => node('broker', one, index))
     process.once('exit', this.#onExit)
-    // `start` reports a failure during startup. Prevent an unhandled rejection at any other time.
+    // If this promise rejects during startup, `start` reports the error. A later rejection must not be left unhandled.
     this.#failed.promise.catch(noop)
   }
 
@@ -272,7 +272,10 @@ class NodeSupervisor {
     }, waitMs).unref()
   }
 
-  /** Restarts a node. Rewrites its configuration file if the node exited because its directory was deleted. */
+  /**
+   * Restarts a node. First writes its configuration file again if the file is missing, for example because the node's
+   * directory was deleted.
+   */
   async #restart(node: LocalNode): Promise<void> {
     if (!existsSync(node.configFile)) this.#configure.get(node)!()
     await node.start()
@@ -297,7 +300,10 @@ class NodeSupervisor {
   }
 }
 
-/** Creates directories and configuration files, after checking that the directory and the ports are free. */
+/**
+ * Checks that the data directory and the ports are not in use. Then creates the nodes' directories and configuration
+ * files.
+ */
 async function prepareCluster(options: LocalClusterOptions): Promise<NodeSupervisor> {
   let lock: DiskLock | undefined
   const reservations = new PortReservations()
@@ -317,7 +323,7 @@ async function prepareCluster(options: LocalClusterOptions): Promise<NodeSupervi
   }
 }
 
-/** Returns a promise that rejects when `signal` is aborted and never resolves. */
+/** Returns a promise that never resolves. It rejects when `signal` is aborted. */
 function rejectOnAbort(signal: AbortSignal | undefined): Promise<never> {
   return new Promise((_, reject) => {
     const onAbort = () => {
@@ -349,7 +355,7 @@ function loadOrCreateClusterId(data: string, { controllers, brokers, onNote }: L
   if (!existsSync(path)) {
     if (controllers % 2 === 0) {
       onNote?.(
-        `warning: use an odd number of controllers: ${controllers} tolerate no more failures than ${controllers - 1}`
+        `warning: use an odd number of controllers: ${controllers} controllers tolerate the same number of failures as ${controllers - 1}`
       )
     }
     const clusterId = `local-${randomBytes(6).toString('hex')}`

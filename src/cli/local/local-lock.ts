@@ -11,7 +11,10 @@ const LOCK_FILE = 'lock'
 const NODE_DIR = /^(controller|broker)-\d+$/
 /** The names of the lock files of controllers and brokers. */
 const NODE_LOCK_FILES: ReadonlySet<string> = new Set(['lock', '.lock'])
-/** How long to wait for a node's lock. Nodes exit shortly after their parent process is killed. */
+/**
+ * How long to wait for a node from a previous run to release its lock. Nodes exit shortly after their parent process is
+ * killed.
+ */
 const NODE_EXIT_WAIT_MS = 5_000
 const RETRY_MS = 50
 

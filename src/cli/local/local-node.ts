@@ -85,8 +85,8 @@ export class LocalNode {
     if (this.#child !== undefined) return Promise.resolve()
     const log = openSync(this.logFile, 'a')
     this.#logStart = fstatSync(log).size
-    // The child is detached so that Ctrl-C reaches only the parent, which stops the nodes in order. Its stdin is an
-    // empty pipe that closes when the parent exits, which makes the node exit too.
+    // The child is detached so that Ctrl-C reaches only the parent, which stops the nodes in order. The child's stdin
+    // is an empty pipe. When the parent exits, the pipe closes and the child exits too.
     const child = spawn(process.execPath, [...NODE_FLAGS, entryOf(this.kind), '--config', this.configFile], {
       stdio: ['pipe', log, log],
       detached: true,
@@ -129,8 +129,9 @@ export class LocalNode {
   }
 
   /**
-   * Resolves when the node is ready, which means that a broker is active or a controller knows the leader. Rejects if
-   * the process exits first or makes no progress for 30 s. `onProgress` receives status messages for the user.
+   * Resolves when the node is ready. A broker is ready when it is active, and a controller is ready when it knows the
+   * Raft leader. Rejects if the process exits first or makes no progress for 30 s. `onProgress` receives status
+   * messages for the user.
    */
   async ready(onProgress: (text: string) => void = noop): Promise<void> {
     const progress = new StartProgress(

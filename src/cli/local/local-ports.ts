@@ -1,4 +1,4 @@
-// Chooses the ports of a local cluster, either at fixed offsets from a base port or from the free ports.
+// Chooses the ports of a local cluster. They are either at fixed offsets from a base port, or any ports that are free.
 
 import { isPortFree, PortReservations } from '../../os/port-reservations.ts'
 import { describePortOwner } from './port-probes.ts'
@@ -17,8 +17,8 @@ export interface BrokerPorts extends NodePorts {
 }
 
 /**
- * Port offsets from the base for node 1. With base 7100, the ports are 7101, 7201, 7301, 7401 and 9092 (Kafka's
- * default).
+ * The offsets of node 1's ports from the base port. With base port 7100, the ports are 7101, 7201, 7301, 7401 and 9092
+ * (Kafka's default).
  */
 const CONTROLLER_GRPC = 1
 const BROKER_GRPC = 101
@@ -29,7 +29,7 @@ export const NODES_MAX = 99
 export const BASE_MAX = 65_535 - BROKER_KAFKA - NODES_MAX
 
 const TAKEN_SHOWN = 3
-/** The distance between the current base port and the alternative suggested when a port is in use. */
+/** If a port is in use, the error suggests another base port that differs from the current one by this much. */
 const SHIFT = 10_000
 
 interface NodeCounts {

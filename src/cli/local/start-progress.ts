@@ -1,5 +1,5 @@
-// Detects whether a starting node is making progress, from its "opening partition logs" log lines and from the number
-// of bytes that it has read.
+// Detects whether a starting node is making progress. There are two signs of progress: the node logs "opening partition
+// logs", or the number of bytes that it has read grows.
 
 import { readFileSync } from 'node:fs'
 
@@ -10,13 +10,13 @@ export const STALL_MS = 30_000
 const CHECK_INTERVAL_MS = 1_000
 const MIB = 1024 * 1024
 /**
- * The number of bytes that a node must read for the reading to count as progress. Code loading, heartbeats and probes
- * together read less than this within STALL_MS.
+ * Reading counts as progress only after a node has read this many more bytes. A stalled node reads less than this
+ * within STALL_MS, even though it loads code and receives heartbeats and probes.
  */
 const READ_STEP_BYTES = 32 * MIB
 
 export interface ProgressSignals {
-  /** Returns everything that the current process has written to its log file. */
+  /** Returns everything that the node has written to its log file since it was last started. */
   log(): string
   /** Returns the total number of bytes that the process has read, or 0 if the system does not report it. */
   readBytes(): number
@@ -74,7 +74,7 @@ export function progressSignalsOf(pid: number, logFile: string, logStart: number
   return {
     log: () => {
       const bytes = readIfExists(logFile)
-      // The file was rotated.
+      // A log file that has shrunk was rotated, so read it from the start.
       if (bytes.length < from) from = 0
       return bytes.toString('utf8', from)
     },

@@ -38,8 +38,9 @@ export interface PartitionVerdict {
   readonly batches: number
   readonly records: number
   readonly bytes: number
-  /** The base offset of the first segment. `endOffset` is the offset after the last record. */
+  /** The base offset of the first segment. */
   readonly startOffset: number
+  /** The offset after the last record. */
   readonly endOffset: number
   /** Descriptions of the corruption that was found. */
   readonly problems: readonly string[]
@@ -77,7 +78,7 @@ class PartitionVerifier {
   readonly #clean: boolean
   /** True if compaction may have removed records, so offset gaps are allowed. */
   readonly #isCompacted: boolean
-  /** All records before this offset were durable. Undefined if the partition has no checkpoint. */
+  /** The checkpointed offset below which all records were flushed to disk, or undefined if there is no checkpoint. */
   readonly #recoveryPoint: number | undefined
   #batches = 0
   #records = 0
@@ -85,7 +86,7 @@ class PartitionVerifier {
   #startOffset = -1
   /** The offset at which the next batch must start. */
   #nextOffset = -1
-  /** True after corrupt data, when the next batch may start at any offset. */
+  /** True if the next batch may start at any offset, as is the case after corrupt data. */
   #gap = true
   #leaderEpoch = -1
 
@@ -206,7 +207,10 @@ class PartitionVerifier {
     } else this.#problems.push(what)
   }
 
-  /** Checks for missing segments at either end. Checkpoints may lag unless the broker stopped cleanly. */
+  /**
+   * Compares the log with its checkpoints to detect missing segments at the start or the end. After a crash the
+   * checkpoints may be out of date, so a mismatch is then only a warning.
+   */
   #verifyBounds(): void {
     const logStart = readCheckpointedOffset(this.#dir, LOG_STARTS_FILE)
     const found: string[] = []
@@ -307,7 +311,8 @@ class IndexCheck {
   }
 
   /**
-   * Returns the index problems. Call this after the last batch. Only the first entry that matches no batch is reported.
+   * Returns the problems found in the indexes. Call this after the last batch. If several index entries match no batch,
+   * only the first is reported.
    */
   faults(): readonly string[] {
     if (this.#isAbandoned) return this.#faults

@@ -30,7 +30,7 @@ export function groupText(group: GroupDescription): string {
           omitIfNegative(highWatermark),
           omitIfNegative(one.records),
           timeLagText(one),
-          lagState(one),
+          lagStateText(one),
           member?.clientId ?? '',
           member?.host ?? ''
         ]
@@ -47,13 +47,23 @@ export function groupText(group: GroupDescription): string {
   ].join('\n')
 }
 
-/** Describes the lag of a partition in words. The result is also the `state` field of the JSON output. */
+/** Returns the `state` field of a partition in JSON output. Scripts may match these values, so they must not change. */
 export function lagState({ error, highWatermark, logStartOffset, offset, records }: GroupLag): string {
   if (error !== undefined) return error.name
   if (offset < 0) return 'no commit'
   if (offset < logStartOffset) return `before log start: ${logStartOffset - offset} records gone`
   if (offset > highWatermark) return `beyond the end by ${offset - highWatermark}`
   return records === 0 ? 'idle' : 'behind'
+}
+
+/** Returns the state of a partition for text output, which explains a committed offset that is outside the log. */
+function lagStateText(lag: GroupLag): string {
+  const { error, highWatermark, logStartOffset, offset } = lag
+  if (error === undefined && offset >= 0) {
+    if (offset < logStartOffset) return `committed offset is ${logStartOffset - offset} below the log start offset`
+    if (offset > highWatermark) return `committed offset is ${offset - highWatermark} above the high watermark`
+  }
+  return lagState(lag)
 }
 
 function omitIfNegative(number: number): number | undefined {

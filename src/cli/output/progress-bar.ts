@@ -1,4 +1,4 @@
-// Shows progress on stderr, as a bar on a terminal and otherwise as one line every few seconds.
+// Shows progress on stderr. A terminal gets a progress bar, and any other output gets one line every few seconds.
 
 import type { SingleBar } from 'cli-progress'
 
@@ -29,7 +29,8 @@ export async function startProgress(options: ProgressOptions): Promise<ProgressD
   const {
     default: { SingleBar }
   } = await import('cli-progress')
-  // The bar needs cursor control sequences, so it bypasses output escaping. Its labels are escaped here instead.
+  // The progress bar writes cursor control sequences, so its output is not escaped as a whole. Only its labels are
+  // escaped.
   const bar = new SingleBar({
     format: `${printable(options.what)} {bar} {percentage}% {shown} {detail}`,
     hideCursor: false,

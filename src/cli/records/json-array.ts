@@ -1,9 +1,9 @@
 // Splits a streamed JSON array into the raw bytes of its elements, so the array can be larger than memory. The caller
 // parses each element.
 //
-// Streaming JSON libraries do not fit here. stream-json does not report input positions. @streamparser/json decodes
-// every token and rejects malformed elements that `--skip-lines` must be able to skip, and it makes reading records 1.6
-// to 2 times slower.
+// The available streaming JSON libraries are unsuitable. stream-json does not report input positions.
+// @streamparser/json decodes every token, which makes reading records 1.6 to 2 times slower. It also rejects malformed
+// elements, which `--skip-lines` must be able to skip.
 
 import { UsageError } from '../parse.ts'
 
@@ -87,7 +87,7 @@ export class ArraySplitter {
 
   #finishElement(end: number): void {
     const line = this.#startLine
-    // An empty array and a trailing comma are allowed, but a comma must follow an element.
+    // Empty arrays and trailing commas are allowed. A comma with no element before it is an error.
     if (line === undefined && end === COMMA)
       throw new UsageError(`line ${this.#line}: expected an array element before the comma`)
     const json = Buffer.concat(this.#parts)

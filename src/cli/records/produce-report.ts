@@ -27,7 +27,7 @@ export function summaryText(topic: string, summary: ProduceSummary): string {
 }
 
 export interface ProduceFailure {
-  /** The input error that stopped the command, or undefined if it stopped only because records failed to send. */
+  /** The input error that stopped the command, or undefined if the command stopped only because a send failed. */
   readonly inputError: unknown
   readonly sender: RecordSender
   readonly summary: ProduceSummary
@@ -41,8 +41,8 @@ export async function reportFailure(run: CommandRun, stop: ProduceFailure): Prom
   const { failures } = sender
   const failedLines = rangesOf(failures.map(({ line }) => line))
   const last = failedLines.at(-1)
-  // If the failed lines form one range at the end, resuming can resend them. Otherwise later lines have already been
-  // written, so resuming must start after the last line that was sent.
+  // If only the last lines failed, the user can resume at the first failed line. Otherwise, lines after a failed line
+  // were already written, so the user must resume after the last line that was sent.
   const isTail = failedLines.length === 1 && last![1] === sender.lastLine
   const skipLines = isTail ? failedLines[0]![0] - 1 : sender.lastLine
   const [first] = failures
@@ -69,7 +69,10 @@ export async function reportFailure(run: CommandRun, stop: ProduceFailure): Prom
   return code
 }
 
-/** Prefixes the error message with the input line. Rewrites MESSAGE_TOO_LARGE, which refers to a whole batch. */
+/**
+ * Prefixes the error message with the input line number. A MESSAGE_TOO_LARGE error describes a whole batch, so its
+ * message is replaced with one about the record.
+ */
 function withInputLine(error: unknown, line: string, { maxMessageBytes, topic }: TopicRules): unknown {
   if (error instanceof UsageError) return new UsageError(`${line}: ${error.message}`, error.hint)
   if (!(error instanceof WeirError)) return error

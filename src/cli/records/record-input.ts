@@ -69,8 +69,8 @@ export class RecordInput {
   }
 
   /**
-   * Resolves with true if the input is line-delimited and no line is longer than `maxBytes`. The check inspects only
-   * chunk boundaries, so false negatives are possible. Like `read`, rejects if the input is not text.
+   * Resolves with true if the input consists of lines and no line is longer than `maxBytes`. The check is approximate
+   * and may resolve with false even if all lines are short enough. Like `read`, it rejects if the input is not text.
    */
   async hasShortLines(chunks: AsyncIterable<Uint8Array>, maxBytes: number): Promise<boolean> {
     const { encoding, form, recordSeparator } = this.#options
@@ -111,7 +111,7 @@ export class RecordInput {
         if (line <= skipLines) return
         if (mayBeInvalid && !this.#warned) this.#warnUnlessUtf8(bytes.subarray(start, end), line)
         if (line === 1) hasCr = bytes.subarray(start, end - 1).includes(CR)
-        // This is `#convert` inlined, to avoid allocating a closure per line.
+        // The logic of `#convert` is repeated here to avoid allocating a closure per line.
         try {
           sink.parts(this.#split(bytes, start, end), line)
         } catch (error) {
@@ -197,7 +197,8 @@ export class RecordInput {
     })
     let splitter: LineSplitter | ArraySplitter | undefined
     for await (const chunk of text) {
-      // The first non-whitespace byte selects the format. Until then, both splitters count lines.
+      // The first non-whitespace byte shows whether the input is a JSON array or JSON Lines. Until that byte arrives,
+      // both splitters receive the input so that their line numbers stay correct.
       const first = splitter === undefined ? chunk.find((byte) => !isSpace(byte)) : undefined
       if (first === ARRAY_START) {
         this.#noun = 'record'

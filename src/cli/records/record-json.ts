@@ -33,7 +33,10 @@ export function bytesToJson(bytes: Uint8Array | null): JsonBytes {
   }
 }
 
-/** The inverse of `bytesToJson`, treating undefined as null. Throws a UsageError that names `what` if invalid. */
+/**
+ * The inverse of `bytesToJson`. Treats undefined as null. If `json` is invalid, throws a UsageError whose message
+ * refers to the value as `what`.
+ */
 export function bytesFromJson(json: unknown, what: string): Uint8Array | null {
   if (json === null || json === undefined) return null
   if (typeof json === 'string') {
@@ -109,7 +112,8 @@ function parseJson(line: string): unknown {
     return JSON.parse(line)
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error
-    // In valid JSON, a raw `\r` can only be whitespace. More data after it suggests `\r` line endings.
+    // A `\r` with more data after it suggests that the input uses `\r` line endings, because valid JSON has no raw `\r`
+    // inside a string.
     throw new UsageError(
       `invalid JSON: ${error.message}`,
       /\r\s*\S/.test(line)
@@ -153,7 +157,7 @@ function integerOf(json: Readonly<Record<string, unknown>>, name: 'timestamp' | 
   throw new UsageError(`invalid ${name} ${quoted(JSON.stringify(value))}`, 'expected a non-negative integer')
 }
 
-/** Time units that are commonly used by mistake, with the number of units per millisecond. */
+/** Units in which timestamps are often given by mistake, each with the number of units per millisecond. */
 const UNITS: readonly (readonly [name: string, perMs: number])[] = [
   ['seconds', 1e-3],
   ['microseconds', 1e3],

@@ -45,8 +45,9 @@ export async function selectRecords(
   ] as const) {
     if (isTime(position)) note(`${name} ${timeText(position.timestamp)}`)
   }
-  // Timestamps need not increase with offsets, so read to the end and filter by time. A group member cannot filter,
-  // because it would commit the skipped records, so it stops at the first record at or after `until`.
+  // Timestamps need not increase with offsets, so the consumer reads to the end and filters records by time. A group
+  // member cannot do that, because it would commit the offsets of the skipped records. Instead, it stops at the first
+  // record whose timestamp is at or after `until`.
   const byTime = group === undefined && isTime(until) ? until : undefined
   const end = byTime === undefined ? until : 'end'
   if (end === 'end' && typeof from === 'number' && group === undefined) {
@@ -72,7 +73,9 @@ function within(fromMs: number, untilMs: number): (record: ConsumedRecord) => bo
   return ({ timestamp }) => timestamp >= fromMs && timestamp < untilMs
 }
 
-/** Returns the topics that match any pattern. An internal topic matches only its exact name. */
+/**
+ * Returns the topics that match any of the patterns. An internal topic is included only if a pattern is its exact name.
+ */
 async function findMatchingTopics(weir: Weir, patterns: readonly string[]): Promise<readonly string[]> {
   const expressions = patterns.map(compileAnchored)
   const known = await weir.admin.listTopics()

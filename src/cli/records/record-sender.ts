@@ -1,5 +1,6 @@
-// Sends records to a topic in per-partition groups, preserving their order and limiting the bytes in flight. Counts
-// acknowledged records per partition and tracks the input lines of failed records.
+// Sends records to a topic. Consecutive records for the same partition are collected into a group and passed to the
+// producer together, in order. The sender limits the bytes in flight, counts the acknowledged records of each
+// partition, and remembers the input line of each failed record.
 
 import { deferred, type Deferred } from '../../base/async.ts'
 import { partitionForKey, type PartitionChooser } from '../../client/producer/partitioner.ts'
@@ -13,7 +14,7 @@ import type { RecordAdditions, TopicRules } from './topic-rules.ts'
 const INFLIGHT_BYTES_MAX = 8 * 1024 * 1024
 /** A group of records is sent when it reaches this size. */
 const GROUP_BYTES = 256 * 1024
-/** A group of records that is not full is sent when its first record has waited this long. */
+/** The longest time that a record waits for its group to fill up before the group is sent. */
 const GROUP_MS = 100
 
 /** Internal methods of the SDK producer that are not part of its public interface. */
@@ -67,11 +68,17 @@ export class RecordSender implements RecordSink {
   readonly #nowMs: () => number
   readonly #headerBytes: number
   readonly #groupBytes: number
-  /** The open group of each partition. A second open group for the same partition could reorder its records. */
+  /**
+   * For each partition, the group of records that is being filled. There is only one per partition, to preserve the
+   * record order.
+   */
   readonly #open = new Map<number, OpenGroup>()
   readonly #partitions = new Map<number, PartitionSummary>()
   readonly #failures: FailedRecord[] = []
-  /** The sticky partition for records without a key. It is chosen again after its group is sent. */
+  /**
+   * The sticky partition for records without a key. A new one is chosen after this partition's buffered records are
+   * sent.
+   */
   #withoutKey: number | undefined
   #inflightBytes = 0
   #records = 0

@@ -64,7 +64,10 @@ export interface RecordAdditions {
   readonly partition?: number
 }
 
-/** Applies the record options and passes each record to `next`. Throws UsageError if the topic would reject it. */
+/**
+ * Applies --key, --header and --partition to each record and passes the record to `next`. Throws UsageError if the
+ * topic would reject the record.
+ */
 export class RecordChecker implements RecordSink {
   readonly #rules: TopicRules
   readonly #additions: RecordAdditions
@@ -82,7 +85,7 @@ export class RecordChecker implements RecordSink {
       : rules.maxMessageBytes - BATCH_HEADER_BYTES - recordSizeUpperBound(null, null, additions.headers)
   }
 
-  /** Lines up to this size are always valid and need no validation. */
+  /** The size in bytes up to which an input line is certain to be a valid record, so validation can be skipped. */
   get alwaysValidBytes(): number {
     const { isCompacted, maxMessageBytes } = this.#rules
     return isCompacted && this.#additions.key === undefined ? 0 : Math.min(this.#largeBytes, maxMessageBytes)

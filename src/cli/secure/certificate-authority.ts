@@ -95,9 +95,9 @@ export class CertificateAuthority {
   }
 
   /**
-   * Adds a subject key identifier, which strict verifiers require, to a CA certificate that an earlier release created
-   * without one. Returns true if the file was updated. The name, key and validity period do not change, so the old and
-   * new CA certificates are interchangeable.
+   * Adds a subject key identifier to the CA certificate if it has none. Earlier releases omitted the identifier, but
+   * strict verifiers require it. Returns true if the file was updated. The name, key and validity period do not change,
+   * so the old and new CA certificates are interchangeable.
    */
   async addKeyIdentifier(): Promise<boolean> {
     const { extensions, notAfter, notBefore, publicKey, subject } = this.#certificate

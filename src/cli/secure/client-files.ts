@@ -1,4 +1,5 @@
-// Writes the configuration files of a client: for the Weir CLI and SDK, Java clients, librdkafka and shell scripts.
+// Writes client configuration files in four formats: for the Weir CLI and SDK, for Java clients, for librdkafka, and
+// for shell scripts.
 
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -18,8 +19,8 @@ export interface ClientAccess extends ClientFile {
 type ConfigLines = readonly (readonly [name: string, value: string | undefined])[]
 
 /**
- * Writes the client files, readable only by the owner, to `dir`, which is created if necessary. Returns the path of the
- * JSON file for `--client`.
+ * Writes the client configuration files to `dir`, creating the directory if necessary. Only the owner can read the
+ * files. Returns the path of the JSON file for `--client`.
  */
 export function writeClientFiles(dir: string, name: string, access: ClientAccess): string {
   const { kafkaBootstrap, ...client } = access
@@ -98,11 +99,14 @@ function keyStore(file: string | undefined): ConfigLines {
   ]
 }
 
-/** Throws UsageError if `text` cannot be stored in a client file, because clients trim the lines of these files. */
+/**
+ * Throws UsageError if `text` would not survive in a client configuration file, whose lines are trimmed when they are
+ * read.
+ */
 export function checkFitsFiles(what: string, text: string): void {
   if (text.trim() === text && !/\p{Cc}/u.test(text)) return
   throw new UsageError(
-    `${what} contains leading or trailing whitespace or control characters, which client files cannot store`,
+    `${what} cannot be stored in client files: it must not contain control characters, and must not start or end with whitespace`,
     'choose a different value, or omit --files'
   )
 }

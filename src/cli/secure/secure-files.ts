@@ -42,7 +42,10 @@ export async function secureNodes(
   return new Map(await Promise.all(nodes.map((node) => issueForNode(authority, dir, clusterId, node, days))))
 }
 
-/** Like `secureNodes` for a single node, except that the CA must exist and only the node's own file is written. */
+/**
+ * Issues a certificate for a single node. Unlike `secureNodes`, it requires an existing CA and writes only that node's
+ * file.
+ */
 export async function secureNode(
   dir: string,
   clusterId: string,
