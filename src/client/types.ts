@@ -228,7 +228,7 @@ export interface ReplicaSize extends TopicPartition {
 
 /** The progress of log compaction on one replica. */
 export interface CompactionProgress {
-  /** The offset up to which the log is compacted. Before it, only the latest record of each key remains. */
+  /** The offset up to which the log is compacted. Below this offset, only the latest record of each key remains. */
   readonly compactedOffset: number
   /** The number of bytes that the next compaction pass will process. */
   readonly dirtyBytes: number
@@ -334,8 +334,9 @@ export interface Admin extends AccessAdmin {
   /** Makes a drained broker eligible for partition leadership again. */
   resumeBroker(id: number): Promise<void>
   /**
-   * Reassigns all replicas of a broker to other brokers. Call it repeatedly until `remaining` is 0. If the broker is
-   * stopped at that point, it is unregistered and `forgotten` is true. Leaderless partitions are not reassigned.
+   * Reassigns all replicas of a broker to other brokers. Call it repeatedly until `remaining` is 0. Once a stopped
+   * broker has no replicas left, the call also unregisters it and returns `forgotten: true`. Leaderless partitions are
+   * not reassigned.
    */
   decommissionBroker(id: number): Promise<Decommission>
   /**

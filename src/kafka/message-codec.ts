@@ -1,7 +1,7 @@
 // Compiles a message schema (see schema.ts) into a reader and a writer for one version.
 //
-// A declared length or count never causes an allocation by itself. Counts are checked against the remaining bytes, and
-// all lists and unknown tagged fields of a message share one element limit.
+// The reader never allocates memory based only on a length or count that a message declares. It checks each count
+// against the remaining bytes. It also limits the total number of list elements and unknown tagged fields per message.
 
 import { assert } from '../base/assert.ts'
 import type { ByteReader } from '../base/bytes.ts'
@@ -18,12 +18,12 @@ const STRING_BYTES_MAX = 32_767
 /** Each field caches its last decoded string for reuse, if the string has at most this many bytes. */
 const CACHED_STRING_BYTES_MAX = 255
 /**
- * Matches request fields that hold the name of a topic, user or setting. Such names are rarely valid if they are longer
- * than `NAME_LENGTH_MAX`.
+ * Matches request fields that hold the name of a topic, user or setting. A valid name is rarely longer than
+ * `NAME_LENGTH_MAX`.
  */
 const NAME_FIELD = /^(name|topic|(topic|subscribedTopic|resource|entity)Names?|entityType|key)$/
 const NAME_LENGTH_MAX = 255
-/** A name longer than `NAME_LENGTH_MAX` is charged against `ELEMENTS_MAX`. This many characters cost one element. */
+/** A name longer than `NAME_LENGTH_MAX` counts toward `ELEMENTS_MAX`, as one element per this many characters. */
 const NAME_LENGTH_PER_ELEMENT = 8
 const SHORT_TEXT_LENGTH = 16
 const UUID_BYTES = 16
@@ -172,8 +172,8 @@ function fieldCodecOf(name: string, { traits }: AnyField, at: CodecVersion, prec
 }
 
 /**
- * Charges long names against the element limit, because handlers hash names and copy them into keys and error messages.
- * A topic name is processed once per partition, so it is charged for each item of the list that follows.
+ * Counts a long name toward the message's element limit, because request handlers spend time hashing and copying names.
+ * A topic name is processed once per partition, so it counts again for each item of the list that follows it.
  */
 function chargeName(precedesList: boolean): OnLongString {
   return (from, length) => {

@@ -251,7 +251,7 @@ export function checkNumbers(bytes: Uint8Array, at: number): string | undefined 
   const delta = lastOffsetDelta(bytes, at)
   const count = recordCount(bytes, at)
   if (delta < 0) return `last offset delta ${delta} is negative`
-  // Compaction removes records and keeps their offsets, so there may be fewer records than offsets.
+  // Compaction removes records without renumbering the rest, so there may be fewer records than offsets.
   if (count < 0 || count > delta + 1) return `record count ${count} is not between 0 and ${delta + 1}`
   try {
     const first = baseOffset(bytes, at)

@@ -14,13 +14,14 @@ export interface CompressionCodec {
   readonly name: CodecName
   /** The codec id stored in the batch attributes. */
   readonly id: number
-  /** Compresses `bytes`. The caller owns the result, but `none` returns its input. Only gzip and zstd use `level`. */
+  /** Compresses `bytes` into a new buffer. The `none` codec returns `bytes` itself. Only gzip and zstd use `level`. */
   compress(bytes: Uint8Array, level?: number): Uint8Array
   /**
-   * Decompresses `bytes`. The caller owns the result, but `none` returns its input. Throws RangeError, without
-   * allocating the excess, if the result would exceed `maxBytes`. Throws Error if `bytes` is corrupt or, with
-   * `forJava`, if Kafka's Java clients could not read it. Existing logs may contain such data, so the Java check is
-   * optional.
+   * Decompresses `bytes` into a new buffer. The `none` codec returns `bytes` itself.
+   *
+   * Throws RangeError if the result would exceed `maxBytes`, before allocating more than that. Throws Error if `bytes`
+   * is corrupt. With `forJava`, also throws Error if Kafka's Java clients could not read the data. That check is
+   * optional because existing logs may contain such data.
    */
   decompress(bytes: Uint8Array, maxBytes: number, forJava?: boolean): Uint8Array
 }

@@ -21,9 +21,9 @@ const INPUT_AFTER_LITERALS = 8
 const MATCH_START_MARGIN = 12
 
 /**
- * Returns the exact decompressed size of the single frame in `bytes`, by walking the sequences of every block without
- * copying. Throws RangeError if the size exceeds `maxBytes`. Throws Error if the frame is malformed or followed by
- * other bytes or, with `forJava`, if Kafka's Java clients could not read it.
+ * Returns the exact decompressed size of the LZ4 frame in `bytes`, without decompressing it. Throws RangeError if the
+ * size exceeds `maxBytes`. Throws Error if the frame is malformed or is followed by other bytes. With `forJava`, also
+ * throws Error if Kafka's Java clients could not read the frame.
  */
 export function lz4ContentSize(bytes: Uint8Array, maxBytes: number, forJava = false): number {
   if (bytes.length < 11 || readInt32(bytes, 0) !== MAGIC) throw new Error('the data is not an LZ4 frame')
@@ -59,8 +59,8 @@ export function lz4ContentSize(bytes: Uint8Array, maxBytes: number, forJava = fa
 }
 
 /**
- * Returns the decompressed size of one block, whose last sequence has only literals. `javaMax` is the size of the Java
- * decoder's buffer, or Infinity to skip the Java compatibility checks.
+ * Returns the decompressed size of one LZ4 block. The last sequence of a block has literals but no match. `javaMax` is
+ * the size of the Java decoder's buffer, or Infinity to skip the Java compatibility checks.
  */
 function blockContentSize(bytes: Uint8Array, from: number, end: number, javaMax: number): number {
   let at = from

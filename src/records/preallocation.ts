@@ -12,11 +12,12 @@ export const PREALLOCATION_BYTES_MAX = AHEAD_MAX_BYTES + BLOCK_BYTES
 const zeros = new Uint8Array(PREALLOCATION_BYTES_MAX)
 
 /**
- * Returns the zeros to write after appending `length` bytes at position `end` of a file of `fileBytes` bytes. There are
- * as many zeros as data bytes in the file, but at most 64 KiB, plus padding to the next block boundary.
+ * Returns the zeros to write after appending `length` bytes at position `end` of a file of `fileBytes` bytes. The
+ * number of zeros equals the size of the file's data, up to 64 KiB, and is then rounded up to end at a block boundary.
+ * The returned buffer is shared and must not be modified.
  *
- * Returns undefined if the append fits in the file, or is so large that writing zeros would cost more than the journal
- * commit. The result is shared and must not be modified.
+ * Returns undefined if the append does not grow the file. Also returns undefined for a large append, where writing
+ * zeros would cost more than the file system journal commit that they avoid.
  */
 export function preallocation(end: number, length: number, fileBytes: number): Uint8Array | undefined {
   const newEnd = end + length

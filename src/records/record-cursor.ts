@@ -1,8 +1,8 @@
 // Decodes record fields (zig-zag varints and length-prefixed bytes) without allocating objects.
 //
-// As with ByteReader, every read returns 0 after the first error, and `fault` describes that error. This is a separate
-// class because the broker runs it over every produced record, and it is faster for single-byte varints, which are by
-// far the most common.
+// As with ByteReader, every read returns 0 after the first error, and `fault` describes that error. This class is
+// faster than ByteReader for single-byte varints, which are by far the most common. The speed matters because the
+// broker decodes every produced record.
 
 const TWO_28 = 2 ** 28
 
@@ -76,7 +76,8 @@ export class RecordCursor {
       if (index < 4) low |= (byte & 0x7f) << (7 * index)
       else high += (byte & 0x7f) * 2 ** (7 * (index - 4))
       if (byte < 0x80) {
-        // Zig-zag decode raw = high · 2^28 + low. An even value means raw / 2, and an odd value means -(raw + 1) / 2.
+        // The zig-zag encoded value is raw = high · 2^28 + low. It decodes to raw / 2 if even, and -(raw + 1) / 2 if
+        // odd.
         const half = high * (TWO_28 / 2) + (low >>> 1)
         const value = (low & 1) === 0 ? half : -half - 1
         return Number.isSafeInteger(value) ? value : this.fail('a varlong is outside the range ±(2^53−1)')

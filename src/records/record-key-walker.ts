@@ -10,7 +10,7 @@ export class RecordKeyWalker {
   readonly #baseOffset: number
   readonly #cursor: RecordCursor
   #index = 0
-  // The position of the current record in `bytes`, and its fields.
+  // The following properties describe the current record. `from`, `to` and `keyFrom` are positions in `bytes`.
   from = 0
   to = 0
   keyFrom = 0

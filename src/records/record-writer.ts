@@ -18,8 +18,8 @@ export interface NewRecord {
 }
 
 /**
- * The maximum overhead per record: length, attributes and both deltas (5 + 1 + 10 + 5 bytes), plus key length, value
- * length and header count (5 bytes each).
+ * The maximum overhead per record, in bytes: length (5), attributes (1), timestamp delta (10), offset delta (5), key
+ * length (5), value length (5) and header count (5).
  */
 const OVERHEAD_BYTES_MAX = 21 + 15
 /** Up to this length, copying in a loop is faster than `TypedArray.set`. */

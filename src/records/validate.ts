@@ -86,8 +86,8 @@ function checkEnvelope(bytes: Uint8Array, limits: BatchLimits): Fault | undefine
 }
 
 /**
- * Returns an error if `bytes`, which must hold a complete header, is not exactly one batch. An invalid magic byte or an
- * impossible length may indicate corruption, and is not reported here.
+ * Returns an error if `bytes` is not exactly one batch. `bytes` must hold a complete header. This function does not
+ * report an invalid magic byte or an impossible length, because those may be caused by corruption.
  */
 export function checkSingleBatch(bytes: Uint8Array): Fault | undefined {
   const size = batch.batchBytes(bytes)
@@ -149,7 +149,7 @@ function expand(codec: CompressionCodec, compressed: Uint8Array, budget: Expansi
     if (records.length > baseLimit) budget.spend(records.length)
     return records
   } catch (error) {
-    // Charge the full limit, because the codec may have decompressed that much before it failed.
+    // Deduct the full limit from the budget, because the codec may have decompressed that many bytes before it failed.
     budget.spend(limit)
     if (!(error instanceof RangeError)) {
       return invalid(`failed to decompress ${codec.name} data: ${(error as Error).message}`)
@@ -190,7 +190,7 @@ function walkRecords(header: Uint8Array, records: Uint8Array, from: number, limi
     const delta = walkRecord(cursor, index, recordBytesMax, limits.needsKeys ? withoutKey : undefined)
     if (cursor.fault !== undefined) return invalid(`record ${index} of ${count}: ${cursor.fault}`)
     const timestamp = base + delta
-    // As in Kafka, a record is reported for one reason only.
+    // As in Kafka, each record gets at most one error, so skip a record that was already reported for having no key.
     if ((timestamp < minMs || timestamp > maxMs) && timestamp !== NO_TIMESTAMP && withoutKey.at(-1) !== index) {
       badTimes.push(index)
     }

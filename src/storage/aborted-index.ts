@@ -1,4 +1,5 @@
-// Kafka's .txnindex file format, which lists the aborted transactions whose markers are in a segment, in marker order.
+// Kafka's .txnindex file format. The file has one entry for each transaction abort marker in a segment, in offset
+// order.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 

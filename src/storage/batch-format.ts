@@ -1,12 +1,12 @@
 // The validity rules for the batches of a .log file, other than checksums (see `checkBatch` in src/records/batch.ts).
 //
 // Compaction removes records, so a log can have offset gaps. These rules distinguish a gap from corruption:
-//   - Within a segment, offsets must increase but may have gaps. A disk cannot lose bytes in the middle of a file
-//     without corrupting a batch. A corrupt base offset, which the checksum does not cover, is detected by comparing it
-//     with the start of the next batch or segment.
-//   - Between two segments there must be no gap, because a file truncated at a batch boundary would look the same. The
-//     last batch of a sealed segment therefore ends where the next segment starts. If compaction removes all of its
-//     records, it is kept as an empty batch (see `SegmentList.replace` in broker/log).
+//   - Within a segment, offsets must increase but may have gaps. Such a gap cannot hide lost data, because losing bytes
+//     in the middle of a file would corrupt a batch. The checksum does not cover the base offset, so a corrupt base
+//     offset is detected by comparing it with the start of the next batch or segment.
+//   - Between two segments there must be no gap, because a gap there could also be a file that was truncated at a batch
+//     boundary. The last batch of a sealed segment therefore ends where the next segment starts. If compaction removes
+//     all records of that batch, an empty batch is kept (see `SegmentList.replace` in broker/log).
 
 import { STORED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import {
@@ -67,8 +67,8 @@ export function headerFault(bytes: Uint8Array, at: number, left: number): string
 }
 
 /**
- * Returns the first offset of a batch that belongs to its segment. The first batch of a segment may have a base offset
- * below the segment's base offset.
+ * Returns the offset at which a batch starts within its segment. This is normally the batch's base offset. If the
+ * segment's first batch starts below the segment's base offset, the result is the segment's base offset.
  */
 export function offsetInSegment(
   bytes: Uint8Array,
@@ -84,7 +84,10 @@ export function offsetInSegment(
   return nextOffset === segmentBase ? offsetWithin(bytes, at, segmentBase) : baseOffset(bytes, at)
 }
 
-/** Returns the reason if a batch's offsets cannot follow `nextOffset` in the segment that starts at `segmentBase`. */
+/**
+ * Checks that a batch's offsets are valid for a segment that starts at `segmentBase` and continues at `nextOffset`.
+ * Returns an error message if they are not.
+ */
 export function offsetFault(
   bytes: Uint8Array,
   at: number,
@@ -102,8 +105,9 @@ export function offsetFault(
 }
 
 /**
- * Returns the reason if `epoch` is lower than `before`, the largest epoch of the preceding batches. A torn write can
- * leave a stale epoch, because the checksum does not cover that field. An epoch of -1 (none) is always valid.
+ * Returns an error message if `epoch` is lower than `before`, the largest leader epoch of the preceding batches. The
+ * checksum does not cover the epoch, so it cannot detect a stale epoch left by a torn write. An epoch of -1 (none) is
+ * always valid.
  */
 export function epochFault(epoch: number, before: number): string | undefined {
   return epoch < 0 || epoch >= before

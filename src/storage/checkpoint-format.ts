@@ -102,7 +102,7 @@ export function decodeEpochs(text: string): Result<readonly EpochStart[]> {
       return invalidLine(
         index + 3,
         lines.value[index]!.join(' '),
-        '"epoch offset", both greater than on the previous line'
+        'an epoch and an offset that are both greater than those on the previous line'
       )
     entries.push({ epoch, startOffset })
   }

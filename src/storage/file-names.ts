@@ -63,7 +63,10 @@ export function parseOffsetFileName(name: string): OffsetFile | undefined {
 const REPLACEMENT_SUFFIX = '.swap'
 const REPLACEMENT_FILE = /^(\d{20})-(\d{20})\.swap$/
 
-/** Returns `FROM-TO.swap`, the name of a .log file that replaces all segments with a base offset in [from, to). */
+/**
+ * Returns the name `FROM-TO.swap`. A file with this name holds a new segment that replaces all segments whose base
+ * offset is in [from, to).
+ */
 export function replacementFileName(from: number, to: number): string {
   return `${offsetDigits(from)}-${offsetDigits(to)}${REPLACEMENT_SUFFIX}`
 }
@@ -101,7 +104,7 @@ export function unfinishedReplacements(names: readonly string[]): readonly Repla
   })
 }
 
-/** Returns true for a file left behind by a crash, either incomplete or waiting to be deleted. */
+/** Returns true if `name` is a temporary file or a file marked for deletion. A crash can leave such files behind. */
 export function isLeftover(name: string): boolean {
   return [DELETED_SUFFIX, CLEANED_SUFFIX, TEMPORARY_SUFFIX].some((suffix) => name.endsWith(suffix))
 }

@@ -23,7 +23,10 @@ export function readOffsetEntry(bytes: Uint8Array, entry: number): OffsetIndexEn
   return { relativeOffset: readUint32(bytes, at), position: readUint32(bytes, at + 4) }
 }
 
-/** An entry of the .timeindex file: the largest timestamp so far, and the last offset of the batch that contains it. */
+/**
+ * An entry of the .timeindex file. It holds the largest timestamp so far, and the last offset of the batch with that
+ * timestamp.
+ */
 export interface TimeIndexEntry {
   readonly timestamp: number
   readonly relativeOffset: number

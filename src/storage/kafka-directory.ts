@@ -15,8 +15,8 @@ const JAVA_DATE_COMMENT = /^#\w{3} \w{3} \d\d \d\d:\d\d:\d\d \S+ \d{4}\r?$/m
 const WEIR_ONLY_FILES: ReadonlySet<string> = new Set([RESERVE_FILE, LOG_SUMMARIES_FILE, PURGED_OFFSETS_FILE])
 
 /**
- * Rejects with WeirError KAFKA_STORAGE_ERROR if `dir` belongs to Kafka, and with DiskError on an I/O failure. It does
- * not modify the directory. Call it before locking the directory, because locking creates a file.
+ * Rejects with WeirError KAFKA_STORAGE_ERROR if `dir` belongs to Kafka, and with DiskError on an I/O failure. Does not
+ * modify the directory. Call this function before locking the directory, because locking creates a file.
  */
 export async function rejectKafkaDirectory(disk: Disk, dir: string): Promise<void> {
   const evidence = await findKafkaFile(disk, dir)

@@ -1,5 +1,5 @@
-// The header of a controller's snapshot file. It identifies the last log entry included in the metadata image that
-// follows, and holds checksums of the header and the image.
+// The header of a controller's snapshot file, which precedes the encoded cluster metadata (the image). The header
+// identifies the last log entry that the image includes. It also holds checksums of itself and of the image.
 
 import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from '../base/int64.ts'
 import { crc32c } from '../records/crc32c.ts'

@@ -144,7 +144,8 @@ class RunningCluster implements Cluster {
   }
 
   /**
-   * Reserves all ports up front. Controllers need each other's ports to start, and nodes keep theirs across restarts.
+   * Reserves all ports before any node starts, because each controller must know the ports of the other controllers. A
+   * node keeps its ports across restarts.
    */
   async reservePorts(): Promise<void> {
     const address = async () => `127.0.0.1:${await this.#ports.reserve()}`

@@ -12,11 +12,11 @@ interface FileUndoEntry {
 }
 
 export class MemoryFile {
-  /** Every chunk has CHUNK_BYTES, except that the first starts smaller and grows while it is the only one. */
+  /** The file's content, in chunks of CHUNK_BYTES. A small file has a single shorter chunk, which grows as needed. */
   readonly #chunks: Uint8Array[] = []
   #size = 0
   #undo: FileUndoEntry[] = []
-  /** The number of changes that have become durable since the file was created. Marks use the same numbering. */
+  /** The number of changes that have become durable since the file was created. `mark` counts changes the same way. */
   #durableChanges = 0
   #lastMark = 0
 
@@ -55,7 +55,10 @@ export class MemoryFile {
     this.#resize(size)
   }
 
-  /** Returns a mark for the current content. Passing the mark to `markDurable` makes that content durable. */
+  /**
+   * Returns a number that identifies the current content. Pass the number to `markDurable` to make that content
+   * durable.
+   */
   mark(): number {
     this.#lastMark = this.#durableChanges + this.#undo.length
     return this.#lastMark
@@ -85,8 +88,8 @@ export class MemoryFile {
   }
 
   /**
-   * Saves undo information before the range [from, to) is changed. An append is skipped if another change has been
-   * saved since the last mark, because undoing that change also restores the earlier file size.
+   * Saves undo information before the range [from, to) is changed. An append needs no undo entry if another change has
+   * been saved since the last call to `mark`, because undoing that change also restores the earlier file size.
    */
   #saveUndo(from: number, to: number): void {
     const kept = Math.max(0, Math.min(to, this.#size) - from)

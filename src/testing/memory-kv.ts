@@ -1,4 +1,5 @@
-// In-memory key-value stores. They keep their entries across close and reopen. A power loss discards lazy writes.
+// In-memory key-value stores. A store keeps its entries when it is closed and reopened. A simulated power loss discards
+// the writes that were not synced.
 
 import { assert } from '../base/assert.ts'
 import { DiskError, type KeyValueStore, type KvEntry, type KvOp, type OpenKeyValueStore } from '../ports.ts'
@@ -205,7 +206,10 @@ class MemoryStore implements KeyValueStore {
     })
   }
 
-  /** Always resolves with undefined. An in-memory store simulates lost files with `wipe`, which closes the handle. */
+  /**
+   * Always resolves with undefined, because an in-memory store has no files. Use `wipe` to simulate the loss of a
+   * store.
+   */
   lostFile(): Promise<undefined> {
     return Promise.resolve(undefined)
   }

@@ -338,7 +338,10 @@ function simulateNoResponse<T>(faults: FaultState, timeoutMs: number): Promise<T
   })
 }
 
-/** Matches inter-node calls and the metadata refreshes of idle clients, which do not count as use of the cluster. */
+/**
+ * Matches the calls that do not count as use of the cluster: calls between nodes, and metadata requests, which even
+ * idle clients send.
+ */
 const IN_BACKGROUND = /[.](Raft|BrokerLink|Replica)\/|\/GetMetadata$/
 
 function guardedHandler(handler: Handler, faults: FaultState): Handler {

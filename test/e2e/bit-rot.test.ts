@@ -93,7 +93,7 @@ describe('bit rot', () => {
     await diskOf(1).remove(`${cluster.broker(1).directory}/log-summaries`)
     for (let count = 0; count < 3; count++) diskOf(1).failNext('create', /slow-0.*cleaned$/, 'ENOSPC')
     await cluster.broker(1).restart()
-    await untilHealth(/offsets 4 to 4 of slow-0 on broker 1: they are being fetched/)
+    await untilHealth(/offsets 4 to 4 of slow-0 on broker 1: a good copy is being fetched/)
     await until(async () => {
       const [elected] = await weir.admin.electLeaders([{ topic: 'slow', partition: 0 }])
       return elected!.error?.message

@@ -85,7 +85,7 @@ describe('the command line during an outage', () => {
     injectBug(GroupShard.prototype, 'replay', { times: Infinity })
     try {
       await cluster.broker(1).start()
-      await untilProblem('coordinators-unavailable', 'broker 1 has 1 coordinator')
+      await untilProblem('coordinators-unavailable', '1 coordinator on broker 1')
     } finally {
       restoreMethods()
       process.env[FAIL_FAST_VARIABLE] = failFast

@@ -22,8 +22,8 @@ export interface Acl {
 export type NewAcl = Pick<Acl, 'resourceType' | 'resourceName' | 'principal' | 'operation'> & Partial<Acl>
 
 /**
- * Selects ACLs. An omitted field matches any value. The `patternType` `MATCH` selects every ACL that applies to
- * `resourceName`, including wildcard and prefixed ACLs.
+ * Selects ACLs. An omitted field matches any value. If `patternType` is `MATCH`, the filter selects every ACL that
+ * applies to `resourceName`, including wildcard and prefixed ACLs.
  */
 export type AclFilter = Partial<Acl>
 
@@ -48,7 +48,7 @@ export interface AccessAnswer {
 
 /**
  * The clients to which a quota applies. A client must match every field that is set. A null field selects the default
- * quota, which applies to each name that has no quota of its own.
+ * quota. For example, `user: null` applies to each user that has no quota of its own.
  */
 export interface QuotaEntity {
   readonly user?: string | null

@@ -33,13 +33,13 @@ const NAME = required(STRING)
 const ID = required(INTEGER)
 const SETTINGS = dictionaryOf(required(STRING))
 
-/** Rejects dry-run options on methods that do not support them and would otherwise apply the change. */
+/** Rejects dry-run options for methods that have no dry run. Ignoring such an option would apply the change. */
 const NO_DRY_RUN = { validateOnly: { harmless: [false] }, dryRun: { harmless: [false] } } as const
 const DRY_RUN = { dryRun: { key: 'validateOnly', harmless: [false] } } as const
 
 /**
- * Accepts an integer or NaN. NaN results from converting an unset environment variable to a number. It is encoded as 0,
- * which selects the default.
+ * Accepts an integer or NaN. Callers get NaN when they convert an unset environment variable to a number. NaN is sent
+ * as 0, which selects the default.
  */
 const COUNT: ArgumentRule = {
   check: (value, call, path) => {
@@ -55,7 +55,7 @@ const TOPIC_FIELDS: FieldRules<NewTopic> = {
   assignment: listOf(listOf(INTEGER))
 }
 const TOPIC_OPTIONS = {
-  // Ignore the extra keys in the results of `listTopics` and `createTopics`, so that a result is a valid argument.
+  // Ignore the extra keys that `listTopics` and `createTopics` return, so that callers can pass those results back in.
   ignored: ['topicId', 'internal', 'error'],
   aliases: {
     topic: 'name',
@@ -177,7 +177,7 @@ const RESET_OPTIONS = shape<GroupResetOptions>(
   { aliases: { topic: 'partitions', topics: 'partitions', dryRun: { key: 'execute', harmless: [true] } } }
 )
 
-/** The rule for an unexpected options object after the last parameter. */
+/** Validates an extra options object that the caller passes after a method's last parameter. */
 const EXTRA_ARGUMENT = shape<object>({}, { aliases: NO_DRY_RUN })
 
 type ParameterRule = readonly [name: string, rule: ArgumentRule]

@@ -15,7 +15,7 @@ export interface BrokerDescription {
   readonly httpAddress: string
   /** The `host:port` address of the Kafka listener, or an empty string if the broker has none. */
   readonly kafkaAddress: string
-  /** True if the broker's volume has less than `log.min.free.bytes` free, so the broker rejects produce requests. */
+  /** True if the broker rejects produce requests because the free space on its volume is below `log.min.free.bytes`. */
   readonly full: boolean
   /** The number of replicas whose log has failed. Each recovers automatically once its files are usable again. */
   readonly failedReplicas: number
@@ -42,7 +42,7 @@ export interface ControllerDescription {
 }
 
 export interface ClusterHealth {
-  /** True if nodes listen on non-loopback addresses and any client that can connect has full access. */
+  /** True if the cluster is unprotected: nodes listen on non-loopback addresses, and every client has full access. */
   readonly open?: boolean
   readonly topics: number
   readonly partitions: number

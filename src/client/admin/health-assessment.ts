@@ -1,5 +1,4 @@
-// Derives a health report from an observation of the cluster. It performs no I/O; `health-observer.ts` collects the
-// data.
+// Derives a health report from the cluster state that `health-observer.ts` collects. This module performs no I/O.
 
 import { OFFSETS_TOPIC } from '../../metadata/topic-name.ts'
 import type {
@@ -107,7 +106,7 @@ function brokerProblems(broker: BrokerDescription, probes: readonly NodeProbe[])
       code: 'records-corrupt',
       message:
         `corrupt records at offsets ${firstOffset} to ${lastOffset} of ${topic}-${partition} on broker ${id}: ` +
-        (noGoodCopy ? 'no replica has a good copy' : 'they are being fetched from another replica')
+        (noGoodCopy ? 'no replica has a good copy' : 'a good copy is being fetched from another replica')
     })
   }
   return problems
@@ -134,14 +133,14 @@ function stallProblems({ id, node }: NodeProbe): HealthProblem[] {
     problems.push({
       code: 'coordinators-unavailable',
       message:
-        `broker ${id} has ${pluralize(node.unavailableCoordinators, 'coordinator', 'coordinators')} that failed or ` +
-        'did not finish loading, which affects groups or transactions: see the broker log'
+        `${pluralize(node.unavailableCoordinators, 'coordinator', 'coordinators')} on broker ${id} failed or ` +
+        'did not finish loading, so some consumer groups or transactions are unavailable: see the broker log'
     })
   }
   if (node?.metadataStalled === true) {
     problems.push({
       code: 'metadata-stalled',
-      message: `broker ${id} is stalled applying a metadata change: check its disk`
+      message: `broker ${id} is taking too long to apply a metadata change: check its disk`
     })
   }
   return problems

@@ -15,13 +15,13 @@ import type { ClusterDescription, ClusterObservation, NodeProbe } from '../types
 
 /** The maximum time to wait for one node or for an active controller. */
 const STEP_TIMEOUT_MS_MAX = 3_000
-/** The time to wait for one node to reach the active controller before also querying the next node. */
+/** How long to wait for the cluster state from one node before sending the same request to the next node. */
 const HEDGE_MS = 200
 /** How long to wait for all controllers to be in sync. A healthy follower may briefly lag or miss a heartbeat. */
 const QUORUM_SETTLE_MS = 500
 const QUORUM_POLL_MS = 50
 const BROKER_SCOPE = 1
-/** The errors that do not indicate an unhealthy node. The node runs an earlier release or has rejected the caller. */
+/** These errors do not mean that a node is unhealthy, only that it runs an earlier release or rejects the caller. */
 const NEUTRAL_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNSUPPORTED_VERSION,
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
@@ -95,7 +95,10 @@ export class HealthObserver {
     }
   }
 
-  /** Returns the known nodes. Falls back to other responses if the first node is still starting and has no metadata. */
+  /**
+   * Returns the controllers and brokers listed in `first`. If `first` lists no brokers because it came from a node that
+   * is still starting, uses the response of another node.
+   */
   async #knownNodes(first: Record<'controllers' | 'brokers', readonly NodeEndpoint[]>): Promise<typeof first> {
     if (first.brokers.length > 0) return first
     const nodes = (await Promise.all(this.#replies.values())).flatMap(({ node }) => node ?? [])

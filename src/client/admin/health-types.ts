@@ -27,7 +27,10 @@ export interface NodeStatus {
   readonly ready: boolean
   /** The ids of the brokers that this broker cannot exchange pings with. */
   readonly disconnectedBrokers: readonly number[]
-  /** The number of partitions led by this broker whose high watermark has not advanced for 3 s despite new records. */
+  /**
+   * The number of stalled partitions that this broker leads. A partition is stalled if it has new records but its high
+   * watermark has not advanced for 3 s.
+   */
   readonly stalledPartitions: number
   /** True if the broker has been applying a single metadata change for at least 3 s. */
   readonly metadataStalled: boolean
@@ -45,7 +48,7 @@ export interface ClusterObservation {
     /** Present while `__consumer_offsets` has fewer replicas than `offsets.topic.replication.factor`. */
     readonly offsetsReplicas?: { readonly now: number; readonly wanted: number }
   }
-  /** One probe for each known broker. If `metadata` is absent, also one for each controller. */
+  /** The results of querying each known broker. If `metadata` is absent, the controllers are included as well. */
   readonly probes: readonly NodeProbe[]
 }
 

@@ -71,7 +71,7 @@ export function listOf(item: ArgumentRule): ArgumentRule {
               : undefined
         throw invalidArgumentError(call, path, 'an array', value, suggestion && JSON.stringify(suggestion))
       }
-      // Do not check the items of other iterables, which may be consumable only once.
+      // Check the items of arrays only. Iterating over another iterable, such as a generator, could exhaust it.
       if (!Array.isArray(value)) return
       for (const [index, element] of value.entries()) applyRule(itemRule, element, call, `${path}[${index}]`)
     }

@@ -1,13 +1,18 @@
-// The validation rule for object arguments. An unknown key is rejected if it appears to stand for an unset option that
-// affects the result of the call. Such a key is either a misspelling or the option's name in another client library.
-// Any other unknown key is ignored, with one warning per process.
+// The validation rule for object arguments.
+//
+// An unknown key may be a misspelled option, or the name that another client library uses for an option. Such a key is
+// rejected if the intended option is not set and would affect the result of the call. Any other unknown key is ignored,
+// with one warning per process.
 
 import { weirError } from '../../base/error-code.ts'
 import { nearest } from '../../base/spelling.ts'
 import { emitWarning } from '../../os/warning.ts'
 import { applyRule, checkObject, type ArgumentCheck, type ArgumentRule } from './argument-rules.ts'
 
-/** The maximum number of unknown keys that a shape remembers and warns about, in case the keys are data such as ids. */
+/**
+ * The maximum number of unknown keys that one rule remembers and warns about. Without a limit, an object whose keys are
+ * data, such as ids, would cause unbounded warnings and memory use.
+ */
 const UNKNOWN_KEYS_MAX = 100
 
 /** One rule for each key of `T`, so that the compiler reports any mismatch between the rules and the type. */
@@ -18,7 +23,7 @@ interface KeyAlias<Key> {
   readonly key?: Key
   /** The values for which the alias can safely be ignored, because they match the default behavior. */
   readonly harmless?: readonly unknown[]
-  /** Returns true if the other keys of `object` already have the effect that the alias requests. */
+  /** Returns true if the alias can be ignored because the other keys of `object` already have the same effect. */
   readonly isRedundant?: (object: Readonly<Record<string, unknown>>) => boolean
 }
 
@@ -28,8 +33,9 @@ export interface ShapeOptions<T> {
   /** Keys that are ignored without a warning, because they appear in results that callers pass back in. */
   readonly ignored?: readonly string[]
   /**
-   * The policy for unknown keys that resemble no known key. Use 'reject' for objects such as filters, where ignoring a
-   * key would make the call affect more resources. If every known key is set, 'reject' only warns. Default: 'warn'.
+   * How to handle an unknown key that resembles no known key. Use 'reject' for objects such as filters, where ignoring
+   * a key would make the call affect more resources. If the object already sets every known key, 'reject' behaves like
+   * 'warn'. Default: 'warn'.
    */
   readonly unknownKeys?: 'ignore' | 'warn' | 'reject'
   /**

@@ -156,7 +156,7 @@ const RECORD_OPTIONS = {
     val: 'value',
     msg: 'value',
     topicName: 'topic',
-    // A record may be built from a topic definition, which has a `partitions` key. Warn instead of rejecting it.
+    // A record copied from a topic definition has a `partitions` key. Warn about the key, but accept the record.
     partitions: { key: 'partition', isRedundant: () => true }
   }
 } as const satisfies ShapeOptions<OutgoingRecord>

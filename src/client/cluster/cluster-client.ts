@@ -1,7 +1,7 @@
 // The client for one cluster. It refreshes metadata, finds leaders, and holds the connections for unary calls.
 //
 // - Any broker or controller can be a bootstrap node. A controller returns the list of brokers.
-// - Only one refresh runs at a time. It queries a second node after 50 ms, but still accepts the first one's response.
+// - Only one refresh runs at a time. If a node has not responded after 50 ms, the refresh also queries a second node.
 // - A new topic is looked up separately from the known topics, which may have thousands of partitions.
 // - A leader hint in an error response is applied immediately.
 
@@ -182,8 +182,9 @@ export class ClusterClient {
   }
 
   /**
-   * Like `trackTopic`, but first refreshes a cached topic, because partitions may have been added. If the active
-   * controller knows `partition`, also waits until the brokers know it.
+   * Like `trackTopic`, but refreshes the topic's metadata first if it is cached, because partitions may have been
+   * added. If `partition` exists according to the active controller, also waits until it appears in the brokers'
+   * metadata.
    */
   async refreshTopic(name: string, deadlineMs: number, partition = -1): Promise<TopicView> {
     if (this.#view.topic(name) !== undefined) await this.#refreshBriefly(deadlineMs)
@@ -352,7 +353,10 @@ export class ClusterClient {
     return this.#sortByHealth(this.#view.brokerAddresses())
   }
 
-  /** Requests metadata from one node. Returns undefined if the node rejects the call and may be a controller. */
+  /**
+   * Requests metadata from one node. Returns undefined after a non-retriable error from a node that is not a known
+   * broker, because that node may be a controller.
+   */
   async #fetchMetadata(address: string, requested: readonly string[]): Promise<GetMetadataResponse | undefined> {
     const topics = requested.length === 0 ? [NO_TOPIC] : requested
     try {

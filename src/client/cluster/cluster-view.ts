@@ -60,7 +60,8 @@ export class ClusterView {
   }
 
   /**
-   * Applies a metadata response. Returns the names of the changed topics, or undefined if it is from another cluster.
+   * Applies a metadata response and returns the names of the changed topics. Returns undefined if the response is from
+   * another cluster.
    */
   update(response: GetMetadataResponse): readonly string[] | undefined {
     if (!this.matchesCluster(response.clusterId)) return undefined

@@ -68,7 +68,7 @@ export class ChunkQueue {
     return undefined
   }
 
-  /** Discards the chunks that were fetched in an earlier generation of their partition. */
+  /** Discards the chunks that have been invalidated since they were fetched, for example by a seek or a pause. */
   purge(): void {
     const kept: FetchedChunk[] = []
     const head = this.#chunks[this.#head]

@@ -14,7 +14,7 @@ import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { ConsumerSettings } from './consumer-settings.ts'
 
 const TICK_MS = 250
-/** A stream that receives nothing for this long may be dead, so the metadata is then refreshed more often. */
+/** If a stream receives nothing for this long, its broker may be down, so the metadata is refreshed more often. */
 const SILENT_MS = 500
 const SILENT_REFRESH_MS = 1_000
 /** The normal metadata refresh interval, which bounds the time to discover added partitions. */
@@ -33,7 +33,7 @@ export interface ConsumerFetcherEvents {
   topicChanged(topic: string): void
 }
 
-/** The stream and the credit grant to which fetched bytes are charged. */
+/** Identifies the stream that delivered some fetched bytes, and the flow-control credit that those bytes used. */
 export interface FetchSource {
   readonly stream: FetchStream
   readonly grant: CreditGrant
@@ -94,8 +94,8 @@ export class ConsumerFetcher {
   update(partition: FetchedPartition): void {
     // A retry timer may fire after the partition has been reassigned to another member.
     if (this.#lifetime.endError !== undefined || !this.#partitions.has(partition)) return
-    // The metadata may describe a different topic with the same name. If that topic is newer, the consumer replaces
-    // this partition.
+    // If the topic was re-created, the metadata may have a different topic id than this partition. Ignore such
+    // metadata. If it is newer, the consumer will replace this partition.
     const topic = this.#cluster.topic(partition.topic)
     const view = topic?.topicId === partition.topicId ? topic.partitions[partition.partition] : undefined
     const { subscription } = partition
@@ -175,7 +175,7 @@ export class ConsumerFetcher {
     partition.failures = 0
     partition.unknownSinceMs = undefined
     if (result.highWatermark >= 0) partition.highWatermark = result.highWatermark
-    // An empty result can still advance the offset, if all its records belonged to aborted transactions.
+    // A result without batches can still advance the offset, if the broker skipped records of aborted transactions.
     if (result.batches.length === 0 && result.nextOffset <= partition.fetchOffset) return
     partition.fetchOffset = result.nextOffset
     this.#events.fetched(partition, result.batches, result.nextOffset, source)

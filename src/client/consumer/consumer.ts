@@ -65,8 +65,9 @@ export class WeirConsumer implements Consumer {
   }
 
   /**
-   * Like `poll`, but calls `visit` for each record without allocating a record object, for use by the CLI. A record is
-   * valid only during its call. Stops early if `visit` returns false. Resolves with the number of calls.
+   * Like `poll`, but calls `visit` for each record without allocating a record object. The CLI uses this method. A
+   * record is valid only until `visit` returns. Stops early if `visit` returns false. Resolves with the number of
+   * records visited.
    */
   pollEach(maxWaitMs: number, visit: (record: ConsumedRecord) => boolean): Promise<number> {
     let shouldContinue = true
@@ -272,7 +273,8 @@ export class WeirConsumer implements Consumer {
     if (missing !== undefined) return explicit === undefined ? undefined : this.#reader.fail(missing)
     const replacement = new FetchedPartition({ topic, topicId: view.topicId, partition }, 0, Infinity, 'start')
     replacement.paused = deleted.paused
-    // An application that starts at a fixed offset stores its own offsets, so report that those offsets are invalid.
+    // An application that starts at a numeric offset probably stores offsets itself. Fail the partition, so that the
+    // application learns that its stored offsets are no longer valid.
     if (typeof (explicit?.from ?? from) === 'number') {
       replacement.error = weirError(
         'OFFSET_OUT_OF_RANGE',

@@ -42,7 +42,7 @@ export class CreditPool {
     return bytes
   }
 
-  /** Takes up to `bytes` for a stream that is already open. Returns the number taken. */
+  /** Reserves up to `bytes` of additional credit for an open stream. Returns the number of bytes reserved. */
   takeMore(bytes: number): number {
     const taken = Math.max(Math.min(bytes, this.#freeBytes), 0)
     this.#freeBytes -= taken

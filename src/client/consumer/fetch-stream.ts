@@ -105,8 +105,8 @@ export class FetchStream {
   }
 
   /**
-   * Adjusts the credit to the stream's share, which changes with the number of brokers. A broker cannot return credit,
-   * so a stream that has too much is reopened.
+   * Adjusts the stream's credit to its share of `maxBufferedBytes`. The share changes with the number of brokers.
+   * Credit cannot be taken back from a broker, so a stream with too much credit is closed and reopened.
    */
   adjustCredit(): void {
     const grant = this.#grant

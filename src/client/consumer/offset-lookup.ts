@@ -43,9 +43,9 @@ export async function resolvePositions(
     requests.map((request) => ({ ...request, timestamp: firstTimestampOf(request.position) })),
     deadlineMs
   )
-  // A timestamp later than every record resolves to the end. The end is requested first, so that a matching record
-  // written between the two requests is not skipped. For `fromEnd`, the second request returns the log start offset as
-  // a lower bound.
+  // A timestamp that is later than every record resolves to the end offset. The end offset was requested first, so that
+  // a matching record is not skipped if it is written between the two requests. For `fromEnd`, this second request
+  // returns the log start offset, which is the lower bound of the result.
   const second = await listOffsets(
     cluster,
     requests.map((request) => ({ ...request, timestamp: secondTimestampOf(request.position) })),

@@ -54,7 +54,7 @@ export class RecordReader {
   readonly #current = new CurrentRecord()
   readonly #partitions = new Map<string, Map<number, FetchedPartition>>()
   readonly #stopWatching: () => void
-  /** Resolved and replaced whenever records may be available or reading has stopped. */
+  /** Wakes up waiting reads when records may be available or reading has stopped. It is replaced after each use. */
   #wakeUp = deferred<void>()
   /** The fatal error that stopped the consumer, if any. */
   #failure: WeirError | undefined
@@ -207,8 +207,8 @@ export class RecordReader {
   }
 
   /**
-   * Returns a predicate that is true until another `maxBufferedBytes` of decompressed records have been taken. Callers
-   * that collect records need this limit, because fetch credit counts only compressed bytes.
+   * Returns a predicate that becomes false once the caller has taken `maxBufferedBytes` of decompressed records.
+   * Callers that collect records need this limit, because flow control counts only compressed bytes.
    */
   limitDecodedBytes(): () => boolean {
     const endBytes = this.#takenBytes + this.#maxBufferedBytes

@@ -97,7 +97,10 @@ export class StartLookup<R extends StartRequest> {
     }
   }
 
-  /** Queries all leaders in parallel. Resolves with the requests to retry and one of their errors. */
+  /**
+   * Queries all leaders in parallel. Resolves with the requests that must be retried, and with the error of one failed
+   * lookup.
+   */
   async #attempt(
     requests: readonly R[],
     deadlineMs: number
@@ -166,7 +169,7 @@ export class StartLookup<R extends StartRequest> {
         })),
         attemptDeadlineMs()
       )
-    // A numeric offset needs no lookup, but the leader must still confirm a topic id taken from cached metadata.
+    // Query the leader even for a numeric offset if the topic id came from cached metadata, which may be outdated.
     await resolve(({ from, topicId }) => (topicId === undefined && typeof from === 'number' ? 'start' : 0))
     // Resolve the end offsets first, so that records written during the lookup can affect only the start offsets.
     const ends = until === undefined ? undefined : await resolve(() => until)

@@ -1,4 +1,4 @@
-// The group consumer, which divides the partitions of its topics with the other members of a consumer group.
+// The group consumer, which shares the partitions of its topics with the other members of a consumer group.
 //
 // A record counts as processed when the next one is requested, and only processed records are committed. Partitions are
 // revoked only while no record is being processed and no transaction includes the offsets of this member.
@@ -39,15 +39,15 @@ export class WeirGroupConsumer implements GroupConsumer {
   /** Records committed ahead of delivery. Used only for at-most-once delivery. */
   readonly #precommitted: PrecommittedRecords
   /**
-   * A revocation that is waiting for the application to become idle. It also waits for an open transaction to complete,
-   * unless `isOverdue` is set.
+   * A pending revocation of partitions. It starts once the application is not processing a record. Unless `isOverdue`
+   * is set, it also waits for any open transaction to complete.
    */
   #revocation: { isOverdue: boolean; start(): void } | undefined
   /** Pending while partitions are being revoked or assigned, including the callbacks. Polls wait for this promise. */
   #handover: Promise<void> | undefined
   /** True while the member renews its session after the event loop was blocked. */
   #isCatchingUp = false
-  /** The last error that `commit` rejected with because of lost partitions. */
+  /** The error from the last `commit` that failed because this member had lost partitions. */
   #staleCommit: WeirError | undefined
   /** Settles when the member has left the group. Set by `close` or after a fatal error. */
   #leaving: Promise<void> | undefined
@@ -117,7 +117,8 @@ export class WeirGroupConsumer implements GroupConsumer {
     if (!this.#isCatchingUp && this.#membership.heartbeats.hasStalled) void this.#catchUp()
     for (;;) {
       while (this.#handover !== undefined) await this.#handover
-      // The final commit is in progress, so any record delivered now would be redelivered to the next owner.
+      // Deliver nothing after `close`. The final commit would not cover these records, so they would be delivered
+      // twice.
       if (this.#isClosed) return []
       if (!this.#isCatchingUp) {
         const commit = this.#settings.atMostOnce ? this.#precommitted.prepare() : undefined
@@ -234,7 +235,8 @@ export class WeirGroupConsumer implements GroupConsumer {
     try {
       await this.#settings.onRevoked?.(partitions.map(toTopicPartition))
     } catch (error) {
-      // The callback cannot know that the partitions are already lost, so a stale `commit` inside it is not fatal.
+      // Ignore the error if `commit` failed inside the callback because the partitions were already lost. The callback
+      // had no way to know that.
       if (!isStale(error) || error !== this.#staleCommit) throw error
     }
     await this.#autoCommit.commit(partitions)

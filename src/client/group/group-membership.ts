@@ -24,7 +24,10 @@ import type { Lifetime } from '../lifetime.ts'
 const RETRY_FIRST_MS = 10
 /** The maximum backoff is short, because a coordinator failover takes only a fraction of a second. */
 const RETRY_MAX_MS = 100
-/** The timeout after which another broker is tried. A broker that is starting may not know the coordinator yet. */
+/**
+ * How long to wait for a response to a join request before trying another broker. A broker that is starting may not
+ * know the coordinator yet.
+ */
 const JOIN_TIMEOUT_MS = 5_000
 /** The maximum time to wait for the coordinator to confirm that this member has left. */
 const LEAVE_TIMEOUT_MS = 1_000
@@ -68,8 +71,8 @@ export class GroupMembership {
   readonly #events: GroupMembershipEvents
   readonly #steps = new SerialQueue()
   /**
-   * Serializes commit requests. A timed-out request may still arrive late, which the coordinator detects by its
-   * sequence number.
+   * Runs commit requests one at a time. A request that timed out may still reach the coordinator later. The coordinator
+   * recognizes such a request by its sequence number.
    */
   readonly #commits = new SerialQueue()
   readonly #left = deferred<void>()
@@ -246,8 +249,8 @@ export class GroupMembership {
   // ---- offsets ----------------------------------------------------------------------------------------------
 
   /**
-   * Commits the pending offsets of `source`, reading them again for each attempt. If a partition fails, rejects with
-   * its error after the other partitions are committed.
+   * Commits the pending offsets of `source`. The offsets are read again for each attempt. If the commit fails for one
+   * partition, the other partitions are still committed, and the promise then rejects with that partition's error.
    */
   commit(source: OffsetSource, deadlineMs: number): Promise<void> {
     return this.#commit(source, deadlineMs, {})

@@ -37,7 +37,7 @@ export class GroupOffsets {
     this.#membership = membership
   }
 
-  /** Starts tracking a partition at its position. `committed` is -1 when the group has no offset for it. */
+  /** Starts tracking a partition from its current position. `committed` is the group's committed offset, or -1. */
   track(partition: FetchedPartition, memberId: string, committed: number): void {
     this.#progress.set(partition, {
       memberId,

@@ -3,11 +3,12 @@
 //
 // - The in-flight batches are always at the head of the queue. After a failure, nothing is sent until each of them has
 //   a response or is abandoned. They are then resent in order.
-// - With idempotence, only one batch is in flight until the leader has acknowledged a batch with this producer id in
-//   the current leader epoch. A leader without state for a producer accepts any sequence number, so it would not detect
-//   a gap. A later leader may lack that state too, after an unclean election or if the topic was re-created.
-// - A new producer id starts at sequence 0. The queue switches to a new id only if its first batch is known not to be
-//   in the log. In that case no later batch is in the log either, because the leader rejects sequence gaps. A batch
+// - With idempotence, the queue sends one batch at a time until the leader has acknowledged a batch with this producer
+//   id in the current leader epoch. The reason is that a leader without state for a producer accepts any sequence
+//   number and would not detect a gap. The rule applies again in each leader epoch, because an unclean election or a
+//   re-created topic can lose the producer state.
+// - A new producer id starts at sequence 0. The queue switches to a new id only if the batch at its head is certainly
+//   not in the log. In that case no later batch is in the log either, because the leader rejects sequence gaps. A batch
 //   that may be in the log keeps its sequence number until the leader has responded.
 
 import { assert } from '../../base/assert.ts'
@@ -84,7 +85,10 @@ export class PartitionQueue {
   /** The address of the broker used for the latest attempt, or of the new leader after a leader change. */
   #address = ''
   #leaderEpoch = -1
-  /** The leader epoch of the latest attempt. It is lower than `#leaderEpoch` if the topic was re-created. */
+  /**
+   * The leader epoch of the latest attempt. It can be lower than `#leaderEpoch`, the highest epoch seen so far, because
+   * a re-created topic restarts its epochs.
+   */
   #sentEpoch = -1
 
   constructor(topic: string, partition: number, options: PartitionQueueOptions) {

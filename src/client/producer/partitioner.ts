@@ -36,11 +36,11 @@ export function partitionForKey(bytes: Uint8Array, partitionCount: number, start
 /** The current partitions of one topic, as a producer sees them. */
 export interface PartitionChooser {
   count(): number
-  /** Returns the partition for records without a key. It changes whenever that partition's batch is closed. */
+  /** Returns the partition for records without a key. A new partition is chosen after each batch. */
   withoutKey(): number
 }
 
-/** Chooses the partition for records without a key. It keeps one partition until its batch is full or sent. */
+/** Chooses the partition for records without a key. It uses the same partition until a batch is full or is sent. */
 export class StickyPartition {
   readonly #random: Random
   #current = -1

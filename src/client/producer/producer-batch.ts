@@ -130,7 +130,10 @@ export class ProducerBatch {
     this.#waiters.push(waiter)
   }
 
-  /** Returns the encoded batch. The first call closes the batch. `producerState` is ignored if one is already set. */
+  /**
+   * Returns the encoded batch. The first call closes the batch. The `producerState` argument is ignored if the batch
+   * already has a producer state.
+   */
   encode(
     codec: CompressionCodec,
     producerState: BatchProducerState = NO_PRODUCER_STATE,
@@ -146,7 +149,7 @@ export class ProducerBatch {
     return this.#encoded
   }
 
-  /** Allows the batch to be assigned a new producer id. Call it only if no earlier attempt can have been written. */
+  /** Allows the batch to get a new producer id. Call this method only if the batch is certainly not in the log. */
   clearProducerState(): void {
     this.#producerState = undefined
     this.maybeWritten = false

@@ -125,7 +125,7 @@ export class WeirProducer implements Producer {
     })
   }
 
-  /** Makes all further records part of the transaction of `ids`. The producer must have been flushed. */
+  /** Sends all further records in the transaction that `ids` belongs to. Flush the producer before calling this. */
   beginTransaction(ids: ProducerIdSource): void {
     for (const { queues } of this.#topics.values()) for (const queue of queues) queue.clearProducerId()
     this.#sender.setProducerIdSource(ids)
@@ -183,7 +183,8 @@ export class WeirProducer implements Producer {
     if (this.#lifetime.endError !== undefined) return
     this.#stopWatching()
     this.#lifetime.end('producer')
-    // Reject the blocked records first, or they would be admitted when the code below frees buffer space.
+    // Reject the records that are waiting for buffer space first. Otherwise they would be accepted when the code below
+    // frees that space.
     for (let entry = this.#blocked.shift(); entry !== undefined; entry = this.#blocked.shift()) {
       this.#reject(entry, error)
     }
@@ -339,7 +340,8 @@ export class WeirProducer implements Producer {
         const failure = error instanceof WeirError ? error : weirError('UNKNOWN_SERVER_ERROR', String(error))
         this.#rejectUnroutable(topic, failure, Math.max(deadlineMs, this.#cluster.nowMs))
       }
-      // Check the list before `#unblock`, which starts another run of this method if it adds a record to an empty list.
+      // Check for an empty list before calling `#unblock`. If `#unblock` adds a record to an empty list, it calls this
+      // method again, and the current call must not continue as well.
       const isDone = waiting.length === 0
       this.#unblock()
       if (isDone) return
@@ -347,9 +349,9 @@ export class WeirProducer implements Producer {
   }
 
   /**
-   * Handles a failed wait for metadata. If the topic is unknown, all waiting records fail. Otherwise the records are
-   * processed in order: those for known partitions are routed, and those for unknown partitions fail. Processing stops
-   * at the first record for an unknown partition whose deadline is after `dueMs`.
+   * Handles a failed wait for metadata. If the topic is unknown, all waiting records fail. Otherwise, in send order,
+   * each record is added to a batch if its partition is known, and fails if not. A record for an unknown partition
+   * keeps waiting if its deadline is after `dueMs`, and so do all later records.
    */
   #rejectUnroutable(topic: ProducerTopicState, error: WeirError, dueMs: number): void {
     const count = this.#cluster.topic(topic.name)?.partitions.length ?? 0

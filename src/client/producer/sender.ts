@@ -305,8 +305,8 @@ export class Sender {
     for (const { queue, batch, attempt } of sentBatches) {
       if (batch.settled || batch.attempt !== attempt || batch.state !== 'sent') continue
       queues.add(queue)
-      // Attribute a MESSAGE_TOO_LARGE error only to the largest batch, and only if it exceeds REQUEST_BYTES and was
-      // therefore sent alone. The other batches may have been written.
+      // A MESSAGE_TOO_LARGE error applies only to the largest batch, and only if that batch exceeds REQUEST_BYTES,
+      // which means that it was sent in a request of its own. The other batches may have been written.
       const isLargest = batch.sizeBytes === largestBytes && largestBytes > REQUEST_BYTES
       if (reason.code === ErrorCode.MESSAGE_TOO_LARGE && isLargest) {
         if (!queue.split(batch)) this.#fail(queue, batch, new WeirError(reason))

@@ -34,7 +34,9 @@ export class MemberTransactions {
   #hasExitedLoop = false
   #hasWarned = false
   #isLeaving = false
-  /** A partition that was revoked while it had uncommitted records, if any. It is cleared when a transaction aborts. */
+  /**
+   * A partition that was revoked while it had uncommitted records, if any. Aborting a transaction clears this field.
+   */
   #revoked: FetchedPartition | undefined
 
   constructor(offsets: GroupOffsets, events: MemberTransactionsEvents) {
@@ -74,15 +76,18 @@ export class MemberTransactions {
     for (const partition of this.#offsets.processing) this.noteRevoked(partition)
   }
 
-  /** Captures the current positions for a transaction. The result replaces `earlier` from the same transaction. */
+  /**
+   * Captures the consumer's current positions for a transaction to commit. If the same transaction has already captured
+   * positions, pass them as `earlier`. The result replaces them.
+   */
   take(earlier: TransactionOffsets | undefined): TransactionOffsets {
     if (this.#hasExitedLoop && !this.#hasWarned) {
       this.#hasWarned = true
       emitWarning(
         'WEIR_UNCOMMITTED_RECORD',
-        'commitOffsets: the record at which a `for await` loop exited will be ' +
-          'redelivered, which duplicates its results if it was already processed. Call `commitOffsets` inside the ' +
-          'loop, after processing the record and before `break`, or use `poll`'
+        'commitOffsets: a `for await` loop exited early, so its last record will be redelivered. If that record was ' +
+          'already processed, its results will be duplicated. To avoid this, call `commitOffsets` inside the loop, ' +
+          'between processing the record and `break`. Alternatively, use `poll`'
       )
     }
     const { positions } = this.#offsets

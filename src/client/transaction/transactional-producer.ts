@@ -1,5 +1,5 @@
-// The transactional producer. Each transaction sends its records through a `WeirProducer` with its own producer epoch,
-// so that a delayed request cannot become part of the next transaction.
+// The transactional producer. Each transaction uses a new producer epoch, so that a delayed request cannot become part
+// of the next transaction. The records are sent through a `WeirProducer`.
 //
 // The coordinator determines the outcome. After any failure, the producer requests a new epoch. That request aborts the
 // transaction if it is still open, or waits for its commit or abort to complete. The response also shows whether the
@@ -33,14 +33,16 @@ const ID_LENGTH_MAX = 32_767
 const ABORT_TIMEOUT_MS = 10_000
 const CLOSE_TIMEOUT_MS = 15_000
 
-/** Supplies the producer id for one transaction. Each partition may start at sequence 0 only once. */
+/** Supplies the producer id for one transaction. A partition cannot restart its sequence within the transaction. */
 class TransactionIds implements ProducerIdSource {
   readonly failure = undefined
   readonly transaction: WireTransaction
   readonly #fail: (error: WeirError) => void
   readonly #queues = new WeakSet<PartitionQueue>()
 
-  /** `fail` is called if a partition needs to restart its sequence, which means that its leader rejected records. */
+  /**
+   * `fail` is called if a partition would have to restart its sequence because the partition leader rejected records.
+   */
   constructor(transactionalId: string, producer: ProducerIdAndEpoch, fail: (error: WeirError) => void) {
     this.transaction = { transactionalId, ...producer }
     this.#fail = fail
@@ -76,8 +78,8 @@ class OpenTransaction implements Transaction {
   #hasEnded = false
 
   /**
-   * `isInDoubt` returns true if an earlier transaction may have processed records of the consumer and failed before
-   * calling `commitOffsets`.
+   * `isInDoubt` returns true if an earlier transaction failed before calling `commitOffsets` for the consumer. That
+   * transaction may have processed some of the consumer's records.
    */
   constructor(producer: WeirProducer, isInDoubt: (consumer: WeirGroupConsumer) => boolean) {
     this.#isInDoubt = isInDoubt
@@ -111,7 +113,7 @@ class OpenTransaction implements Transaction {
       weirError(
         'TRANSACTION_ABORTABLE',
         'an earlier transaction failed before calling `commitOffsets`, ' +
-          'and this transaction would commit the offsets of the records consumed by the failed transaction',
+          'so committing these offsets would skip the records that the failed transaction consumed',
         'poll again: all uncommitted records will be redelivered'
       )
     )
@@ -154,7 +156,9 @@ export class WeirTransactionalProducer implements TransactionalProducer {
   #latest: ProducerIdAndEpoch | undefined
   #fenced: WeirError | undefined
   #producer: WeirProducer | undefined
-  /** The consumers passed to `commitOffsets` since the last failed transaction, or undefined if none has failed. */
+  /**
+   * The consumers passed to `commitOffsets` since the last failed transaction. Undefined if no transaction has failed.
+   */
   #consumersSinceFailure: WeakSet<WeirGroupConsumer> | undefined
   #open: OpenTransaction | undefined
   /** Resolved when no transaction is open. */

@@ -250,7 +250,10 @@ const committedOffset = {
   errorCode: int16
 }
 
-/** A request covers one group up to version 7, and multiple groups from version 8. Null `topics` means all topics. */
+/**
+ * Up to version 7, a request covers one group. From version 8, it can cover several groups. If `topics` is null, the
+ * request covers all topics.
+ */
 export const offsetFetch = api({
   name: 'OffsetFetch',
   key: 9,
