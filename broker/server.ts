@@ -62,7 +62,7 @@ export interface BrokerOptions {
   readonly controllers?: () => readonly NodeAddress[]
   /** The host:port to advertise for /metrics and /health. Empty if there is no HTTP endpoint. */
   readonly httpAddress?: string
-  /** Finds the host to advertise for a wildcard listener. Without it, only the loopback address can be advertised. */
+  /** Finds the host to advertise for a wildcard listener. If omitted, only the loopback address can be advertised. */
   readonly findLocalHost?: FindLocalHost
   /** Reads and rewrites segments for log compaction. By default, this runs on the broker's event loop. */
   readonly cleaning?: SegmentCleaning
@@ -178,7 +178,10 @@ function startupOrder(config: BrokerConfig, ports: Ports, components: BrokerComp
   ]
 }
 
-/** The components that run until leadership has moved. They are closed before the logs. */
+/**
+ * Returns the components that keep running during shutdown until leadership has moved to other brokers. They are closed
+ * in this order, before the logs.
+ */
 function shutdownOrder(components: BrokerComponents): readonly Closeable[] {
   const { coordinators, groupLag, listeners, logEndReports, membership, replication } = components
   return [
@@ -245,8 +248,8 @@ function createLifecycleHooks(config: BrokerConfig, ports: Ports, components: Br
 }
 
 /**
- * Stops accepting records, because anything appended now would be lost, then asks to be fenced and exits. The
- * controller must have fenced the broker before it restarts with a different directory.
+ * Handles the loss of the data directory. The broker stops accepting records, which would be lost. It then asks the
+ * controller to fence it, and exits. The broker must be fenced before it restarts with a different directory.
  */
 async function exitAfterDirectoryLoss(
   path: string,

@@ -5,7 +5,7 @@ import { NetworkError, type Caller, type Method } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { ControllerLink } from './controller-link.ts'
 
-/** Subtracted from the client's timeout, so that the response reaches the client before its deadline. */
+/** The margin subtracted from the client's timeout, so that the response arrives before the client's deadline. */
 const MARGIN_MS = 50
 
 type AdminMethods = typeof methods.admin

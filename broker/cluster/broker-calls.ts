@@ -1,4 +1,5 @@
-// Makes unary gRPC calls to brokers, including this one. A call is addressed by broker ID or to partition leaders.
+// Makes unary gRPC calls to brokers, including this one. The caller specifies either a broker ID, or a list of
+// partitions whose leaders should be called.
 
 import { fault, weirError, WeirError, type Fault } from '../../src/base/error-code.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
@@ -6,7 +7,7 @@ import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import { NetworkError, type Caller, type Method, type Network, type Peer } from '../../src/ports.ts'
 import type { BrokerIdentity } from './admin-calls.ts'
 
-/** Subtracted from the client's timeout, so that the response reaches the client before its deadline. */
+/** The margin subtracted from the client's timeout, so that the response arrives before the client's deadline. */
 const MARGIN_MS = 50
 
 export interface BrokerCallsDependencies extends BrokerIdentity {

@@ -185,8 +185,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Returns the state that lets the controller check that its metadata is a continuation of what this broker has
-   * applied.
+   * Returns a summary of this broker's state. The controller uses the summary to check that its own metadata continues
+   * from the metadata that this broker has applied.
    */
   #heldState(): Pick<RegisterBrokerRequest, 'hasState' | 'topicIds'> {
     const { metadata } = this.#deps
@@ -203,8 +203,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Runs one metadata stream until it closes. Resolves with 'now' if the broker should reconnect immediately, which is
-   * the case when the active controller is known or a working stream was interrupted. A broker that reconnects within
+   * Runs one metadata stream until it closes. Resolves with 'now' if the broker should reconnect immediately, either
+   * because the active controller is known or because a working stream was interrupted. A broker that reconnects within
    * broker.connection.loss.grace.ms is not fenced.
    */
   #watch(): Promise<'now' | 'later'> {
@@ -289,8 +289,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Sends a heartbeat. The first one on a stream carries the received offset, from which the feed resumes. Later ones
-   * carry the published offset.
+   * Sends a heartbeat. The first heartbeat on a stream carries the last metadata offset that this broker has received,
+   * so that the feed resumes there. Later heartbeats carry the last offset that it has fully applied.
    */
   #heartbeat(position: 'received' | 'published' = 'published'): void {
     if (this.#stream === undefined) return

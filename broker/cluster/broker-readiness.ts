@@ -50,8 +50,8 @@ export class BrokerReadiness {
   }
 
   /**
-   * True if this broker has had no controller response for half of the readiness timeout. The value is sent to the
-   * other brokers, and turns true early so that it reaches them before their own timeouts expire.
+   * True if this broker has had no controller response for half of the readiness timeout. Using only half of the
+   * timeout lets this value reach the other brokers before their own timeouts expire.
    */
   get isWithoutController(): boolean {
     return this.#silenceMs > this.#silenceMaxMs / 2
@@ -61,7 +61,7 @@ export class BrokerReadiness {
     return this.#deps.clock.monotonicMs() - this.#deps.lifecycle.lastResponseMs
   }
 
-  /** Calls `onChange` whenever readiness changes, until `close`. The broker is initially not ready. */
+  /** Calls `onChange` whenever readiness changes, until `close` is called. The broker is initially not ready. */
   start(onChange: (ready: boolean) => void): void {
     this.#onChange = onChange
     this.#schedule()

@@ -1,5 +1,5 @@
-// Builds this broker's metadata image from the active controller's feed, and publishes each change to the subscribers
-// one at a time, in a fixed order. It rejects gaps in the feed and messages from a stale controller epoch.
+// Builds this broker's metadata image from the active controller's feed. Changes are published to the subscribers one
+// at a time, in a fixed order. A message is rejected if it has a stale controller epoch or would leave a gap.
 
 import { SerialQueue } from '../../src/base/async.ts'
 import { decodeRecord } from '../../src/metadata/codec.ts'
@@ -23,7 +23,7 @@ export class MetadataLoader {
   #publishStartMs = 0
   #controllerEpoch = -1
   #controllerId = -1
-  /** The records received so far of a batch whose last part has not arrived yet. */
+  /** The records of a partially received metadata batch. */
   #incomplete: { readonly toOffset: number; readonly records: Uint8Array[] } | undefined
 
   constructor(logger: Logger, clock: Clock) {

@@ -23,7 +23,7 @@ import type { PingRequest, PingResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 
 const ROUND_MS = 250
-/** A peer is disconnected after more rounds than this without a response, or without a ping. */
+/** A peer counts as disconnected if its responses or its own pings are missing for more than this many rounds. */
 const SILENT_ROUNDS_MAX = 4
 /** A fenced broker is probably down, so it is dialed only once in this many rounds. */
 const FENCED_DIAL_ROUNDS = 4
@@ -115,7 +115,7 @@ export class PeerMonitor {
     if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
     for (const { connection } of this.#peers.values()) connection.close()
     this.#peers.clear()
-    // Other brokers never close their ping streams, so the listener would wait for them during shutdown.
+    // Close the incoming ping streams. Other brokers never close them, so they would delay the listener's shutdown.
     for (const incoming of [...this.#incoming]) incoming.destroy('the broker is shutting down')
   }
 
@@ -152,7 +152,7 @@ export class PeerMonitor {
     this.#peers.set(id, peer)
     if (!peer.supportsPing) return
     if (!fenced || peer.roundsWithoutResponse % FENCED_DIAL_ROUNDS === 0) peer.pings ??= this.#open(id, peer)
-    // The result can be ignored: the connection's keepalive closes a stalled stream long before its buffer fills up.
+    // Ignore backpressure. The connection's keepalive closes a stalled stream long before the send buffer fills up.
     peer.pings?.send({ brokerId: this.#deps.brokerId })
     peer.roundsWithoutResponse++
     peer.roundsWithoutPing++

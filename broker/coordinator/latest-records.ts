@@ -20,7 +20,7 @@ interface RecordSpan {
 export class LatestRecords {
   /** The last record for each key. The map key is the record key decoded as Latin-1, one character per byte. */
   readonly #spans = new StringMap<RecordSpan>()
-  /** A Buffer view of the bytes that hold the records of the most recently added batch. */
+  /** A Buffer view of the records in the most recently added batch. */
   #buffer: Buffer = Buffer.alloc(0)
 
   /**

@@ -5,7 +5,7 @@ import type { Timers } from '../../src/ports.ts'
 
 export class LoadScheduler {
   readonly #timers: Timers
-  /** The callbacks of the waiting loads, keyed by registration number. */
+  /** The callbacks that resume the waiting shards, keyed by the order in which the shards registered. */
   readonly #waiting = new Map<number, () => void>()
   #loads = 0
   #isScheduled = false
@@ -15,8 +15,9 @@ export class LoadScheduler {
   }
 
   /**
-   * Registers a load and returns a function that waits for an event loop iteration reserved for that load. Earlier
-   * loads have priority, so their groups are served while later loads are still waiting.
+   * Registers a shard that is about to load its log. Returns a function that waits for an event loop iteration in which
+   * this shard may run. Shards that registered earlier have priority, so they can start serving requests while the
+   * others are still waiting.
    */
   register(): () => Promise<void> {
     const load = ++this.#loads

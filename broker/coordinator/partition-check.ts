@@ -1,4 +1,4 @@
-// Coordinators store offsets and transactions only for partitions that exist.
+// Checks that a partition exists before a coordinator stores an offset for it or adds it to a transaction.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'

@@ -43,7 +43,7 @@ const NOT_COORDINATOR = fault(
 export const LOADING = fault('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is still loading its log', 'retry')
 /** The delay before a failed log read is retried. */
 const READ_RETRY_MS = 1_000
-/** The maximum number of records replayed per event loop iteration. This many take a few milliseconds. */
+/** The maximum number of records replayed per event loop iteration. Replaying them takes a few milliseconds. */
 const SLICE_RECORDS = 500
 /** The approximate number of records scanned for duplicate keys per event loop iteration. */
 const SLICE_SCANNED_RECORDS = 2_000
@@ -55,7 +55,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
   readonly #partition: CoordinatorLog
   readonly #boundary: ErrorBoundary
   readonly #timers: ShardTimers
-  /** One callback for each request in progress, which fails that request with NOT_COORDINATOR. */
+  /** One callback for each request in progress. Calling it fails the request with NOT_COORDINATOR. */
   readonly #requests = new Set<() => void>()
   readonly #shard: S
   #state: 'loading' | 'serving' | 'stopped' = 'loading'
@@ -310,7 +310,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
         resolve(
           err(
             'COORDINATOR_NOT_AVAILABLE',
-            `the replicas of ${topic}-${this.#partition.index} did not confirm its leader ` +
+            `the replicas of ${topic}-${this.#partition.index} did not confirm this broker's leadership ` +
               `within offsets.commit.timeout.ms=${writeTimeoutMs}`,
             'retry'
           )

@@ -132,7 +132,10 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     return this.#servingShards().reduce((sum, handle) => sum + handle.call(countOf, () => 0), 0)
   }
 
-  /** Counts the shards that have not recovered from a failure, or have been loading for at least `loadingMs`. */
+  /**
+   * Counts the unavailable shards: failed shards that have not recovered yet, and shards that have been loading for at
+   * least `loadingMs`.
+   */
   countUnavailable(loadingMs: number): number {
     const nowMs = this.#deps.clock.monotonicMs()
     return [...this.#slots.values()].filter(

@@ -1,12 +1,12 @@
-// The only way for a request to reach a coordinator shard. An unexpected error may leave the shard's state
-// inconsistent, so the request fails and the shard is reloaded from its log.
+// Guards every call that a request makes to a coordinator shard. An unexpected error may leave the shard's state
+// inconsistent. After such an error, the request fails and the shard is reloaded from its log.
 
 import type { Fault, Result } from '../../src/base/error-code.ts'
 
 /** Guarded access to a shard. In both methods, `onError` converts an error into the result of the request. */
 export interface ShardHandle<S> {
   call<T>(use: (shard: S) => T, onError: (reason: Fault) => T): T
-  /** Calls `use` synchronously. The promise also resolves if the shard fails while the request is pending. */
+  /** Calls `use` synchronously. If the shard fails in the meantime, resolves with the result of `onError`. */
   callAsync<T>(use: (shard: S) => Promise<T>, onError: (reason: Fault) => T): Promise<T>
 }
 

@@ -19,7 +19,10 @@ export interface Shard<R> {
   endTransaction?(producerId: number, isCommitted: boolean): void
   /** Called when the whole log has been replayed, before the first request. */
   start(): void
-  /** Called last, when this broker stops leading the partition. Pending requests must fail with NOT_COORDINATOR. */
+  /**
+   * Called when this broker stops leading the partition. No other method is called afterward. Pending requests must
+   * fail with NOT_COORDINATOR.
+   */
   stop(): void
   /** Called when the cluster metadata changes, and only between `start` and `stop`. */
   metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void

@@ -183,8 +183,9 @@ export class GroupCoordinator {
   }
 
   /**
-   * Calls `onChange` asynchronously whenever the member's next heartbeat would report a change: new partitions, a new
-   * epoch, or the loss of the member, its group or this coordinator. Returns a function that stops watching.
+   * Calls `onChange` asynchronously whenever the member's next heartbeat would report a change. A change is a new
+   * assignment, a new epoch, the removal of the member or its group, or a move to another coordinator. Returns a
+   * function that stops watching.
    */
   watchMember(groupId: string, memberId: string, onChange: () => void): () => void {
     const shard = this.#findShard(groupId)

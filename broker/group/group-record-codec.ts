@@ -167,14 +167,14 @@ const byKind = new Map(RECORD_FORMATS.map((format) => [format.kind, format]))
 const byKey = new Map(RECORD_FORMATS.flatMap((format) => format.keys.map((version) => [version, format])))
 
 /**
- * The only offset value version that can store a client-specified retention time. Kafka's format for this version has
- * no topic id, so Weir appends one. Kafka and earlier Weir releases ignore bytes after the last field.
+ * The only version of the committed offset record that can store a client-specified retention time. Kafka's format for
+ * this version has no topic id, so Weir appends one. Kafka and earlier Weir releases ignore bytes after the last field.
  */
 const RETENTION_VERSION = 1
 const TOPIC_ID_SUFFIX = { topicId: uuid }
 const OFFSET_WITH_SUFFIX = { ...byKind.get('offset')!.value, ...TOPIC_ID_SUFFIX }
 
-/** A versioned suffix after the last field of a member record, which stores its `regexSubscriber` in UTF-8. */
+/** The format in which `regexSubscriber` is appended to a member record. The suffix is versioned and uses UTF-8. */
 const SUBSCRIBER_SUFFIX = { type: bytes, name: bytes, host: bytes }
 const SUBSCRIBER_VERSION = 0
 

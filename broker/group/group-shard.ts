@@ -76,7 +76,7 @@ export class GroupShard implements Shard<GroupRecord> {
     for (const { offset, record } of this.#pending.end(producerId)) {
       if (!isCommitted) continue
       this.replay(record, offset)
-      // During loading, `start` creates the groups.
+      // While the log is loading, do not create the group yet. `start` creates the groups afterward.
       if (this.#isStarted) this.groups.getOrCreate(record.group)
     }
   }
@@ -119,7 +119,8 @@ export class GroupShard implements Shard<GroupRecord> {
       ...this.#offsets.find((committed) => !this.#topicExists(committed)),
       ...this.#pending.all.filter(({ value }) => !this.#topicExists(value))
     ]
-    // Skip partitions with a pending offset for the re-created topic, because a tombstone would delete that offset too.
+    // If the topic was re-created, a transaction may have a pending offset for the same partition. Skip such
+    // partitions, because the tombstone would delete the pending offset too.
     this.#writeInBatches(
       obsolete
         .filter((record) => !this.#hasPending(record.group, record))

@@ -25,7 +25,7 @@ export interface MemberSessionsDependencies<M extends SessionMember> {
   onExpired(member: M, cause: RebalanceCause): void
 }
 
-/** For each connection, the members that use it and their disconnect callbacks. They share one abort listener. */
+/** The disconnect callback of each member, grouped by connection. Each connection needs only one abort listener. */
 const watchers = new WeakMap<AbortSignal, Map<SessionMember, () => void>>()
 
 function notifyWatchers(this: AbortSignal): void {

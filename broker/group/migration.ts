@@ -29,16 +29,17 @@ export function upgradeRecords(
     err(
       'GROUP_ID_NOT_FOUND',
       `cannot upgrade classic group ${group.id} to the consumer protocol: ${reason}`,
-      'stop its members first'
+      'stop the members of the group first'
     )
   if (migrationPolicy !== 'bidirectional' && migrationPolicy !== 'upgrade') {
     return reject(`group.consumer.migration.policy=${migrationPolicy}`)
   }
-  if (group.protocolType !== CONSUMER) return reject(`its protocol type is ${group.protocolType}`)
-  if (group.members.size >= membersMax) return reject(`it has reached its maximum size (group.max.size=${membersMax})`)
+  if (group.protocolType !== CONSUMER) return reject(`the group's protocol type is ${group.protocolType}`)
+  if (group.members.size >= membersMax)
+    return reject(`the group has reached its maximum size (group.max.size=${membersMax})`)
   const epoch = Math.max(group.generation, 1)
   const members = group.members.all.map((member) => memberRecords(group, member, epoch, image))
-  if (members.includes(undefined)) return reject('its members use a custom partition assignor')
+  if (members.includes(undefined)) return reject('the group uses a custom partition assignor')
   const of = { group: group.id }
   return ok([
     ...group.tombstones(),

@@ -12,7 +12,10 @@ export interface GroupClient {
   readonly clientId: string
   /** The client's address without the port. */
   readonly host: string
-  /** Aborted when the client's connection or stream closes. The reason is AUTHENTICATION_ENDED if that caused it. */
+  /**
+   * Aborted when the client's connection or stream closes. The abort reason is AUTHENTICATION_ENDED if the client's
+   * authentication expired or was revoked.
+   */
   readonly signal: AbortSignal
   /** Returns true if the client has reconnected since `signal` was aborted. */
   hasReconnected(): boolean

@@ -15,7 +15,7 @@ interface MarkerBatch<M, A> {
 
 export class MarkerQueue<M, A> {
   readonly #send: (markers: readonly M[]) => Promise<readonly A[]>
-  /** The batches that have not been sent yet. Each completing transaction has markers in at most one of them. */
+  /** The batches that have not been sent yet. The queued markers of one transaction are always in the same batch. */
   readonly #waiting: MarkerBatch<M, A>[] = []
   #running = 0
 

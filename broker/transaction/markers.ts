@@ -51,8 +51,8 @@ export function createMarkerWriter(
   random: Random
 ): MarkerWriter {
   /**
-   * Sends markers and resolves with whether each one must be retried. The leaders are looked up again because they may
-   * have changed while the markers were queued.
+   * Sends markers and resolves with one flag per marker, which is true if the marker must be retried. The leaders are
+   * looked up again because they may have changed while the markers were queued.
    */
   const send = async (markers: readonly (TransactionMarker & TopicPartition)[]) => {
     const codes = (await brokerCalls.callLeaders(methods.replica.writeMarkers, markers, CALLER)).map((response) =>

@@ -54,7 +54,7 @@ const TOMBSTONES_MAX = 1_000
 interface TransactionEntry {
   readonly id: string
   state: TransactionState
-  /** The previous epoch. A retry of the request that bumped it is still accepted. */
+  /** The producer epoch before the last bump. It is still accepted in a retry of the request that caused the bump. */
   previousEpoch: number
   timer: Timer | undefined
   /** Callbacks of the requests that are waiting for the previous transaction to complete. */
@@ -304,7 +304,10 @@ export class TransactionShard implements Shard<TransactionRecord> {
     return result.ok ? ok(producerOf(state)) : result
   }
 
-  /** Adds partitions to the transaction. Resolves when the change is replicated, which guarantees them a marker. */
+  /**
+   * Adds partitions to the transaction. Resolves when the change is replicated. From then on, each of the partitions is
+   * guaranteed to receive a commit or abort marker.
+   */
   async addPartitions(
     id: string,
     producer: ProducerIdAndEpoch,

@@ -152,8 +152,8 @@ export interface EndTxnRequest extends ProducerIdAndEpoch {
 }
 
 /**
- * Returns the state after a commit or abort request, or `state` itself if the request is a retry that has already
- * completed. `nextId` is the new producer id to use if the epochs are exhausted.
+ * Returns the state after a commit or abort request. Returns `state` itself if the request is a retry and the original
+ * request has already completed. `nextId` is the new producer id to use if the epochs are exhausted.
  */
 export function prepareEndTxn(
   id: string,
@@ -166,8 +166,8 @@ export function prepareEndTxn(
   const isRetry = bumpsEpoch && isPreviousProducer(state, end)
   if (!isRetry && end.producerId !== state.producerId) return errFrom(unknownProducer(id))
   if (!isRetry && end.producerEpoch !== state.producerEpoch) return errFrom(producerFenced(end, state))
-  // The previous epoch indicates a retry only if EndTxn bumped the epoch and no new transaction has started. Otherwise
-  // the producer has been fenced.
+  // A request with the previous epoch is a retry only if EndTxn bumped the epoch and no new transaction has started.
+  // Otherwise the producer has been fenced.
   if (isRetry && !state.bumpsEpoch) return errFrom(producerFenced(end, state))
   const isAborted = state.status === 'PrepareAbort' || state.status === 'CompleteAbort'
   if (isRetry && isCommitted && isAborted && end.fencesIfAborted === true) return errFrom(producerFenced(end, state))

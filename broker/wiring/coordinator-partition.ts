@@ -24,8 +24,10 @@ export function createCoordinatorLog(partition: Partition, deps: LeadershipCheck
     if (leader.hasMinIsr && leader.canPark) return undefined
     return fault(
       'NOT_ENOUGH_REPLICAS',
-      `${partition.topic}-${index} has too few in-sync replicas (min.insync.replicas), or too many ` +
-        'requests are waiting for replication (max.parked.requests); nothing was written'
+      leader.hasMinIsr
+        ? 'too many requests are waiting for replication (max.parked.requests); ' +
+            `nothing was written to ${partition.topic}-${index}`
+        : `${partition.topic}-${index} has too few in-sync replicas (min.insync.replicas); nothing was written`
     )
   }
   return {
@@ -44,7 +46,7 @@ export function createCoordinatorLog(partition: Partition, deps: LeadershipCheck
       try {
         return await log.read({ offset, endOffset: log.logEndOffset, maxBytes: READ_BYTES, atLeastOneBatch: true })
       } catch (error) {
-        // The coordinator retries the read until the records are repaired.
+        // Return no records for a corrupt range. The coordinator retries the read until the range has been repaired.
         if (error instanceof CorruptRangeError) return { bytes: new Uint8Array(0), nextOffset: offset }
         throw error
       }

@@ -84,7 +84,10 @@ export function createCoordinators(
   }
 }
 
-/** Subscribes the coordinators to metadata changes, and to the leadership and markers of their topics' partitions. */
+/**
+ * Subscribes the coordinators to three kinds of events: metadata changes, leadership changes in their internal topics,
+ * and transaction markers in those topics.
+ */
 function attachCoordinators(
   hosted: readonly HostedCoordinator[],
   { timers }: Ports,

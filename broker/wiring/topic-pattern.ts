@@ -26,17 +26,20 @@ let engine: typeof Re2 | undefined
 
 export function compileTopicPattern(text: string): Result<TopicPattern> {
   if (text.length > LENGTH_MAX)
-    return errFrom(invalid(`it has ${text.length} characters, but the limit is ${LENGTH_MAX}`))
+    return errFrom(invalid(`the expression has ${text.length} characters, but the limit is ${LENGTH_MAX}`))
   const { expandedLength, unicodeSets } = estimateRegexCost(text)
   if (expandedLength > EXPANDED_LENGTH_MAX) {
     return errFrom(
-      invalid(`it expands to ${expandedLength} characters, but the limit is ${EXPANDED_LENGTH_MAX}`, FEWER_REPETITIONS)
+      invalid(
+        `the expression expands to ${expandedLength} characters, but the limit is ${EXPANDED_LENGTH_MAX}`,
+        FEWER_REPETITIONS
+      )
     )
   }
   if (unicodeSets > UNICODE_SETS_MAX) {
     return errFrom(
       invalid(
-        `it has ${unicodeSets} Unicode classes and ranges, but the limit is ${UNICODE_SETS_MAX}`,
+        `the expression has ${unicodeSets} Unicode classes and ranges, but the limit is ${UNICODE_SETS_MAX}`,
         'topic names contain only ASCII characters'
       )
     )
@@ -47,7 +50,9 @@ export function compileTopicPattern(text: string): Result<TopicPattern> {
     const steps = compiled.programSize()
     return steps <= STEPS_MAX
       ? ok({ steps, matches: (name) => compiled.testExact(name) })
-      : errFrom(invalid(`it compiles to ${steps} instructions, but the limit is ${STEPS_MAX}`, FEWER_REPETITIONS))
+      : errFrom(
+          invalid(`the expression compiles to ${steps} instructions, but the limit is ${STEPS_MAX}`, FEWER_REPETITIONS)
+        )
   } catch (error) {
     if (!(error instanceof engine.RE2JSException)) throw error
     return errFrom(invalid(error.message))

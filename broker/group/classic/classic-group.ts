@@ -206,8 +206,8 @@ export class ClassicGroup implements Group, ClassicGroupView {
   }
 
   /**
-   * Replaces a static member that has rejoined with a new member id. No rebalance is needed if its topics and the
-   * group's protocol are unchanged.
+   * Replaces a static member that has rejoined with a new member id. No rebalance is needed if the group is stable, the
+   * member subscribes to the same topics, and the selected protocol stays the same.
    */
   #replaceStaticMember(
     old: ClassicMember,
@@ -310,7 +310,8 @@ export class ClassicGroup implements Group, ClassicGroupView {
     if (!this.members.all.every(({ join }) => join !== undefined)) return
     if (this.members.pendingCount === 0) return this.#completeJoin()
     if (this.#isAwaitingPendingMembers) return
-    // Waiting briefly for a pending member's second JoinGroup avoids another rebalance, but it may never arrive.
+    // Wait for the pending members to send their second JoinGroup, which avoids another rebalance. Keep the wait short,
+    // because those requests may never arrive.
     this.#isAwaitingPendingMembers = true
     this.#setDeadline(PENDING_MEMBER_GRACE_MS, () => {
       this.#completeJoin()
@@ -460,7 +461,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     return { protocolType: this.#protocolType, protocolName: this.#protocol, assignment }
   }
 
-  /** Writes the group's record, taking each member's assignment from `assigned`. Resolves when it is replicated. */
+  /** Writes the group's record and waits for its replication. `assigned` returns the assignment of each member. */
   #save(assigned = ({ assignment }: ClassicMember): Uint8Array => assignment): Promise<Result<undefined>> {
     this.#isSaved = true
     return this.#deps.context.write([

@@ -107,7 +107,10 @@ export function commonProtocols(members: readonly Pick<ClassicMember, 'protocols
   return common
 }
 
-/** Selects the protocol with the most votes. Each member votes for its most preferred protocol that all support. */
+/**
+ * Selects the protocol with the most votes. Each member votes for its first choice among the protocols that all members
+ * support.
+ */
 export function selectProtocol(members: readonly ClassicMember[]): string | null {
   const votes = new Map(commonProtocols(members).map((name) => [name, 0]))
   for (const { protocols } of members) {

@@ -120,8 +120,8 @@ function readSubscription(
   if (read?.ok === true && sharesProtocol(group, protocols)) return read
   return err(
     'INCONSISTENT_GROUP_PROTOCOL',
-    `group ${group.id} uses the consumer protocol: a classic member must be a consumer ` +
-      'that shares an assignor with the other classic members'
+    `group ${group.id} uses the consumer protocol, so a classic member can join only if it is a consumer ` +
+      'and supports an assignor that all other classic members support'
   )
 }
 

@@ -38,8 +38,8 @@ import type { GroupCoordinatorSettings } from '../group-settings.ts'
 import { assignPartitions, subscribedTopics, subscriptionHash } from './target-assignment.ts'
 
 /**
- * The minimum interval between two target assignments, in ms per member. The cost of an assignment grows with the
- * group, so hundreds of members that join together share a single assignment.
+ * The minimum interval between two target assignments, in ms per member. An assignment costs more in a larger group, so
+ * the interval grows with the group. Hundreds of members that join together then need only one assignment.
  */
 const WAIT_PER_MEMBER_MS = 0.2
 const WAIT_MIN_MS = 20
@@ -95,7 +95,7 @@ export class ConsumerGroup implements Group {
   readonly #liveness: MemberLiveness
   readonly #history: RebalanceHistory
   #emptySinceMs: number | undefined
-  /** The regex matches from a topic change whose new assignment has not been written yet. */
+  /** The topics that match each regex after a topic change. Kept until the resulting assignment has been written. */
   #unwrittenMatches: MatchingTopics | undefined
   /** The time of the last target assignment, on the monotonic clock. */
   #assignedMs = -Infinity
@@ -172,8 +172,8 @@ export class ConsumerGroup implements Group {
     const state = draft ?? this.#state
     const next = this.#reconcile(state, { ...member, target: state.members.get(member.id)!.target }, owned)
     const delivery = this.#liveness.deliveryOf(member.id)
-    // Postpone a revocation until the member reports its previous assignment. A member that never received a partition
-    // would not acknowledge its revocation.
+    // Postpone the revocation until the member confirms its previous assignment. If the member never received a
+    // partition, it would never acknowledge that the partition was revoked.
     const isPostponed = delivery === 'sent' && owned === null && next.state === MemberState.unrevokedPartitions
     const current = isPostponed ? member.current : next
     const records = [...before, ...(draft?.records ?? [])]
@@ -289,7 +289,9 @@ export class ConsumerGroup implements Group {
     return this.#liveness.watch(memberId, onChange)
   }
 
-  /** Returns true if the member's next step completes its reconciliation, because its target partitions are free. */
+  /**
+   * Returns true if the member can finish reconciling in one step, because no other member owns its target partitions.
+   */
   canComplete(member: ConsumerMember): boolean {
     const next = this.#reconcile(this.#state, member, null)
     return next !== member.current && next.state === MemberState.stable
@@ -317,8 +319,8 @@ export class ConsumerGroup implements Group {
     const draft = new ConsumerDraft(this.#state)
     this.#matchTopics(draft, expressions)
     if (subscriptionHash(draft, this.#deps.context.image(), this.#deps.permissions) === this.#state.metadataHash) {
-      // Store the new regex matches even though the assignment is unchanged. A member that joins later may be
-      // authorized for topics that the current members are not.
+      // Store the new regex matches even though the assignment is unchanged. A member that joins later may have access
+      // to topics that are hidden from the current members.
       if (draft.records.length > 0) this.#deps.context.spawn(this.#write(draft.records).replication)
       return
     }

@@ -73,7 +73,7 @@ function heartbeatIntervalMs({
 
 type MemberLookup = Result<Pick<MemberStep, 'member' | 'replaced'>>
 
-/** Resolves a join to a new member, a rejoining member, or the replacement of a static member that has left. */
+/** Determines who is joining: a new member, an existing member, or the replacement for a static member. */
 function findJoiningMember(
   { random, settings }: HeartbeatDependencies,
   group: ConsumerGroup,
@@ -112,7 +112,7 @@ function findExistingMember(group: ConsumerGroup, request: ConsumerHeartbeat): M
   return error === undefined ? ok({ member: found.value }) : errFrom(error)
 }
 
-/** Returns true if the heartbeat has all fields set, which clients do when they join and after an error. */
+/** Returns true if the heartbeat has all fields set. Clients send such a heartbeat when joining and after an error. */
 function isFullRequest(request: ConsumerHeartbeat): boolean {
   const { memberEpoch, rebalanceTimeoutMs, subscribedTopicNames, subscribedTopicRegex, topicPartitions } = request
   return (

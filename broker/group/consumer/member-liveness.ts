@@ -86,8 +86,8 @@ export class MemberLiveness {
   }
 
   /**
-   * Starts the member's rebalance timeout unless it is already running. The member must revoke its partitions, rejoin
-   * or sync in time, or it is removed so that it cannot block the group.
+   * Starts the member's rebalance timeout unless it is already running. Within the timeout, the member must take its
+   * next step (revoking partitions, rejoining or syncing). Otherwise it is removed, so that it cannot block the group.
    */
   scheduleRebalanceTimeout({ id, metadata: { rebalanceTimeoutMs } }: ConsumerMember): void {
     const live = this.#live.get(id)

@@ -24,9 +24,7 @@ export class PartitionOwners {
     }
   }
 
-  /**
-   * Returns a filter for the partitions that `memberId` can be given because no other member in `members` owns them.
-   */
+  /** Returns a filter that accepts a partition unless it is owned by a member of `members` other than `memberId`. */
   freeFor(memberId: string, members: ReadonlyMap<string, unknown>): PartitionFilter {
     return (topicId, partition) => {
       const owner = this.#owners.get(topicId)?.get(partition)

@@ -15,7 +15,7 @@ export const assignRanges: Assignor = (members, partitionsOf) => {
   const assigned = new StringMap(members.map(({ id }) => [id, [] as TopicPartitions[]]))
   for (const [topicId, subscriptions] of subscriptionsOf(sorted).ofTopic) {
     const count = partitionsOf(topicId)
-    // Only the first `count` subscribers can get a partition.
+    // The topic has `count` partitions, so only its first `count` subscribers can get one.
     const subscribers = subscriptions
       .flatMap((subscription) => subscription.members.slice(0, count))
       .sort((a, b) => a - b)

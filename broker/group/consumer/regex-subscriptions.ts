@@ -29,7 +29,7 @@ export class TopicExpressions {
   readonly #image: () => MetadataImage
   readonly #compile: (text: string) => Result<TopicPattern>
   readonly #expressions = new Map<string, CachedExpression>()
-  /** Callbacks that resume the matches that have yielded to the event loop. */
+  /** One callback for each regex search that has yielded to the event loop. Calling it resumes the search. */
   readonly #paused = new Set<() => void>()
   #isClosed = false
 

@@ -40,7 +40,10 @@ export function chosenAssignor({ members }: ConsumerState): string {
   return [...votes].filter(([name]) => ASSIGNORS.has(name)).sort(([, a], [, b]) => b - a)[0]?.[0] ?? DEFAULT_ASSIGNOR
 }
 
-/** Returns the names of all topics that any member subscribes to. Unless filtered out, missing topics are included. */
+/**
+ * Returns the names of all topics that any member subscribes to. This includes topics that do not exist, unless
+ * `isKept` filters them out.
+ */
 export function subscribedTopics(
   state: ConsumerState,
   permissions: RegexPermissions,

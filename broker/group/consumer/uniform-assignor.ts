@@ -16,7 +16,7 @@ interface Share {
   size: number
 }
 
-/** A heap entry: a share and its size at the time it was pushed. */
+/** A heap entry for one member. `size` is the member's partition count at the time the entry was pushed. */
 interface ShareLoad {
   readonly share: Share
   readonly size: number
@@ -39,7 +39,8 @@ export const assignUniformly: Assignor = (members, partitionsOf) => {
   for (const [index, member] of members.entries()) keepPrevious(member, ofMember[index]!, shares[index]!, unassigned)
   assignRemaining(shares, ofTopic, unassigned)
   const subscriptions = [...new Set(ofMember)].filter(({ topicIds }) => topicIds.size > 0)
-  // Repeat, because a member that has given partitions away may now be able to take some from an overloaded member.
+  // Repeat until no partition moves. A member that gave up partitions in one round may have room for others in the
+  // next.
   for (let hasMoved = true; hasMoved; ) hasMoved = balance(shares, subscriptions, ofTopic)
   return new StringMap(
     members.map(({ id }, index) => [
@@ -116,7 +117,7 @@ function balance(
   return hasMoved
 }
 
-/** Finds the least loaded member of each subscription. Its heaps are not updated when a share shrinks. */
+/** Finds the least loaded member of each subscription. The heaps are not updated when a member loses a partition. */
 class Receivers {
   readonly #shares: readonly Share[]
   readonly #heaps = new Map<SharedSubscription, Heap<ShareLoad>>()
@@ -193,7 +194,7 @@ class Candidates {
   }
 }
 
-/** A heap entry: a share's partitions of one topic, and their count at the time the entry was pushed. */
+/** A heap entry for one member's partitions of one topic. `count` is their number when the entry was pushed. */
 interface HeldTopic {
   readonly topicId: string
   readonly partitions: number[]
@@ -214,7 +215,7 @@ class Donor {
   readonly #receivers: Receivers
   /** The heap of all subscriptions, shared by all donors of a round. */
   readonly #everyone: Candidates
-  /** The subscriptions that may still include one of the share's topics. */
+  /** The subscriptions that may still include a topic of which the donor has partitions. */
   #takers: Candidates | undefined
   #skipsLeft = 0
   readonly #topicsByTaker = new Map<SharedSubscription, Heap<HeldTopic>>()
@@ -230,7 +231,9 @@ class Donor {
     }
   }
 
-  /** Moves one partition if that improves the balance, and returns the share that received it. */
+  /**
+   * Moves one partition if that improves the balance. Returns the `Share` of the member that received the partition.
+   */
   moveOne(): Share | undefined {
     const skipped: SharedSubscription[] = []
     const taker = this.#findTaker(skipped)
@@ -265,7 +268,10 @@ class Donor {
     return new Candidates([...takers], this.#receivers)
   }
 
-  /** Returns the common topic of which the donor has the most partitions, so that each topic stays spread evenly. */
+  /**
+   * Among the topics that `taker` includes, returns the one of which the donor has the most partitions. Taking a
+   * partition from that topic keeps each topic evenly spread.
+   */
   #largestTopicFor(taker: SharedSubscription): HeldTopic | undefined {
     const topics = getOrCreate(
       this.#topicsByTaker,

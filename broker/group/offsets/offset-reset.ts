@@ -54,7 +54,7 @@ export interface PartitionReset extends SelectedPartition {
 
 export interface OffsetResetResult {
   readonly partitions: readonly PartitionReset[]
-  /** The group's current members. Only a dry run succeeds while there are any. */
+  /** The group's current members. If the group has members, only a dry run can succeed. */
   readonly members: readonly MemberDescription[]
 }
 
@@ -176,8 +176,8 @@ function targetOffset(
 }
 
 /**
- * Commits the planned offsets. `image` must be the one used for the plan, so that a topic re-created since then gets no
- * offsets.
+ * Commits the planned offsets. `image` must be the metadata from which the plan was computed, so that no offsets are
+ * committed for a topic that has been re-created since then.
  */
 async function applyReset(
   deps: OffsetResetDependencies,

@@ -1,5 +1,5 @@
-// Tracks the partitions that a stream member's client owns, and turns the coordinator's assignments into numbered steps
-// for the client. The client must confirm a revocation before the partition can go to another member.
+// Tracks the partitions that the client of a gRPC group member owns. Each assignment change is sent to the client as a
+// numbered step. The client must confirm a revocation before the partition can go to another member.
 
 import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { TopicPartitions } from '../group-records.ts'
@@ -95,8 +95,8 @@ export class PartitionHandover {
   }
 
   /**
-   * Returns the topic id of each partition that the client owns, and undefined for the other partitions. If the client
-   * owns a partition of both a deleted topic and a re-created topic with the same name, a request without a topic id
+   * Returns the topic id of each partition that the client owns, and undefined for the other partitions. After a topic
+   * is deleted and re-created, the client may own the same partition of both topics. A request without a topic id then
    * refers to the deleted topic.
    */
   ownedTopicIds(partitions: readonly MemberPartition[]): readonly (string | undefined)[] {

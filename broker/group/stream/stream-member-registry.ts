@@ -25,7 +25,9 @@ export class StreamMemberRegistry {
     this.#deps = deps
   }
 
-  /** Creates the member for a new stream and runs it inside `boundary`, fencing any member with the same id. */
+  /**
+   * Creates the member for a new stream and runs it inside `boundary`. An existing member with the same id is fenced.
+   */
   join(options: Omit<StreamMemberOptions, 'hasReconnected' | 'memberId'>, boundary: ErrorBoundary): StreamMember {
     const { caller, join } = options
     const memberId = join.memberId === '' ? this.#deps.random.id() : join.memberId
@@ -34,7 +36,7 @@ export class StreamMemberRegistry {
       { ...this.#deps, timers: boundary },
       { ...options, memberId, hasReconnected: () => this.#members.has(key) && this.#members.get(key) !== member }
     )
-    // An unauthorized join is rejected by `run`, and must not displace the member whose id it specifies.
+    // Only an authorized client may replace an existing member with the same id. `run` rejects unauthorized clients.
     if (this.#deps.access.isAuthorized(caller.principal, 'joinGroup', join.group)) {
       this.#members.get(key)?.fence()
       this.#members.set(key, member)

@@ -273,8 +273,8 @@ export class StreamMember {
 
   /**
    * Joins the group. If the group still has this member, the client keeps its partitions. Otherwise the client must
-   * release them before the member rejoins. If it rejoined first and then lost this stream, the next join would accept
-   * its stale positions as valid.
+   * release them before the member rejoins. The order matters: if the member rejoined first and this stream then broke,
+   * the next join would treat the client's stale positions as valid.
    */
   async #join(): Promise<Fault | undefined> {
     const { partitions: held, topics } = this.#options.join
@@ -293,7 +293,8 @@ export class StreamMember {
       )
     }
     if (held.length > PARTITIONS_PER_STEP && held.length > partitionCount(this.#deps.image())) {
-      // The client reports more partitions than exist, so they are stale. Revoke them in slices to avoid blocking.
+      // The client reports more partitions than the cluster has, so its list is stale. Revoke the partitions in chunks
+      // to avoid blocking the event loop.
       for (let at = 0; at < held.length && this.#state === 'joined'; at += PARTITIONS_PER_STEP) {
         this.#handover.resume(held.slice(at, at + PARTITIONS_PER_STEP), this.#deps.image())
         this.#handover.loseAll()

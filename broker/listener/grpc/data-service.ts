@@ -127,8 +127,8 @@ function rejectAboveQuota({ quotas }: DataServiceDependencies, request: WireProd
   const status = statusOf(
     fault(
       'THROTTLING_QUOTA_EXCEEDED',
-      `quota ${quota}=${quotas.perSecond(caller, quota)} exceeded, and either the delay is longer than ` +
-        `timeout_ms=${timeoutOf(request)} or the ${WAITING_BYTES_MAX}-byte throttle queue is full; nothing was written`,
+      `quota ${quota}=${quotas.perSecond(caller, quota)} exceeded, so nothing was written; either the required delay ` +
+        `is longer than timeout_ms=${timeoutOf(request)} or the throttle queue (${WAITING_BYTES_MAX} bytes) is full`,
       `retry in ${quotas.delayMs(caller, quota)} ms`
     )
   )
@@ -249,7 +249,9 @@ async function serveFetch(
   if (minBytes < 0 || maxBytes < 0 || request.partitions.length > PARTITIONS_MAX) {
     throw weirError(
       'INVALID_REQUEST',
-      `min_bytes and max_bytes must be >= 0, and a fetch can have at most ${PARTITIONS_MAX} partitions`
+      minBytes < 0 || maxBytes < 0
+        ? `min_bytes (${minBytes}) and max_bytes (${maxBytes}) must not be negative`
+        : `too many partitions in one request: ${request.partitions.length} (limit ${PARTITIONS_MAX})`
     )
   }
   const bytesMax = Math.min(maxBytes === 0 ? deps.fetchBytesMax : maxBytes, deps.fetchBytesMax)

@@ -108,7 +108,7 @@ function open(
   const raw = openRequest.form === FORM_BATCHES
   const isolation = isolationOf(openRequest.isolation)
   const credit = { bytes: openRequest.creditBytes }
-  /** Removes aborted batches from a push, and refunds their credit to the client. */
+  /** Removes aborted batches from the records to be pushed, and refunds their size to the client's credit. */
   const removeAborted = (push: Push): Push => {
     const {
       bytes,
@@ -134,7 +134,10 @@ function open(
       })
     )
   }
-  /** Adjusts the credit to the decoded size of a push, which has so far been charged at its stored size. */
+  /**
+   * Corrects the client's credit after decoding. The records were charged at their stored size, but are sent at their
+   * decoded size.
+   */
   const chargeDecoded = (push: Push): Push => {
     const hadCredit = credit.bytes > 0
     const expansion = (push.decoded?.bytes ?? 0) - push.bytes.length
@@ -174,7 +177,9 @@ function handleMessage(
     const { subscription, partition } = message.subscribe
     if (partition === null || partition === undefined || consumer.session.size >= SUBSCRIPTIONS_MAX) {
       incoming.destroy(
-        `a subscription must specify a partition, and a stream can have at most ${SUBSCRIPTIONS_MAX} subscriptions`
+        partition === null || partition === undefined
+          ? 'a subscription must specify a partition'
+          : `too many subscriptions on one stream (limit ${SUBSCRIPTIONS_MAX})`
       )
       return
     }

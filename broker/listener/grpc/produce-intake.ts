@@ -107,8 +107,8 @@ export class ProduceIntake {
   }
 
   /**
-   * Appends a request in parts. Resolves after the last append, with one promise per part that resolves to its
-   * outcomes, possibly after waiting for replication.
+   * Appends a request in parts. After the last append, resolves with one promise per part. Each of these promises
+   * resolves with the outcomes of its part, and may wait for replication first.
    */
   async #appendInTurns(
     caller: Caller,

@@ -111,7 +111,9 @@ function open(
 ): FollowerStream | undefined {
   const openRequest = request.open
   if (openRequest?.leaderId !== deps.brokerId) {
-    incoming.destroy(`the first message must be an open request for leader ${deps.brokerId}`)
+    incoming.destroy(
+      `the first message must be an open request that names this broker (${deps.brokerId}) as the leader`
+    )
     return undefined
   }
   return new FollowerStream({

@@ -1,4 +1,4 @@
-// Helpers shared by the admin request handlers, for controller timeouts and for the error fields of Kafka responses.
+// Helpers for the admin request handlers. They compute controller timeouts and fill in the error fields of responses.
 
 import type { Access } from '../../../src/access/authorizer.ts'
 import { errFrom, ok, WeirError, type Fault, type Result } from '../../../src/base/error-code.ts'

@@ -41,7 +41,8 @@ export function clusterHandlers(deps: ClusterDependencies): readonly ApiHandler[
       return {
         brokers: brokerEndpoints(image, client),
         clusterId: image.clusterId,
-        // Clients send admin requests to the controller id. Report this broker, which is reachable and forwards them.
+        // Clients send admin requests to the node that is reported as the controller. Report this broker, because the
+        // client can reach it and it forwards those requests.
         controllerId: deps.brokerId,
         topics,
         clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
@@ -76,7 +77,11 @@ export function clusterHandlers(deps: ClusterDependencies): readonly ApiHandler[
 function endpointTypeFault(endpointType: number): Fault | undefined {
   if (endpointType === BROKER_ENDPOINTS) return undefined
   return endpointType === CONTROLLER_ENDPOINTS
-    ? fault('MISMATCHED_ENDPOINT_TYPE', 'controllers do not serve the Kafka protocol', 'request broker endpoints')
+    ? fault(
+        'MISMATCHED_ENDPOINT_TYPE',
+        'controllers do not serve the Kafka protocol',
+        'request the endpoints of the brokers instead'
+      )
     : fault('UNSUPPORTED_ENDPOINT_TYPE', `unsupported endpoint type ${endpointType}: expected 1 (broker)`)
 }
 

@@ -36,7 +36,7 @@ const RESOURCE_WEIGHT = 20
  */
 const DESCRIPTIONS_PER_CALL = 50
 
-/** Kafka's numeric codes for configuration sources and, in `TYPES`, for value types. */
+/** Kafka's numeric codes for configuration sources. `TYPES` has the codes for value types. */
 const SOURCES: Readonly<Record<string, number>> = { topic: 1, broker: 2, cluster: 3, static: 4, default: 5 }
 const TYPES: Readonly<Record<string, number>> = {
   bool: 1,

@@ -266,7 +266,10 @@ class ClientConnection implements ConnectionHandlers, ConnectionContext {
   #writeBlocked = false
   #finishing = false
   #closed = false
-  /** True if the client has disconnected while its acks=0 requests still wait for a quota or for an earlier request. */
+  /**
+   * True if the client has disconnected but still has queued acks=0 requests. They are waiting for a quota or for an
+   * earlier request.
+   */
   #isDraining = false
   /** The time until which the connection is muted because the client exceeded a quota. */
   #throttledUntilMs = 0
@@ -425,8 +428,10 @@ class ClientConnection implements ConnectionHandlers, ConnectionContext {
       return undefined
     }
     const protocol = detectProtocol(length)
-    if (protocol === undefined) this.abort('request size is too small or exceeds max.request.bytes', { length })
-    else this.abort('client is using a different protocol on the Kafka port', { speaks: protocol })
+    if (protocol !== undefined)
+      this.abort('client is using a different protocol on the Kafka port', { speaks: protocol })
+    else if (length < lengthMin) this.abort('request size is too small', { length })
+    else this.abort('request size exceeds max.request.bytes', { length })
     return undefined
   }
 
@@ -509,7 +514,10 @@ class ClientConnection implements ConnectionHandlers, ConnectionContext {
     this.#listener.reportClosed(reason, { peer: this.peer, ...fields })
   }
 
-  /** Closes the connection if it is idle, is too slow to authenticate or send a request, or has revoked credentials. */
+  /**
+   * Closes the connection if it is idle, if its credentials were revoked, or if the client takes too long to
+   * authenticate or to send a request.
+   */
   enforceTimeouts(nowMs: number): void {
     if (this.#closed) {
       if (this.#isDraining) this.close()

@@ -123,7 +123,7 @@ export interface DispatchDependencies {
   readonly quotas: Quotas
   /** Returns the reason for closing the connection if the client is not authenticated to use `api`. */
   readonly checkAuthentication?: (api: Api, client: ConnectionContext) => string | undefined
-  /** Returns an error if a large request exceeds a size limit. Its handler is then not run. */
+  /** Returns an error if a large request exceeds a size limit. In that case, the request's handler is not run. */
   readonly checkLimits?: (api: Api, request: unknown) => Fault | undefined
 }
 

@@ -50,8 +50,8 @@ export function brokerEndpoints(
 }
 
 /**
- * Returns the broker's gRPC host, or undefined if it is a loopback or wildcard address and so identifies no machine.
- * Only brokers of older releases register a wildcard address.
+ * Returns the host of the broker's gRPC address. Returns undefined for a loopback or wildcard address, which does not
+ * identify a machine. Only brokers of older releases register a wildcard address.
  */
 function machineOf({ address }: BrokerImage): string | undefined {
   const host = parseAddress(address)?.host

@@ -58,7 +58,7 @@ interface TranslationRule {
   readonly upTo?: number
 }
 
-/** The APIs that are forwarded to the active controller, except those that create or delete topics and partitions. */
+/** The APIs that are forwarded to the active controller, except CreateTopics, DeleteTopics and CreatePartitions. */
 const FORWARDED_APIS = [
   electLeaders,
   alterPartitionReassignments,

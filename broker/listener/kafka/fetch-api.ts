@@ -71,8 +71,9 @@ export function fetchHandler(deps: KafkaFetchDependencies): ApiHandler {
     if (isLarge) await yieldToEventLoop(timers)
     const reads = isLarge ? await pacer(timers)(partitions, readOf) : partitions.map(readOf)
     const isolation = isolationOf(request.isolationLevel)
-    // Start at a random partition while the client is throttled. librdkafka rotates its partition order with every
-    // request, so a partition could starve if it came first only in the requests that return no records.
+    // While the client is throttled, start at a random partition so that no partition starves. librdkafka rotates its
+    // partition order with every request, and the same partition could always be first when the quota withholds all
+    // records.
     const first =
       session === undefined && client.throttledSinceMs !== undefined && reads.length > 1
         ? deps.random.below(reads.length)

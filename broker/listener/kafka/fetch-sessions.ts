@@ -142,7 +142,7 @@ export class FetchSessions {
     return this.#sessions.size
   }
 
-  /** Creates or updates the request's session. The value is undefined if the request proceeds without a session. */
+  /** Creates or updates the request's session. The result holds undefined if the request proceeds without a session. */
   open(request: SessionRequest): Result<FetchSession | undefined> {
     const resolved = this.#resolveSession(request)
     if (!resolved.ok || resolved.value === undefined) return resolved

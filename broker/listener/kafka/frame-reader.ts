@@ -16,7 +16,10 @@ export class FrameReader {
   #unmerged = 0
   /** The length of the next frame, once its prefix has been consumed. */
   #length: number | undefined
-  /** Large buffers that no returned frame refers to. Each is freed as soon as its last byte has been copied. */
+  /**
+   * The large receive buffers that are not shared with any returned frame. Each buffer is freed as soon as its last
+   * byte has been copied.
+   */
   readonly #unshared = new WeakSet<ArrayBufferLike>()
 
   /** Appends received bytes and takes ownership of them. */

@@ -43,7 +43,7 @@ export class OffsetResets {
     let succeeded = this.#succeeded.get(client)
     if (succeeded === undefined) this.#succeeded.set(client, (succeeded = new Map<string, boolean>()))
     let isFirst = false
-    // Treat a request with too many partitions to track as a reset.
+    // If the request has more partitions than can be tracked, treat it as a reset.
     if (offsets.length > PARTITIONS_MAX) return true
     for (const [index, { partition, topic }] of offsets.entries()) {
       const key = `${partition} ${topic} ${groupId}`

@@ -101,7 +101,10 @@ function filterFault({ components }: WireQuotaFilter): Fault | undefined {
       )
     }
     if ((matchType === EXACT) === (match === null)) {
-      return fault('INVALID_REQUEST', 'a name is required for an exact match and not allowed for other match types')
+      return fault(
+        'INVALID_REQUEST',
+        match === null ? 'an exact match requires an entity name' : 'only an exact match can have an entity name'
+      )
     }
   }
   return types.has('ip') && types.size > 1

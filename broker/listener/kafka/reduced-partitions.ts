@@ -7,8 +7,8 @@ import type { MapPaced } from './paced-handler.ts'
 
 const UNREDUCED_MAX = 1_000
 /**
- * The maximum number of unknown or unauthorized topics whose names are passed to the coordinator. This is more than the
- * audit log's rate limit lets it record.
+ * The maximum number of unknown or unauthorized topics whose names are passed to the coordinator. The audit log is
+ * rate-limited, so it could not record more names anyway.
  */
 const FAILED_TOPICS_MAX = 1_000
 /**

@@ -116,7 +116,10 @@ function configsOf(set: ControllerNewTopic['configs']): KafkaCreateTopicResult['
   }))
 }
 
-/** Validates and converts a topic. As in Kafka, authorization, name and configuration errors take precedence. */
+/**
+ * Validates and converts a topic. As in Kafka, if there are several errors, those about authorization, the name or the
+ * configuration are reported first.
+ */
 function validateTopic(
   { access, image }: AdminDependencies,
   { principal }: AdminCaller,
@@ -228,8 +231,8 @@ async function addPartitions(
 // ---- delete -----------------------------------------------------------------------------------------------
 
 /**
- * A topic in a DeleteTopics request. `name` is null if the topic is listed only by id. If it is listed both by name and
- * by id, the error in the response includes both.
+ * A topic in a DeleteTopics request. `name` is null if the request lists the topic only by id. If the request lists the
+ * topic twice, by name and by id, the error in the response includes the name and the id.
  */
 interface NamedTopic {
   readonly name: string | null
