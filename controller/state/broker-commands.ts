@@ -78,7 +78,7 @@ export function registerBroker(
 }
 
 function checkRegistration(image: MetadataImage, command: RegisterBroker): Err | undefined {
-  const { clusterId, brokerId, incarnationId, address, httpAddress, kafkaAddress, rack, directoryId } = command
+  const { clusterId, brokerId } = command
   if (clusterId !== image.clusterId) {
     return err(
       'INCONSISTENT_CLUSTER_ID',
@@ -86,23 +86,33 @@ function checkRegistration(image: MetadataImage, command: RegisterBroker): Err |
       'correct the cluster.id or controllers setting'
     )
   }
-  const tooLong =
-    [incarnationId, rack, directoryId].some((text) => text.length > ID_LENGTH_MAX) ||
-    [address, httpAddress].some((text) => text.length > ADDRESS_LENGTH_MAX) ||
-    kafkaAddress.length > KAFKA_ADDRESS_LENGTH_MAX
-  if (brokerId < 0 || incarnationId === '' || address === '' || tooLong) {
-    return err(
-      'INVALID_REQUEST',
-      `invalid registration of broker ${brokerId}: the id must not be negative, the incarnation id and address are ` +
-        `required, ids and rack may have up to ${ID_LENGTH_MAX} characters, and addresses up to ${ADDRESS_LENGTH_MAX}`
-    )
-  }
+  const problem = invalidFieldReason(command)
+  if (problem !== undefined) return err('INVALID_REQUEST', `invalid registration of broker ${brokerId}: ${problem}`)
   if (command.topicIds.length > REGISTRATION_TOPIC_IDS_MAX) {
     return err(
       'INVALID_REQUEST',
       `registration of broker ${brokerId} has ${command.topicIds.length} topic ids, ` +
         `the limit is ${REGISTRATION_TOPIC_IDS_MAX}`
     )
+  }
+  return undefined
+}
+
+/** Describes the first invalid field of a registration. Returns undefined if all fields are valid. */
+function invalidFieldReason(command: RegisterBroker): string | undefined {
+  if (command.brokerId < 0) return 'the broker id must not be negative'
+  if (command.incarnationId === '') return 'the incarnation id must not be empty'
+  if (command.address === '') return 'the address must not be empty'
+  const fields = [
+    ['incarnation id', command.incarnationId, ID_LENGTH_MAX],
+    ['rack', command.rack, ID_LENGTH_MAX],
+    ['directory id', command.directoryId, ID_LENGTH_MAX],
+    ['address', command.address, ADDRESS_LENGTH_MAX],
+    ['HTTP address', command.httpAddress, ADDRESS_LENGTH_MAX],
+    ['Kafka address', command.kafkaAddress, KAFKA_ADDRESS_LENGTH_MAX]
+  ] as const
+  for (const [name, { length }, max] of fields) {
+    if (length > max) return `the ${name} has ${length} characters, the limit is ${max}`
   }
   return undefined
 }
@@ -136,7 +146,10 @@ export interface FenceBroker {
   readonly kind: 'fenceBroker'
   readonly brokerId: number
   readonly brokerEpoch: number
-  /** See `RemovalOptions`. Omitted when the broker requests its own fencing because its data directory has failed. */
+  /**
+   * The brokers that have a working connection to this controller; see `RemovalOptions`. Omitted when a broker asks to
+   * be fenced because its data directory has failed.
+   */
   readonly responsive?: readonly number[]
 }
 
@@ -169,7 +182,7 @@ export function unfenceBroker(
     !broker.fenced
       ? []
       : [
-          // Even a draining broker is elected here, because no other broker can lead these partitions.
+          // Elect the broker for leaderless partitions even if it is draining, because no other broker can lead them.
           ...electWhereLeaderless(image, brokerId, keepAlive),
           // A draining broker may still be in the ISR of partitions that have gained a leader in the meantime.
           ...(broker.draining ? transferLeaderships(image, brokerId, keepAlive).records : []),
