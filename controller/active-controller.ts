@@ -53,8 +53,8 @@ export interface ActiveControllerDependencies {
   /** The maximum number of commands that may be waiting to be committed. */
   readonly queueMax: number
   /**
-   * Appends one entry to the Raft log. Returns false if this node is no longer the leader. `committed` is always called
-   * asynchronously, never from within this call.
+   * Appends one entry to the Raft log. Returns false if this node is no longer the leader. Raft reports the commit
+   * later by calling `ActiveController.committed`, never from within this call.
    */
   propose(data: Uint8Array): boolean
   /** Returns the last index of the Raft log. Raft may append its own no-op entries between proposed entries. */
@@ -78,9 +78,9 @@ export interface ActiveControllerDependencies {
 const COMMAND_BYTES_MAX = 7 * 1024 * 1024
 
 /**
- * The commands that may be split across several Raft entries, because they change every partition of a broker (about 50
- * bytes each). The records that fit are proposed first, and the command is then evaluated again for the rest. A
- * failover may lose the later entries, so each handler orders its records such that an incomplete command is
+ * The commands that may be split across several Raft entries. They write a record of about 50 bytes for every partition
+ * of a broker. The records that fit in one entry are proposed first, and the command is then evaluated again for the
+ * rest. A failover may lose the later entries, so each handler orders its records such that an incomplete command is
  * resubmitted.
  */
 const SPLITTABLE_COMMANDS: ReadonlySet<Command['kind']> = new Set([
@@ -250,8 +250,9 @@ export class ActiveController {
     if (!first.ok) return { result, proposed: first }
     role.speculative = first.value.next
     const rest = handle(role.speculative, command, this.#deps.keepAlive)
-    // Keep the reply of the first evaluation, whose counts cover all partitions. A broker registration uses the last
-    // reply instead, because the broker epoch must be the offset of the final entry.
+    // When a command is split, keep the reply of its first evaluation, because the counts in that reply cover all
+    // partitions. A broker registration uses the last reply instead, because the broker epoch must be the offset of the
+    // final entry.
     const keepsReply = rest.ok && command.kind !== 'registerBroker'
     return this.#proposeDecision(
       role,
@@ -304,7 +305,7 @@ export class ActiveController {
   #apply(entry: CommittedEntry): void {
     assert(
       entry.index === this.#image.offset + 1,
-      () => `entry ${entry.index} must directly follow ${this.#image.offset}`
+      () => `entry ${entry.index} must directly follow entry ${this.#image.offset}`
     )
     const own = this.#ownProposal(entry)
     const delta = own?.delta ?? new MetadataDelta(this.#image)
@@ -325,7 +326,7 @@ export class ActiveController {
   #ownProposal(entry: CommittedEntry): ProposedChange | undefined {
     const head = this.#pending.peek()
     if (this.#role.kind !== 'active' || head === undefined || head.offset !== entry.index) return undefined
-    // The command is waiting for a no-op entry that Raft appended.
+    // The oldest pending command did not propose this entry. It is only waiting for a no-op entry that Raft appended.
     if (head.proposal === undefined) return undefined
     assert(
       entry.term === this.#leadership.term,

@@ -1,11 +1,11 @@
-// Detects failed brokers on the active controller, using the monotonic clock. Sessions are not replicated; a newly
-// active controller starts a fresh session for every broker.
+// Runs on the active controller and detects failed brokers, using the monotonic clock. Broker sessions are not
+// replicated; a newly active controller starts a fresh session for every broker.
 //
 // A broker is considered failed, and is fenced, in any of these cases:
 // - No heartbeat arrived within the session timeout.
 // - Its stream was lost, and the same incarnation did not reconnect within the grace period.
-// - Other brokers report it as unreachable. One report is enough if it has no stream to this controller. Two are
-//   required if it has a stream but has stopped sending heartbeats.
+// - Other brokers report it as unreachable. One report is enough if the broker has no stream to this controller. Two
+//   reports are required if the broker has a stream but has stopped sending heartbeats.
 
 import type { Clock, Logger, Timer, Timers } from '../src/ports.ts'
 import type { DamagedRange } from '../src/rpc/messages.ts'
@@ -49,7 +49,10 @@ interface BrokerSession {
   readonly brokerId: number
   readonly brokerEpoch: number
   lastContactMs: number
-  /** True if the last heartbeat confirmed that responses reach the broker, and no stream was opened or lost since. */
+  /**
+   * True if the broker's last heartbeat confirmed that it receives this controller's responses. Reset to false whenever
+   * one of the broker's streams is opened or lost.
+   */
   receivesResponses: boolean
   /** The metadata offset that the broker last reported as applied, or -1 if it is not known yet. */
   metadataOffset: number
@@ -111,8 +114,8 @@ export class BrokerSessions {
   // ---- events -------------------------------------------------------------------------------------------
 
   /**
-   * Creates a session for a registered broker, fenced or not, unless it already has one for this epoch. Does nothing
-   * while this controller is not active, because the session would be stale by the next `start`.
+   * Creates a session for a registered broker, even a fenced broker, unless a session exists for this broker epoch.
+   * Does nothing while this controller is not active, because the session would be stale when it becomes active.
    */
   ensureSession(brokerId: number, brokerEpoch: number): void {
     if (!this.#running || this.#sessions.get(brokerId)?.brokerEpoch === brokerEpoch) return
@@ -246,7 +249,10 @@ export class BrokerSessions {
       .map(({ brokerId }) => brokerId)
   }
 
-  /** Resolves when each of `brokers` has applied `offset`, been fenced or lost its session, or after `timeoutMs`. */
+  /**
+   * Resolves when all `brokers` have applied the metadata up to `offset`, or after `timeoutMs`. Stops waiting for a
+   * broker that is fenced or loses its session.
+   */
   waitForOffset(offset: number, brokers: Iterable<number>, timeoutMs: number): Promise<void> {
     return new Promise((resolve) => {
       const waiter: OffsetWaiter = {
@@ -332,8 +338,8 @@ export class BrokerSessions {
     for (const [reporterId, atMs] of session.reports) {
       if (nowMs - atMs > sessionTimeoutMs) session.reports.delete(reporterId)
     }
-    // Reports alone do not fence a broker that still sends heartbeats. Its next heartbeat would unfence it, and it
-    // would flap between the two states.
+    // Do not fence a broker that still sends heartbeats, even if other brokers report it as unreachable. Its next
+    // heartbeat would unfence it, so it would flap between fenced and unfenced.
     const silent = this.#isSilent(session)
     if (this.#deps.hints && silent && session.reports.size >= 2 && nowMs >= this.#ignoreHintsUntilMs) {
       this.#expire(session, 'unreachable for two brokers')

@@ -1,14 +1,15 @@
-// Removes fenced brokers that were kept in an ISR because no other member was responsive. They are removed once another
-// member becomes responsive, because they hold back the high watermark. Runs only on the active controller.
+// Removes fenced brokers from ISRs. A fenced broker is kept in an ISR while no other member is responsive. Once another
+// member becomes responsive, the fenced broker must be removed, because it holds back the high watermark. Runs only on
+// the active controller.
 
 import type { ErrorBoundary } from '../src/error-boundary.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Clock } from '../src/ports.ts'
 
 /**
- * The number of session timeouts between a fenced broker's return and the removal of its fenced ISR peers. The first
- * broker to return may be the faulty one, so its peers get time to return too. A peer may spend five heartbeat
- * intervals waiting for an unresponsive controller before it reconnects.
+ * How many session timeouts to wait after a fenced broker returns before removing other fenced brokers from its ISRs.
+ * The first broker to return may be faulty, so the others get time to return too. They may spend five heartbeat
+ * intervals waiting for an unresponsive controller before they reconnect.
  */
 const RETURN_WAIT_SESSIONS = 3
 
@@ -23,7 +24,10 @@ export interface IsrCleanupDependencies {
 
 export class IsrCleanup {
   readonly #deps: IsrCleanupDependencies
-  /** Maps each broker that may share an ISR with fenced brokers to the earliest time to remove them (monotonic ms). */
+  /**
+   * For each broker id, the earliest time (in monotonic ms) at which fenced members may be removed from that broker's
+   * ISRs. A broker that needs no cleanup is absent.
+   */
   readonly #dueMs = new Map<number, number>()
 
   constructor(deps: IsrCleanupDependencies) {

@@ -106,7 +106,8 @@ export class Maintenance {
     for (const { id, epoch, fenced } of image.brokers.values()) {
       this.sessions.ensureSession(id, epoch)
       if (!fenced) continue
-      // The previous controller may have committed only some of the entries that fence or unfence this broker.
+      // Fence the broker again, because the previous controller may have committed only part of the command that fenced
+      // or unfenced it.
       this.#boundary.spawn(this.#submit({ kind: 'fenceBroker', brokerId: id, brokerEpoch: epoch, responsive: [] }))
     }
     if (image.clusterId !== '') return

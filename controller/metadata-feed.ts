@@ -78,7 +78,7 @@ export class MetadataFeed {
 
   /** Adds a committed entry and the resulting image. Readers receive the entry on the next `flush`. */
   append(data: Uint8Array, image: MetadataImage): void {
-    assert(image.offset === this.#end + 1, () => `feed entry ${image.offset} must directly follow ${this.#end}`)
+    assert(image.offset === this.#end + 1, () => `feed entry ${image.offset} must directly follow entry ${this.#end}`)
     this.#entries.push({ offset: image.offset, records: splitRecords(data), bytes: data.length })
     this.#bytes += data.length
     this.#end = image.offset
@@ -111,8 +111,9 @@ export class MetadataFeed {
   }
 
   /**
-   * Creates a reader for a broker that has all metadata up to `offset`, or none if `offset` is -1. `send` is called for
-   * each part, and returns false to pause the reader until `resume`. By default, each batch is sent as one part.
+   * Creates a reader for a broker that already has the metadata up to `offset` (-1 if it has no metadata). The reader
+   * calls `send` for each part of a batch. If `send` returns false, the reader pauses until `resume` is called. By
+   * default, each batch is sent as one part.
    */
   open(offset: number, send: (part: FeedPart) => boolean, partBytes = Infinity): FeedReader {
     assert(offset <= this.#end, () => `reader offset ${offset} must not exceed end offset ${this.#end}`)

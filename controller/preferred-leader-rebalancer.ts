@@ -9,9 +9,9 @@ import type { CorruptReplica } from './state/corrupt-replicas.ts'
 const MOVES_MAX = 500
 const FULL_CHECK_MS = 500
 /**
- * Leadership moves only from a broker whose disk has been full for FULL_MS, to a broker that has had free space for
- * SPACE_MS. Brokers that share a disk notice changes in free space at different times. Without these delays, they would
- * pass leadership back and forth.
+ * A broker gives up its leaderships only after its disk has been full for FULL_MS. The new leader must have had free
+ * space for SPACE_MS. Without these delays, brokers that share a disk would pass leadership back and forth, because
+ * they notice changes in free space at different times.
  */
 const FULL_MS = 2_000
 const SPACE_MS = 3_000

@@ -22,7 +22,10 @@ export { votersHash } from './raft-transport.ts'
 
 /** The start of 2025, in seconds since the Unix epoch. */
 const CLOCK_ZERO = 1_735_689_600
-/** Leader epochs have only 31 bits. These limits keep a wrong clock or a recovery from exhausting them. */
+/**
+ * Upper limits for the clock value and for the recovery epoch. The recovery epoch becomes a leader epoch, which has
+ * only 31 bits, so a wrong clock or repeated recoveries must not make it too large.
+ */
 const CLOCK_MAX = 1_000_000_000
 const EPOCH_MAX = 2_000_000_000
 
@@ -80,8 +83,8 @@ function imageOf({ snapshot, entries }: LoadedStore): MetadataImage {
 }
 
 /**
- * Chooses the recovery epoch. Using the clock gives different epochs to independent recoveries, such as from two
- * survivors of the same quorum.
+ * Chooses the recovery epoch. It is based on the clock, so that independent recoveries get different epochs, for
+ * example if two surviving controllers are each recovered.
  */
 function nextEpoch(highest: number, wallMs: number): number {
   const epoch = Math.max(highest + RECOVERY_GAP, Math.min(Math.floor(wallMs / 1000) - CLOCK_ZERO, CLOCK_MAX))

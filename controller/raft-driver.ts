@@ -171,7 +171,8 @@ export class RaftDriver {
       })
     }
     const fromLeader = messages.some(({ kind, term }) => isFromLeader(kind) && term === node.term)
-    // Do not postpone ticks on a deposed leader. If its disk write is blocked, it can step down only on a tick.
+    // If this node was just deposed as leader, do not postpone its ticks. While its disk write is blocked, it can step
+    // down only on a tick.
     this.#ticker.changed(fromLeader && this.#leadership.leaderId !== this.#deps.nodeId)
     this.#schedule()
   }
@@ -259,10 +260,11 @@ export class RaftDriver {
       leaderId > 0
         ? 'catching up with the leader'
         : replaced.length > 0
-          ? 'a leader, because a data.dir was emptied. If this cluster has never worked, empty the data.dir of all ' +
-            'controllers. Otherwise start the controllers that still have their data. If they are not a majority, ' +
-            'run `weir quorum recover` on one of them and empty the data.dir of the others'
-          : 'all controllers: the first start of a cluster needs every controller, later starts need only a majority'
+          ? 'waiting for a leader, because a data.dir was emptied. If this cluster has never worked, empty the ' +
+            'data.dir of all controllers. Otherwise start the controllers that still have their data. If they are ' +
+            'not a majority, run `weir quorum recover` on one of them and empty the data.dir of the others'
+          : 'waiting for all controllers: a new cluster needs every controller for its first start, ' +
+            'but only a majority for later starts'
     this.#deps.logger.warn('controller is not a voter yet', {
       waitsFor,
       unheard: unheard.join(),

@@ -13,7 +13,10 @@ const RECONNECT_MS = 30
 /** The target size of the entries in one envelope, which is well below the maximum message size. */
 const ENVELOPE_BYTES = 512 * 1024
 const UNREACHABLE_LOG_MS = 30_000
-/** The minimum interval between log lines with the same reason, since a rejected controller reconnects immediately. */
+/**
+ * The minimum interval between log lines about connections that were rejected for the same reason. Without it, the log
+ * would be flooded, because a rejected controller reconnects immediately.
+ */
 const REJECTION_LOG_MS = 10_000
 const JOINED_RECOVERY = 'this controller has joined a recovered quorum'
 const CHECK_CONTROLLERS = 'check the `controllers` setting'
@@ -238,7 +241,7 @@ export class RaftTransport {
       return `the connecting controller has cluster.id ${hello.clusterId}, expected ${clusterId}`
     }
     if (hello.to !== nodeId)
-      return `the connecting controller expected node ${hello.to} but reached ${nodeId}: ${CHECK_CONTROLLERS}`
+      return `the connecting controller expected node ${hello.to} but reached node ${nodeId}: ${CHECK_CONTROLLERS}`
     if (hello.votersHash !== quorumName(voters, hello.recoveryEpoch ?? 0)) {
       return `the connecting controller has a different list of controllers: ${CHECK_CONTROLLERS}`
     }

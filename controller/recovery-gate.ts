@@ -44,7 +44,7 @@ export class RecoveryGate {
       })
       return undefined
     }
-    const reason = `controller ${from} is in a recovered quorum (epoch ${recoveryEpoch}) newer than this data.dir`
+    const reason = `this data.dir predates the quorum recovery (epoch ${recoveryEpoch}) that controller ${from} joined`
     // Exit only if the peer is a voter, which proves that the recovered quorum has replaced this controller's store.
     // Two stale controllers could otherwise elect a second leader. A non-voting peer proves nothing, because it may
     // have been recovered by mistake while the old quorum still works.
@@ -53,8 +53,8 @@ export class RecoveryGate {
   }
 
   /**
-   * Returns false for a vote request from a store that lacks the seed's snapshot. Otherwise the empty stores, which
-   * form a majority, could elect a leader that has no metadata.
+   * Returns false for a vote request from a controller that has not yet received the recovered metadata. Otherwise the
+   * controllers that restarted empty, which form a majority, could elect a leader that has no metadata.
    */
   passes({ kind, logTerm }: Message): boolean {
     return (kind !== 'pre-vote' && kind !== 'vote') || logTerm >= this.epoch

@@ -73,8 +73,10 @@ export interface ControllerOptions {
 }
 
 /**
- * Starts a controller. Rejects if this node is not one of the voters, if its data directory is in use, is corrupt or
- * belongs to another node, or if the listen address cannot be bound.
+ * Starts a controller. Rejects if:
+ * - this node is not one of the voters;
+ * - its data directory is in use, is corrupt, or belongs to another node;
+ * - the listen address cannot be bound.
  */
 export async function startController(
   config: ControllerConfig,
@@ -276,7 +278,7 @@ function createSecurity(config: ControllerConfig, ports: Ports, image: () => Met
   return { access, authorizer, authenticator }
 }
 
-/** Creates the Raft driver, and the transport, keep-alive and recovery gate that are wired to it. */
+/** Creates the Raft driver and wires it to a new transport, keep-alive sender and recovery gate. */
 function connectRaft(
   config: ControllerConfig,
   ports: Ports,

@@ -8,21 +8,25 @@ import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Clock, Logger } from '../src/ports.ts'
 
 /**
- * A broker counts as stranded after REDIRECTS_MIN redirects that span at least STRANDED_AFTER_MS. The redirects must be
- * for the same broker process and in the same Raft term.
+ * A broker counts as stranded (unable to reach the active controller) once this standby has redirected it REDIRECTS_MIN
+ * times over at least STRANDED_AFTER_MS. The redirects must be for the same broker process and in the same Raft term.
  */
 const REDIRECTS_MIN = 3
 const STRANDED_AFTER_MS = 2_000
-/** A broker's redirects are discarded if there has been no new one for this long. */
+/** This standby forgets how often it redirected a broker once it has not redirected that broker for this long. */
 const FORGET_AFTER_MS = 5_000
-/** The minimum interval between takeover requests while most brokers are stranded. */
+/** The minimum interval between requests to take over leadership while most brokers cannot reach the leader. */
 const URGENT_INTERVAL_MS = 3_000
 /**
- * The minimum interval between takeover requests unless most brokers are stranded. The interval is long to keep
- * leadership from flapping, since the other brokers may be unable to reach this controller.
+ * The minimum interval between requests to take over leadership while at most half of the brokers cannot reach the
+ * active controller. The interval is long to keep leadership from flapping, since the remaining brokers may be unable
+ * to reach this controller.
  */
 const INTERVAL_MS = 300_000
-/** The takeover backoff, which starts at URGENT_INTERVAL_MS, is reset once no broker was stranded for this long. */
+/**
+ * The backoff between takeover requests is reset to URGENT_INTERVAL_MS once no broker has been stranded (unable to
+ * reach the active controller) for this long.
+ */
 const BACKOFF_RESET_MS = 60_000
 
 export interface StrandedBrokersDependencies {

@@ -36,7 +36,10 @@ export function handleAppend(state: RaftState, message: Message): void {
   replyToLeader(state, 'append-reply', from, { index: matched })
 }
 
-/** Becomes a voter after the leader has confirmed that this store caught up. Records the leader as this term's vote. */
+/**
+ * Makes this node a voter after the leader has confirmed that the node has caught up. The node records that it voted
+ * for this leader in the current term.
+ */
 function acceptPromotion(state: RaftState, leader: number): void {
   becomeVoter(state, [])
   state.vote = leader

@@ -164,9 +164,9 @@ function recordMatch(state: RaftState, follower: Progress, index: number): void 
 }
 
 /**
- * Commits the entries that are durable on a majority, counting only durable entries for the leader too. Entries from
- * earlier terms are never committed by counting replicas; they commit together with an entry from the current term.
- * Returns true if the commit index advanced.
+ * Commits the entries that are durable on a majority. The leader counts toward that majority only for entries that are
+ * durable on its own disk. Entries from earlier terms are never committed by counting replicas; they commit together
+ * with an entry from the current term. Returns true if the commit index advanced.
  */
 export function advanceCommit(state: RaftState): boolean {
   const { log } = state

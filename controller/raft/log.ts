@@ -204,7 +204,10 @@ export class RaftLog {
     if (this.#pendingSnapshot?.index === snapshot.index) this.#pendingSnapshot = undefined
   }
 
-  /** Compacts the log after a local snapshot has become durable. Keeps `tail` entries up to the snapshot index. */
+  /**
+   * Compacts the log after a local snapshot has become durable. Keeps the last `tail` of the entries that the snapshot
+   * covers.
+   */
   compact(snapshot: Snapshot, tail: number): void {
     assert(
       snapshot.index <= this.#applied,

@@ -210,7 +210,7 @@ export class Progress {
     this.#snapshotTicks = 0
     assert(
       this.#match < this.#next,
-      () => `match ${this.#match} must be below next ${this.#next} for follower ${this.id}`
+      () => `match index ${this.#match} must be below next index ${this.#next} for follower ${this.id}`
     )
   }
 }

@@ -126,7 +126,10 @@ export type Message = PlainMessage | SnapshotMessage
 export interface ConfirmedRead {
   /** The value that was passed to `readIndex`. */
   readonly context: number
-  /** The commit index at the time of the request. It is applied once this Ready's `committed` entries are applied. */
+  /**
+   * The commit index at the time of the read request. The state machine has reached this index once it has applied the
+   * `committed` entries of the same Ready.
+   */
   readonly index: number
 }
 

@@ -23,7 +23,7 @@ import type { StrandedBrokers } from '../stranded-brokers.ts'
 
 /** The maximum number of partitions in one request. */
 const PARTITIONS_MAX = 10_000
-/** How long a controlled shutdown waits, at most, for the other brokers to learn the new leaders. */
+/** The maximum time that a controlled shutdown waits for the other brokers to learn the new leaders. */
 const DRAIN_WAIT_MS = 2_000
 
 export interface BrokerServiceDependencies extends BoundaryDependencies {
@@ -166,8 +166,8 @@ export class BrokerStream {
       this.#deps.stranded.redirected(brokerId, message.incarnationId)
       return this.redirect()
     }
-    // Force the broker to restart. A running broker would delete the replicas that the recovered quorum does not know,
-    // whereas a starting broker moves them aside.
+    // Force the broker to restart. If it kept running, it would delete the replicas that are missing from the recovered
+    // metadata. At startup, it moves those replicas aside instead.
     if (metadataOffset >= 0 && metadataOffset < this.#deps.recovery.epoch) {
       return this.#reject(
         fault(

@@ -1,5 +1,5 @@
-// Implements Admin.ElectLeaders. For a long list of partitions, deduplication and building the response yield to the
-// event loop, but the elections themselves run as a single command.
+// Implements Admin.ElectLeaders. For a long list of partitions, the handler yields to the event loop while it removes
+// duplicates and while it builds the response. The elections themselves run as a single command.
 
 import { weirError } from '../../src/base/error-code.ts'
 import { getOrCreate } from '../../src/base/maps.ts'
@@ -41,8 +41,8 @@ export async function electLeaders(
 }
 
 /**
- * True if the loop should yield to the event loop at `index`. For a long list, this includes the first and last item,
- * because the audit log and the command each process the entire list synchronously.
+ * True if the caller should yield to the event loop at item `index` of a list. In a long list, it also yields at the
+ * first and last items, because writing the audit log and running the command each block for the entire list.
  */
 function shouldYield(index: number, { length }: readonly unknown[]): boolean {
   return length > PARTITIONS_PER_TICK && (index % PARTITIONS_PER_TICK === 0 || index === length - 1)

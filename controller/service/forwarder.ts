@@ -30,8 +30,9 @@ const PRINCIPAL_CHARS_MAX = 250
 const MARGIN_MS = 30
 
 /**
- * The broker id and epoch that a standby sends when it forwards a request from its own client. The forwarded principal
- * is then trusted only if the standby presents a controller certificate.
+ * The placeholder broker id and epoch that a standby controller sends when it forwards a request that came directly
+ * from a client. The active controller then trusts the forwarded principal only if the standby presents a controller
+ * certificate.
  */
 const NO_BROKER = { brokerId: -1, brokerEpoch: -1 }
 
@@ -131,8 +132,8 @@ export class Forwarder {
   #withScopedId<Req>(request: Req, principal: Principal): Req {
     const { access, controller } = this.#deps
     const { requestId = '' } = request as Partial<WithRequestId>
-    // Leave the id unchanged if it is already stored without a principal. Such ids come from an earlier release or from
-    // before ACLs were enforced.
+    // Do not append the principal to a request id that is already stored without it. Such ids were stored by an earlier
+    // release, or before ACLs were enforced.
     if (!access.isEnforced || requestId === '' || controller.latestImage.requests.has(requestId)) return request
     return { ...request, requestId: `${requestId} ${principalText(principal).slice(0, PRINCIPAL_CHARS_MAX)}` }
   }
@@ -156,7 +157,8 @@ export class Forwarder {
       const address = controller.notController().leader?.address ?? ''
       const leftMs = deadlineMs - clock.monotonicMs()
       if (address === '' || leftMs <= 0) return undefined
-      // If a broker forwarded the request and this node has not verified the principal, pass on the broker's claim.
+      // If a broker forwarded the request and this node has not verified the principal, pass on the principal that the
+      // broker named.
       const forwarded =
         caller.node === undefined && caller.forwarded !== undefined
           ? caller.forwarded
@@ -171,8 +173,9 @@ export class Forwarder {
 
   /**
    * Returns the client on whose behalf a request was forwarded. Only a registered broker is trusted to name the
-   * principal. Otherwise the client is treated as anonymous, never as the forwarding node, which may have more
-   * permissions. If nodes authenticate with certificates, the principal has already been resolved.
+   * client's principal. If another sender forwarded the request, the client is anonymous. It never gets the sender's
+   * own principal, which may have more permissions. If nodes authenticate with certificates, the principal has already
+   * been resolved.
    */
   #originalCaller(caller: Caller): Caller {
     const { forwarded } = caller

@@ -3,8 +3,8 @@
 import { weirError } from '../../src/base/error-code.ts'
 
 /**
- * The maximum number of nested items. It allows every setting of 1,000 topics, plus an assignment for each partition
- * that one request may create.
+ * The maximum number of nested items in one request. It is large enough to specify every setting for 1,000 topics, plus
+ * an assignment for each partition that one request may create.
  */
 const NESTED_ITEMS_MAX = 65_000
 

@@ -9,7 +9,10 @@ import type { Forwarder } from './forwarder.ts'
 
 /** The maximum number of users in one request. */
 const USERS_MAX = 1_000
-/** The number of credentials read per user. There are only two mechanisms, so three are enough to find an error. */
+/**
+ * The maximum number of new credentials per user that are read from a request. There are only two SCRAM mechanisms, so
+ * a longer list is invalid, and its first three items are enough to detect that.
+ */
 const CREDENTIALS_READ = 3
 
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')

@@ -1,6 +1,6 @@
 // The command that changes the configuration of topics and brokers. A broker applies a topic setting as soon as it has
-// replayed the record. Broker and cluster-wide settings are stored but have no effect. Those scopes accept only the
-// Kafka settings that have a fixed value in Weir, and only with that value.
+// replayed the record. Per-broker and cluster-wide settings are stored but have no effect. For these, the command
+// accepts only Kafka settings whose value is fixed in Weir, and rejects any other value.
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import { ADMIN_KEYS, checkTopicConfigs, normalizeTopicValue } from '../../src/config/admin-keys.ts'

@@ -24,7 +24,10 @@ function isCorrupt(corrupt: readonly CorruptReplica[], { brokerId, partition, to
   return corrupt.some((one) => one.brokerId === brokerId && one.partition === partition && one.topic === topic)
 }
 
-/** The reply is the number of leaders changed. A leader is kept if all other ISR members are corrupt too. */
+/**
+ * Moves leadership away from corrupt replicas, and replies with the number of leaders changed. A corrupt replica
+ * remains the leader if all other ISR members are corrupt too.
+ */
 export function moveLeadersOffCorruptReplicas(
   image: MetadataImage,
   { corrupt }: MoveLeadersOffCorruptReplicas

@@ -124,8 +124,8 @@ function moveOff(
 }
 
 /**
- * Returns the replicas without `brokerId`, or undefined unless the topic is internal and has other replicas. An
- * internal topic gets its missing replica back when another broker joins.
+ * Returns the replicas of an internal topic's partition without `brokerId`. Returns undefined if the topic is not
+ * internal or no replica would remain. An internal topic gets its missing replica back when another broker joins.
  */
 function withoutReplacement(
   { name }: TopicImage,

@@ -57,8 +57,8 @@ function decide(
     .filter((id) => !canCommit || (reach(id) >= minIsr && !remaining.includes(id)))
     .sort(betterFirst)[0]
   if (best !== undefined && betterFirst(best, old.leader) < 0) {
-    // Elect the best-connected member even if it cannot commit yet, because a replica that is added later can catch up
-    // with it.
+    // Elect the best-connected ISR member even if it reaches too few replicas to commit. A replica that is added later
+    // can then catch up with this leader.
     return { leader: best, isr: reach(best) >= minIsr ? reachedBy(best, old.isr) : old.isr }
   }
   // Do not shrink the ISR below min.insync.replicas. The partition still could not commit, and the removed members

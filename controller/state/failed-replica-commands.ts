@@ -24,9 +24,9 @@ interface ReplicaFailureReport {
 }
 
 /**
- * Takes failed replicas out of service. For each replica, the reply has the first leader epoch in which it may serve
- * again, or -1 if it is not assigned to the broker. Every partition gets a new leader epoch, even if another broker
- * leads it, because the replica's earlier acknowledgments do not apply to the log that it comes back with.
+ * Takes a broker's failed replicas out of service. For each replica, the reply has the first leader epoch in which the
+ * replica may serve again, or -1 if it is not assigned to the broker. Each affected partition gets a new leader epoch,
+ * even if another broker leads it, because the reopened log may lack records that the replica had acknowledged.
  */
 export function failReplicas(image: MetadataImage, command: FailReplicas): CommandResult<readonly number[]> {
   const stale = checkBrokerEpoch(image, command.brokerId, command.brokerEpoch)

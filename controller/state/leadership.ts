@@ -42,16 +42,17 @@ export interface RemovalOptions {
   /** True if a new incarnation of the broker has registered. See `canResumeAlone`. */
   readonly restarted?: boolean
   /**
-   * The responsive brokers. If set, the broker is removed from an ISR only if that ISR has another member that is
-   * responsive and unfenced. Otherwise all members may be failing or unreachable, and any of them could be the first to
-   * return.
+   * The brokers that have a working connection to the controller. If this is set, a broker is removed from an ISR only
+   * if another member is both in this list and unfenced. Without such a member, the ISR is kept, because any of its
+   * members could be the first to return.
    */
   readonly responsive?: readonly number[] | undefined
 }
 
 /**
- * Removes `brokerId` as the leader of all its partitions, and from every ISR that has other members. The last member
- * stays in the ISR because only it has all acknowledged records. That partition has no leader until the broker returns.
+ * Removes `brokerId` as the leader of all its partitions, and removes it from every ISR that has other members. If the
+ * broker is the last member of an ISR, it stays there, because no other replica has all acknowledged records. Such a
+ * partition has no leader until the broker returns.
  */
 export function removeFromPartitions(
   image: MetadataImage,
@@ -98,7 +99,10 @@ function canResumeAlone(image: MetadataImage, topic: TopicImage, old: PartitionI
   )
 }
 
-/** Removes fenced brokers from every ISR that contains `brokerId`, a responsive broker. See `RemovalOptions`. */
+/**
+ * Removes fenced brokers from every ISR that contains `brokerId`. That broker must have a working connection to the
+ * controller; see `RemovalOptions`.
+ */
 export interface RemoveFencedPeers {
   readonly kind: 'removeFencedPeers'
   readonly brokerId: number
@@ -271,7 +275,10 @@ export interface RebalanceLeaders {
   readonly max: number
 }
 
-/** Moves leadership of up to `max` partitions back to their preferred leaders. The reply is the number moved. */
+/**
+ * Moves leadership of up to `max` partitions back to their preferred leaders. Replies with the number of leaders
+ * changed.
+ */
 export function rebalanceLeaders(image: MetadataImage, command: RebalanceLeaders): CommandResult<number> {
   const active = activeIn(image)
   const canLead: CanLead = (id) => command.brokers.includes(id) && active(id)
@@ -294,7 +301,10 @@ export interface MoveLeadersOffFullBrokers {
   readonly excluded: readonly number[]
 }
 
-/** The reply is the number of leaders changed. A leader is kept if no other ISR member has disk space. */
+/**
+ * Moves leadership away from brokers with a full disk, and replies with the number of leaders changed. Such a broker
+ * remains the leader if no other ISR member has disk space.
+ */
 export function moveLeadersOffFullBrokers(
   image: MetadataImage,
   { full, excluded }: MoveLeadersOffFullBrokers,

@@ -1,6 +1,7 @@
-// Assigns the replicas of new partitions to brokers. It balances each topic's leaders and all replicas across brokers,
-// and spreads each partition's replicas across racks. It also varies the second replica, so that the partitions of a
-// failed leader move to different brokers. The same seed and image always produce the same placement.
+// Assigns the replicas of new partitions to brokers. Each broker gets a similar share of a topic's leaders and a
+// similar total number of replicas. The replicas of a partition are spread across racks. Partitions with the same
+// leader get different second replicas, so that they move to different brokers if that leader fails. The same random
+// seed and metadata image always produce the same placement.
 
 import { assert } from '../../src/base/assert.ts'
 import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
@@ -26,7 +27,10 @@ interface BrokerLoad {
 
 export class Placement {
   readonly #loads: readonly BrokerLoad[]
-  /** Counts the current topic's partitions for each pair of preferred leader and second replica, keyed like `1 2`. */
+  /**
+   * The number of the current topic's partitions that have a given preferred leader and second replica. The key is the
+   * two broker ids, such as `1 2`.
+   */
   readonly #successions = new Map<string, number>()
   #seed: number
 
@@ -91,8 +95,8 @@ export class Placement {
   }
 
   /**
-   * Returns the broker ids, leader first. The second position goes to the follower that has held it least often for
-   * this leader.
+   * Returns the broker ids, leader first. The second replica is the follower that has least often been second to this
+   * leader.
    */
   #withSuccessor([leader, ...followers]: readonly BrokerLoad[]): number[] {
     const ids = [leader!.id]

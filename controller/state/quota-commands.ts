@@ -20,7 +20,7 @@ export interface AlterQuotas {
   readonly validateOnly: boolean
 }
 
-/** Alters quotas. The reply has one item per entity: null on success, or the error that rejected all its changes. */
+/** Alters quotas. The reply has one item per entity: null on success, or an error if the entity was left unchanged. */
 export function alterQuotas(
   image: MetadataImage,
   { quotas, validateOnly }: AlterQuotas

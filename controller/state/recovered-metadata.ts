@@ -10,9 +10,9 @@ import { accept, type CommandResult } from './command-result.ts'
 import { electedChange, partitionChange } from './leadership.ts'
 
 /**
- * Returns the image that the recovered quorum starts from. `epoch` must exceed every metadata offset of the old quorum.
- * The epochs and producer ids in the result are then unused, because a Raft entry increments an epoch by at most one
- * and allocates at most one producer id block.
+ * Returns the metadata image that the recovered quorum starts from. `epoch` must exceed every metadata offset of the
+ * old quorum. This guarantees that the old quorum never used the epochs and producer ids in the result: one Raft entry
+ * raises an epoch by at most one, and allocates at most one block of producer ids.
  */
 export function recoveredImage(image: MetadataImage, epoch: number): MetadataImage {
   const recovered = (old: PartitionImage): PartitionImage => ({

@@ -14,7 +14,7 @@ import { accept, type CommandResult } from './command-result.ts'
 import { addReplicas, compactionFault, newTopicConfigs, replacedTopic } from './internal-topic-commands.ts'
 import { Placement, replicasFault } from './placement.ts'
 
-/** The maximum number of partitions per topic and per command. This many produce a Raft entry of about 1 MiB. */
+/** The maximum number of partitions per topic and per command. At this limit, the Raft entry is about 1 MiB. */
 export const PARTITIONS_MAX = 10_000
 
 export interface NewTopic {
@@ -24,8 +24,8 @@ export interface NewTopic {
   /** The number of partitions, or 0 for the default. */
   readonly partitions: number
   /**
-   * The replication factor, or 0 for the default, which is capped at the number of brokers. For an internal topic an
-   * explicit value is capped too, and the missing replicas are added when the request is repeated.
+   * The replication factor, or 0 for the default. The default is capped at the number of brokers. For an internal
+   * topic, an explicit value is capped too; repeating the request later adds the missing replicas.
    */
   readonly replicationFactor: number
   readonly configs: readonly { readonly key: string; readonly value: string }[]
@@ -142,10 +142,10 @@ function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopi
 }
 
 /**
- * Returns the initial leader epoch of a new partition. The epoch is 0, as in Kafka, unless the topic name was used
- * before. For a reused name it is the metadata offset of the creation, because some clients ignore metadata with a
- * lower epoch than they have cached. The offset exceeds all earlier epochs, since a Raft entry increments an epoch by
- * at most one.
+ * Returns the initial leader epoch of a new partition, which is normally 0, as in Kafka. If the topic name was used
+ * before, returns the metadata offset at which the topic is created, because some clients ignore metadata whose epoch
+ * is lower than the epoch they have cached. This offset exceeds all earlier epochs, since a Raft entry increments an
+ * epoch by at most one.
  */
 function firstLeaderEpoch(image: MetadataImage, name: string, replaced?: TopicImage): number {
   return replaced !== undefined || mayHaveExisted(image.deletedTopicNames, name) ? image.offset + 1 : 0

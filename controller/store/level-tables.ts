@@ -1,5 +1,5 @@
-// Verifies the checksums of LevelDB's table files before LevelDB opens them, because LevelDB does not. A flipped bit
-// would otherwise yield a wrong value, or abort the process with an unhelpful assertion failure.
+// Verifies the checksums of LevelDB's table files before LevelDB opens them, because LevelDB does not verify them
+// itself. A flipped bit would otherwise yield a wrong value, or abort the process with an unhelpful assertion failure.
 //
 // A table ends with a footer that points to the index and metaindex blocks, whose entries point to all other blocks.
 

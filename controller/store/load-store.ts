@@ -1,5 +1,8 @@
-// Loads and validates a Raft store. It verifies every checksum, that the log is contiguous and ends where the state
-// record says, that the snapshot matches the log, and that the store is not older than the rollback guard's record.
+// Loads a Raft store and verifies that:
+// - every checksum is correct;
+// - the log has no gaps and ends at the last index in the state record;
+// - the snapshot matches the log;
+// - the store contains the latest write that the rollback guard recorded.
 
 import { err, ok, type Result } from '../../src/base/error-code.ts'
 import type { KeyValueStore, Logger } from '../../src/ports.ts'

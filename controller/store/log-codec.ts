@@ -6,7 +6,10 @@ import { readInt64, readUint32, writeInt32, writeInt64 } from '../../src/base/in
 import { crc32c } from '../../src/records/crc32c.ts'
 import type { LogEntry, InitialVoter, HardState, SnapshotMeta, VoterState } from '../raft/types.ts'
 
-/** The state record, which holds everything except the entries. Every write replaces it atomically with the entries. */
+/**
+ * The state record, which holds all Raft state except the log entries. Every write replaces this record in the same
+ * atomic batch that stores the entries.
+ */
 export interface StoreState {
   /** The sequence number of the write that stored this record, starting at 1. */
   readonly sequence: number
@@ -51,8 +54,8 @@ function key(kind: number, index: number): Uint8Array {
 export interface StoredEntry {
   readonly entry: LogEntry
   /**
-   * The term of the previous entry. It is used to detect an overwritten value that LevelDB returns by mistake. Such a
-   * value has a valid checksum but does not match the adjacent entries.
+   * The term of the previous entry. It is used to detect that LevelDB has mistakenly returned an old version of an
+   * overwritten entry. The old version has a valid checksum but does not match the adjacent entries.
    */
   readonly previousTerm: number
 }

@@ -67,7 +67,10 @@ type CheckedStore = Pick<OpenedStore, 'state'> & { readonly loaded: Omit<LoadedS
 const DELETE_BATCH = 64
 /** The number of hex digits of the directory id that form the store id. 48 bits fit exactly in a JavaScript number. */
 const STORE_ID_DIGITS = 12
-/** The error codes for a read-only ancestor directory. This process cannot have created entries in it. */
+/**
+ * The error codes which show that an ancestor directory is read-only. Such a directory needs no sync, because this
+ * process cannot have created anything in it.
+ */
 const NOT_WRITABLE_CODES: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS'])
 
 /** Opens the store. Rejects with the same errors as `RaftStore.open`, after closing everything that it opened. */
@@ -188,7 +191,7 @@ function valueOrThrow<T>(dir: string, result: Result<T>): T {
   return result.value
 }
 
-/** Deletes the entries before `firstIndex`. They can remain after a crash, since compaction deletes them last. */
+/** Deletes the entries before `firstIndex`, which remain on disk if a crash interrupted a compaction. */
 async function deleteCompacted(kv: KeyValueStore, firstIndex: number): Promise<void> {
   for (;;) {
     const page = await kv.range(entryKey(0), entryKey(firstIndex), DELETE_BATCH)

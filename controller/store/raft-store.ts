@@ -13,7 +13,7 @@ import { STATE_KEY, encodeEntry, encodeState, entryKey, type StoreState } from '
 import { RaftLogSummary } from './log-summary.ts'
 import { openStore, type OpenedStore, type RaftStoreOptions, type StoreComponents } from './open-store.ts'
 
-/** The maximum data size of one entry, and of all entries in one LevelDB batch. */
+/** The maximum data size of one entry. It also limits the total data size of the entries in one LevelDB batch. */
 export const ENTRY_BYTES_MAX = 8 * 1024 * 1024
 /** The number of compacted entries that are deleted per batch. Other writes can run between batches. */
 const DELETE_BATCH = 1_000

@@ -1,6 +1,6 @@
-// A LevelDB wrapper that survives a full disk. After a failed write, LevelDB either rejects all further writes or loses
-// those that follow the partial record. The wrapper therefore closes the store, reopens it once there is space,
-// verifies that no durable write was lost, and retries the batch.
+// A LevelDB wrapper that survives a full disk. A failed write can leave a partial record in LevelDB's log. LevelDB then
+// either rejects all further writes or loses them. The wrapper therefore closes the store, reopens it once there is
+// space, verifies that no durable write was lost, and retries the batch.
 
 import { DiskError, type KeyValueStore, type KvEntry, type KvOp } from '../../src/ports.ts'
 import type { FullVolume } from './full-volume.ts'

@@ -1,8 +1,9 @@
 // Tracks the names of recently deleted topics. A topic that reuses one of these names must start at a leader epoch
 // above any that clients may have cached for the name.
 //
-// The names have no record kind; they are derived from `removeTopic` records. Snapshots and full images encode each
-// name as a topic that is created and immediately removed, which has no effect when an older release replays it.
+// The names have no record kind of their own; they are derived from `removeTopic` records. Snapshots and full images
+// encode each name as a topic that is created and immediately removed. These two records have no effect when an older
+// release replays them.
 
 import { hashOf } from './hash.ts'
 import type { MetadataRecord } from './records.ts'

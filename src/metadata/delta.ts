@@ -39,9 +39,9 @@ interface TopicDraft {
 }
 
 /**
- * A single-use set of changes to the image `base`. Pass it records with `replay`, then call `apply`. A record that
- * contradicts the state, for example by naming an unknown topic or skipping a partition epoch, fails an assertion,
- * because this node's metadata would otherwise diverge from that of other nodes.
+ * A single-use set of changes to the image `base`. Call `replay` for each record, then call `apply`. An assertion fails
+ * if a record contradicts the state, for example by naming an unknown topic or skipping a partition epoch. Continuing
+ * would make this node's metadata diverge from that of other nodes.
  */
 export class MetadataDelta {
   readonly base: MetadataImage

@@ -50,8 +50,8 @@ export function quotaEntityOf(parts: readonly QuotaPart[]): Result<QuotaEntity> 
     if (part === undefined || part in entity) {
       return err(
         'INVALID_REQUEST',
-        `a quota entity may have each of the types ${Object.keys(PARTS).join(', ')} at most once, got ` +
-          JSON.stringify(type.slice(0, 100))
+        `quota entity type ${JSON.stringify(type.slice(0, 100))} is unknown or repeated: ` +
+          `use each of ${Object.keys(PARTS).join(', ')} at most once`
       )
     }
     if (name !== null && (name === '' || Buffer.byteLength(name) > NAME_BYTES_MAX)) {
@@ -62,7 +62,7 @@ export function quotaEntityOf(parts: readonly QuotaPart[]): Result<QuotaEntity> 
   if (parts.length === 0 || (parts.length > 1 && 'ip' in entity)) {
     return err(
       'INVALID_REQUEST',
-      'a quota entity must be a user, a client id, a user and a client id, or an IP address'
+      'a quota entity must have one of these combinations of types: user; client-id; user and client-id; ip'
     )
   }
   return { ok: true, value: entity }

@@ -1,6 +1,9 @@
-// Derives the state of a reassignment from a partition's replica lists. `replicas` holds both the original and the
-// target replicas, `adding` lists the replicas that are not original, and `removing` lists the replicas that are not in
-// the target. A replica is in both lists if it was added by a reassignment that was superseded before it completed.
+// Derives the state of a reassignment from a partition's replica lists:
+// - `replicas` holds both the original and the target replicas.
+// - `adding` lists the replicas that are not original.
+// - `removing` lists the replicas that are not in the target.
+//
+// A replica is in both `adding` and `removing` if the reassignment that added it was superseded before it completed.
 
 import type { PartitionImage } from './records.ts'
 

@@ -16,7 +16,8 @@ export function checkRepeatedTopics(image: MetadataImage, names: readonly string
   if (partitions <= REPEATED_PARTITIONS_MAX) return
   throw weirError(
     'INVALID_REQUEST',
-    `duplicate topic names in the request add ${partitions} partitions, the limit is ${REPEATED_PARTITIONS_MAX}`,
+    `duplicate topic names in the request would add ${partitions} partitions to the response, ` +
+      `the limit is ${REPEATED_PARTITIONS_MAX}`,
     'list each topic only once'
   )
 }

@@ -42,8 +42,8 @@ export class TopicCollisions {
 
   add(name: string): void {
     const folded = name.replaceAll('.', '_')
-    // Topics created by earlier releases may already collide. Store '' in that case, so that `check` reports a
-    // collision for every spelling of the name.
+    // Topic names created by earlier releases may already collide with each other. Store '' in that case, so that
+    // `check` reports a collision for every spelling of the name.
     this.#byFolded.set(folded, this.#byFolded.has(folded) ? '' : name)
   }
 

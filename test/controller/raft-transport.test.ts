@@ -122,7 +122,7 @@ describe('raft transport', () => {
       [
         'a controller that meant to reach a different node',
         { addressOf: () => 'c2:1', voters: [1, 3, 2] },
-        'the connecting controller expected node 3 but reached 2: check the `controllers` setting'
+        'the connecting controller expected node 3 but reached node 2: check the `controllers` setting'
       ]
     ]
     for (const [what, more, reason] of rejections) {
