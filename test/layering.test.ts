@@ -144,7 +144,10 @@ function cruise(cwd: string): Cruise {
 
 const isOurs = (target: string) => /^(src|controller|broker|test)\//.test(target)
 
-/** Writes a source tree that contains `imports`. Packages are stubs, and every target but `missing.ts` is created. */
+/**
+ * Writes a source tree that contains the given imports. Imported packages are replaced with stubs. Every imported file
+ * is created, except `missing.ts`.
+ */
 function writeTree(root: string, imports: readonly (readonly [string, string])[]): void {
   const put = (path: string, text: string) => {
     mkdirSync(join(root, dirname(path)), { recursive: true })

@@ -68,7 +68,7 @@ function gapLines(report: DrillReport, { p50, p99 }: Expected): Measurement[] {
   ]
 }
 
-/** Formats a drill's correctness counts. "LOST" is printed in capitals, because data loss matters more than timing. */
+/** Formats the record counts of a failover drill. "LOST" is in capitals, because data loss matters more than timing. */
 function formatCorrectness({ acked, ackedLost, duplicated, reordered, corrupt, failed }: DrillReport): string {
   const wrong = [
     [ackedLost, 'LOST'],
@@ -81,7 +81,7 @@ function formatCorrectness({ acked, ackedLost, duplicated, reordered, corrupt, f
   return `${acked} acknowledged, ${found.length === 0 ? 'none lost' : found.join(', ')}`
 }
 
-/** Runs a drill on a new cluster. */
+/** Runs a failover drill on a new cluster. */
 async function drill(harness: Harness, name: string): Promise<DrillReport> {
   const script = DRILLS.find((one) => one.name === name)
   if (script === undefined) throw new Error(`unknown drill ${name}`)

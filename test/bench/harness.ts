@@ -1,4 +1,5 @@
-// The shared state of `make bench`: lazily started clusters, the hardware limits, and the context for src/bench.
+// The state that the benchmarks of `make bench` share: clusters that start on first use, the measured hardware limits,
+// and the `BenchContext` for the workloads in src/bench.
 
 import { existsSync, writeFileSync } from 'node:fs'
 

@@ -1,4 +1,5 @@
-// Measures produce and fetch throughput, latency at a fixed rate, the creation of many partitions, and a soak run.
+// Benchmarks of produce throughput, fetch throughput, latency at a fixed rate, and the time to create many partitions.
+// Also contains the soak test.
 
 import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'

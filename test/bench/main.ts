@@ -26,8 +26,8 @@ const mainFile = fileURLToPath(import.meta.url)
 type Row = (harness: Harness) => Promise<readonly Measurement[]>
 
 /**
- * The benchmarks ("rows") in execution order. Benchmarks that need an idle machine run first. Drills use their own
- * clusters.
+ * The benchmarks in execution order. Those that need an idle machine run first. Each failover drill starts its own
+ * cluster.
  */
 const ROWS: Readonly<Record<string, Row>> = {
   limits: limitsRow,

@@ -53,7 +53,8 @@ export class ManyGroups {
   }
 
   /**
-   * Tries to create each group once. Returns the groups that remain because their coordinator moved or time ran out.
+   * Tries once to create each group. Returns the groups that were not created, either because their coordinator moved
+   * or because the deadline passed.
    */
   async #createSome(groups: ByCoordinator, createGroup: CreateGroup, deadlineMs: number): Promise<readonly string[]> {
     const left: string[] = []
@@ -129,8 +130,8 @@ export async function commitFirst(
 }
 
 /**
- * Calls `kill`, which must kill the coordinator of `groupIds` immediately, and returns the time in ms until the brokers
- * in `others` serve the committed offsets of all those groups.
+ * Measures the failover time of the groups in `groupIds`, in ms. `kill` must kill their coordinator immediately. The
+ * failover is complete when the brokers in `others` serve the committed offsets of all these groups.
  */
 export async function measureFailoverMs(
   of: { readonly groupIds: readonly string[]; readonly topic: string; readonly others: readonly string[] },

@@ -155,7 +155,7 @@ function fetchRatio(plain: BenchContext, secure: BenchContext): Promise<number> 
   )
 }
 
-/** Compares the produce throughput of a user with one ACL, with and without 1,000 ACLs of other users. */
+/** Measures how 1,000 ACLs for other users affect the produce throughput of a user who has one ACL. */
 async function withAcls(context: BenchContext, bootstrap: readonly string[], ca: string): Promise<Measurement> {
   const { admin } = context.weir
   const rule = (user: string, resourceName: string, operation: string): NewAcl => ({

@@ -23,8 +23,8 @@ const TIMEOUT_MS = 300_000
 const REST_MS = 12_000
 const GIGABYTES = [1, 10, 40]
 /**
- * A record size at which each record gets its own batch and index entry. It is about the default batch size of a Kafka
- * client.
+ * The record size. It is large enough that each record gets its own batch and index entry, and is close to the default
+ * batch size of a Kafka client.
  */
 const RECORD_BYTES = 16_000
 const APPENDS_AT_ONCE = 2_500

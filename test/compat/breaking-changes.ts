@@ -1,7 +1,10 @@
-// Finds breaking changes between the interface listings of two releases. A listing has one `name = facts` line for each
-// flag, setting or other public item. Adding an item is allowed.
+// Finds breaking changes between the interface listings of two releases. A listing has one `name = description` line
+// for each flag, setting or other public item. Adding an item is allowed.
 
-/** Returns a message for each breaking change from the listing `then` to the listing `now`. */
+/**
+ * Compares the interface listing of an earlier release (`then`) with the current listing (`now`). Returns one message
+ * for each breaking change.
+ */
 export function breakingChanges(then: readonly string[], now: readonly string[]): string[] {
   const promised = factsByName(then)
   const found = factsByName(now)
@@ -31,21 +34,25 @@ function factsByName(lines: readonly string[]): Map<string, string> {
 }
 
 /**
- * Returns true if the listing marks the option, argument or setting as required. Ignores "required" where the word is
- * only a value of a setting (its default, an allowed value or its current value).
+ * Returns true if the interface listing marks an option, argument or setting as required. A setting whose value happens
+ * to be the word "required" does not count.
  */
 function isRequired(name: string, facts: string): boolean {
   return !name.includes(' setting ') && /\brequired\b/.test(facts.replace(/; (default "|range ).*/, ''))
 }
 
-/** Returns the command of an option or argument, or the node kind of a setting. */
+/**
+ * Returns the command that an option or argument belongs to. For a setting, returns the kind of node that it
+ * configures.
+ */
 function parentOf(name: string): string {
   return name.replace(/ (argument )?\S+$/, '')
 }
 
 /**
- * Returns true if the facts are equal or differ only in a compatible way: a range was widened, a unit was added, an
- * argument became variadic, or an option is no longer required.
+ * Returns true if the new description of an option, argument or setting is compatible with the old description. The
+ * allowed changes are widening a range, adding a unit, making an argument variadic, and making a required option
+ * optional.
  */
 function isCompatible(then: string, now: string): boolean {
   if (now === `${then}, and more`) return true

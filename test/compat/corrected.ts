@@ -1,7 +1,7 @@
 // Lists the deliberate changes to the recorded interfaces of earlier releases. Each change fixed incorrect behavior.
 
 export interface Correction {
-  /** The original line in a file of `interface/`. `is` holds the line that replaces it. */
+  /** The line as an earlier release recorded it in `interface/`. The field `is` holds the corrected line. */
   readonly was: string
   readonly is: string
   readonly reason: string
@@ -20,7 +20,7 @@ const CORRECTIONS: readonly Correction[] = [
   }
 ]
 
-/** Returns the lines of a sample with the corrections applied. */
+/** Applies the corrections to the interface listing of an earlier release. */
 export function corrected(lines: readonly string[]): readonly string[] {
   return lines.map((line) => CORRECTIONS.find(({ was }) => was === line)?.is ?? line)
 }

@@ -19,7 +19,7 @@ describe('data stored by earlier releases, after the loss of all controllers', (
     it(`format ${version} is rejected and left unchanged`, async () => {
       const [sample, directory] = [newDir(), newDir()]
       execFileSync('tar', ['-xzf', repoPath(SAMPLES, version, 'data.tar.gz'), '-C', sample])
-      // Copy a broker's meta.properties, so that the new cluster uses the cluster id of the sample.
+      // Copy a broker's meta.properties, so that the new cluster gets the same cluster id as the archived data.
       mkdirSync(`${directory}/identity`)
       copyFileSync(`${sample}/broker-1/meta.properties`, `${directory}/identity/meta.properties`)
       const cluster = await startCluster({ directory })

@@ -19,7 +19,7 @@ import { aclLines, leaderAddress, storedBatches, storedLines, type StoredBatch }
 
 const SAMPLES = 'test/fixtures/compat'
 /**
- * Disables expiration. The samples are old, so their producers, offsets and transactional ids would otherwise expire.
+ * Disables expiration. Otherwise the producers, offsets and transactional ids in the old archived data would expire.
  */
 const KEEP_EVERYTHING = {
   'producer.id.expiration.ms': String(Number.MAX_SAFE_INTEGER),
@@ -145,7 +145,10 @@ describe('data stored by earlier releases', () => {
   }
 })
 
-/** Sends a batch to rich:0 with the producer id, epoch, sequence and record count of `like`. */
+/**
+ * Sends a batch to partition 0 of topic `rich`. The batch has the same producer id, epoch, sequence and record count as
+ * the batch `like`.
+ */
 async function produced(weir: Weir, like: StoredBatch): Promise<{ readonly code: number; readonly offset: number }> {
   const record = { key: null, value: new Uint8Array([1]), headers: [], timestamp: 1 }
   const batch = buildBatch(

@@ -33,8 +33,8 @@ export interface StoredBatch {
 }
 
 /**
- * Lists the explicitly set topic and broker settings, the replica assignments, and every batch, record and producer.
- * The internal topics are represented by the groups and transactions that they store.
+ * Lists the data of a cluster: explicitly set topic and broker settings, replica assignments, batches, records and
+ * producers. Instead of the internal topics, it lists the groups and transactions that those topics store.
  */
 export async function storedLines(weir: Weir): Promise<string[]> {
   const { clusterId } = await weir.admin.describeCluster()

@@ -57,7 +57,10 @@ function endOfParameters(text: string, from: number): number {
   }
 }
 
-/** Yields checks that each exported type keeps its members and stays assignable, and each function stays compatible. */
+/**
+ * Yields compile-time checks for one entry point. Each exported function must stay compatible. Each exported type must
+ * keep its members and stay assignable.
+ */
 function* checksOf(types: string, entry: string, index: number): Generator<readonly [what: string, code: string]> {
   const text = readFileSync(join(types, entry), 'utf8')
   const [now, then] = [`now${index}`, `then${index}`]

@@ -11,7 +11,10 @@ import { consumerGroupHeartbeat, offsetCommit } from '../../src/kafka/messages/g
 import { RequestSender, codesIn, METHODS, PASSWORD, SETTINGS } from '../access/callers.ts'
 import { scratch } from '../support/scratch.ts'
 
-/** A request sent as the user alice, and the expected audit lines as `outcome method-or-operation resource error`. */
+/**
+ * A request that the user alice sends, followed by the audit lines that it must produce. Each line has the form
+ * `outcome method-or-operation resource error`.
+ */
 type Step = readonly [request: string, message: unknown, ...lines: readonly string[]]
 
 const id = { requestId: '' }

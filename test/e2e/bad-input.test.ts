@@ -58,7 +58,7 @@ describe('invalid input on the gRPC listener', () => {
   before(async () => {
     cluster = await startCluster({ controllers: 1, brokers: 3, brokerConfig: { 'max.request.bytes': String(2 ** 20) } })
     peers = new Map(cluster.brokers.map(({ id, address }) => [id, network.dial(address)]))
-    // A re-created topic starts above leader epoch 0, so that a stale epoch exists.
+    // Delete and re-create the topic. Its leader epoch then starts above 0, so the tests can send a stale epoch.
     const { admin } = await cluster.connect()
     await admin.createTopic({ name: TOPIC, partitions: 1 })
     await admin.deleteTopic(TOPIC)

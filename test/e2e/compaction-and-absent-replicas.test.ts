@@ -21,8 +21,8 @@ describe('compaction and an absent replica', () => {
   const fixture = useCluster({ controllers: 1, brokerConfig: { ...FAST_CLEANER, 'log.tail.cache.bytes': '0' } })
 
   /**
-   * Stops a replica so that it misses a tombstone and two transaction markers. Before it stops, the replica receives
-   * the value that is later deleted, a record that is later aborted, and one that is later committed and overwritten.
+   * Stops a replica so that it misses a tombstone and two transaction markers. The replica receives three records
+   * before it stops. While it is down, one is deleted, one is aborted, and one is committed and then overwritten.
    */
   async function missDeletions(topic: string): Promise<void> {
     const { cluster, weir } = fixture

@@ -24,7 +24,10 @@ describe('compaction and transactions', () => {
     await fixture.weir.admin.createTopic({ name, partitions: 1, replicationFactor: 1, configs })
   }
 
-  /** Commits k0, aborts a record, and commits k1 and k2. Enables compaction last, so that one pass covers them all. */
+  /**
+   * Commits k0, aborts a record, and then commits k1 and k2. Compaction is enabled last, so that a single compaction
+   * pass covers all these records.
+   */
   async function fill(topic: string, configs: Record<string, string> = {}): Promise<void> {
     await create(topic, {})
     await using producer = fixture.weir.producer({ transactionalId: topic })

@@ -1,5 +1,5 @@
 // Injects an internal error at each kind of error boundary in a running cluster. The error must be counted once and
-// fail only the affected operation, and the nodes must keep serving other clients.
+// must fail only the affected operation. The nodes must keep serving other clients.
 
 import type { Metadata } from '@grpc/grpc-js'
 import { expect } from 'chai'

@@ -1,5 +1,5 @@
-// Injects disk errors into one partition. That partition must change its leader or pause, other partitions must be
-// unaffected, and the replica must recover without a broker restart.
+// Injects disk errors into one partition. That partition must either change its leader or pause, while other partitions
+// are unaffected. The failed replica must recover without a broker restart.
 
 import { expect } from 'chai'
 

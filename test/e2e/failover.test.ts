@@ -1,5 +1,5 @@
 // Kills one or two nodes at a time while records are produced. No acknowledged record may be lost, duplicated or
-// reordered, no produce request may fail, and the replicas must end up identical.
+// reordered. Every produce request must succeed, and the replicas must end up identical.
 
 import { expect } from 'chai'
 

@@ -1,5 +1,5 @@
-// Tests that nodes reject data that does not belong to their cluster, and leave it unchanged. This happens after all
-// controllers have lost their disks, and when a node is started in a Kafka data directory.
+// Tests that a node rejects data that does not belong to its cluster, without modifying that data. A node finds such
+// data after all controllers have lost their disks, or when it is started in a Kafka data directory.
 
 import { expect } from 'chai'
 import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'

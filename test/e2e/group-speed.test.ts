@@ -1,5 +1,6 @@
-// Measures the time until the first group of a new cluster receives a record, and the time until the partitions of a
-// killed member are reassigned. Each node and the killed member run as separate processes, as with `weir up`.
+// Measures how long the first group of a new cluster waits for a record, and how long it takes to reassign the
+// partitions of a killed member. The nodes run as separate processes, as with `weir up`. The killed member is also a
+// separate process.
 
 import { expect } from 'chai'
 import { spawn, type ChildProcess } from 'node:child_process'

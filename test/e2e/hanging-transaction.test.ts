@@ -37,7 +37,7 @@ describe('a hanging transaction', () => {
       )
     )
 
-  /** A marker with a high coordinator epoch makes the partitions ignore the producer's real coordinator. */
+  /** Writes a marker with a high coordinator epoch, so that the partitions ignore the producer's real coordinator. */
   async function fenceCoordinator(producerId: number, producerEpoch: number): Promise<void> {
     const { ca, cert } = readClientFile(cluster.clientFile!).tls!
     const pem = readFileSync(cert!)

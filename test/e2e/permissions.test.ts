@@ -1,5 +1,5 @@
-// Checks each row of the permission table on a real cluster. Every request must be rejected for an unauthenticated
-// client and for a user without ACLs, and served for a user who has exactly the listed permission.
+// Checks each row of the permission table on a real cluster. A request must be rejected if the client is
+// unauthenticated or has no ACLs. It must be served if the user has exactly the listed permission.
 
 import { readFileSync } from 'node:fs'
 

@@ -1,4 +1,5 @@
-// Tests the documented rolling restart, and the HTTP and gRPC liveness and readiness probes, on real node processes.
+// Tests the liveness and readiness probes (HTTP and gRPC) on real node processes. Also tests the documented procedure
+// for a rolling restart.
 
 import { Client, credentials } from '@grpc/grpc-js'
 import { expect } from 'chai'

@@ -57,8 +57,8 @@ describe('quotas of a cluster', () => {
     ).throttleTimeMs
 
   /**
-   * Repeats a request until it is throttled, or until it is no longer throttled if `throttled` is false. A quota change
-   * takes a moment to reach the brokers.
+   * Repeats a request until it is throttled. If `throttled` is false, repeats it until the throttling stops. This is
+   * needed because a quota change takes a moment to reach the brokers.
    */
   async function until(throttled: boolean, ask: () => Promise<number>): Promise<void> {
     while ((await ask()) > 0 !== throttled)
@@ -88,7 +88,7 @@ describe('quotas of a cluster', () => {
   })
 
   it('do not apply request_percentage to a gRPC client', async () => {
-    // At this rate, each millisecond of work would be followed by a wait of more than a day.
+    // This quota is so low that one millisecond of request processing would earn a throttle time of more than a day.
     await weir.admin.setQuota({ user: 'ANONYMOUS' }, { request_percentage: 0.000_001 })
     const producer = weir.producer()
     const send = () => producer.send({ topic: TOPIC, value: VALUE })

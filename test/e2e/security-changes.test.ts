@@ -69,7 +69,10 @@ describe('security changes under load', () => {
     return acts
   }
 
-  /** Repeats each of `acts` until it fails, expects the error `name`, and returns the elapsed time in ms. */
+  /**
+   * Calls each function in `acts` repeatedly until it fails. Asserts that each error has the given `name`, and returns
+   * the elapsed time in ms.
+   */
   async function untilRejected(name: string, acts: readonly Act[]): Promise<number> {
     const startMs = performance.now()
     await Promise.all(

@@ -1,6 +1,6 @@
-// Tests storage failures: a data directory that is locked or belongs to another node, a full disk, and files that were
-// truncated or overwritten while the node was down. The node must repair itself or report an actionable error, and no
-// acknowledged record may be lost.
+// Tests storage failures: a locked data directory, another node's data directory, a full disk, and files that were
+// corrupted while the node was down. The node must either repair itself or report an actionable error. No acknowledged
+// record may be lost.
 
 import { spawn, spawnSync } from 'node:child_process'
 import {

@@ -28,7 +28,7 @@ const LONG_MAX = '9223372036854775807'
  * test sets one of the limits to its maximum.
  */
 const ROLLING = { 'segment.bytes': '1024', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0.01' }
-/** The other settings that each setting needs in order to have an effect. */
+/** Maps a topic setting to the additional settings without which it has no effect. */
 const PREREQUISITES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'compression.gzip.level': { 'compression.type': 'gzip' },
   'compression.lz4.level': { 'compression.type': 'lz4' },
@@ -87,7 +87,10 @@ async function write(weir: Weir, { topic }: Case): Promise<string | undefined> {
   }
 }
 
-/** Describes how the records of the topic differ from those expected once retention and compaction have run. */
+/**
+ * Compares the records of the topic with those that should remain after retention and compaction, and describes any
+ * difference.
+ */
 async function mismatch(weir: Weir, { configs, setting, topic }: Case): Promise<string | undefined> {
   const values: string[] = []
   for await (const { key, timestamp, value } of weir.consumer({ topics: [topic], from: 'start', until: 'end' })) {
@@ -99,7 +102,7 @@ async function mismatch(weir: Weir, { configs, setting, topic }: Case): Promise<
   const policy = configs['cleanup.policy']!
   const isEmpty = setting in REJECTS_RECORDS || (policy.includes('delete') && DELETES_ALL.has(setting))
   const isCompacted = policy.includes('compact') && !PREVENTS_COMPACTION.has(setting)
-  // The newest segment or two are not compacted. An expired tombstone stays until the next compaction.
+  // The last one or two segments are not compacted. An expired tombstone stays until the next compaction.
   const compacted = new RegExp(`^c1,${setting === 'delete.retention.ms=0' ? '(d-,)?' : 'd-,'}([ab][234],)*a5,b5$`)
   const isExpected = isEmpty
     ? values.length === 0

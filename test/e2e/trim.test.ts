@@ -79,7 +79,7 @@ describe('trimming a partition', () => {
     await fixture.cluster.broker(down!).start()
     await allInSync(fixture.weir, topic)
     await Promise.all([leader, other!].map((id) => fixture.cluster.broker(id).kill()))
-    // The other killed broker may be elected briefly, until it is fenced too.
+    // Wait for the surviving broker to lead. A killed broker that is not fenced yet may be elected briefly first.
     await until(async () => ((await fixture.cluster.leaderOf(topic, 0)) === down ? undefined : 'not the leader yet'))
     expect(await start(topic)).to.equal(logStartOffset)
     ledger.start()

@@ -14,11 +14,11 @@ export interface Mutant {
   readonly breaks: string
   /** The tool that must detect ("kill") the mutant: a simulator, `make differential` or `make fuzz`. */
   readonly tool: 'cluster' | 'swarm' | 'raft' | 'differential' | 'fuzz'
-  /** The number of seeds within which the mutant must be killed. */
+  /** The maximum number of seeds that the test tool may run before it must have detected this mutant. */
   readonly budget: number
   readonly edits: readonly SourceEdit[]
   /** Background on the bug, such as how the patch differs from its textbook form. */
   readonly note?: string
-  /** The reason why the mutant has no observable effect. If set, the mutant is allowed to survive. */
+  /** The reason why the mutant has no observable effect. If set, the test tool is not required to detect the mutant. */
   readonly equivalent?: string
 }

@@ -1,4 +1,5 @@
-// Tests that every mutant applies to the current sources, and that one sample mutant is killed.
+// Tests that the patch of every mutant applies to the current sources. Also runs one mutant and checks that it is
+// detected.
 
 import { expect } from 'chai'
 

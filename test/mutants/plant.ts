@@ -1,4 +1,4 @@
-// Applies a mutant: copies the build with hard links, and compiles the patched sources into the copy.
+// Builds a mutant. The normal build is copied with hard links, and the patched sources are compiled into the copy.
 
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -55,7 +55,8 @@ export function plant(mutant: Mutant): string {
   }
   // The fuzzer runs nodes as child processes from the bundles, so the bundles must be rebuilt.
   if (mutant.tool === 'fuzz') execFileSync(process.execPath, ['dist/src/tools/bundle/main.js'], { cwd: tree })
-  // Verify that the patched build loads. Otherwise every seed would fail and the mutant would count as killed.
+  // Verify that the patched build loads. Otherwise every seed would fail, and the mutant would wrongly count as
+  // detected.
   const entries = ['broker/server.js', 'controller/server.js', 'src/client/index.js']
   execFileSync(
     process.execPath,

@@ -8,7 +8,7 @@ import { WorkerPool } from '../support/worker-pool.ts'
 import type { SeedFailure } from '../sim/run-seed.ts'
 import type { Mutant } from './mutant.ts'
 
-/** The wall-clock timeout of a seed. A seed that times out also kills the mutant. */
+/** The wall-clock timeout for running one seed. If a seed times out, the mutant counts as detected. */
 const SEED_LIMIT_MS = 600_000
 
 /** The worker script of each tool, relative to dist/test. It receives a `MutantTask` and returns a `MutantOutcome`. */
@@ -32,7 +32,7 @@ export interface MutantOutcome {
 
 export interface MutantResult {
   readonly mutant: Mutant
-  /** The first seed that killed the mutant, or undefined if the mutant survived. */
+  /** The first seed that detected the mutant, or undefined if no seed did. */
   readonly killedAfter: number | undefined
   readonly seeds: number
   readonly checker: string

@@ -16,7 +16,7 @@ export interface FaultProfile {
   readonly reorders: number
   /** The percentage of sent messages that are delayed. */
   readonly delays: number
-  /** The percentage of votes and acknowledgments after which the sender's store is immediately wiped. */
+  /** The chance, in percent, that a node's store is wiped right after the node sends a vote or an acknowledgment. */
   readonly wipesAfterPromise: number
   /** The rates from `crashes` to `leaderIsolations` are occurrences per 1,000 steps. */
   readonly crashes: number

@@ -17,7 +17,7 @@ export interface PersistedState {
   values: number[]
 }
 
-/** The state of a node that the oracle inspects. */
+/** The part of a node's state that the invariant checks read. */
 export interface ObservedVoter {
   readonly id: number
   readonly persisted: PersistedState
@@ -136,7 +136,7 @@ export class RaftOracle {
 
   // ---- disks ------------------------------------------------------------------------------------------------
 
-  /** Called before a write. Checks R5, R6 and R9. */
+  /** Called before each write to a node's store. Checks the invariants R5, R6 and R9 of test/sim/INVARIANTS.md. */
   beforeSave({ id, persisted, status }: ObservedVoter, { hardState, entries, voterState }: StoreUpdate): void {
     if (hardState !== undefined) {
       const { term } = hardState

@@ -6,7 +6,7 @@ import { runRaftSeed } from './raft-world.ts'
 
 const SEEDS = 2_000
 const STEPS = 150
-/** The minimum frequency of each event: a value of n means at least once per n seeds on average. */
+/** How often each event must occur. A value of n means at least once per n seeds, on average. */
 const EXPECTED: Readonly<Record<string, number>> = {
   leaders: 1,
   committed: 1,

@@ -37,8 +37,8 @@ const TICK_MS = 1
 /** The maximum number of ticks for which the driver sleeps. */
 const SLEEP_TICKS_MAX = 4
 /**
- * The driver's read timeout. The simulator treats a shorter timer as a disk-full retry, unless it is short enough to be
- * a Raft tick.
+ * The read timeout of the Raft driver. The simulator identifies timers by their delay. A timer that is shorter than
+ * this timeout but too long for a Raft tick is a retry after a full disk.
  */
 const READ_TIMEOUT_MS = 2_000
 const NO_VOTER_STATE: VoterState = { storeId: 0, canVote: false, initialVoters: [] }
@@ -60,8 +60,8 @@ export class SimVoter implements ObservedVoter {
   /** The process state. `opening` means that the store is still being opened. */
   state: 'down' | 'opening' | 'up' = 'down'
   /**
-   * True if LevelDB was restored from an older copy. The node may then fail to start, and it must fail if the copy
-   * lacks an acknowledged write.
+   * True if LevelDB was restored from an older copy. The node is then allowed to fail at startup. If the copy lacks an
+   * acknowledged write, the node is required to fail.
    */
   #restored = false
   #outdated = false
@@ -266,8 +266,8 @@ export class SimVoter implements ObservedVoter {
   }
 
   /**
-   * Copies the LevelDB store, and returns a function that restores the copy. The file that detects rollbacks is not
-   * restored. Copy and restore only while the node is down after a power loss.
+   * Copies the LevelDB store, and returns a function that restores the copy. The file that the node uses to detect a
+   * rollback is not restored. Both copying and restoring require that the node is down after a power loss.
    */
   copyLevelDb(): () => void {
     const then = this.#sequence()
@@ -308,7 +308,10 @@ export class SimVoter implements ObservedVoter {
     for (const callback of this.#callbacks.splice(0)) callback()
   }
 
-  /** Completes the oldest pending disk (0) or LevelDB (1) operation. Falls back to the other queue if it is empty. */
+  /**
+   * Completes the oldest pending I/O operation. `which` selects the disk queue (0) or the LevelDB queue (1). If the
+   * selected queue is empty, the other queue is used.
+   */
   completeIo(which: number): void {
     const [first, second] = which === 0 ? [this.#diskIo, this.#kvIo] : [this.#kvIo, this.#diskIo]
     const done = first.shift() ?? second.shift()

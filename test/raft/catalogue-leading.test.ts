@@ -135,7 +135,7 @@ describe('known Raft failures: elections, reads, voters', () => {
     expect(node(1).status().role).to.equal('follower')
     tick(10, 2, 3)
     away.clear()
-    // Node 3 is in a higher term, but only node 1 has the last entry, so no other node can win.
+    // Node 3 has a higher term, but only node 1 has the last entry. Therefore only node 1 can win an election.
     lead(1)
     away.add(2).add(3)
     node(1).propose([bytes('x')])

@@ -102,7 +102,8 @@ describe('known metadata failures', () => {
 
   it('C01 a snapshot contains every kind of record', () => {
     expect(new Set(EACH_KIND.map(({ kind }) => kind))).to.deep.equal(new Set(RECORD_KINDS))
-    // Each kind of record changes the image, and a snapshot restores each of these images.
+    // Every kind of record must change the metadata image, and the changed image must survive a round trip through a
+    // snapshot.
     let image = EMPTY_IMAGE
     for (const record of EACH_KIND) {
       const next = replayed([record], image)
@@ -226,7 +227,8 @@ describe('known metadata failures', () => {
       expect(entries[0]?.index ?? begin + 1).to.be.at.most(begin + 1)
       expect(image === undefined || Buffer.from(image.data).toString() === `image at ${image.index}`).to.equal(true)
     }
-    // A local snapshot must not replace a newer snapshot that arrives from the leader while the local one is saved.
+    // A newer snapshot can arrive from the leader while a local snapshot is being saved. The local snapshot must not
+    // replace the newer one.
     const storage = memoryStoreFixture()
     const store = await storage.open()
     await store.save(change({ hardState: hard(1, 1, 4), entries: run(1, 4, 1) }))

@@ -181,7 +181,8 @@ describe('known Raft failures: durability, logs, snapshots', () => {
   }
 
   it('A06 a reply to a snapshot or to an old append acknowledges only what that message contained', () => {
-    // The follower's log ends with entries from a former leader. All three messages concern earlier entries.
+    // The follower's log ends with entries from a former leader. The three messages below refer only to earlier
+    // entries.
     const node = single({ hardState: hard(3, 0, 2), entries: log(1, 1, 2, 2, 2), applied: 2 })
     node.step(snapshotMessage(2, 1, 3, { index: 2, term: 1, data: bytes('image') }))
     node.step(plainMessage('append', 2, 1, 3, { index: 1, logTerm: 1, commit: 2, entries: log(1, 1).slice(1) }))

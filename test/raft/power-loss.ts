@@ -8,9 +8,9 @@ import { optionsIn } from '../store/store-fixture.ts'
 const DIR = '/data'
 
 /**
- * Runs `act` repeatedly on fresh stores and cuts the power after 0, 1, 2, ... syncs, until `act` completes first.
- * Returns the reopened store of each run. The writes of `prepare` are durable beforehand. Rejects if a store fails to
- * reopen.
+ * Runs `act` repeatedly, each time on a new store that `prepare` has durably filled. Cuts the power after 0 syncs, then
+ * after 1 sync, and so on, until `act` completes before the power is cut. Returns the reopened store of each run.
+ * Rejects if a store fails to reopen.
  */
 export async function powerLossAtEachIo(
   prepare: (store: RaftStore) => Promise<void>,

@@ -74,7 +74,7 @@ export class Member {
   node: RaftNode | undefined
   /** The applied entries as `term:data`. Position 0 holds log index 1. A snapshot is this array encoded as JSON. */
   machine: string[] = []
-  /** The contexts of the served reads, each with the applied index at the time it was served. */
+  /** The reads that this node has served. Each has the read's context and the applied index at which it was served. */
   servedReads: { readonly context: number; readonly applied: number }[] = []
   #taken: Ready | undefined
 

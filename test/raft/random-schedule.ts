@@ -285,7 +285,10 @@ export class RandomSchedule {
     }
   }
 
-  /** Removes all faults, and checks that a leader is elected and commits, and that all nodes apply the same entries. */
+  /**
+   * Removes all faults. Then checks that a leader is elected, that it commits, and that all nodes apply the same
+   * entries.
+   */
   #recover(): void {
     this.#groups = this.#members.map(() => 0)
     for (const member of this.#members) {

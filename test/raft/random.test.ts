@@ -29,7 +29,7 @@ describe('Raft under faults', () => {
         throw new Error(`reproduce with SEED=${seed}: ${String(error)}`, { cause: error })
       }
     }
-    // Check that the histories exercised every kind of event. A single history need not.
+    // Check that every kind of event occurred in the random histories. Skip this check if only one history was run.
     if (count === 1) return
     for (const [event, times] of Object.entries(coverage)) expect(times, event).to.be.greaterThan(count / 20)
   })

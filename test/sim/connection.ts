@@ -7,7 +7,9 @@ import type { ProcessLifetime } from './process-lifetime.ts'
 import { unit, type Links } from './links.ts'
 import type { World } from './world.ts'
 
-/** The keepalive timeout. An endpoint closes the connection after it has received nothing for one to two timeouts. */
+/**
+ * The keepalive timeout. An endpoint that receives nothing closes the connection after one to two times this duration.
+ */
 const KEEPALIVE_MS = 10_000
 
 /** The part of the network that a connection uses. */
@@ -233,7 +235,7 @@ export class Connection {
     return this.#directions[from === this.client ? 0 : 1]
   }
 
-  /** Returns the endpoint on host `from` if this connection links it to host `to`. */
+  /** Returns the endpoint on host `from`, or undefined if this connection is not between the hosts `from` and `to`. */
   #endOn(from: string, to: string): ConnectionEnd | undefined {
     if (this.client.host === from && this.server.host === to) return this.client
     return this.server.host === from && this.client.host === to ? this.server : undefined

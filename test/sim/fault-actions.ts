@@ -1,5 +1,6 @@
-// Implements each kind of fault. Only `lostWrites` may lose acknowledged data. The other disk faults are safe because
-// bit rot affects only one broker, and at most one broker and one controller have a faulty disk at a time.
+// Implements each kind of fault. The only disk fault that may lose acknowledged data is `lostWrites`. The other disk
+// faults are limited so that they are safe. Bit rot affects only one broker. At any time, at most one broker and one
+// controller have a faulty disk.
 
 import type { Weir } from '../../src/client/types.ts'
 import type { Random } from '../../src/ports.ts'
@@ -134,7 +135,7 @@ export class FaultActions {
   #drainAndResume({ id }: SimNode): void {
     this.#runAdminCommand('moveLeaders', `off b${id}`, async ({ admin }) => {
       await admin.drainBroker(id).catch(async (error: unknown) => {
-        // A request that timed out may still arrive until shortly after the fault phase.
+        // A drain request that timed out may still arrive late, so resume the broker only after the faults have ended.
         await this.#cluster.world.until(() => this.#phase.hasEnded, Infinity, 200)
         await this.#cluster.world.sleep(1_000)
         await admin.resumeBroker(id)
@@ -276,8 +277,8 @@ export class FaultActions {
   }
 
   /**
-   * Isolates the brokers from each other and kills leaders in turn, so that each broker briefly leads and appends
-   * records that no other broker has.
+   * Isolates the brokers from each other, and kills one leader after another. Each broker therefore leads briefly and
+   * appends records that no other broker has.
    */
   async #leaderChurn(): Promise<void> {
     const { brokers, world } = this.#cluster

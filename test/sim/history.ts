@@ -17,7 +17,7 @@ export interface TrackedSend extends SentRecord {
   timestamp: number
 }
 
-/** Facts that the checkers observe inside the brokers. Logs are named `topic-partition`. */
+/** The internal broker state that the checkers have observed. Logs are named `topic-partition`. */
 export interface GroundTruth {
   /** The logs that may have lost acknowledged records because of an unclean election or lost writes. */
   readonly lossy: ReadonlySet<string>
@@ -115,9 +115,9 @@ export class History {
   }
 
   /**
-   * Checks an offset lookup by the timestamp of a sent record. `first` is the first record read after the lookup, and
-   * must not come after the sent record. It may come earlier, because a deposed leader that lacks the sent record
-   * returns its log end offset.
+   * Checks the result of seeking to the timestamp of a sent record. `first` is the first record read after the seek.
+   * Its offset must not exceed the offset of the sent record. A lower offset is allowed, because a deposed leader that
+   * lacks the sent record returns its log end offset.
    */
   foundByTime({ log, location: target, timestamp }: TrackedSend, first: ConsumedRecord): void {
     if (this.groundTruth?.lossy.has(log) === true || target === undefined) return

@@ -1,4 +1,5 @@
-// Enforces determinism by making Node's clock, random number, timer, file and socket APIs throw while an event runs.
+// Keeps the simulation deterministic. While an event runs, Node's APIs for clocks, random numbers, timers, files and
+// sockets throw an error.
 
 import crypto from 'node:crypto'
 import fs from 'node:fs'

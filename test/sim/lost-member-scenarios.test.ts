@@ -8,7 +8,10 @@ import { scenario, type Scenario } from './scenario.ts'
 
 const MEMBER = { group: 'g', topics: ['t'] } as const
 
-/** Isolates the scenario's client until its session has expired and another member has committed the record 'late'. */
+/**
+ * Isolates the test's client until its group session has expired. In the meantime, another member consumes the record
+ * 'late' and commits its offset.
+ */
 async function expire({ cluster, world }: Scenario): Promise<void> {
   const weir = await cluster.connect()
   const heal = cluster.split(

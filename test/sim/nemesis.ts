@@ -1,4 +1,4 @@
-// Injects the faults of a seed at their scheduled times, and heals them.
+// Injects the faults of a simulation run at their scheduled times, and heals them.
 
 import type { SimCluster } from './cluster.ts'
 import { drawFaults, type Plan } from './plan.ts'

@@ -34,8 +34,8 @@ export const FAULTS = [
 /** The faults that can lose acknowledged records. Few seeds include them, and brokers must report any loss. */
 export const BEYOND_GUARANTEES = ['lostWrites'] as const
 /**
- * The name of a fault. `movePartitions`, `bitRot` and `cutBrokerFromBrokers` are each enabled by a separate random
- * stream. Half of the seeds never reassign a partition.
+ * The name of a fault. Three faults (`movePartitions`, `bitRot` and `cutBrokerFromBrokers`) each have their own random
+ * stream, which decides whether the fault is enabled. Half of all seeds never reassign a partition.
  */
 export type FaultName =
   (typeof FAULTS)[number] | (typeof BEYOND_GUARANTEES)[number] | 'movePartitions' | 'bitRot' | 'cutBrokerFromBrokers'
@@ -64,7 +64,7 @@ export interface Plan {
   readonly isCompacting: boolean
   /** True if the workload includes transactions, which is the case in half of the seeds. */
   readonly hasTransactions: boolean
-  /** The consumer group. It has no members in half of the seeds. */
+  /** The configuration of the consumer group. In half of all seeds the group has no members. */
   readonly group: { readonly members: number; readonly protocol: 'classic' | 'consumer' }
   readonly weights: readonly (readonly [FaultName, number])[]
   /** The mean interval between faults. */

@@ -28,7 +28,7 @@ export interface SeedFailure {
   readonly message: string
 }
 
-/** The result of a seed. It is serializable, so a worker process can return it. */
+/** The result of simulating one seed. It is serializable, so that a worker process can return it. */
 export interface SeedOutcome {
   /** A fingerprint of the run, for detecting nondeterminism. */
   readonly hash: string

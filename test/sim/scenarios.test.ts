@@ -50,7 +50,7 @@ describe('scenarios', () => {
       expect((await readAll(weir)).filter((value) => value !== 'alone')).to.deep.equal(['before', 'safe'])
     }))
 
-  // Found by swarm seed 119. A leader that receives no acknowledgments must not shrink the ISR to itself.
+  // Found by swarm simulation seed 119. A leader that receives no acknowledgments must not shrink the ISR to itself.
   it('a leader that can send but not receive is replaced by one of its followers', () =>
     scenario(
       14,
@@ -184,8 +184,8 @@ describe('scenarios', () => {
       expect(await readAll(weir)).to.deep.equal(['c'])
     }))
 
-  // Found by swarm seed 2124. A trim can move the start offset of the new leader's epoch into its first batch. The
-  // former leader must still truncate far enough to append that batch.
+  // Found by swarm simulation seed 2124. After a trim, the new leader's epoch can start in the middle of its first
+  // batch. The former leader must still truncate far enough to append that whole batch.
   it('a former leader catches up after the new leader was trimmed to the middle of its first batch', () =>
     scenario(23, 1, async ({ world, cluster, weir, leader }) => {
       await produce(weir, 't', ['a'])

@@ -1,5 +1,5 @@
-// Tracks the steps of one seed: its faults, clients and client operations. Each step has a name and its own random
-// stream, so omitting a step changes neither the time nor the kind of the other steps.
+// Tracks the steps of a simulation run. A step is a fault, a client or a client operation. Each step has a name and its
+// own random stream, so omitting a step changes neither the time nor the kind of the other steps.
 
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import type { Random } from '../../src/ports.ts'

@@ -11,7 +11,7 @@ const SEED_LIMIT_MS = 600_000
 const RERUN_ONE_IN = 100
 /** A batch with at least this many seeds must reach every rare state. */
 const ENOUGH_RUNS = 1_000
-/** A batch with at least this many swarm seeds must exercise every pair of features. */
+/** A batch with at least this many swarm simulations must exercise every pair of features. */
 const ENOUGH_SWARM_RUNS = 200
 
 export interface SeedBatchOptions extends Pick<SeedTask, 'simulator' | 'tree' | 'length'> {

@@ -27,7 +27,10 @@ export async function shrink(steps: readonly string[], options: ShrinkOptions): 
   return best
 }
 
-/** Returns the shortest failing run with all faults and at most one client, or `steps` if there is no such run. */
+/**
+ * Tries to reproduce the failure with all faults but at most one client. Returns the shortest run that still fails, or
+ * `steps` if none does.
+ */
 async function fewClients(steps: readonly string[], { fails, onBetter }: ShrinkOptions): Promise<readonly string[]> {
   const clients = steps.filter((step) => step.startsWith('client ')).map((step) => step.split(' ')[1]!)
   const results = await Promise.all(

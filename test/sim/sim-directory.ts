@@ -5,7 +5,10 @@ import type { SimFile } from './sim-file.ts'
 
 export type DirectoryEntry = SimFile | SimDirectory
 
-/** An atomic change to one or more entries. A rename between two directories is pending in both. */
+/**
+ * An atomic change to one or more directory entries. A rename across directories is a single change that both
+ * directories list as pending.
+ */
 interface DirectoryChange {
   readonly edits: readonly DirectoryEdit[]
   done: boolean

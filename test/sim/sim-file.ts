@@ -106,7 +106,7 @@ export class SimFile {
     if (this.#stages.length === 0) this.#open = false
   }
 
-  /** Makes the sectors of earlier failed syncs durable if they were written again in `stage`. */
+  /** Marks sectors as durable if their earlier sync failed but they were written again in `stage`. */
   #cover(stage: Stage): void {
     const at = this.#stages.indexOf(stage)
     const size = this.#stages[at + 1]?.sizeBefore ?? this.#size

@@ -32,7 +32,10 @@ export class SimClock {
     this.#wallOffsetMs += ms
   }
 
-  /** Returns the `Clock` port. Its monotonic time is never below `floor`, the due time of the last fired timer. */
+  /**
+   * Returns the `Clock` port. `floor` is the due time of the timer that fired last, and the monotonic time never falls
+   * below it.
+   */
   port(floor: { ms: number }): Clock {
     return {
       monotonicMs: () => Math.max(floor.ms, this.localMs),

@@ -1,4 +1,4 @@
-// Runs one seed: starts the cluster, injects faults, heals them, and runs the final checks.
+// Runs the simulation for one seed: starts the cluster, injects faults, heals them, and runs the final checks.
 
 import type { ConsumedRecord } from '../../src/client/types.ts'
 import { LogScanner } from './checkers/log-scanner.ts'
@@ -36,7 +36,7 @@ export interface SimReport {
   readonly errors: Readonly<Record<string, number>>
   /** The number of times that each rare state was reached, including states with a count of zero. */
   readonly coverage: Readonly<Record<string, number>>
-  /** Set only for swarm seeds. */
+  /** Set only in a swarm simulation. */
   readonly featureUse?: FeatureUse
   readonly violation: Violation | undefined
   /** The names of the executed steps (faults, clients and client operations), in order. */

@@ -1,6 +1,6 @@
-// The transaction workload. A source writes numbers to one topic, and the workers of a consumer group copy them to
-// another topic, committing records and offsets in one transaction. Even if workers crash, stall or fence each other,
-// the copy must contain each number exactly once and in order, and aborted records must never be visible.
+// The transaction workload. A producer writes numbers to one topic. The workers of a consumer group copy the numbers to
+// another topic, and each worker commits its records and offsets in one transaction. Workers may crash, stall or fence
+// each other. The copy must still contain each number exactly once and in order. Aborted records must never be visible.
 
 import type { GroupConsumer, TransactionalProducer, Weir } from '../../src/client/types.ts'
 import type { Random } from '../../src/ports.ts'

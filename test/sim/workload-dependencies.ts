@@ -1,4 +1,4 @@
-// The dependencies that all parts of a seed's workload share.
+// The dependencies that all workloads of a simulation run share.
 
 import type { SimCluster } from './cluster.ts'
 import type { GroundTruth } from './history.ts'

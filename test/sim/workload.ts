@@ -1,5 +1,5 @@
-// The main workload of a seed. SDK clients produce unique values, consume them from several starting positions, and
-// create and delete topics until the workload is stopped.
+// The main workload of a simulation run. SDK clients produce unique values and consume them from several starting
+// positions. They also create and delete topics. All of this continues until the workload is stopped.
 
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import { WeirError } from '../../src/base/error-code.ts'
@@ -15,7 +15,7 @@ import { TransactionWorkload } from './transaction-workload.ts'
 import { STALE_CLIENT, StaleClient } from './stale-client.ts'
 import { ZOMBIE } from './zombie-producer.ts'
 
-/** Longer than most faults, so that most sends succeed. */
+/** The producers' delivery timeout. It is longer than most faults, so that most sends succeed. */
 const DELIVERY_TIMEOUT_MS = 15_000
 const IN_FLIGHT_MAX = 200
 /** The number of records in a producer's occasional burst. */

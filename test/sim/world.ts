@@ -12,7 +12,10 @@ import { Coverage } from './coverage.ts'
 import { TimeBasedRandom } from './time-based-random.ts'
 import { Trace } from './trace.ts'
 
-/** The number of events between two iterations of the real event loop, in which Node reports unhandled rejections. */
+/**
+ * The number of simulated events after which the simulator yields to the real event loop, so that Node can report
+ * unhandled rejections.
+ */
 const EVENTS_PER_ITERATION = 2_000
 /** The maximum number of events at the same virtual time. Exceeding it is reported as an infinite loop. */
 const STUCK_EVENTS = 200_000

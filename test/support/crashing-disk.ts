@@ -123,7 +123,7 @@ export class CrashingDisk implements Disk {
     this.#crashIfDue('before')
     const number = this.effects
     const result = await effect()
-    // Other operations may have started during the await, so compare this operation's own number.
+    // Use this operation's own number, because other operations may have advanced the counter during the await.
     if (number === this.#crashPoint.at) this.#crashIfDue('after')
     this.#assertRunning()
     return result

@@ -54,7 +54,7 @@ export class Ledger {
   readonly #options: Required<Omit<LedgerOptions, 'producer'>>
   readonly #producer: Producer
   readonly #sent: LedgerRecord[] = []
-  /** The sent records of each key, indexed by their number. */
+  /** The records that were sent, grouped by key. Each array is indexed by the record's number. */
   readonly #byKey = new Map<string, LedgerRecord[]>()
   readonly #readers = new Readers((misreading, what) => {
     this.misread.push(`${misreading}: ${what}`)

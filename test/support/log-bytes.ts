@@ -2,7 +2,10 @@
 
 import { BATCH_HEADER_BYTES, batchBytes, magic } from '../../src/records/batch.ts'
 
-/** Returns `bytes` without the zeros that follow the last batch. Returns `bytes` unchanged if other data follows it. */
+/**
+ * Returns `bytes` without the zeros that follow the last batch. If anything but zeros follows that batch, returns
+ * `bytes` unchanged.
+ */
 export function withoutPreallocation(bytes: Uint8Array): Uint8Array {
   let end = 0
   while (end + BATCH_HEADER_BYTES < bytes.length && magic(bytes, end) !== 0) {

@@ -22,7 +22,10 @@ export function integer(random: () => number, bits: number): number {
   return random() < 0.5 ? value : 0 - value
 }
 
-/** Returns the values within ±`max` around each power of two, where integer encodings change length or sign. */
+/**
+ * Returns each power of two, its two neighbors and their negations, up to ±`max`. Integer encodings change length or
+ * sign at these values.
+ */
 export function edges(max: number): number[] {
   const found = new Set<number>([0, max, max - 1])
   for (let bit = 0; bit <= 53; bit++) for (const by of [-1, 0, 1]) found.add(2 ** bit + by)

@@ -85,7 +85,8 @@ describe('TcpProxy', () => {
   }
 
   /**
-   * Advances virtual time, then waits for the proxy's output to arrive by sending a byte over a new direct connection.
+   * Advances virtual time, and waits for the proxy's output to arrive. The wait lasts until one byte has crossed a new
+   * connection that bypasses the proxy.
    */
   async function advance(ms: number): Promise<void> {
     await time.advance(ms)

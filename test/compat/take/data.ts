@@ -77,12 +77,15 @@ export async function recordData(release: Release, port: number, into: string): 
   }
 }
 
-/** Fills the cluster over three starts, so that the controllers have metadata in snapshots, LevelDB tables and logs. */
+/**
+ * Fills the cluster with data. The cluster is started three times, so that the controllers' metadata ends up in
+ * snapshots, LevelDB tables and logs.
+ */
 async function filled(release: Release, port: number, data: string): Promise<string[]> {
   const settings = ['--data', data, '--port', String(port)]
   await onCluster(release, [...settings, '--brokers', '4'], fill)
   rmSync(join(data, 'broker-4'), { recursive: true })
-  // ACLs can be created and listed only in a secure cluster. Its certificates and keys stay out of the sample.
+  // ACLs can be created and listed only in a secure cluster. Its certificates and keys are not archived.
   const acls = await onCluster(release, [...settings, '--secure'], fillAcls)
   rmSync(join(data, 'secure'), { recursive: true })
   return [...acls, ...(await onCluster(release, settings, (weir, document) => crash(weir, document, release)))]

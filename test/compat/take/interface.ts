@@ -1,4 +1,4 @@
-// Lists the static interfaces of a release, with one `name = facts` line for each item that a program can depend on.
+// Lists the static interfaces of a release. Each item that a program can depend on gets one `name = description` line.
 
 import { spawnSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
@@ -9,7 +9,7 @@ import protobuf from 'protobufjs'
 import { builtPath } from '../../support/paths.ts'
 import type { Release } from './release.ts'
 
-/** Maps each file name in a sample (without `.txt`) to the function that produces its lines. */
+/** The functions that produce the interface listings, keyed by the name of the listing's file without `.txt`. */
 export const INTERFACES = {
   commands: commandLines,
   settings: settingLines,

@@ -1,5 +1,5 @@
-// Lists the interfaces of a running cluster as `name = facts` lines: ports, HTTP routes, metrics, topic and broker
-// settings, Kafka API versions, and the exit codes and JSON fields of the command line.
+// Lists the interfaces of a running cluster as `name = description` lines. The listing covers ports, HTTP routes,
+// metrics, settings and Kafka API versions. It also covers the exit codes and JSON fields of the command line.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

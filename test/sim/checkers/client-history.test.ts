@@ -45,7 +45,10 @@ function writeHistory(ackedOffsets: readonly (number | undefined)[], log: readon
   }
 }
 
-/** Builds a history in which three records are sent, and each reader in turn reads the given offsets and values. */
+/**
+ * Builds a history in which three records are sent and then read. Each argument lists the offsets and values that one
+ * reader sees.
+ */
 function readHistory(...readers: readonly (readonly (readonly [number, string])[])[]) {
   return (history: History): void => {
     for (const number of [0, 1, 2]) history.send({ topic: 't', partition: 0, producer: 'p', number, acks: 'all' })

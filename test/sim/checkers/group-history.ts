@@ -18,7 +18,10 @@ export type GroupAnomaly =
 /** Committed offsets, keyed by partition name such as `topic-0`. A value of -1 means no committed offset. */
 export type CommittedOffsets = ReadonlyMap<string, number>
 
-/** The logical times at which a member sent a heartbeat and received the response that assigned a partition. */
+/**
+ * The logical times of the heartbeat that assigned a partition to a member: when the request was sent, and when the
+ * response arrived.
+ */
 interface Handover {
   readonly sentAt: number
   readonly gotAt: number
@@ -86,7 +89,10 @@ export class GroupHistory {
     this.#holdings.delete(member)
   }
 
-  /** Checks an accepted request. Fails if `partition` had moved from `member` to another member before `sentAt`. */
+  /**
+   * Checks a request from `member` that the coordinator accepted. Reports an anomaly if `partition` had already moved
+   * to another member when the request was sent.
+   */
   #checkOwner(anomaly: GroupAnomaly, member: string, partition: string, sentAt: number): void {
     const since = this.#holdings.get(member)?.get(partition)
     if (since === undefined) return

@@ -27,7 +27,7 @@ export interface CompactedRead {
 export class KeyedHistory {
   readonly #fail: (what: string) => void
   readonly #writes = new Map<string, KeyWrite[]>()
-  /** The number of keys that each writer has retired, keyed by the writer's `slot`. */
+  /** The number of keys that each writer has stopped using, keyed by the writer's number (`slot`). */
   readonly #generations = new Map<number, number>()
 
   constructor(fail: (what: string) => void) {
@@ -47,7 +47,7 @@ export class KeyedHistory {
     written.offset = offset
   }
 
-  /** Ensures that the key is never written again. Later writes of the same slot use a new key. */
+  /** Ensures that the key is never written again. The writer of this key uses a new key from now on. */
   retire({ key }: KeyWrite): void {
     const [slot, generation] = key.slice(1).split('.').map(Number)
     this.#generations.set(slot!, generation! + 1)
@@ -60,7 +60,8 @@ export class KeyedHistory {
   check({ end, found }: CompactedRead, seesDeletions: boolean): void {
     for (const [key, writes] of this.#writes) {
       const last = writes.at(-1)!
-      // Skip the key if its last write is beyond the read, because compaction may have removed the earlier records.
+      // Skip the key if its last write lies past the end of the read. Compaction may have removed the key's earlier
+      // records.
       if (last.offset === undefined || last.offset >= end) continue
       const offset = found.get(key)
       if (offset === last.offset) continue

@@ -1,5 +1,5 @@
-// Compares the batches on the disks of a partition's replicas. An offset and a leader epoch must identify one batch,
-// epochs must not decrease within a log, and all replicas must be identical below the high watermark.
+// Compares the batches on the disks of a partition's replicas. Batches with the same offset and leader epoch must be
+// equal. Epochs must not decrease within a log. All replicas must be identical below the high watermark.
 
 import { checkBatch, partitionLeaderEpoch } from '../../../src/records/batch.ts'
 import { crc32c } from '../../../src/records/crc32c.ts'

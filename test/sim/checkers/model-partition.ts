@@ -137,8 +137,8 @@ export class ModelPartition implements ObservedCluster {
   }
 
   /**
-   * Proposes adding a caught-up follower to the ISR, or commits the proposal of the previous call. Returns true if a
-   * proposal was committed.
+   * Expands the ISR in two calls. The first call proposes adding a caught-up follower. The second call commits the
+   * proposal, and only that call returns true.
    */
   grow({ id, acked, replica }: ModelBroker): boolean {
     const { state } = this

@@ -101,7 +101,7 @@ export class ModelVoter implements ControllerNode, ObservedVoter {
 }
 
 export class ModelRaft implements ObservedCluster {
-  /** The violations that the cluster checkers have reported. `RaftOracle` throws instead of reporting here. */
+  /** The violations that the cluster checkers have reported. Violations that `RaftOracle` finds are thrown instead. */
   readonly violations: string[] = []
   readonly world: ObservedCluster['world'] = {
     coverage: new Coverage(),

@@ -6,11 +6,11 @@ import { LogScanner } from './log-scanner.ts'
 import type { BrokerNode, ObservedReplica, ObservedCluster } from './observed-cluster.ts'
 
 export interface PartitionHistory {
-  /** The leader of each epoch and its log end offset at the start of the epoch, keyed by leader epoch. */
+  /** Maps each leader epoch to its leader and to that leader's log end offset at the start of the epoch. */
   readonly leaders: Map<number, { readonly name: string; readonly startOffset: number }>
   /** The latest leader epoch in which each broker was a follower, keyed by broker id. */
   readonly followerEpochs: Map<number, number>
-  /** The flushed offset of each replica, keyed by broker id. The log must still reach it after a restart. */
+  /** The flushed offset of each replica, keyed by broker id. A restart must not lose any record below this offset. */
   readonly flushedOffsets: Map<number, number>
   /** The brokers that were removed from the replica set. Their logs were deleted, including flushed records. */
   readonly removedReplicas: Set<number>

@@ -40,7 +40,10 @@ const inLog = (text: string, known?: BrokerProducerState) =>
     if (known !== undefined) fold.compare(known)
   })
 
-/** Checks batches against coordinator records for t-0. Each word of `states` is a status and an epoch. */
+/**
+ * Checks the batches in `text` against the transaction coordinator's records for partition t-0. `states` has one word
+ * per record, made of a status letter and a producer epoch.
+ */
 const withCoordinator = (states: string, text: string, log = 't-0') =>
   violatedInvariants((fail) => {
     const decisions = new TransactionDecisions(fail)
@@ -57,7 +60,10 @@ const withCoordinator = (states: string, text: string, log = 't-0') =>
   })
 
 describe('transactions without KIP-890 epoch bumps', () => {
-  /** Checks batches against coordinator decisions in epoch 0. Each word of `states` is a status and a start time. */
+  /**
+   * Checks the batches in `text` against the transaction coordinator's decisions in producer epoch 0. `states` has one
+   * word per decision, made of a status letter and the transaction's start time.
+   */
   const sharing = (states: string, text: string) =>
     violatedInvariants((fail) => {
       const decisions = new TransactionDecisions(fail)

@@ -115,7 +115,7 @@ export class RaftSafety {
 
   #compareLog(node: ControllerNode, seen: LastRaftState, applied: number): void {
     const state = decodeState(node.stores.peek(`${node.dir}/meta`, STATE_KEY)!)
-    // Entries before the first index are about to be deleted.
+    // Skip the entries before the log's first index, because they are about to be deleted.
     const first = state.ok ? state.value.firstIndex : 1
     if (first > seen.checkedTo + 1 && seen.checkedTo > 0) {
       this.#cluster.world.coverage.reached('a controller installs a snapshot from the leader')

@@ -57,7 +57,8 @@ export class Replication implements GroundTruth {
     const { log, role, leaderEpoch, image, config } = partition
     const seen = this.#seen.get(partition) ?? this.#begin(node, partition)
     if (log.offline) {
-      // The failure may have interrupted a change to the log, so the last flushed offset is no longer guaranteed.
+      // The replica's failure may have interrupted a change to its log, so stop checking that its flushed records
+      // survive.
       this.#histories.of(partition).flushedOffsets.delete(node.id)
       return
     }
@@ -183,7 +184,7 @@ export class Replication implements GroundTruth {
     }
   }
 
-  /** Called for a replica that ends below the committed high watermark. Checks that it is not in the ISR (P7). */
+  /** Checks that a replica whose log ends below the committed high watermark is not in the ISR (invariant P7). */
   #checkCandidate(
     node: BrokerNode,
     partition: ObservedReplica,
@@ -251,7 +252,10 @@ export class Replication implements GroundTruth {
     if (this.#cluster.brokers.some(believes)) coverage.reached('two brokers act as leader of one partition')
   }
 
-  /** Records that the partition may have lost acknowledged records. Followers then truncate what the leader lacks. */
+  /**
+   * Records that the partition may have lost acknowledged records. Followers then truncate the records that the leader
+   * lacks.
+   */
   #markLossy({ topicId, topic, index }: Pick<ObservedReplica, 'topicId' | 'topic' | 'index'>): void {
     const history = this.#histories.of({ topicId, index })
     if (history.isLossy) return
@@ -269,7 +273,7 @@ export class Replication implements GroundTruth {
     history.visibleHighWatermark = Math.max(history.visibleHighWatermark, highWatermark)
     this.#byName.set(`${partition.topic}-${partition.index}`, history)
     const committed = this.#committed(partition)
-    // Ignore a deposed leader. It cannot advance its high watermark, and the earlier value is already recorded.
+    // Ignore a deposed leader. Its high watermark can no longer advance, and was recorded before it was deposed.
     if (committed === undefined || committed.leaderEpoch !== partition.leaderEpoch) return
     history.committedHighWatermark = Math.max(history.committedHighWatermark, highWatermark)
     if (partition.config['flush.mode'] !== 'sync') return

@@ -1,4 +1,4 @@
-// Tests the reader and writer checkers of swarm seeds with valid and invalid histories.
+// Tests the reader and writer checkers of swarm simulations with valid and invalid histories.
 
 import { expect } from 'chai'
 

@@ -11,7 +11,10 @@ export class TransactionDecisions {
   readonly #decided = new Map<string, string>()
   /** The commit and abort decisions of producers without KIP-890, which run several transactions in the same epoch. */
   readonly #sharedDecisions = new Set<string>()
-  /** The batches to check at the end of the run, because a batch may be scanned before its coordinator record. */
+  /**
+   * The batches that are checked at the end of the run. They cannot be checked earlier, because the checker may see a
+   * batch before it sees the matching record in the coordinator's log.
+   */
   readonly #batches: { readonly log: string; readonly batch: ProducerBatch }[] = []
 
   constructor(fail: (what: string) => void) {

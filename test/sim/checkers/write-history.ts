@@ -81,7 +81,7 @@ export class WriteHistory {
 
   /** Describes a record in `topic` that has not been copied yet, or returns undefined if there is none. */
   uncopied(topic: string): string | undefined {
-    // No markers are written to a deleted topic, so use the producer's view of the outcome instead.
+    // A deleted topic receives no transaction markers. For such a topic, use the outcome that the producer saw.
     const copies = this.#records(
       (record, { isDeleted }) =>
         isCommitted(record) ||

@@ -30,11 +30,11 @@ export class WriteProgress {
   readonly #deleted = new Set<string>()
   /** The start time of the first write in the current series of failures. */
   #failingSinceMs: number | undefined
-  /** The time since which writes have been failing although enough nodes are available. */
+  /** The time at which writes started failing even though enough nodes were available. */
   #overdueSinceMs: number | undefined
   /**
-   * The time at which the cluster first reported healthy although writes had been failing for at least
-   * `HEALTH_WITHIN_MS`.
+   * The time of the first false health report. A report is false if it says "healthy" after writes have been failing
+   * for `HEALTH_WITHIN_MS` or longer.
    */
   #healthyAtMs: number | undefined
   #hasFailedSinceHealthy = false

@@ -1,4 +1,5 @@
-// Lists the features that swarm seeds combine, and counts how often each pair was exercised on the same topic.
+// Lists the features that swarm simulations combine, and counts how often each pair of features was used on the same
+// topic.
 
 export const FEATURES = [
   'compaction',
@@ -25,7 +26,10 @@ export const FEATURES = [
 ] as const
 export type Feature = (typeof FEATURES)[number]
 
-/** The features that actually had an effect on each topic of a seed. A feature that was only enabled is not listed. */
+/**
+ * The features that had an effect on each topic during one simulation run. A feature that was enabled but had no effect
+ * is not listed.
+ */
 export type FeatureUse = readonly (readonly string[])[]
 
 export class FeatureTable {

@@ -1,4 +1,4 @@
-// The pool of broker connections of one Kafka client in a swarm seed.
+// The pool of broker connections of one Kafka client in a swarm simulation.
 
 import type { Api } from '../../../src/kafka/api.ts'
 import type { Received, Sent, Shape } from '../../../src/kafka/schema.ts'

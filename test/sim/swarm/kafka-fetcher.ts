@@ -21,7 +21,10 @@ export interface FetcherOptions {
   readonly random: Random
   /** The offset to start from. Default: the log start offset. */
   readonly offset?: number | undefined
-  /** If set, only this broker is read from. Default: the leader, or the preferred read replica that it returns. */
+  /**
+   * If set, all fetches go to this broker. By default they go to the leader, or to the preferred read replica that the
+   * leader names.
+   */
   readonly brokerId?: number
 }
 

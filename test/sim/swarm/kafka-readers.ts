@@ -1,5 +1,5 @@
-// The Kafka consumers of a swarm seed: a reader of whole partitions, group members for both group protocols, and a
-// client that is denied all access by an ACL.
+// The Kafka consumers of a swarm simulation. One client reads whole partitions, one is denied all access by an ACL, and
+// the rest are group members that use the classic or the consumer protocol.
 
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { offsetCommit, offsetFetch } from '../../../src/kafka/messages/group-messages.ts'
@@ -21,7 +21,9 @@ const WHOLE_READING = { isolation: 'read_committed', delivery: 'exactly-once' } 
 const FETCHES_MAX = 30
 const NOT_A_MEMBER: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])
 
-/** Repeatedly reads a random partition from its start, where compaction and retention take effect. */
+/**
+ * Repeatedly reads a random partition from the beginning, because compaction and retention affect the oldest records.
+ */
 export function rereadPartitions(swarm: Swarm): Promise<void> {
   const connections = new KafkaConnections(swarm, 'rereader')
   return swarm.repeat('rereader', 1_200, async (random) => {
@@ -33,8 +35,8 @@ export function rereadPartitions(swarm: Swarm): Promise<void> {
 }
 
 /**
- * Reads every replica once the cluster is idle. Describes the first replica that is unreadable or still has a deleted
- * key.
+ * Reads every replica. The cluster must be idle. Returns a description of the first replica that is unreadable or still
+ * contains a deleted key.
  */
 export async function readReplicas(swarm: Swarm, connections: KafkaConnections): Promise<string | undefined> {
   const random = swarm.plan.script.randomFor('last reader')
@@ -56,7 +58,10 @@ export async function readReplicas(swarm: Swarm, connections: KafkaConnections):
   return undefined
 }
 
-/** Tries to read and write on any replica as a denied client, and fails the run if a request succeeds. */
+/**
+ * Runs a client that an ACL denies all access. The client tries to produce and to fetch from random replicas, and the
+ * simulation fails if any request succeeds.
+ */
 export function runDeniedClient(swarm: Swarm): Promise<void> {
   const connections = new KafkaConnections(swarm, OUTSIDER)
   return swarm.repeat(OUTSIDER, 1_500, async (random) => {

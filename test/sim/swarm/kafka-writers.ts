@@ -1,4 +1,5 @@
-// The Kafka producers of a swarm seed. They run transactions both with KIP-890 (`new`) and without it (`old`).
+// The Kafka producers of a swarm simulation. The variant `new` runs transactions with KIP-890, and the variant `old`
+// runs them without it.
 
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { findCoordinator } from '../../../src/kafka/messages/group-messages.ts'

@@ -1,5 +1,6 @@
-// Copies each batch of the swarm's topics from the leader's disk into a `CommittedLog`. The copy is made as soon as the
-// high watermark passes the batch, before compaction or retention can remove it.
+// Records the history of the topics in a swarm simulation, by copying each batch from the leader's disk into a
+// `CommittedLog`. A batch is copied as soon as the high watermark passes it, before compaction or retention can remove
+// it.
 
 import type { Partition } from '../../../broker/replica/partition.ts'
 import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'

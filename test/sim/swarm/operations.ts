@@ -1,4 +1,4 @@
-// The admin operations that a swarm seed runs on its topics while clients are using them.
+// The admin operations that a swarm simulation runs on its topics while clients are using them.
 
 import { WeirError } from '../../../src/base/error-code.ts'
 import type { Admin, NewAcl } from '../../../src/client/types.ts'

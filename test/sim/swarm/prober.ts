@@ -1,5 +1,6 @@
-// Writes to every partition of a swarm seed twice per second, and requests the cluster health when writes keep failing.
-// Both results go to the write progress checker. No fault isolates the prober from the cluster.
+// Probes the availability of a swarm simulation by writing to every partition twice per second. When writes keep
+// failing, the prober also requests the cluster's health. The write progress checker receives all results. No fault
+// isolates the prober from the cluster.
 
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { topicSetting } from '../../../src/config/keys.ts'
@@ -19,7 +20,10 @@ import type { Swarm } from './swarm.ts'
 const PROBE_EVERY_MS = 500
 const PROBE_TIMEOUT_MS = 1_000
 const RETRY_BACKOFF_MS = 100
-/** The time allowed for writes to resume, in addition to the replica.lag.time.max.ms that an ISR shrink can take. */
+/**
+ * The time allowed for writes to resume. replica.lag.time.max.ms is added to it, because shrinking the ISR can take
+ * that long.
+ */
 const RESUME_WITHIN_MS = 10_000
 /** The errors caused by a topic setting or an ACL. They do not indicate that the partition is unavailable. */
 const INTENDED_REJECTIONS: ReadonlySet<number> = new Set([

@@ -9,7 +9,7 @@ import type { ReadRecord } from '../checkers/reader-checker.ts'
 export const UNCOMPRESSED_WRITER = 'prober'
 /** The host that is denied both reads and writes in seeds with ACLs. */
 export const OUTSIDER = 'outsider'
-/** The time during which a key is reused. After that, the key's last value or tombstone must remain in effect. */
+/** How long a key keeps being written. Afterwards, readers must still see the key's last value or its deletion. */
 const KEY_LIFE_MS = 5_000
 
 export interface NewContent {

@@ -1,5 +1,5 @@
-// Runs an SDK program of a swarm seed repeatedly, each time as a new process. The process may be slow, block its event
-// loop, or be asked to close at any moment.
+// Runs an SDK program repeatedly in a swarm simulation, each time as a new simulated process. The process may be slow,
+// block its event loop, or be asked to close at any moment.
 
 import { connect } from '../../../src/client/index.ts'
 import type { Weir } from '../../../src/client/types.ts'

@@ -1,4 +1,4 @@
-// The SDK programs of a swarm seed. Each process randomly picks one of the usage patterns that the API allows.
+// The SDK programs of a swarm simulation. Each process randomly picks one of the usage patterns that the API allows.
 
 import type {
   ConsumedRecord,
@@ -18,7 +18,10 @@ const POLL_MS = 400
 /** A batch must fit into the smallest segment. */
 const BATCH_BYTES = 1_024
 
-/** Returns random member options. One in four members is static, and rebalance handlers may be slow or block. */
+/**
+ * Returns random options for a group member. One in four members is static. Rebalance handlers may be slow or may block
+ * the event loop.
+ */
 function memberOptions(swarm: Swarm, name: string, process: SdkProcess): Partial<GroupConsumerOptions> {
   const isStatic = swarm.plan.script.randomFor(`static ${name}`).below(4) === 0
   return {

@@ -1,5 +1,6 @@
-// Runs one swarm seed. The clients and admin operations of a random subset of features share two topics, first during a
-// long outage and then during the random faults of a regular seed.
+// Runs one swarm simulation. The seed selects a random subset of features, whose clients and admin operations all use
+// the same two topics. They run first through a long outage, and then through the random faults of a regular
+// simulation.
 
 import { codecByName } from '../../../src/records/compression.ts'
 import { ClusterCheckers } from '../checkers/cluster-checkers.ts'
@@ -39,7 +40,7 @@ const CLIENTS: readonly (readonly [string, Feature | undefined, (swarm: Swarm) =
   ['outsider', 'ACLs', runDeniedClient]
 ]
 
-/** Runs one swarm seed. `totalMs` defaults to 30000. */
+/** Runs one swarm simulation. `totalMs` defaults to 30000. */
 export async function simulateSwarm(seed: number, options: Omit<SimulateOptions, 'plan'> = {}): Promise<SimReport> {
   // Load the compression libraries now, because simulated code is not allowed to read files.
   for (const name of CODEC_NAMES) codecByName(name)!.compress(new Uint8Array(1))

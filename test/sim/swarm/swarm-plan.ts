@@ -1,4 +1,5 @@
-// Extends the plan of a regular seed with the features of a swarm seed and the settings that they require.
+// Extends the plan of a regular simulation for swarm mode, by adding random features and the settings that they
+// require.
 
 import { TOPIC_KEYS, type Key } from '../../../src/config/keys.ts'
 import type { Random } from '../../../src/ports.ts'

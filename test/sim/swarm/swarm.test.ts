@@ -1,4 +1,4 @@
-// Runs a few swarm seeds as part of the test suite, and tests the swarm components that need no cluster.
+// Runs a few swarm simulations as part of the test suite, and tests the swarm components that need no cluster.
 
 import { expect } from 'chai'
 

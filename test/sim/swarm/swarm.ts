@@ -1,4 +1,4 @@
-// The state that the clients of a swarm seed share: the plan, the recorded histories, and the phase of the run.
+// The state that the clients of a swarm simulation share: the plan, the recorded histories, and the phase of the run.
 
 import { WeirError, weirError } from '../../../src/base/error-code.ts'
 import type { PartitionImage } from '../../../src/metadata/image.ts'
@@ -20,7 +20,10 @@ export class Swarm {
   readonly topics: readonly string[]
   readonly recorder: LogRecorder
   readonly writes: WriteHistory
-  /** One function per client. It describes the client's remaining work, or returns undefined if the client is done. */
+  /**
+   * One function per client. Each function describes its client's remaining work, or returns undefined if the client is
+   * done.
+   */
   readonly goals = new Map<string, () => string | undefined>()
   readonly errors = new Map<string, number>()
   /** In the `draining` phase, clients write no new records, and SDK programs neither stall nor close. */

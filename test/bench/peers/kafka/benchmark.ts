@@ -1,4 +1,5 @@
-// Runs a benchmark on Kafka and Weir alternately for several rounds, and compares the paired results with its goals.
+// Runs a benchmark alternately on Kafka and on Weir for several rounds, and checks the results against the benchmark's
+// goals.
 
 import { median } from '../../../support/numbers.ts'
 import type { BenchmarkMetrics } from './clients.ts'

@@ -32,7 +32,7 @@ interface ClientProcess {
 export class KafkaClients {
   readonly #classpath: string
   readonly #programs = new Set<ClientProcess>()
-  /** The processes that are not running a command, with the most recently used one last. */
+  /** The idle Java client processes. The most recently used process is last. */
   readonly #idle: ClientProcess[] = []
 
   constructor(classpath: string) {
@@ -83,7 +83,8 @@ export class KafkaClients {
   }
 
   /**
-   * Runs a command in the most recently used idle process, because its JVM is the warmest. Starts one if none is idle.
+   * Runs a command in the idle process that was used most recently, because its JVM is the most warmed up. Starts a new
+   * process if none is idle.
    */
   async #command(words: readonly string[]): Promise<readonly string[]> {
     const program = this.#idle.pop() ?? this.#start()

@@ -42,7 +42,8 @@ export interface KafkaOptions {
   /** The JVM heap size. Default: 512, which is half of Kafka's default, because three nodes share this machine. */
   readonly heapMib?: number
   /**
-   * If false, the JVM optimizes less in order to start faster, and shares this process's CPU priority. Default: true.
+   * True (the default) if the cluster's performance is measured. If false, each JVM optimizes less so that it starts
+   * faster, and runs with the CPU priority of this process.
    */
   readonly isMeasured?: boolean
   /** Additional server properties. */

@@ -52,7 +52,7 @@ async function main(): Promise<void> {
     brokers: 3,
     port: 'free',
     logLevel: 'warn',
-    // Use the default of Kafka and of a production Weir cluster. `weir up` would use fewer partitions.
+    // Kafka and production Weir clusters default to 50 partitions, but `weir up` would use fewer.
     brokerConfig: { 'offsets.topic.num.partitions': '50' }
   })
   try {
