@@ -80,7 +80,10 @@ export class Durability {
     for (const { segment, snapshot } of sealed) await this.#saveProducers(segment, segment.nextOffset, snapshot)
   }
 
-  /** Flushes the log and writes a producer snapshot at `end`, replacing earlier snapshots within the active segment. */
+  /**
+   * Flushes the log and writes a producer snapshot at the offset `end`. Earlier snapshots within the active segment are
+   * then deleted.
+   */
   async flushWithProducers(end: number, onFlushed: () => void): Promise<void> {
     const { active } = this.#segments
     const before = this.#producers.snapshotOffset

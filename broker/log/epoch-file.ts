@@ -1,7 +1,8 @@
 // Keeps the leader epoch checkpoint file of a partition log in sync with the epochs in memory.
 //
-// Acknowledgements never wait for this file. Recovery rebuilds the epochs after the recovery point from the batches,
-// and the recovery point never passes an epoch that is missing from the file. Epochs without batches are not written.
+// Acknowledgements never wait for this file, because recovery can read the epochs after the recovery point from the
+// batches themselves. The recovery point never advances past an epoch that is missing from the file. An epoch that has
+// no batches is not written to the file.
 
 import type { Disk } from '../../src/ports.ts'
 import { encodeEpochs, EPOCH_FILE } from '../../src/storage/checkpoint-format.ts'
@@ -11,7 +12,7 @@ import type { LeaderEpochs } from './leader-epochs.ts'
 export class EpochFile {
   readonly #location: { readonly disk: Disk; readonly dir: string }
   readonly #epochs: LeaderEpochs
-  /** The lowest offset affected by changes since the last write started. */
+  /** The lowest offset whose leader epoch has changed since the last write of the file started. */
   #changedFrom: number | undefined
   /** The lowest offset affected by the changes that are currently being written. */
   #writingFrom: number | undefined
@@ -30,7 +31,10 @@ export class EpochFile {
     return Math.min(this.#changedFrom ?? Infinity, this.#writingFrom ?? Infinity)
   }
 
-  /** Marks the file as stale. `offset` is the first affected offset; omit it if no remaining batch is affected. */
+  /**
+   * Marks the file as stale. `offset` is the first offset whose leader epoch changed. Omit it if the change affects no
+   * batch that is still in the log.
+   */
   changed(offset = Infinity): void {
     this.#changedFrom = Math.min(this.#changedFrom ?? Infinity, offset)
   }

@@ -28,8 +28,8 @@ export class Flusher {
   #scheduled = false
 
   /**
-   * `concurrency` is the number of logs to sync at a time (at least 1). `soon` defers its callback until the currently
-   * ready I/O has been handled, so that all batches appended in one event loop iteration share an fsync. Otherwise the
+   * `concurrency` is the number of logs to sync at a time (at least 1). `soon` defers its callback until the event loop
+   * has handled all I/O that is ready, so that the batches appended in one iteration share an fsync. Otherwise the
    * first batch would be synced alone while the others wait.
    */
   constructor(concurrency: number, soon: (run: () => void) => void = runImmediately) {
@@ -37,7 +37,10 @@ export class Flusher {
     this.#soon = soon
   }
 
-  /** Queues a flush of `log`. Does nothing if one is already queued. A request during a flush queues another flush. */
+  /**
+   * Queues a flush of `log`, unless one is already queued. If the log is being flushed right now, another flush is
+   * queued.
+   */
   request(log: Flushable): void {
     if (this.#queued.has(log)) return
     this.#queued.add(log)

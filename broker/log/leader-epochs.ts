@@ -46,8 +46,8 @@ export class LeaderEpochs {
   }
 
   /**
-   * Returns the end offset of `requestedEpoch`, or of the largest known epoch below it. Returns undefined if the list
-   * is empty, or if `requestedEpoch` is -1 or greater than the latest epoch.
+   * Returns the end offset of `requestedEpoch`. If that epoch is not in the list, the largest epoch below it is used
+   * instead. Returns undefined if the list is empty, or if `requestedEpoch` is -1 or greater than the latest epoch.
    */
   endOffsetFor(
     requestedEpoch: number,
@@ -79,8 +79,8 @@ export class LeaderEpochs {
   }
 
   /**
-   * Removes the epochs that end before the new log start `offset`, and moves the start of the epoch that contains it to
-   * `offset`. Returns true if the list changed.
+   * Removes the epochs that end before `offset`, the new log start offset. The epoch that contains `offset` then starts
+   * at `offset`. Returns true if the list changed.
    */
   truncateFromStart(offset: number): boolean {
     const holder = this.#entries.findLastIndex(({ startOffset }) => startOffset <= offset)

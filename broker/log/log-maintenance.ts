@@ -5,9 +5,9 @@ import { forEachYielding } from '../../src/base/async.ts'
 import type { Clock, Timers } from '../../src/ports.ts'
 import type { HostedLog } from './hosted-log.ts'
 
-/** The maximum number of recently changed logs whose files one `checkFiles` call checks. */
+/** Each call to `checkFiles` checks the files of at most this many recently changed logs. */
 const CHANGED_CHECKS = 32
-/** The number of additional logs that each `checkFiles` call checks in round-robin order. */
+/** Each call to `checkFiles` also checks this many logs in round-robin order, whether or not they have changed. */
 const ROUTINE_CHECKS = 8
 
 export class LogMaintenance {

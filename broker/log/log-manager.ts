@@ -140,8 +140,8 @@ export class LogManager {
 
   /**
    * Locks the data directory for this node. Existing data is not modified until the first log is opened or set aside,
-   * because the controller may still reject this broker. Rejects with WeirError if the directory is in use or belongs
-   * to Kafka, another node or another cluster, and with DiskError on an I/O failure.
+   * because the controller may still reject this broker. Rejects with WeirError if the directory is in use, was written
+   * by Kafka, or belongs to another node or cluster. Rejects with DiskError on an I/O failure.
    */
   static async open(options: LogManagerOptions): Promise<LogManager> {
     const { disk, dir } = options
@@ -151,7 +151,8 @@ export class LogManager {
     try {
       const { directoryId } = await claimDirectory(disk, dir, options, options.random)
       const space = new FreeSpace(options)
-      // Measure first, because startup writes files and may need the reserved space if the volume is full.
+      // Measure the free space first. Startup writes files, and needs the space of the reserve file if the volume is
+      // full.
       await space.measure()
       const previousBrokerEpoch = await readCleanShutdown(disk, dir)
       const names = new Set(await disk.list(dir))
@@ -344,7 +345,10 @@ export class LogManager {
     return result
   }
 
-  /** Renames the directories of partitions that are not `expected` on this broker, keeping them for inspection. */
+  /**
+   * Renames the directory of every partition for which `expected` returns false. The files are kept so that an operator
+   * can inspect them.
+   */
   async setAsideStrays(expected: (topic: string, partition: number) => boolean): Promise<void> {
     await this.#dirs.beginChanges()
     this.#opened.checkpoints.retainOnly(expected)
@@ -431,8 +435,9 @@ export class LogManager {
   }
 
   /**
-   * Flushes and closes every log. Writes the clean-shutdown file if `brokerEpoch` is given and every log was flushed.
-   * If the broker never registered (no epoch) and changed nothing, the directory is left untouched.
+   * Flushes and closes every log. The clean-shutdown file is written only if `brokerEpoch` is given and every log was
+   * flushed. `brokerEpoch` is undefined if the broker never registered. If such a broker has changed nothing, the
+   * directory is left untouched.
    */
   async close(brokerEpoch: number | undefined): Promise<void> {
     if (this.#closed) return
@@ -472,8 +477,8 @@ export class LogManager {
 }
 
 function durableOffsets(log: PartitionLog): LoadHints {
-  // After a crash, deleted records reappear unless the new log start offset was checkpointed. On a follower they may
-  // differ from the leader's records, so keep the checkpointed high watermark below them.
+  // Deleted records reappear after a crash unless the new log start offset was checkpointed. On a follower, those
+  // records may differ from the leader's, so the checkpointed high watermark must not mark them as committed.
   const highWatermark = log.savedLogStart < log.logStartOffset ? log.savedLogStart : log.highWatermark
   return {
     clean: false,

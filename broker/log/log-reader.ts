@@ -70,7 +70,10 @@ export class LogReader {
     if (segment.corruptRanges.length > 0) this.#deps.onCorruption()
   }
 
-  /** Takes the log offline after a failed read, unless the segment was removed or the log closed in the meantime. */
+  /**
+   * Takes the log offline after a failed read. The log is left as it is if the segment was removed or the log was
+   * closed during the read.
+   */
   #readFailed(segment: Segment, error: unknown): void {
     if (this.#segments.all.includes(segment) && !this.#state.isClosed) this.#state.fail(error)
     else if (!(error instanceof DiskError)) throw error
@@ -89,8 +92,8 @@ export class LogReader {
   }
 
   /**
-   * Returns the largest timestamp at or after the log start offset, or -1 if the log is empty. This reads the segment
-   * that contains the log start offset. Rejects with the same errors as `read`.
+   * Returns the largest timestamp among the records from the log start offset onward, or -1 if the log is empty. This
+   * reads the segment that contains the log start offset. Rejects with the same errors as `read`.
    */
   async largestTimestampSinceStart(): Promise<number> {
     const whole = this.#segments.all.filter((segment) => segment.baseOffset >= this.#log.logStartOffset)

@@ -177,14 +177,16 @@ export class PartitionLog {
   }
   /**
    * The last stable offset, in [logStartOffset, highWatermark]. Every transaction with a record before this offset has
-   * completed, and is listed in `aborted` if it was aborted. While a truncation reloads the transaction state, it
-   * equals the log start offset, so that compaction and read_committed consumers wait.
+   * completed, and the aborted ones are listed in `aborted`. While a truncation reloads the transaction state, the last
+   * stable offset equals the log start offset, which makes compaction and read_committed consumers wait.
    */
   get lastStableOffset(): number {
     if (this.#isTruncating) return this.#logStartOffset
     return Math.max(this.#producers.stableBefore(this.#highWatermark), this.#logStartOffset)
   }
-  /** The leader epoch of the last batch or of the current leader, or -1 if the log has no epochs. */
+  /**
+   * The latest leader epoch in the log, or -1 if there is none. On a leader, this epoch may not have any batches yet.
+   */
   get lastLeaderEpoch(): number {
     return this.#epochs.latest?.epoch ?? -1
   }
@@ -254,8 +256,9 @@ export class PartitionLog {
    */
   append(batch: Uint8Array, leaderEpoch: number): AppendResult {
     if (!this.#state.isOpen) return this.#state.rejectAppend()
-    // If the producer state is missing corrupt batches, a producer's retry of one of them would not be detected as a
-    // duplicate. Reject appends until the repair has finished, unless no replica has a valid copy to repair from.
+    // Corrupt batches may have been skipped when the producer state was rebuilt. A producer's retry of such a batch
+    // would not be detected as a duplicate, so appends are rejected until the repair has finished. They are allowed if
+    // no replica has a valid copy to repair from.
     if (!this.hasCompleteProducerState && !this.corruptRanges.some(({ hasNoCopy }) => hasNoCopy)) {
       return err(
         'KAFKA_STORAGE_ERROR',
@@ -453,7 +456,10 @@ export class PartitionLog {
     return this.#epochs.epochAt(offset)
   }
 
-  /** Returns the end offset of `epoch` or of the largest known epoch below it, or undefined if it is unknown. */
+  /**
+   * Returns the end offset of `epoch`. If the log does not have that epoch, the largest epoch below it is used instead.
+   * Returns undefined if the end offset is unknown.
+   */
   endOffsetFor(epoch: number): { readonly epoch: number; readonly endOffset: number } | undefined {
     return this.#epochs.endOffsetFor(epoch, this.#logEndOffset)
   }
@@ -464,7 +470,7 @@ export class PartitionLog {
   truncateTo(offset: number): Promise<void> {
     return this.#runExclusive(async () => {
       if (offset < this.#logEndOffset) await this.#truncate(offset)
-      // An empty epoch at the log end may conflict with the leader's epoch history, so remove it.
+      // A leader epoch without batches at the end of the log may conflict with the leader's epochs, so remove it.
       else this.#epochs.truncateFromEnd(this.#logEndOffset)
       await this.#saveEpochs()
     })
@@ -475,8 +481,8 @@ export class PartitionLog {
       offset >= this.#logStartOffset,
       () => `cannot truncate to offset ${offset}, which is below the log start offset ${this.#logStartOffset}`
     )
-    // Read the batch at the truncation point to detect corruption. Otherwise `endBefore` could trust a corrupt header
-    // or fail.
+    // Read the batch at the truncation point, so that any corruption there is detected first. Otherwise a corrupt
+    // header could make `endBefore` fail or return a wrong offset.
     const probe = this.#reader.read({ offset, endOffset: Infinity, maxBytes: 0, atLeastOneBatch: false }, false)
     if (probe instanceof Promise) await probe.catch(noop)
     const end = this.#segments.endBefore(offset)
@@ -520,7 +526,8 @@ export class PartitionLog {
 
   /**
    * Empties the log and adopts the leader's purged offset, so that a follower can copy the leader's log from scratch.
-   * If the leader's log starts at this log's end offset, that end offset is kept.
+   * The empty log starts at the current log start offset. If `leaderLogStart` equals the current log end offset, the
+   * empty log starts there instead.
    */
   clearForCopy(purgedOffset: number, leaderLogStart = -1): Promise<void> {
     return this.#runExclusive(async () => {
@@ -742,8 +749,8 @@ export class PartitionLog {
   }
 
   /**
-   * The summary from which the next startup can load this log without reading its files. It is valid after a clean
-   * `close`, and undefined if the files must be read.
+   * A summary that lets the next startup load this log without reading its files. The summary is valid only after a
+   * clean `close`. It is undefined if the next startup must read the files.
    */
   get summary(): Omit<LogSummary, 'topicId'> | undefined {
     return !this.#producers.isComplete

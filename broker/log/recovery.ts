@@ -1,7 +1,7 @@
 // Opens the files of one partition log. After a clean shutdown the files are trusted. Otherwise recovery scans the
-// batches from the recovery point onward, truncates a torn tail, rebuilds the indexes, leader epochs and producer
-// state, and syncs the result before the log is used. Corruption before the recovery point is not truncated but left
-// for repair.
+// batches from the recovery point onward and truncates a torn tail. It then rebuilds the indexes, leader epochs and
+// producer state. The result is synced before the log is used. Corrupt batches before the recovery point are not
+// truncated, so that they can be repaired from another replica.
 //
 // See src/storage/batch-format.ts for the rules on offset gaps.
 
@@ -43,7 +43,7 @@ export interface LoadDependencies {
   readonly metrics: Metrics
 }
 
-/** The log's offsets from the checkpoint files, and how the previous process shut down. */
+/** The checkpointed offsets of a log, together with a flag for whether the previous process shut down cleanly. */
 export interface LoadHints extends LogOffsets {
   /** True after a clean shutdown, in which case no scan is needed. */
   readonly clean: boolean

@@ -30,9 +30,10 @@ export function withoutAborted(
 /**
  * Returns the aborted transactions that have a record or a marker in `parts`, in order of appearance.
  *
- * A Kafka client drops the records of a listed producer up to its next abort marker. The list must therefore omit
- * transactions whose markers were removed by compaction, which logs in format v2 may still have in their index. kafkajs
- * depends on the order, and `@platformatic/kafka` throws on an abort marker whose producer is not listed.
+ * A Kafka client drops the records of a listed producer up to that producer's next abort marker. The list must
+ * therefore omit a transaction if compaction has removed its marker. The transaction index of a log in format v2 may
+ * still contain such transactions. The kafkajs client depends on the order of the list, and `@platformatic/kafka`
+ * throws on an abort marker whose producer is not listed.
  */
 export function abortedIn(
   parts: readonly Uint8Array[],

@@ -4,8 +4,8 @@ import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { CorruptRangeError } from '../log/segment/corruption.ts'
 
 /**
- * Returns a retriable storage error while a repair is still possible, and CORRUPT_MESSAGE, which clients pass to the
- * application, once no replica has an intact copy.
+ * Returns a retriable storage error while a repair is still possible. If no replica has an intact copy, returns
+ * CORRUPT_MESSAGE, which clients pass on to the application.
  */
 export function corruptionFault(topic: string, partition: number, { range, message }: CorruptRangeError): Fault {
   const prefix = `${topic}-${partition}: ${message}`

@@ -14,7 +14,9 @@ export class DecodeScheduler {
     this.#timers = timers
   }
 
-  /** Runs a decoding. Returns the result synchronously if the decoding needs only one step. */
+  /**
+   * Runs the generator `steps` to completion. Returns the result synchronously if the generator needs only one step.
+   */
   run<T>(steps: Decoding<T>): T | Promise<T> {
     let step = steps.next()
     if (step.done === true) return step.value

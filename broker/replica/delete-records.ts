@@ -1,5 +1,5 @@
-// Implements Kafka's DeleteRecords for both listeners. The leader deletes records up to the high watermark at most, and
-// responds once the deletion is durable on all in-sync replicas.
+// Implements Kafka's DeleteRecords for the Kafka and gRPC listeners. Only records below the high watermark can be
+// deleted. The leader responds once the deletion is durable on all in-sync replicas.
 
 import { assert } from '../../src/base/assert.ts'
 import { err, errFrom, ok, type Err, type Result } from '../../src/base/error-code.ts'

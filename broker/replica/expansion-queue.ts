@@ -67,8 +67,8 @@ export class ExpansionQueue implements ExpansionBudget {
   }
 
   /**
-   * Resets the decompression budget and resumes waiting batches until it is exhausted again. If any batches are left,
-   * `spend` has already scheduled the next reset.
+   * Resets the decompression budget, and then resumes waiting batches until the budget is exhausted again. If any
+   * batches are left, `spend` has already scheduled the next reset.
    */
   #resetBudget(): void {
     this.#spentBytes = 0

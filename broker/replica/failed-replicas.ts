@@ -44,7 +44,9 @@ export interface FailedReplicasDependencies {
 
 interface ReplicaFailure {
   readonly replica: FailedReplica
-  /** The failures reported while the replica was being restored, which occur if the reopened log fails again. */
+  /**
+   * The failures that were reported while the replica was being restored. This happens if the reopened log fails again.
+   */
   readonly laterFailures: FailedReplica[]
   backoffMs: number
   /** The monotonic time at which the replica came back online, or undefined if it is still offline. */

@@ -1,4 +1,5 @@
-// Handles fetch requests for both listeners. Consumers read up to the high watermark and long-poll for more records.
+// Handles fetch requests for the Kafka and gRPC listeners. Consumers read up to the high watermark and long-poll for
+// more records.
 
 import { yieldToEventLoop } from '../../src/base/async.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
@@ -68,12 +69,16 @@ interface FetchProgress {
 }
 
 /**
- * Resolves when `minBytes` are available (or as many as the size limits allow), when a partition gets an error, when
- * `maxWaitMs` has elapsed, or when the caller cancels. No records are held during the wait; new records are read only
- * to count their size.
+ * Resolves as soon as one of the following happens:
+ * - `minBytes` are available, or as many bytes as the size limits allow.
+ * - A partition gets an error.
+ * - `maxWaitMs` has elapsed.
+ * - The caller cancels the request.
  *
- * With a quota, the response contains at most one second's worth of bytes or a single batch, and no records at all
- * while the caller is over its quota.
+ * No records are kept in memory during the wait. New records are read only to count their size.
+ *
+ * If the caller has a quota, the response contains at most one second's worth of bytes, or a single batch. While the
+ * caller is over its quota, the response contains no records.
  */
 export async function fetch(
   deps: FetchDependencies,
@@ -141,7 +146,7 @@ export function quotaBytesMax({ quotas }: FetchDependencies, caller: QuotaClient
   return Math.ceil(quotas.perSecond(caller, 'consumer_byte_rate'))
 }
 
-/** Releases the records, and returns the outcomes without them. */
+/** Returns the record buffers to the pool. The result is a copy of `outcomes` that contains no records. */
 function withhold({ partitions }: FetchParams, outcomes: readonly FetchOutcome[]): FetchOutcome[] {
   release(outcomes)
   return outcomes.map((outcome, index) => ({
@@ -160,8 +165,8 @@ export function release(outcomes: readonly FetchOutcome[]): void {
 
 /**
  * Returns how long, in ms, the request may wait for records when some partitions fail on the first read. As in Kafka,
- * an unknown topic does not cut short the wait for other partitions, and any other error is returned immediately. An
- * error that the client has already received is delayed by `FAULT_REPEAT_MS`.
+ * an unknown topic does not end the wait if another partition can be read. Any other error ends the wait immediately.
+ * However, if the client got the same error in its previous fetch, the wait may last `FAULT_REPEAT_MS`.
  */
 function maxWaitWithErrors(faults: readonly number[], { partitions }: FetchParams): number {
   const someCanBeRead = faults.includes(0)

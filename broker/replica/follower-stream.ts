@@ -69,8 +69,9 @@ export function subscriptionFault(code: number): Fault {
 }
 
 /**
- * Validates the follower's leader epoch, fetch offset and last fetched epoch against this log, as in KIP-320. The value
- * is the point of divergence, or undefined if the leader can send from the fetch offset.
+ * Validates the follower's leader epoch, fetch offset and last fetched epoch against this log, as in KIP-320. On
+ * success, the result holds the point at which the two logs diverge, or undefined if the leader can send from the fetch
+ * offset.
  */
 export function checkPosition(
   partition: Partition,
@@ -98,14 +99,16 @@ export function checkPosition(
 }
 
 /**
- * Returns true if a follower with a valid position must clear its log and adopt the leader's purged offset. A follower
- * that missed the tombstones and markers purged by compaction would keep deleted keys and open transactions forever.
+ * Returns true if a follower must clear its log and adopt the leader's purged offset, even though its position is
+ * valid. This is necessary if compaction purged tombstones or markers before the follower received them. The follower
+ * would otherwise keep deleted keys and open transactions forever.
  */
 export function mustRebuild(partition: Partition, replicaId: number, request: FollowRequest): Result<boolean> {
   const { purgedOffset } = partition.log.compaction
   const leader = partition.leader!
   if (request.purgedOffset === undefined) return ok(false)
-  // ISR members are exempt. They never diverge below the high watermark, and the log start offset never exceeds it.
+  // ISR members are exempt, because their logs never diverge below the high watermark. The log start offset is at most
+  // the high watermark, so they cannot diverge before it either.
   if (mayDivergeBeforeStart(partition, request) && !leader.otherMembers.includes(replicaId)) {
     leader.forgetProgress(replicaId)
     return ok(true)
@@ -123,8 +126,8 @@ export function mustRebuild(partition: Partition, replicaId: number, request: Fo
 }
 
 /**
- * Returns true if the leader has deleted the epoch of the follower's last record, so that the two logs cannot be
- * compared. The follower may then have records, producers and open transactions that the leader never had.
+ * Returns true if the leader's log no longer contains the leader epoch of the follower's last record. The two logs then
+ * cannot be compared, and the follower may have records, producers and open transactions that the leader never had.
  */
 function mayDivergeBeforeStart({ log }: Partition, request: FollowRequest): boolean {
   const { fetchOffset, lastFetchedEpoch, logStartOffset } = request

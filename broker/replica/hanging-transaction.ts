@@ -18,8 +18,8 @@ export interface HangingTransactionDependencies extends MarkerDependencies {
 }
 
 /**
- * Resolves once the abort marker is replicated. Returns an error for a transaction that its coordinator still knows,
- * because such a transaction may yet commit in its other partitions.
+ * Resolves once the abort marker is replicated. Returns an error if a coordinator still tracks the transaction, because
+ * the transaction could then still commit in its other partitions.
  */
 export async function abortHangingTransaction(
   deps: HangingTransactionDependencies,

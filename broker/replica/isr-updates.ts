@@ -15,7 +15,10 @@ const RETRY_MS = 50
 /** The maximum number of partitions per request. */
 const BATCH_MAX = 1_000
 
-/** After these errors, the proposal is not retried, and stays pending until newer metadata arrives (KIP-497). */
+/**
+ * If an ISR proposal fails with one of these errors, it is not retried. It stays pending until newer metadata arrives
+ * (KIP-497).
+ */
 const WAIT_FOR_METADATA: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.UNKNOWN_TOPIC_ID,
@@ -91,8 +94,8 @@ export class IsrUpdates {
   }
 
   /**
-   * Sends a batch and returns the proposals to retry. The controller may have accepted them, so they still count toward
-   * the maximal ISR.
+   * Sends a batch of ISR proposals to the controller, and returns the ones that must be retried. The controller may
+   * already have accepted those proposals, so they still count toward the maximal ISR.
    */
   async #request(batch: readonly PendingIsrChange[]): Promise<readonly PendingIsrChange[]> {
     try {
@@ -119,7 +122,8 @@ export class IsrUpdates {
     if (!isCurrent(proposal)) return false
     const code = result?.status?.code ?? 0
     if (result !== undefined && code === 0) {
-      // This ISR may have completed a reassignment, which also changes the replica set, so wait for the metadata.
+      // The new ISR may have completed a reassignment. That would also change the replica set, so wait for the metadata
+      // update instead of applying the result.
       if (isReassigning(proposal.partition.image)) return false
       proposal.partition.update({
         ...proposal.partition.image,

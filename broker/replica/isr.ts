@@ -20,7 +20,10 @@ export interface FollowerSyncState {
    */
   sampleEnd: number
   sampleMs: number
-  /** The monotonic time since which the follower has been close to catching up, or undefined. See `isAwaited`. */
+  /**
+   * The monotonic time at which the follower came close to catching up, or undefined if it is not close. See
+   * `isAwaited`.
+   */
   closeSinceMs: number | undefined
   /** True if the follower was found to be lagging and has not sent an acknowledgement since. */
   isSilent: boolean
@@ -144,8 +147,8 @@ export function findOutOfSync(from: {
  * - In its current broker epoch, it has reached the high watermark and the start of the leader's epoch (KAFKA-7128).
  * - It is neither fenced nor draining.
  * - It has deleted the records that the leader has deleted. Otherwise they would reappear if it became leader.
- * - If it was removed for lagging, it has sent an acknowledgement since. The high watermark does not advance below
- *   min.insync.replicas, so even a dead follower may have reached it.
+ * - If it was removed for lagging, it has sent an acknowledgement since. Even a dead follower may be at the high
+ *   watermark, because the high watermark does not advance while the ISR is smaller than min.insync.replicas.
  */
 export function canJoinIsr(
   follower: FollowerSyncState,

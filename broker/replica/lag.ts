@@ -42,7 +42,10 @@ export async function computeLag(partition: Partition, offset: number): Promise<
   }
 }
 
-/** Returns the first data record in the range. Control batches are skipped, so they alone do not count as lag. */
+/**
+ * Returns the first data record in the range. Control batches are skipped, so a consumer has no lag if only control
+ * batches are left to read.
+ */
 async function firstRecord({ log }: Partition, from: number, endOffset: number) {
   for (let offset = from; offset < endOffset; ) {
     const { bytes, nextOffset } = await log.read({ offset, endOffset, maxBytes: 1, atLeastOneBatch: true })

@@ -28,7 +28,7 @@ export class LeadershipCheck {
   /** The next round of leader epoch queries, shared by the callers that arrived after the current round had started. */
   #nextRound: Promise<boolean> | undefined
 
-  /** The check is bound to the current leader epoch of `partition`. */
+  /** The new instance is valid only for the current leader epoch of `partition`. */
   constructor(deps: LeadershipCheckDependencies, partition: Partition) {
     this.#deps = deps
     this.#partition = partition
@@ -50,7 +50,10 @@ export class LeadershipCheck {
     return this.#leader !== undefined && this.#partition.leader === this.#leader
   }
 
-  /** The other members of the maximal ISR, which are the only brokers that can have been elected. */
+  /**
+   * The members of the maximal ISR other than this broker. Only these brokers could have been elected as the new
+   * leader.
+   */
   get #others(): readonly number[] {
     return this.#isLeader ? this.#leader!.otherMembers : []
   }

@@ -1,5 +1,5 @@
-// Implements Kafka's ListOffsets for both listeners: looks up the earliest offset, the latest offset or the offset for
-// a timestamp.
+// Implements Kafka's ListOffsets for the Kafka and gRPC listeners. It looks up the earliest offset, the latest offset
+// or the offset for a timestamp.
 
 import { err, ok, type Result } from '../../src/base/error-code.ts'
 import type { Isolation } from './partition-read.ts'

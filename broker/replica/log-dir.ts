@@ -1,4 +1,5 @@
-// Implements Kafka's DescribeLogDirs for both listeners: reports the size of the data directory and of each replica.
+// Implements Kafka's DescribeLogDirs for the Kafka and gRPC listeners. It reports the size of the data directory and
+// of each replica.
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { WeirError } from '../../src/base/error-code.ts'

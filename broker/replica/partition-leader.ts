@@ -34,7 +34,7 @@ export interface PartitionLeaderDependencies {
   readonly clock: Clock
   readonly logger: Logger
   readonly waiterLimit: WaiterLimit
-  /** The leaders whose ISR may need to change as time passes. Each leader adds and removes itself. */
+  /** The partition leaders that need periodic ISR checks. Each leader adds itself to this set and removes itself. */
   readonly unsettled: Set<PartitionLeader>
   /** The maximum number of parked requests (max.parked.requests). */
   readonly parkedMax: number
@@ -50,7 +50,7 @@ export interface PartitionLeaderDependencies {
 export interface FollowerAck {
   readonly replicaId: number
   readonly brokerEpoch: number
-  /** The leader epoch in which the position of the follower's subscription was validated. */
+  /** The leader epoch in which the leader validated the follower's fetch position. */
   readonly leaderEpoch: number
   readonly offset: number
   readonly logStartOffset: number
@@ -124,15 +124,14 @@ export class PartitionLeader {
     return log.highWatermark >= log.logEndOffset ? 0 : this.#deps.clock.monotonicMs() - this.#progressMs
   }
 
-  /** False if the limit on parked requests has been reached, so that `awaitHighWatermark` cannot park another. */
+  /** True if `awaitHighWatermark` can park another request. False once max.parked.requests has been reached. */
   get canPark(): boolean {
     return !this.#produces.isFull
   }
 
   /** Returns the error message for a request that cannot be parked. */
   describeParkedLimit(): string {
-    const { parkedMax } = this.#deps
-    return `${parkedMax} requests are already waiting on this broker (max.parked.requests=${parkedMax})`
+    return `the queue of waiting requests is full (max.parked.requests=${this.#deps.parkedMax})`
   }
 
   start(): void {
@@ -210,7 +209,7 @@ export class PartitionLeader {
     return cancel
   }
 
-  /** Completes the deletion requests that all members of the maximal ISR have carried out. */
+  /** Completes each waiting DeleteRecords request once all members of the maximal ISR have deleted its records. */
   completeDeletions(): void {
     if (this.#deletions.isEmpty) return
     const { image, log } = this.#partition
@@ -285,8 +284,8 @@ export class PartitionLeader {
   }
 
   /**
-   * Processes a follower's acknowledgement. One from another leader epoch is ignored, because it may refer to different
-   * records (KAFKA-9338).
+   * Processes a follower's acknowledgement. An acknowledgement from another leader epoch is ignored, because its offset
+   * may refer to different records (KAFKA-9338).
    */
   acknowledge(ack: FollowerAck): void {
     const { image, index, log, topic } = this.#partition
@@ -321,9 +320,9 @@ export class PartitionLeader {
   // ---- ISR ------------------------------------------------------------------------------------------------
 
   /**
-   * Proposes to remove ISR members that have lagged for too long, or retries a rejected expansion. Also advances the
-   * high watermark if its wait for a follower has expired. Called periodically, and whenever a broker is fenced,
-   * unfenced, disconnected or reconnected.
+   * Proposes to remove ISR members that have lagged for too long, or retries a rejected ISR expansion. Also advances
+   * the high watermark if the time allowed for a follower to catch up has run out. Called periodically, and whenever a
+   * broker is fenced, unfenced, disconnected or reconnected.
    */
   checkIsr(): void {
     if (this.#proposedIsr !== undefined) return
@@ -335,8 +334,9 @@ export class PartitionLeader {
       minIsr,
       topic
     } = this.#partition
-    // Measure lag only up to the controller's last response. If this leader is isolated, every follower appears to lag,
-    // and it would remove the very replicas that have to take over.
+    // Measure lag only up to the time of the controller's last response. If this leader is cut off from the network,
+    // every follower appears to lag. The leader must not remove those followers from the ISR, because one of them has
+    // to take over.
     const lagging = findOutOfSync({
       leaderId: this.#deps.brokerId,
       leaderEnd: log.logEndOffset,
@@ -362,8 +362,8 @@ export class PartitionLeader {
   }
 
   /**
-   * True if all ISR members are fully caught up and no other follower has subscribed, so that no periodic check is
-   * needed.
+   * True if the ISR needs no periodic check. This is the case when no proposal is pending, all ISR members are fully
+   * caught up, and no follower outside the ISR has subscribed.
    */
   get #isSettled(): boolean {
     const {

@@ -29,7 +29,10 @@ export interface ReadLimits {
   readonly reader: Principal
   readonly scope: ReadScope
   readonly isolation: Isolation
-  /** The size limit. With `atLeastOneBatch`, 0 still returns the first batch. A negative value returns nothing. */
+  /**
+   * The size limit in bytes. If it is 0 and `atLeastOneBatch` is set, the first batch is still returned. If it is
+   * negative, nothing is returned.
+   */
   readonly maxBytes: number
   /** The first batch is returned even if larger than `maxBytes`, so that a consumer never stalls (KIP-74). */
   readonly atLeastOneBatch: boolean
@@ -155,7 +158,8 @@ async function read(deps: ReadDependencies, from: ReadPosition, limits: ReadLimi
     bytes,
     nextOffset,
     aborted: isolation === 'committed' && bytes > 0 ? log.aborted.within(from.offset, nextOffset) : NONE_ABORTED,
-    // An empty read despite `atLeastOneBatch` means that the log is closing, not that the size limit was reached.
+    // If the read returned nothing although `atLeastOneBatch` is set, the log is closing. That does not count as
+    // reaching the size limit.
     isFull: nextOffset < endOffset && (bytes > 0 || !atLeastOneBatch)
   }
 }

@@ -1,8 +1,9 @@
 // One replica of a partition, with its log, its role and the transitions between roles.
 //
-// A replica is offline (it has no usable log, or no role yet), a follower or the leader. Leader-only state is in
-// `PartitionLeader`. Each state change is synchronous. The asynchronous steps of a role change, such as a truncation or
-// a flush, run in `transitions` and check the image again afterwards.
+// A replica has one of three roles: offline, follower or leader. It is offline if it has no usable log or has not been
+// given a role yet. Leader-only state is in `PartitionLeader`. Each state change is synchronous. The asynchronous steps
+// of a role change, such as a truncation or a flush, run in `transitions`. After such a step, the transition checks
+// that the partition's metadata has not changed.
 
 import { assert } from '../../src/base/assert.ts'
 import { SerialQueue } from '../../src/base/async.ts'
@@ -151,8 +152,8 @@ export class Partition {
   // ---- role -----------------------------------------------------------------------------------------------
 
   /**
-   * Becomes the leader in the epoch of `image`. Resolves once all committed records are on disk and appends are
-   * accepted.
+   * Makes this replica the leader in the leader epoch of `image`. When the promise resolves, all committed records are
+   * on disk and the replica accepts appends.
    */
   lead(image: PartitionImage, logLevel: 'info' | 'debug' = 'info'): Promise<void> {
     this.#leaveRole(image)
@@ -217,7 +218,7 @@ export class Partition {
     this.retire(ErrorCode.NOT_LEADER_OR_FOLLOWER)
   }
 
-  /** Returns false if a newer image arrived or the log failed while the transition was waiting. */
+  /** Returns false if, while the role change was waiting, newer partition metadata arrived or the log went offline. */
   #canTakeRole(image: PartitionImage): boolean {
     return this.#image === image && !this.log.offline
   }

@@ -1,4 +1,5 @@
-// Handles produce requests for both listeners: validates each batch, appends it, and waits as long as `acks` requires.
+// Handles produce requests for the Kafka and gRPC listeners. Each batch is validated and appended. The response is then
+// delayed as long as `acks` requires.
 //
 // With acks=0 or 1, the request completes once the leader has appended the batch. With acks=-1, it completes once the
 // high watermark has passed the batch. With flush.mode=sync, every in-sync replica then has the batch on disk.
@@ -282,7 +283,7 @@ function appendToLeader(
   const outOfOrder = checkFirstSequence(request, partition, batch)
   if (outOfOrder !== undefined) return pending.rejectBatch(index, valid, outOfOrder)
   const result = leader.append(batch)
-  // `rejectBatch` is not needed here. When the log itself rejects a batch, it already expects the retry.
+  // `rejectBatch` is not needed here. When the log rejects a batch, the log itself records that a retry is expected.
   if (!result.ok) return pending.reject(index, result.fault)
   deps.metrics.count('weir_produced_batches_total')
   deps.metrics.count('weir_produced_bytes_total', batch.length)
@@ -290,9 +291,10 @@ function appendToLeader(
 }
 
 /**
- * Checks that a new producer starts at sequence 0, if the request sets `startsAtZero`. Otherwise, if the first batch
- * failed and the second was stored, the retry of the first would never be accepted. This check must run at append time,
- * because until then the producer's first batch may still be waiting for recompression.
+ * If the request sets `startsAtZero`, checks that a new producer starts at sequence 0. Without this check, the
+ * producer's second batch could be stored after its first batch failed. The retry of the first batch would then never
+ * be accepted. The check must run at append time, because until then the first batch may still be waiting for
+ * recompression.
  */
 function checkFirstSequence({ transaction }: ProduceRequest, { log }: Partition, batch: Uint8Array): Fault | undefined {
   if (transaction?.startsAtZero !== true || !isTransactional(batch) || baseSequence(batch) === 0) return undefined
@@ -353,7 +355,10 @@ const ERROR_CONTEXT = { request: 'produce' }
 
 /** Tracks a produce request from its first append until its response. */
 class PendingProduce {
-  /** An unexpected error inside this boundary fails all partitions that have no outcome yet. */
+  /**
+   * The error boundary of the request. If code inside it throws unexpectedly, every partition that has no outcome yet
+   * gets an error.
+   */
   readonly boundary: ErrorBoundary
   readonly #deps: ProduceDependencies
   readonly #request: ProduceRequest
@@ -378,7 +383,7 @@ class PendingProduce {
     this.#startedMs = deps.clock.monotonicMs()
   }
 
-  /** Set once the request has timed out or failed as a whole. */
+  /** The error that ended the whole request, such as a timeout. It is undefined if there has been no such error. */
   get failure(): Fault | undefined {
     return this.#failure
   }

@@ -21,7 +21,7 @@ const MESSAGE_BYTES_MAX = 1024 * 1024
 export interface PushSubscription {
   readonly id: number
   readonly partition: Partition
-  /** The leader epoch in which the position was validated. */
+  /** The leader epoch in which the subscription's starting offset was validated. */
   readonly leaderEpoch: number
   /** The next offset to send. */
   offset: number
@@ -57,9 +57,9 @@ export interface PushPolicy {
   /** True when the reader sees records before they are committed. */
   readonly followsAppends: boolean
   /**
-   * Decodes the batches of a read. Set only if the reader receives decoded records. The decoded size is not known in
-   * advance, so only one read runs at a time, and nothing is added to a message after a compressed batch. The result
-   * may be discarded without being sent.
+   * Decodes the batches of a read. This function is set only if the reader receives decoded records. Because the
+   * decoded size is not known in advance, only one read runs at a time, and a compressed batch is always the last data
+   * added to a message. The decoded result may be discarded without being sent.
    */
   readonly decode?:
     | ((subscription: PushSubscription, read: BatchRead) => DecodedRecords | Promise<DecodedRecords>)
@@ -262,8 +262,8 @@ export class PushStream {
   }
 
   /**
-   * Returns offset-only pushes for the subscriptions whose offsets have changed. Subscriptions that have a push in
-   * `beside` are skipped, because that push carries the offsets.
+   * Returns a push without records for each subscription whose high watermark or log start offset has changed. A
+   * subscription is skipped if it already has a push in `beside`, because that push carries both offsets.
    */
   #offsetPushes(beside: readonly Push[] = []): Push[] {
     const pushes: Push[] = []

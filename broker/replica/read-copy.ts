@@ -18,8 +18,8 @@ export async function readCopy(log: PartitionLog | undefined, request: CopyReque
   try {
     const { endOffset, offset } = request
     const { bytes } = await log.read({ offset, endOffset, maxBytes: COPY_BYTES, atLeastOneBatch: true })
-    // The caller interprets an empty result as records removed by compaction. Check the range again, in case it was
-    // deleted or truncated during the read.
+    // Check the range again, in case it was deleted or truncated during the read. The caller would take an empty result
+    // to mean that compaction had removed the records.
     return hasRange(log, request) ? { found: true, batches: bytes } : NO_COPY
   } catch (error) {
     if (error instanceof CorruptRangeError) return NO_COPY

@@ -12,9 +12,9 @@ import type { WireRecord } from '../../src/rpc/messages.ts'
 import type { RecompressBatch } from './batch-recompression.ts'
 
 /**
- * A first batch of up to this size is returned whole even if it exceeds the requested limit. Splitting it would mean
- * decompressing it again for each response. The size is well below the default message limit of 4 MiB in gRPC
- * libraries.
+ * If the first batch of a response is at most this large, it is returned whole even if it exceeds the requested limit.
+ * Splitting the batch would mean decompressing it again for each response. This size is well below the default message
+ * limit of 4 MiB in gRPC libraries.
  */
 export const FIRST_BATCH_BYTES = 2 * 1024 * 1024
 /**
@@ -24,7 +24,10 @@ export const FIRST_BATCH_BYTES = 2 * 1024 * 1024
 const OBJECTS_MAX = 10_000
 /** The maximum number of headers per record. An uncompressed batch of 1 MiB cannot exceed it. */
 const HEADERS_MAX = 2 ** 19
-/** A batch that expands beyond this size is decompressed in a worker thread, since 64 MiB take 60 to 250 ms. */
+/**
+ * A batch that expands beyond this size is decompressed in a worker thread, so that it does not block the event loop.
+ * Decompressing 64 MiB takes 60 to 250 ms.
+ */
 const INLINE_DECOMPRESSION_BYTES_MAX = 8 * 1024 * 1024
 /** The number of records and headers that one step may skip or copy. */
 const STEP_ITEMS = 50_000
@@ -132,7 +135,8 @@ export class RecordDecoder {
     yield this.#recompress(batch, 'none').then((result) => {
       plain = result
     }, noop)
-    // If the thread failed, decompress here instead. If the batch is corrupt, the walker throws.
+    // If the worker thread failed, `RecordWalker` decompresses the batch on this thread, and throws if the batch is
+    // corrupt.
     return new RecordWalker(plain ?? batch, 0)
   }
 
@@ -177,8 +181,8 @@ function inlineWalker(part: Uint8Array, at: number): RecordWalker | undefined {
 }
 
 /**
- * Replaces invalid UTF-8 with replacement characters, as `RecordWalker.headers` does. Returns undefined if the key is
- * valid.
+ * Returns a copy of a header key in which invalid UTF-8 is replaced with U+FFFD, as in `RecordWalker.headers`. Returns
+ * undefined if the key is already valid UTF-8.
  */
 function repairedKey(key: Uint8Array): Uint8Array | undefined {
   return isUtf8(key) ? undefined : Buffer.from(Buffer.from(key).toString())

@@ -1,5 +1,6 @@
-// Repairs corrupt records by fetching them from other replicas, one range at a time. It also tracks the ranges that are
-// still corrupt, for readers, for metrics, and for the controller, which moves leadership to an intact replica.
+// Repairs corrupt records by fetching them from other replicas, one range at a time. This module also tracks the ranges
+// that are still corrupt. Readers and metrics use that information, and the controller uses it to move leadership to an
+// intact replica.
 
 import { WeirError } from '../../src/base/error-code.ts'
 import { DiskError, type Clock, type Logger, type Metrics, type Timer, type Timers } from '../../src/ports.ts'

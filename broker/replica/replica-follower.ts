@@ -50,8 +50,8 @@ const FIRST_BACKOFF_MS = 4
 /** The maximum number of concurrent truncations. Each one holds a few files open. */
 const TRUNCATIONS_MAX = 16
 /**
- * After the stream is lost, at most this many partitions are resubscribed until the leader responds. This keeps the
- * retries against a dead leader cheap.
+ * After the replication stream is lost, the follower resubscribes to at most this many partitions until the leader
+ * responds. This keeps retries cheap while the leader is down.
  */
 const PROBES_MAX = 16
 /** The maximum length of each list in a request, so that the request fits any max.request.bytes on the leader. */
@@ -313,7 +313,8 @@ export class ReplicaFollower {
   }
 
   /**
-   * Returns false after a change of role or leader epoch, when a late push from the old leader must not modify the log.
+   * Returns false if the replica's role or leader epoch has changed, or if its log is offline. Records that still
+   * arrive from the leader must then not modify the log.
    */
   #isCurrent(followed: FollowedPartition): boolean {
     const { partition } = followed
@@ -340,9 +341,9 @@ export class ReplicaFollower {
     const details = { topic, partition: index, leader: this.#deps.leaderId, code: errorName(code), reason: message }
     const lastOffset = log.logEndOffset - 1
     if (code === ErrorCode.OFFSET_OUT_OF_RANGE && lastOffset < leaderLogStart && lastOffset >= log.logStartOffset) {
-      // The leader's log starts inside the rejected batch, so the leader cannot detect that the two logs diverge
-      // earlier. Remove the last local batch. This log then ends before the leader's log start offset and is restarted
-      // there.
+      // The leader's log starts inside the rejected batch, so the leader cannot detect that the two logs diverge at an
+      // earlier offset. Remove the last local batch. The local log then ends before the leader's log start offset,
+      // which makes the follower reset its log to that offset.
       this.#deps.logger.info("truncating a batch that diverges before the leader's log start offset", details)
       this.#rewrite(followed, () => log.truncateTo(lastOffset))
     } else {
@@ -424,8 +425,8 @@ export class ReplicaFollower {
       highWatermark: log.highWatermark
     })
     if (offset < log.highWatermark) this.#deps.onTruncatedBelowHighWatermark(followed.partition, offset)
-    // If compaction removed older records in favor of the ones being truncated, the log must be rebuilt. This can
-    // happen only after data loss.
+    // Compaction may have removed older records because the records that are now being truncated superseded them. In
+    // that case the log must be rebuilt. This can happen only after data loss.
     const lacksRecords =
       offset < log.compaction.cleanedOffset && !followed.partition.image.isr.includes(this.#deps.brokerId)
     if (lacksRecords) this.#rebuild(followed, 0)

@@ -23,7 +23,10 @@ import { buildLogConfig } from './topic-log-config.ts'
 
 /** The interval between progress messages while partition logs are being opened. */
 const PROGRESS_MS = 1_000
-/** If more roles than this change at once, one summary is logged, and the individual changes only at debug level. */
+/**
+ * If more than this many replicas change their role at once, a single summary is logged. The individual changes are
+ * then logged only at debug level.
+ */
 const LOGGED_ROLES_MAX = 100
 
 interface ResolvedConfigs {
@@ -63,7 +66,8 @@ export class ReplicaManager {
   readonly #deps: ReplicaManagerDependencies
   readonly #partitionDeps: PartitionDependencies
   /**
-   * Caches the resolved configuration, keyed by a topic's settings in the metadata, so that its partitions share it.
+   * Caches the resolved configuration of each topic, so that all partitions of the topic share it. The key is the
+   * topic's settings object in the metadata.
    */
   readonly #configs = new WeakMap<object, ResolvedConfigs>()
   readonly #hosted = new Map<string, Map<number, Partition>>()
@@ -219,8 +223,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Reopens the log of a failed replica, and assigns it the role from the metadata, in `leaderEpoch` or later. Resolves
-   * with the error if the log cannot be opened.
+   * Reopens the log of a failed replica. The replica then takes the role that the metadata assigns to it, but not in an
+   * epoch before `leaderEpoch`. Resolves with the error if the log cannot be opened.
    */
   async restore(replica: ReplicaName, leaderEpoch: number): Promise<DiskError | undefined> {
     const before = this.#roleOfFailed(replica)
@@ -371,8 +375,8 @@ export class ReplicaManager {
       this.#hostedList = undefined
       if (byIndex?.size === 0) this.#hosted.delete(change.topicId)
     }
-    // Clients cannot delete internal topics. A deleted topic with an internal name was therefore created by a client
-    // and has been replaced by a coordinator's topic. Keep the client's records.
+    // Clients cannot delete internal topics. If a deleted topic has the name of an internal topic, a client must have
+    // created it, and the real internal topic has now replaced it. Keep the records that the client wrote.
     const mayHoldRecords = isInternalTopic(change.topic) && !image.topics.has(change.topicId)
     await this.#guard(change, () => this.#deps.logs.delete(change, mayHoldRecords))
   }

@@ -1,6 +1,6 @@
 // Holds back the first batch of a transaction until the coordinator confirms that the partition is part of the
-// transaction. The coordinator writes markers only to those partitions, so the transaction would otherwise stay open
-// here forever. The producer's later batches are queued after the first.
+// transaction. The coordinator writes markers only to the partitions that it knows about. Without this check, a
+// transaction could stay open in this partition forever. The producer's later batches are queued after the first.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
@@ -10,7 +10,10 @@ import type { PartitionLog } from '../log/partition-log.ts'
 /** The transaction-related fields of a produce request. */
 export interface TransactionName {
   readonly transactionalId: string
-  /** True if the client has already added the partition to the transaction. With KIP-890 the leader adds it. */
+  /**
+   * True if the client has already added the partition to the transaction. False if the partition leader must add it,
+   * as in KIP-890.
+   */
   readonly verifyOnly: boolean
   /** True if a producer that is unknown to the partition must start at sequence 0. */
   readonly startsAtZero?: boolean
@@ -113,7 +116,8 @@ export class TransactionAdmission {
    * batch, which must then be rejected.
    */
   onMarkerAppended({ producerEpoch, producerId }: ProducerIdAndEpoch, raisesEpoch: boolean): void {
-    // The log rejects batches of earlier epochs, and batches of the bumped epoch belong to the next transaction.
+    // If the marker bumped the epoch, no waiting batch needs to be marked. The log rejects batches of earlier epochs,
+    // and batches of the new epoch belong to the next transaction.
     if (raisesEpoch) return
     for (const guarded of this.#guarded) {
       if (guarded.producerId === producerId && guarded.producerEpoch === producerEpoch) guarded.hasEnded = true

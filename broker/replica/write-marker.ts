@@ -21,11 +21,14 @@ export interface TransactionMarkerRequest {
   readonly producerEpoch: number
   readonly coordinatorEpoch: number
   readonly isCommitted: boolean
-  /** True if the marker bumps the producer epoch. If the log already has that epoch, the marker was already written. */
+  /**
+   * True if the marker bumps the producer epoch. In that case, a log that already has the new epoch already contains
+   * the marker.
+   */
   readonly raisesEpoch: boolean
 }
 
-/** Resolves with undefined once the marker is replicated, or with an error. */
+/** Appends the marker and waits until it is replicated. Resolves with undefined on success, or with an error. */
 export async function writeMarker(
   deps: MarkerDependencies,
   marker: TransactionMarkerRequest,
@@ -99,7 +102,8 @@ function checkMarker({ index, leader, log, topic }: Partition, marker: Transacti
   if (producer !== undefined && marker.producerEpoch < producer.epoch) {
     return fault(
       'INVALID_PRODUCER_EPOCH',
-      `producer fenced: marker epoch ${marker.producerEpoch} is older than ${producer.epoch} in ${topic}-${index}`
+      `producer fenced: marker epoch ${marker.producerEpoch} is older than the current epoch ` +
+        `${producer.epoch} in ${topic}-${index}`
     )
   }
   if (producer !== undefined && marker.coordinatorEpoch < producer.coordinatorEpoch) {
@@ -109,11 +113,9 @@ function checkMarker({ index, leader, log, topic }: Partition, marker: Transacti
         `${producer.coordinatorEpoch} in ${topic}-${index}`
     )
   }
-  return leader!.hasMinIsr && leader!.canPark
-    ? undefined
-    : fault(
-        'NOT_ENOUGH_REPLICAS',
-        `${topic}-${index} has too few in-sync replicas or too many parked requests; nothing was written`,
-        'retry'
-      )
+  if (leader!.hasMinIsr && leader!.canPark) return undefined
+  const reason = leader!.hasMinIsr
+    ? leader!.describeParkedLimit()
+    : `${topic}-${index} has too few in-sync replicas (min.insync.replicas)`
+  return fault('NOT_ENOUGH_REPLICAS', `${reason}; nothing was written`, 'retry')
 }

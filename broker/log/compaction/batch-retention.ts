@@ -35,7 +35,10 @@ export interface RetentionRules {
   readonly endOffset: number
   /** The last offset of the newest batch of each active producer. */
   readonly producerEnds: readonly number[]
-  /** The epoch of each active producer that has not yet written a batch in that epoch, keyed by producer id. */
+  /**
+   * The current epoch of each active producer, keyed by producer id. A producer is listed only if it has not yet
+   * written a batch in its current epoch.
+   */
   readonly markerEpochs: ReadonlyMap<number, number>
   readonly deleteRetentionMs: number
   /** Tombstones and markers at or after this offset are not purged, because a follower may still need them. */
@@ -53,8 +56,8 @@ export interface CompactionPass {
   readonly mapStart: number
   readonly mapEnd: number
   /**
-   * For each producer id, whether any batch written since the producer's last marker is retained. A producer has no
-   * entry if it has written no batch since that marker.
+   * Maps a producer id to true if compaction retained any batch that the producer wrote after its last marker. A
+   * producer has no entry if it has written no batch since that marker.
    */
   readonly keepsTransaction: Map<number, boolean>
 }
@@ -117,7 +120,10 @@ export class BatchRetention implements RecordFilter {
     return recordCount(bytes, at) === 0 ? undefined : filterBatch(bytes, at, this)
   }
 
-  /** Retains a marker as long as any batch of its transaction is retained, or the transaction would appear open. */
+  /**
+   * Retains a marker as long as any batch of its transaction is retained. Without the marker, the transaction would
+   * appear to be open.
+   */
   #retainedMarker(bytes: Uint8Array, at: number, isNeeded: boolean): Uint8Array | undefined {
     const id = producerId(bytes, at)
     const keepsTransaction = this.#pass.keepsTransaction.get(id)
@@ -129,9 +135,9 @@ export class BatchRetention implements RecordFilter {
   }
 
   /**
-   * Sets the delete horizon for the batch at `at`. The stored horizon is ignored if `isRenewed` is true, or if this is
-   * the first pass over the batch. A follower may have copied the horizon from the leader while still holding the older
-   * records.
+   * Sets the delete horizon for the batch at `at`. The horizon stored in the batch is ignored if `isRenewed` is true.
+   * It is also ignored during the first compaction pass over the batch, because a follower may have copied the horizon
+   * from the leader while still holding the older records.
    */
   #chooseHorizon(bytes: Uint8Array, at: number, isRenewed: boolean): void {
     const { deleteRetentionMs, nowMs, purgeLimit } = this.#rules

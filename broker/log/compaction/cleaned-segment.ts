@@ -83,8 +83,9 @@ export class CleanedSegment {
   }
 
   /**
-   * Syncs the file and checks the free space if enough data has accumulated. Call it periodically. Resolves with the
-   * number of bytes written since the previous call. Rejects with the same errors as `create`.
+   * Must be called periodically. Once enough unsynced data has accumulated, this method syncs the file and checks the
+   * free space. Resolves with the number of bytes written since the previous call. Rejects with the same errors as
+   * `create`.
    */
   async write(): Promise<number> {
     if (this.#unsynced >= SYNC_BYTES) {

@@ -47,7 +47,8 @@ export function hashKey(secret: Uint32Array, bytes: Uint8Array, from: number, le
     rotated = rotate(low3, high3, 16)
     high3 = rotate(high3, low3, 16) ^ high2
     low3 = rotated ^ low2
-    // State variable v0 is rotated by 32 bits before this addition, and v2 after the next addition.
+    // SipHash rotates the state variable v0 by 32 bits before this addition. It rotates v2 by 32 bits after the next
+    // addition.
     rotated = highOfSum(high0, low0, low3, high3)
     low0 = (high0 + low3) | 0
     high0 = rotated

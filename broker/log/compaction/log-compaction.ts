@@ -28,7 +28,7 @@ export interface LogCompactionDependencies extends SegmentListDependencies {
 /** The operations that compaction needs from the partition log. */
 interface CompactedLog {
   config(): LogConfig
-  /** Returns the offset from which records may still be truncated or lost in a crash. */
+  /** Returns the first offset whose record could still be removed by a truncation or lost in a crash. */
   stableEnd(): number
   /** Evicts the batches before `offset` from the tail cache. */
   evictBefore(offset: number): void
@@ -80,7 +80,10 @@ export class LogCompaction {
   #purgedOffset: number
   #pass: AbortController | undefined
   #failure = ''
-  /** Returns the offset from which a follower may still need tombstones and markers. Set by the partition. */
+  /**
+   * Returns the lowest offset at which a follower may still need tombstones and transaction markers. The `Partition`
+   * sets this function.
+   */
   purgeLimit: () => number = noLimit
 
   constructor(
@@ -104,9 +107,9 @@ export class LogCompaction {
     return this.#cleanedOffset
   }
   /**
-   * Tombstones and markers before this offset may have been purged, either here or on the replica from which this log
-   * was copied. A replica whose log ends before this offset cannot resume replication from this log. It is -1 if
-   * compaction was never enabled for the topic.
+   * The offset before which compaction may have purged tombstones and transaction markers. The purge happened either in
+   * this log or on the replica from which this log was copied. A replica whose log ends before this offset cannot
+   * resume replication from this log. The value is -1 if compaction was never enabled for the topic.
    */
   get purgedOffset(): number {
     return this.#purgedOffset
@@ -174,8 +177,8 @@ export class LogCompaction {
   }
 
   /**
-   * Returns the age of `timestamp`, or the time since the segment was first checked if that is longer. This lower bound
-   * protects against a wrong clock on a producer or on this machine.
+   * Returns the age of `timestamp`. The result is never less than the time since this method first saw the segment, so
+   * that a wrong clock on a producer or on this machine cannot postpone compaction forever.
    */
   #ageOf(segment: Segment, timestamp: number): number {
     const nowMs = this.#deps.clock.monotonicMs()
@@ -201,9 +204,9 @@ export class LogCompaction {
   }
 
   /**
-   * Makes the next pass compact the records from `offset` onward again. Call it before a repair copies these records
-   * from another replica. That replica may still hold older values, which would otherwise outlive their tombstones.
-   * Rejects with DiskError.
+   * Makes the next compaction pass process the records from `offset` onward again. Call this before a repair copies
+   * those records from another replica. The copy may contain values that this log has already removed, and without
+   * another pass those values would outlive their tombstones. Rejects with DiskError.
    */
   async markDirtyFrom(offset: number): Promise<void> {
     if (offset >= this.#cleanedOffset) return
@@ -318,8 +321,8 @@ export class LogCompaction {
       },
       signal
     )
-    // A follower that needs the purged records may have subscribed during the rewrite. Followers that subscribe later
-    // see the new purged offset.
+    // Abort if a follower that needs the purged records subscribed during the rewrite. A follower that subscribes later
+    // sees the new purged offset.
     if (purgedOffset > this.purgeLimit()) this.abort()
     if (purgedOffset > 0 && !signal.aborted) await this.savePurgedOffset(Math.max(this.#purgedOffset, purgedOffset))
     const sizeBytes = await this.replace(

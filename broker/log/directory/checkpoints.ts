@@ -55,8 +55,8 @@ export class Checkpoints {
   /** The offsets that the next `write` saves, keyed by partition directory name. */
   readonly #offsets: Map<string, PartitionOffsets>
   /**
-   * The bounds on the offsets stored on disk, for every partition that a checkpoint file may list. `recoveryPoint` is
-   * an upper bound, and `logStartOffset` is a lower bound.
+   * Bounds on the offsets that the checkpoint files currently hold, for every partition that the files may list. The
+   * recovery point on disk is at most `recoveryPoint`. The log start offset on disk is at least `logStartOffset`.
    */
   readonly #onDisk: Map<string, Pick<LogOffsets, 'recoveryPoint' | 'logStartOffset'>>
   /** The partitions and the files that have changed since the last `write`. */
@@ -89,7 +89,10 @@ export class Checkpoints {
     return new Checkpoints(disk, dir, offsets)
   }
 
-  /** Returns the last loaded or set offsets of a partition, or the offsets of an empty log if there are none. */
+  /**
+   * Returns the most recent offsets of a partition, which were either loaded from disk or passed to `set`. For an
+   * unknown partition, returns the offsets of an empty log.
+   */
   get(name: string): LogOffsets {
     return this.#offsets.get(name) ?? NO_OFFSETS
   }

@@ -2,7 +2,10 @@
 
 /** File descriptors reserved for Node.js, connections to other nodes, and small files that are being written. */
 const RESERVED_FILES = 64
-/** The shares of the remaining descriptors for segments and Kafka connections. The rest is left for gRPC clients. */
+/**
+ * The fractions of the unreserved file descriptors that segment files and Kafka connections may use. The rest is left
+ * for gRPC clients.
+ */
 const SEGMENTS_SHARE = 0.6
 const CLIENTS_SHARE = 0.15
 const SEGMENT_FILES_MIN = 4

@@ -1,9 +1,9 @@
-// Monitors the free space on the volume of the data directory. Leaders reject produce requests below
-// `log.min.free.bytes`, and followers reject replicated batches below half of that. The remaining space is kept for
-// checkpoints, leader epoch files and other essential writes.
+// Monitors the free space on the volume of the data directory. Leaders reject produce requests when less than
+// `log.min.free.bytes` is free. Followers reject replicated batches when less than half of that amount is free. The
+// remaining space is kept for checkpoints, leader epoch files and other essential writes.
 //
-// Another program can still fill the volume. For that case a small reserve file is kept and deleted when the disk is
-// full, so that a record deletion or a new leader epoch can still be persisted.
+// Another program can still fill the volume, so the broker keeps a small reserve file. When the disk is full, the
+// broker deletes that file to make room for persisting a record deletion or a new leader epoch.
 
 import { DiskError, type Disk, type Logger, type Metrics } from '../../../src/ports.ts'
 import { RESERVE_FILE } from '../../../src/storage/file-names.ts'
@@ -52,7 +52,7 @@ export class FreeSpace {
   get acceptsReplicatedBatches(): boolean {
     return this.#freeBytes >= this.reservedBytes
   }
-  /** The space that only checkpoints, leader epoch files and other small files may use. */
+  /** The number of bytes that are reserved for checkpoints, leader epoch files and other small files. */
   get reservedBytes(): number {
     return this.#limitBytes / 2
   }

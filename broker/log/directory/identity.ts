@@ -9,7 +9,10 @@ import { readSmallFile, writeSmallFile } from '../../../src/storage/small-file.t
 import { parseUuidText, uuidText } from '../../../src/storage/uuid-text.ts'
 
 const LOCK_FILE = '.lock'
-/** Error codes that mean this process has no write access to a directory, and so cannot have created entries in it. */
+/**
+ * The error codes that indicate missing write access to a directory. This process cannot have created entries in such a
+ * directory.
+ */
 const NO_ACCESS: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS'])
 
 export interface DataDirIdentity {
@@ -50,9 +53,9 @@ export async function createOwnershipCheck(disk: Disk, dir: string): Promise<() 
 }
 
 /**
- * Reads the identity of `dir`, or writes one if the directory is new. Rejects with WeirError INCONSISTENT_CLUSTER_ID if
- * the directory belongs to another cluster, and with KAFKA_STORAGE_ERROR if it belongs to another node or the identity
- * file is invalid.
+ * Reads the identity file of `dir`, or creates the file if the directory is new. Rejects with WeirError
+ * INCONSISTENT_CLUSTER_ID if the directory belongs to another cluster. Rejects with KAFKA_STORAGE_ERROR if the
+ * directory belongs to another node, or if the identity file is invalid.
  */
 export async function claimDirectory(
   disk: Disk,

@@ -36,7 +36,10 @@ export type ClaimResult = 'new' | 'owned' | 'adopted'
 export class PartitionDirs {
   readonly #deps: PartitionDirsDependencies
   readonly #sync: DirectorySync
-  /** The directories that existed at startup or were claimed later. Any other directory is known not to exist. */
+  /**
+   * The names of the directories that existed at startup or were passed to `claim` later. No other partition directory
+   * exists.
+   */
   readonly #known: Set<string>
   #beginning: Promise<void> | undefined
   #hasBegunChanges = false

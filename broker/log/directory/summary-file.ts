@@ -28,8 +28,8 @@ function* summariesOf(logs: Iterable<HostedLog>): Iterable<readonly [string, Log
 }
 
 /**
- * Returns the summaries of the logs whose directories are listed in `names`. The result is empty unless the file was
- * written by the clean shutdown of `brokerEpoch`. After an unclean shutdown, `brokerEpoch` is -1.
+ * Returns the summaries of the logs whose directories are listed in `names`. The result is empty unless the broker
+ * wrote the file during a clean shutdown in broker epoch `brokerEpoch`. After an unclean shutdown, `brokerEpoch` is -1.
  */
 export async function readSummaries(
   { dir, disk, logger }: DataDir,

@@ -1,8 +1,8 @@
 // Tracks the aborted transactions of one partition log for read_committed consumers, and maintains the .txnindex files
 // next to the segments.
 //
-// An index file is written when its segment is sealed or the log is closed, before the producer snapshot at that
-// offset. Recovery finds later aborts by replaying the batches after the snapshot.
+// An index file is written when its segment is sealed or the log is closed. It is always written before the producer
+// snapshot for the same offset. Recovery finds later aborts by replaying the batches after the snapshot.
 
 import { DiskError, type Disk } from '../../../src/ports.ts'
 import { decodeAborted, encodeAborted, type AbortedTransaction } from '../../../src/storage/aborted-index.ts'
@@ -25,8 +25,8 @@ export class AbortedTransactions {
   #generation = 0
 
   /**
-   * A counter that changes whenever entries are removed. If it changes during a read, the aborted transactions of the
-   * batches that were read may no longer be listed.
+   * A counter that changes whenever entries are removed. If the counter changes during a read of the log, this list may
+   * be missing aborted transactions that the read needs.
    */
   get generation(): number {
     return this.#generation
@@ -78,7 +78,7 @@ export class AbortedTransactions {
 
   /**
    * Reloads the entries whose markers are in [start, end) from the index files, and removes all other entries from
-   * those files. Resolves with the corrupt files, which are left untouched. Rejects with DiskError.
+   * those files. Resolves with a list of the corrupt index files, which are left untouched. Rejects with DiskError.
    */
   async load(
     location: TxnIndexLocation,

@@ -50,8 +50,8 @@ export async function recoverProducers(
 }
 
 /**
- * Rebuilds the producer state at the log end from the newest readable snapshot and the batches after it. All producers
- * are treated as active now, because batch timestamps come from clients and can be arbitrary.
+ * Rebuilds the producer state at the log end from the newest readable snapshot and the batches after it. The current
+ * time is used as every producer's last activity, because batch timestamps come from clients and can be arbitrary.
  */
 export async function reloadProducers(
   deps: SnapshotDependencies,

@@ -79,7 +79,7 @@ interface TrackedProducer {
   coordinatorEpoch: number
 }
 
-/** A batch that was rejected with a retriable error and is expected again. It is the first batch of its producer. */
+/** The first batch of a producer, which was rejected with a retriable error. The producer is expected to resend it. */
 interface AwaitedBatch {
   readonly epoch: number
   readonly sequence: number
@@ -90,7 +90,7 @@ export class ProducerState {
   readonly #maxProducers: number
   /** The known producers, keyed by id and ordered from least to most recently active. */
   readonly #producers = new Map<number, TrackedProducer>()
-  /** The rejected first batches that are expected to be retried, keyed by producer id. */
+  /** For each producer id, the producer's first batch if that batch was rejected and a retry is expected. */
   #awaited: Map<number, AwaitedBatch> | undefined
   readonly transactions = new OpenTransactions()
   readonly aborted = new AbortedTransactions()
@@ -161,8 +161,8 @@ export class ProducerState {
   }
 
   /**
-   * The epoch of each producer that has not yet written a batch in that epoch, keyed by producer id. In the log, only a
-   * transaction marker records such an epoch.
+   * The current epoch of each producer, keyed by producer id. A producer is listed only if it has not yet written a
+   * batch in its current epoch. In the log, such an epoch appears only in a transaction marker.
    */
   get markerEpochs(): ReadonlyMap<number, number> {
     const marked = [...this.#producers].filter(([, { batches }]) => batches.length === 0)
@@ -170,13 +170,14 @@ export class ProducerState {
   }
 
   /**
-   * Checks the epoch and sequence number of a client's batch. The value is undefined if the batch should be appended,
-   * or the original batch if this is a retry. Fails with INVALID_PRODUCER_EPOCH if the producer is fenced, and with
-   * OUT_OF_ORDER_SEQUENCE_NUMBER if an earlier batch is missing or the retry is older than the last five batches.
+   * Checks the epoch and sequence number of a client's batch. On success, the result holds undefined if the batch
+   * should be appended, or the original batch if this is a retry. Fails with INVALID_PRODUCER_EPOCH if the producer is
+   * fenced. Fails with OUT_OF_ORDER_SEQUENCE_NUMBER if an earlier batch is missing, or if the retried batch is not
+   * among the producer's last five.
    *
    * As in Kafka, an unknown producer may start with any sequence number. The topic may have been re-created or the
-   * producer's state may have expired, and some clients never recover from a rejection. The exception is a batch that
-   * follows one that was rejected with a retriable error (see `expectRetry`).
+   * producer's state may have expired, and some clients never recover from a rejection. However, if an earlier batch of
+   * that producer was rejected with a retriable error, that batch must be resent first (see `expectRetry`).
    */
   check(bytes: Uint8Array, at: number, nowMs: number): Result<DuplicateBatch | undefined> {
     const id = producerId(bytes, at)
@@ -203,8 +204,8 @@ export class ProducerState {
         'commit or abort the transaction first'
       )
     }
-    // The coordinator starts a new transaction only after all markers of the previous one are written. The missing
-    // marker must therefore have gone to another leader, and this broker's leadership is stale.
+    // The coordinator starts a new transaction only after all markers of the previous one are written. If the previous
+    // transaction is still open in this log, its marker must have gone to a newer leader of the partition.
     if (this.transactions.has(id) && epoch > known.epoch) {
       return err(
         'NOT_LEADER_OR_FOLLOWER',
@@ -212,7 +213,7 @@ export class ProducerState {
         'refresh metadata to find the partition leader, then retry'
       )
     }
-    // A coordinator that writes on behalf of a producer's transaction does not use sequence numbers.
+    // A batch has no sequence number if a coordinator wrote it as part of a producer's transaction.
     if (first < 0) return APPEND
     if (epoch > known.epoch) return first === 0 ? APPEND : outOfOrder(id, first, 0)
     return this.#checkSequence(id, known.batches, first, sequenceAfter(first, lastOffsetDelta(bytes, at)))
@@ -354,8 +355,8 @@ export class ProducerState {
   }
 
   /**
-   * Replaces the state with the content of a snapshot file. Each producer's last-seen time is at least `seenMs`. If
-   * `bytes` is invalid, returns the reason and leaves the state empty.
+   * Replaces the state with the content of a snapshot file. A producer that was last seen before `seenMs` is treated as
+   * seen at `seenMs`. If `bytes` is invalid, returns the reason and leaves the state empty.
    */
   load(bytes: Uint8Array, seenMs = -1): string | undefined {
     this.clear()

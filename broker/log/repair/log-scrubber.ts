@@ -9,7 +9,10 @@ import { releaseBuffer } from '../buffer-pool.ts'
 /** The delay before the first scrub, which keeps it from competing with broker startup. */
 const FIRST_PASS_MS = 5_000
 const READ_BYTES = 1024 * 1024
-/** Smaller reads are charged as this many bytes, because they still cost a seek and a file open. */
+/**
+ * For rate limiting, every read counts as at least this many bytes, because even a small read has to open a file and
+ * seek.
+ */
 const READ_BYTES_MIN = 512 * 1024
 
 export interface ScrubSettings {

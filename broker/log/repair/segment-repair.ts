@@ -23,8 +23,8 @@ export interface CopyRequest {
    */
   readonly leaderEpoch: number
   /**
-   * The other replica must have compacted its log up to this offset. Otherwise its copy may contain deleted keys or
-   * aborted records whose tombstones and markers this log has already purged.
+   * The replica that provides the copy must have compacted its log up to this offset. Otherwise the copy could bring
+   * back deleted keys or aborted records after this log has purged their tombstones and markers.
    */
   readonly minCleanedOffset: number
 }

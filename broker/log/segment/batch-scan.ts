@@ -1,5 +1,5 @@
-// Two ways to iterate over the batches of a .log file: reading only headers through a small window, or scanning whole
-// batches with full validation.
+// Provides two ways to iterate over the batches of a .log file. `HeaderWindow` reads only the batch headers, through a
+// small buffer. `scanBatches` reads whole batches and validates them.
 
 import type { DiskFile } from '../../../src/ports.ts'
 import {
@@ -48,7 +48,10 @@ export class HeaderWindow {
   }
 }
 
-/** A boundary between two batches, given as a file position and the offset that follows the preceding batch. */
+/**
+ * A boundary between two batches. `position` is its position in the file, and `offset` is the offset after the last
+ * record of the earlier batch.
+ */
 export interface BatchBoundary {
   readonly position: number
   readonly offset: number
@@ -78,9 +81,9 @@ export interface BatchScanResult {
 }
 
 /**
- * Scans a file in chunks of at most 1 MiB (or one larger batch), and stops at the first invalid batch. It validates
- * each batch's length and checksum, and checks that offsets increase from `segmentBase` and that leader epochs never
- * decrease. Rejects with DiskError.
+ * Scans a file in chunks of at most 1 MiB (or one larger batch), and stops at the first invalid batch. Each batch must
+ * have a valid length and checksum. Offsets must increase from `segmentBase`, and leader epochs must never decrease.
+ * Rejects with DiskError.
  */
 export async function scanBatches(file: DiskFile, segmentBase: number, request: ScanRequest): Promise<BatchScanResult> {
   const fileBytes = request.endPosition ?? file.size()

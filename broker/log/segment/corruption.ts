@@ -61,9 +61,9 @@ export function epochMismatch(bytes: Uint8Array, at: number, epochs: KnownEpochs
 }
 
 /**
- * Validates the base offset and leader epoch of the batch that starts at `before`, and returns the reason if either is
- * invalid. The batch must have passed all other checks. An offset gap before the batch is attributed to compaction,
- * unless the batch overlaps the offsets that follow it. Throws DiskError.
+ * Validates the base offset and leader epoch of the batch that starts at the boundary `before`, and returns the reason
+ * if either is invalid. The batch must have passed all other checks. Compaction leaves offset gaps, so a gap before the
+ * batch is accepted unless it makes the batch overlap the next one. Throws DiskError.
  */
 export function baseOffsetOrEpochFault(
   bytes: Uint8Array,
@@ -106,11 +106,13 @@ export async function findNextValidBatch(
       if (magic(chunk, at) !== BATCH_MAGIC || headerFault(chunk, at, end.position - position) !== undefined) continue
       const offset = baseOffset(chunk, at)
       const size = batchBytes(chunk, at)
-      // A record value can itself contain a valid batch. Such a false match is not followed by another batch.
+      // The value of a record can itself contain a valid batch. To rule out such a false match, check that another
+      // batch or the end of the data follows.
       if (offset <= from.offset || (position !== claimedEnd && !isBatchEnd(position + size, expected))) continue
       const batch = new Uint8Array(size)
       await file.read(batch, position)
-      // A batch at the expected end offset was appended later, so there is nothing to validate it against.
+      // A batch that starts at `end.offset` was appended after `expected` was captured, so its base offset and leader
+      // epoch cannot be checked against `expected`.
       const fault =
         checkBatch(batch, 0, size) ??
         (offset === end.offset

@@ -15,7 +15,10 @@ export class FilePool {
   /** Limits concurrent asynchronous operations to half of the descriptors, because each one pins a descriptor. */
   readonly calls: Semaphore
   readonly #openMax: number
-  /** The open files, least recently used first. The value is the `closeCold` round in which the file was last used. */
+  /**
+   * The open files, least recently used first. Each file maps to the number of `closeCold` calls that had been made
+   * when it was last used.
+   */
   readonly #open = new Map<PooledFile, number>()
   #round = 0
 
@@ -149,7 +152,10 @@ export class PooledFile implements DiskFile {
     if (!this.#isDeferred) this.ensureExists()
   }
 
-  /** Creates a deferred file, or verifies an existing one. A new file is durable only after its directory is synced. */
+  /**
+   * Creates the file if its creation was deferred, and otherwise verifies that it exists. A new file is durable only
+   * after its directory is synced.
+   */
   ensureExists(): void {
     if (typeof this.#file !== 'number') return
     this.#ensureOpen()

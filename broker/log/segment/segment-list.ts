@@ -1,7 +1,8 @@
 // The segments of a partition log, ordered by offset. The last segment is active and receives appends; the others are
 // sealed. Removed segments stay open for a while so that in-flight reads can finish.
 //
-// Modifications other than `roll` must not run concurrently. The list is updated before the files, except in `replace`.
+// Modifications other than `roll` must not run concurrently. Every modification except `replace` updates the list in
+// memory before it changes the files.
 
 import { assert } from '../../../src/base/assert.ts'
 import { DiskError, type Disk, type Logger, type Timers } from '../../../src/ports.ts'
@@ -49,7 +50,10 @@ export class SegmentList {
     return this.#retired?.isEmpty === false
   }
 
-  /** Returns the segment that contains `offset`, or the first batch after it if the offset is in a gap. */
+  /**
+   * Returns the segment that contains `offset`. If the offset is in a gap, returns the segment that contains the first
+   * batch after the gap.
+   */
   find(offset: number): Segment {
     let low = 0
     let high = this.#segments.length - 1

@@ -160,9 +160,9 @@ export class SegmentReader {
   }
 
   /**
-   * Reads complete batches, starting with the one that contains `offset` or follows it, up to the limits `endOffset`
-   * and `maxBytes`. Reads of at most 64 KiB are served synchronously from the page cache. Never throws synchronously;
-   * DiskError and CorruptRangeError are delivered as rejections.
+   * Reads complete batches up to the limits `endOffset` and `maxBytes`. The read starts with the batch that contains
+   * `offset`, or with the next batch if `offset` is in a gap. Reads of at most 64 KiB are served synchronously from the
+   * page cache. Never throws synchronously; DiskError and CorruptRangeError are delivered as rejections.
    */
   read(request: SegmentReadRequest): SegmentRead | Promise<SegmentRead> {
     try {

@@ -1,5 +1,6 @@
-// Restores the in-memory state of one segment. It either trusts the indexes and reads only the last batches, or scans
-// the file, truncating a torn tail and rebuilding the indexes. Functions reject with DiskError.
+// Restores the in-memory state of one segment. If the indexes can be trusted, only the last batches are read. Otherwise
+// the file is scanned, a torn tail is truncated, and the indexes are rebuilt. The functions in this module reject with
+// DiskError.
 
 import { assert } from '../../../src/base/assert.ts'
 import { BATCH_HEADER_BYTES, batchBytes, lastOffset, maxTimestamp } from '../../../src/records/batch.ts'

@@ -71,7 +71,10 @@ export class Segment {
   #changing = false
   /** True if the segment is unchanged since the last clean shutdown, so the next shutdown need not open its files. */
   #isAsSummarized = false
-  /** The wall clock times of the first append by this process and of the last append, or -1 if unknown. */
+  /**
+   * The wall clock time of this process's first append to the segment, and the time of the latest append. Each is -1 if
+   * unknown.
+   */
   #firstWriteMs = -1
   #lastWriteMs = -1
 
@@ -196,7 +199,10 @@ export class Segment {
   get corruptRanges(): readonly CorruptRange[] {
     return this.#content.corruptRanges
   }
-  /** A counter that stays constant as long as the segment is only appended to. */
+  /**
+   * A counter that changes when bytes may have been removed or replaced, or when corruption is found. Appends do not
+   * change it.
+   */
   get generation(): number {
     return this.#content.generation
   }
@@ -424,7 +430,7 @@ export class Segment {
 
   // ---- close ----------------------------------------------------------------------------------------------
 
-  /** Removes the preallocated space and syncs all files of a segment that receives no more appends. */
+  /** Removes the preallocated space, and then syncs all files of the segment. Nothing may be appended afterwards. */
   async seal(): Promise<void> {
     if (this.#isAsSummarized) return
     this.sealIndexes()
