@@ -79,13 +79,13 @@ describe('token signing keys', () => {
     expect([await outcome(old), await outcome(old), requests]).to.deep.equal(['unavailable', 'unavailable', 1])
     publish(old)
     nowMs += 1_000
-    expect([await outcome(old), await outcome(rotated), requests]).to.deep.equal(['user', 'refused', 2])
+    expect([await outcome(old), await outcome(rotated), requests]).to.deep.equal(['user', 'rejected', 2])
   })
 
   it('are reloaded for an unknown key id at most every 30 seconds, with one shared request', async () => {
     await outcome(old)
     publish(rotated)
-    expect([await outcome(rotated), requests]).to.deep.equal(['refused', 1])
+    expect([await outcome(rotated), requests]).to.deep.equal(['rejected', 1])
     nowMs += 30_000
     expect([...(await Promise.all([outcome(rotated), outcome(rotated)])), requests]).to.deep.equal(['user', 'user', 2])
   })
@@ -94,7 +94,7 @@ describe('token signing keys', () => {
     await outcome(old)
     publish(rotated)
     nowMs += TEN_MINUTES_MS
-    expect(await outcome(old)).to.equal('refused')
+    expect(await outcome(old)).to.equal('rejected')
   })
 
   it('do not delay authentication with a known key while the endpoint hangs', async () => {
@@ -110,7 +110,7 @@ describe('token signing keys', () => {
     expect(await outcome(old)).to.equal('user')
     const response = await pending.promise
     response.end(JSON.stringify(rotated.jwks))
-    expect([await outcome(rotated), await outcome(old)]).to.deep.equal(['user', 'refused'])
+    expect([await outcome(rotated), await outcome(old)]).to.deep.equal(['user', 'rejected'])
     expect(warnings).to.have.length(1)
   })
 })
