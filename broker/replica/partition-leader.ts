@@ -42,6 +42,8 @@ export interface PartitionLeaderDependencies {
   readonly lagMaxMs: number
   /** Returns the broker's epoch, or undefined if the broker is unregistered, fenced, draining or disconnected. */
   eligibleBrokerEpoch(brokerId: number): number | undefined
+  /** Returns true if this broker cannot reach the given broker. */
+  isDisconnected(brokerId: number): boolean
   /** Returns the time of the last message from the active controller, on the monotonic clock. */
   lastControllerResponseMs(): number
 }
@@ -71,6 +73,8 @@ export class PartitionLeader {
   /** The requests that are waiting for all in-sync replicas to delete old records. */
   readonly #deletions: Purgatory
   #proposedIsr: readonly number[] | undefined
+  /** The lagging followers that stay in the ISR only so that they can be elected. See `checkIsr`. */
+  #retained = NO_REPLICAS
   /** The last time that the high watermark advanced or was at the log end offset, on the monotonic clock. */
   #progressMs: number
 
@@ -113,9 +117,15 @@ export class PartitionLeader {
     return this.#partition.log.highWatermark >= this.epochStartOffset
   }
 
-  /** True if the ISR is large enough to accept writes with acks=all. */
+  /** The number of ISR members that can acknowledge writes, including the leader. */
+  get inSyncCount(): number {
+    const { isr } = this.#partition.image
+    return this.#retained.length === 0 ? isr.length : isr.filter((id) => !this.#retained.includes(id)).length
+  }
+
+  /** True if enough replicas are in sync to accept writes with acks=all. */
   get hasMinIsr(): boolean {
-    return this.#partition.image.isr.length >= this.#partition.minIsr
+    return this.inSyncCount >= this.#partition.minIsr
   }
 
   /** How long the high watermark has been stuck below the log end offset, or 0 if all records are committed. */
@@ -337,7 +347,7 @@ export class PartitionLeader {
     // Measure lag only up to the time of the controller's last response. If this leader is cut off from the network,
     // every follower appears to lag. The leader must not remove those followers from the ISR, because one of them has
     // to take over.
-    const lagging = findOutOfSync({
+    const outOfSync = findOutOfSync({
       leaderId: this.#deps.brokerId,
       leaderEnd: log.logEndOffset,
       isr,
@@ -346,6 +356,11 @@ export class PartitionLeader {
       lagMaxMs: this.#deps.lagMaxMs,
       minIsr
     })
+    // Below min.insync.replicas, removing a disconnected follower would not let the partition commit. The follower may
+    // also be on the healthy side of the network partition, where it can take over once another replica is available.
+    const isBelowMinIsr = isr.length - outOfSync.length < minIsr
+    this.#retained = isBelowMinIsr ? outOfSync.filter((id) => this.#deps.isDisconnected(id)) : NO_REPLICAS
+    const lagging = outOfSync.filter((id) => !this.#retained.includes(id))
     if (lagging.length === 0) {
       this.#expandIsr()
       if (this.#isSettled) this.#deps.unsettled.delete(this)

@@ -333,15 +333,15 @@ const NOT_FLUSHED = fault(
 
 /** Returns an error if the leader cannot accept a batch with acks=-1 right now. */
 function checkCanReplicate({ leader, partition }: ValidBatch): Fault | undefined {
-  if (!leader.hasMinIsr) return notEnoughReplicasFault(partition)
+  if (!leader.hasMinIsr) return notEnoughReplicasFault(partition, leader.inSyncCount)
   if (leader.canPark) return undefined
   return fault('THROTTLING_QUOTA_EXCEEDED', `${leader.describeParkedLimit()}; nothing was written`, 'retry later')
 }
 
-function notEnoughReplicasFault(partition: Partition): Fault {
+function notEnoughReplicasFault(partition: Partition, inSyncCount: number): Fault {
   return fault(
     'NOT_ENOUGH_REPLICAS',
-    `${partition.topic}-${partition.index} has ${partition.image.isr.length} in-sync replicas, ` +
+    `${partition.topic}-${partition.index} has ${inSyncCount} in-sync replicas, ` +
       `but min.insync.replicas=${partition.config['min.insync.replicas']}; nothing was written`,
     'retry when the replicas have caught up; see `weir partition list --unhealthy`'
   )

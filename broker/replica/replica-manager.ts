@@ -104,6 +104,7 @@ export class ReplicaManager {
       parkedMax: config['max.parked.requests'],
       lagMaxMs: config['replica.lag.time.max.ms'],
       lastControllerResponseMs: deps.lastControllerResponseMs,
+      isDisconnected: (id) => deps.isDisconnected(id),
       eligibleBrokerEpoch: (id) => {
         const broker = deps.image().brokers.get(id)
         return isActive(broker) && !deps.isDisconnected(id) ? broker.epoch : undefined

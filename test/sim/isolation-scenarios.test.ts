@@ -173,7 +173,7 @@ describe('brokers that cannot reach each other', () => {
       DEFAULT_LAG_MS
     ))
 
-  it('shrinks the ISR only once when no broker can reach another', () =>
+  it('keeps the ISR but rejects writes when no broker can reach another', () =>
     scenario(
       53,
       2,
@@ -184,13 +184,32 @@ describe('brokers that cannot reach each other', () => {
         const heal = cluster.split(names, names, 'out')
         await weir.producer({ acks: 1 }).send({ topic: 't', value: 'uncommitted' })
         await world.sleep(13_000)
-        expect(partitionOf(fixture).isr).to.have.length(1)
+        expect(partitionOf(fixture).isr).to.have.length(3)
+        const rejected = weir.producer({ deliveryTimeoutMs: 2_000 }).send({ topic: 't', value: 'rejected' })
+        expect(await rejected.catch(String)).to.include('has 1 in-sync replicas, but min.insync.replicas=2')
         await expectStable(fixture, 15_000)
         heal()
+        await weir.producer().send({ topic: 't', value: 'committed' })
         await expectFullIsr(fixture)
       },
       DEFAULT_LAG_MS
     ))
+
+  it('replaces an isolated leader when a stopped broker returns long after the cut', () =>
+    scenario(56, 2, async (fixture) => {
+      const { cluster, leader, world } = fixture
+      const stopWriting = startWriting(fixture)
+      await world.sleep(1_000)
+      const old = leader()
+      const stopped = cluster.node(otherBrokers(fixture, old.name)[0]!)
+      stopped.kill()
+      await world.sleep(1_000)
+      cluster.split([old.name], otherBrokers(fixture, old.name))
+      await world.sleep(10_000)
+      stopped.start()
+      expect(await world.until(() => leader() !== old, 10_000), 'new leader').to.equal(true)
+      expect(await stopWriting()).to.be.below(20_000)
+    }))
 
   it('followers whose disks hang leave the ISR once, and return when they acknowledge again', () =>
     scenario(
