@@ -376,7 +376,7 @@ const NODE_KEYS = {
     type: 'text',
     default: '',
     form: /^[A-Za-z0-9_-]{1,64}$/,
-    expected: '1 to 64 characters from [A-Za-z0-9_-]',
+    expected: '1 to 64 of [A-Za-z0-9_-]',
     required: true,
     doc: 'The id of the cluster. Nodes with a different cluster id are rejected'
   },
@@ -417,28 +417,28 @@ const NODE_KEYS = {
     type: 'text',
     default: '',
     form: PATH_OR_NONE,
-    expected: 'a path that does not start with ~ or $',
+    expected: 'a path, with ~ and $HOME written out',
     doc: "The PEM file that contains this node's certificate, followed by any intermediate certificates"
   },
   'tls.key.file': {
     type: 'text',
     default: '',
     form: PATH_OR_NONE,
-    expected: 'a path that does not start with ~ or $',
+    expected: 'a path, with ~ and $HOME written out',
     doc: "The PEM file that contains this node's private key. If empty, the key is read from tls.cert.file"
   },
   'tls.ca.file': {
     type: 'text',
     default: '',
     form: PATH_OR_NONE,
-    expected: 'a path that does not start with ~ or $',
+    expected: 'a path, with ~ and $HOME written out',
     doc: 'The PEM file that contains the certificate authorities (CAs) trusted to issue node and client certificates'
   },
   'tls.crl.file': {
     type: 'text',
     default: '',
     form: PATH_OR_NONE,
-    expected: 'a path that does not start with ~ or $',
+    expected: 'a path, with ~ and $HOME written out',
     doc: 'The PEM file that contains certificate revocation lists (CRLs). If empty, revocation is not checked'
   },
   'tls.client.auth': {
@@ -460,7 +460,7 @@ const NODE_KEYS = {
     type: 'text',
     default: '',
     form: SASL_MECHANISMS,
-    expected: 'a comma-separated list of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER',
+    expected: 'some of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, with commas',
     doc:
       'The SASL mechanisms with which clients can authenticate by password or token. An empty value disables ' +
       'SASL. Clients with a certificate can skip SASL'
@@ -524,7 +524,7 @@ const NODE_KEYS = {
     default: '',
     form: /^(?![~$])[^\0]+$/,
     required: true,
-    expected: 'a path that does not start with ~ or $',
+    expected: 'a path, with ~ and $HOME written out',
     doc: 'The directory in which this node stores its data. It is locked while the node runs and cannot be shared'
   },
   'log.level': {
@@ -578,7 +578,7 @@ export const BROKER_KEYS = {
     type: 'text',
     default: '',
     form: /^[A-Za-z0-9._-]{0,64}$/,
-    expected: 'up to 64 characters from [A-Za-z0-9._-]',
+    expected: 'up to 64 of [A-Za-z0-9._-]',
     doc: 'The rack of this broker. The replicas of a partition are spread across racks'
   },
   'kafka.listen': {
