@@ -59,6 +59,9 @@ interface PeerLink {
   recoveryEpoch: number
 }
 
+/** The replies from which a leader learns a follower's store id and whether the follower may vote. */
+const REPLICATION_REPLIES: ReadonlySet<Message['kind']> = new Set(['append-reply', 'heartbeat-reply', 'snapshot-reply'])
+
 export class RaftTransport {
   readonly #deps: RaftTransportDependencies
   readonly #links = new Map<number, PeerLink>()
@@ -67,6 +70,8 @@ export class RaftTransport {
   readonly #nearlyFull = new Set<number>()
   /** Maps each incoming stream to the id of its sender, or to undefined until its hello has been accepted. */
   readonly #accepted = new Map<MessageStream<RaftReceipt, RaftEnvelope>, number | undefined>()
+  /** The incoming streams that have carried one of `REPLICATION_REPLIES`. */
+  readonly #following = new Set<MessageStream<RaftReceipt, RaftEnvelope>>()
   #lastRejection = { last: '', atMs: 0 }
   #closed = false
 
@@ -93,9 +98,12 @@ export class RaftTransport {
     return this.#lastContactMs.get(nodeId)
   }
 
-  /** True if controller `nodeId` has an open stream to this controller. */
-  isConnected(nodeId: number): boolean {
-    return [...this.#accepted.values()].includes(nodeId)
+  /**
+   * True if controller `nodeId` has replied to replication on a stream that is still open. Until then, the leader's
+   * progress for that controller may describe an earlier process whose data directory has since been emptied.
+   */
+  isFollowing(nodeId: number): boolean {
+    return [...this.#following].some((stream) => this.#accepted.get(stream) === nodeId)
   }
 
   /** True if the disk of a controller was nearly full according to its last message. */
@@ -224,12 +232,14 @@ export class RaftTransport {
           .filter((message) => message !== undefined)
           .filter((message) => this.#deps.recovery?.passes(message) ?? true)
         if (received.length > 0) this.#deps.receive(received)
+        if (received.some(({ kind }) => REPLICATION_REPLIES.has(kind))) this.#following.add(stream)
       },
       end: () => {
         stream.end()
       },
       close: (error) => {
         this.#accepted.delete(stream)
+        this.#following.delete(stream)
         if (error !== undefined && from !== undefined && !this.#closed) this.#deps.connectionLost(from)
       }
     })

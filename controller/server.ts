@@ -406,7 +406,7 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
         controllers,
         isOpen: config['tls.mode'] !== 'required',
         electionTimeoutMs: config['raft.election.timeout.ms'],
-        isConnected: (id) => transport.isConnected(id),
+        isFollowing: (id) => transport.isFollowing(id),
         lastContactMs: (id) => transport.lastContactMs(id),
         isNearlyFull: (id) => transport.isNearlyFull(id)
       })

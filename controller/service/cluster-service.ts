@@ -55,7 +55,7 @@ export interface ClusterServiceDependencies {
   /** True if nodes accept connections without authentication. */
   readonly isOpen: boolean
   controllers(): readonly NodeAddress[]
-  isConnected(nodeId: number): boolean
+  isFollowing(nodeId: number): boolean
   /** Returns the time of the last message from a controller in monotonic ms, or undefined if there was none. */
   lastContactMs(nodeId: number): number | undefined
   /** True if the disk of a controller was nearly full according to its last message. */
@@ -188,7 +188,7 @@ function describeQuorum(deps: ClusterServiceDependencies): DescribeQuorumRespons
       return {
         id,
         address,
-        role: deps.isConnected(id) && silentMs <= deps.electionTimeoutMs ? 'follower' : 'unknown',
+        role: deps.isFollowing(id) && silentMs <= deps.electionTimeoutMs ? 'follower' : 'unknown',
         matchIndex: follower?.match ?? 0,
         ...(follower?.canVote === false ? { nonVoting: true } : {}),
         lastContactMs: silentMs === Infinity ? -1 : Math.round(silentMs)

@@ -73,6 +73,23 @@ describe('raft transport', () => {
   const heartbeat = (from: number, to: number, term = 1) => plainMessage('heartbeat', from, to, term)
   const terms = ({ received }: TransportSide) => received.map(({ term }) => term)
 
+  it('counts a restarted controller as a follower only after it has replied to replication again', async () => {
+    const leader = await side(1)
+    const deliver = async (from: TransportSide, kind: 'bootstrap-probe' | 'heartbeat-reply') => {
+      from.transport.send([plainMessage(kind, 2, 1, 1)])
+      await time.advance(10)
+      expect(leader.received.at(-1)?.kind).to.equal(kind)
+      return leader.transport.isFollowing(2)
+    }
+    const before = await side(2)
+    expect(await deliver(before, 'heartbeat-reply')).to.equal(true)
+    before.transport.close()
+    await time.result(before.listener.close(0))
+    const after = await side(2)
+    expect(await deliver(after, 'bootstrap-probe')).to.equal(false)
+    expect(await deliver(after, 'heartbeat-reply')).to.equal(true)
+  })
+
   it('delivers messages in order to their receivers', async () => {
     const [a, b, c] = [await side(1), await side(2), await side(3)]
     a.transport.send([1, 2, 3].flatMap((term) => [heartbeat(1, 2, term), heartbeat(1, 3, term + 10)]))
