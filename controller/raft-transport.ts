@@ -70,8 +70,8 @@ export class RaftTransport {
   readonly #nearlyFull = new Set<number>()
   /** Maps each incoming stream to the id of its sender, or to undefined until its hello has been accepted. */
   readonly #accepted = new Map<MessageStream<RaftReceipt, RaftEnvelope>, number | undefined>()
-  /** The incoming streams that have carried one of `REPLICATION_REPLIES`. */
-  readonly #following = new Set<MessageStream<RaftReceipt, RaftEnvelope>>()
+  /** Maps each controller to its newest incoming stream, once that stream has carried one of `REPLICATION_REPLIES`. */
+  readonly #following = new Map<number, MessageStream<RaftReceipt, RaftEnvelope>>()
   #lastRejection = { last: '', atMs: 0 }
   #closed = false
 
@@ -103,7 +103,7 @@ export class RaftTransport {
    * progress for that controller may describe an earlier process whose data directory has since been emptied.
    */
   isFollowing(nodeId: number): boolean {
-    return [...this.#following].some((stream) => this.#accepted.get(stream) === nodeId)
+    return this.#following.has(nodeId)
   }
 
   /** True if the disk of a controller was nearly full according to its last message. */
@@ -216,6 +216,8 @@ export class RaftTransport {
           }
           from = hello.from
           this.#accepted.set(stream, from)
+          // After a power loss, the stream of the previous process can stay half-open.
+          this.#following.delete(from)
           recoveryEpoch = hello.recoveryEpoch ?? 0
         }
         if (recoveryEpoch !== this.#recoveryEpoch) {
@@ -232,14 +234,14 @@ export class RaftTransport {
           .filter((message) => message !== undefined)
           .filter((message) => this.#deps.recovery?.passes(message) ?? true)
         if (received.length > 0) this.#deps.receive(received)
-        if (received.some(({ kind }) => REPLICATION_REPLIES.has(kind))) this.#following.add(stream)
+        if (received.some(({ kind }) => REPLICATION_REPLIES.has(kind))) this.#following.set(from, stream)
       },
       end: () => {
         stream.end()
       },
       close: (error) => {
         this.#accepted.delete(stream)
-        this.#following.delete(stream)
+        if (from !== undefined && this.#following.get(from) === stream) this.#following.delete(from)
         if (error !== undefined && from !== undefined && !this.#closed) this.#deps.connectionLost(from)
       }
     })

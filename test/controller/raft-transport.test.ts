@@ -83,11 +83,14 @@ describe('raft transport', () => {
     }
     const before = await side(2)
     expect(await deliver(before, 'heartbeat-reply')).to.equal(true)
-    before.transport.close()
+    // The outgoing stream of the old process stays open, as it does after a power loss.
     await time.result(before.listener.close(0))
     const after = await side(2)
     expect(await deliver(after, 'bootstrap-probe')).to.equal(false)
     expect(await deliver(after, 'heartbeat-reply')).to.equal(true)
+    after.transport.close()
+    await time.advance(10)
+    expect(leader.transport.isFollowing(2)).to.equal(false)
   })
 
   it('delivers messages in order to their receivers', async () => {
