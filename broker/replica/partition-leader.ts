@@ -335,6 +335,7 @@ export class PartitionLeader {
    * broker is fenced, unfenced, disconnected or reconnected.
    */
   checkIsr(): void {
+    this.#releaseReconnected()
     if (this.#proposedIsr !== undefined) return
     this.advanceHighWatermark()
     const {
@@ -374,6 +375,17 @@ export class PartitionLeader {
     })
     for (const follower of this.#followers.values()) follower.isSilent ||= lagging.includes(follower.id)
     this.#propose(isr.filter((id) => !lagging.includes(id)))
+  }
+
+  /** Counts retained followers as in sync again once they reconnect, and restarts their lag time so they can catch up. */
+  #releaseReconnected(): void {
+    if (this.#retained.length === 0) return
+    const { clock } = this.#deps
+    for (const id of this.#retained) {
+      const follower = this.#followers.get(id)
+      if (follower !== undefined && !this.#deps.isDisconnected(id)) follower.lastCaughtUpMs = clock.monotonicMs()
+    }
+    this.#retained = this.#retained.filter((id) => this.#deps.isDisconnected(id))
   }
 
   /**

@@ -343,7 +343,7 @@ function notEnoughReplicasFault(partition: Partition, inSyncCount: number): Faul
     'NOT_ENOUGH_REPLICAS',
     `${partition.topic}-${partition.index} has ${inSyncCount} in-sync replicas, ` +
       `but min.insync.replicas=${partition.config['min.insync.replicas']}; nothing was written`,
-    'retry when the replicas have caught up; see `weir partition list --unhealthy`'
+    'retry when the replicas have caught up; see `weir cluster health`'
   )
 }
 

@@ -195,6 +195,20 @@ describe('brokers that cannot reach each other', () => {
       DEFAULT_LAG_MS
     ))
 
+  it('does not remove the last follower from the ISR while it catches up after a long cut', () =>
+    scenario(3, 2, async (fixture) => {
+      const { cluster, leader, weir, world } = fixture
+      const [stopped, follower] = otherBrokers(fixture, leader().name)
+      cluster.node(stopped!).kill()
+      await world.sleep(2_000)
+      const heal = cluster.split([leader().name], [follower!])
+      await weir.producer({ acks: 1 }).send({ topic: 't', value: 'uncommitted' })
+      await world.sleep(13_000)
+      heal()
+      await expectStable(fixture, 15_000)
+      await weir.producer().send({ topic: 't', value: 'committed' })
+    }))
+
   it('replaces an isolated leader when a stopped broker returns long after the cut', () =>
     scenario(56, 2, async (fixture) => {
       const { cluster, leader, world } = fixture
