@@ -83,7 +83,7 @@ const KAFKA_APIS_WITHOUT_SECRETS = [
   'AlterClientQuotas'
 ]
 
-/** Returns the expected contents for each Kafka API. `topicId` is the id of the planted topic. */
+/** Returns the expected contents for each Kafka API. `topicId` is the id of the unauthorized topic. */
 export function kafkaContents(topicId: string): Readonly<Record<string, ExpectedContents>> {
   const byId = { name: null, topicId }
   return {
@@ -219,7 +219,7 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'Node/DescribeNode'
 ]
 
-/** Returns the expected contents for each gRPC method. `topicId` is the id of the planted topic. */
+/** Returns the expected contents for each gRPC method. `topicId` is the id of the unauthorized topic. */
 export function grpcContents(topicId: string): Readonly<Record<string, ExpectedContents>> {
   const byId = { topic: '', topicId, partition: 0, offset: 0, maxBytes: 0 }
   const reset = { offset: 0, execute: false }

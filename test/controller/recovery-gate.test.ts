@@ -7,7 +7,7 @@ import { RecoveryGate } from '../../controller/recovery-gate.ts'
 import { FakeLogger } from '../support/fake-ports.ts'
 
 describe('recovery gate', () => {
-  /** Creates a gate with recovery epoch 50, passes it a peer's handshake message, and returns the outcome. */
+  /** Creates a `RecoveryGate` with recovery epoch 50, and returns the result of handling a peer's handshake message. */
   function meet(own: { canVote: boolean; last: number }, other: { recoveryEpoch?: number; canVote?: boolean }) {
     let died = false
     const store = {

@@ -27,7 +27,7 @@ export interface Difference extends Mismatch {
 }
 
 export interface Divergence {
-  /** The steps of the conversation with Kafka's responses, up to and including the step where Weir differs. */
+  /** The test steps and Kafka's responses to them. The last step is the one where Weir's response differs. */
   readonly exchanges: readonly Exchange[]
   readonly weir: StepOutcome
   /** The differences in the last step. Never empty. */

@@ -54,7 +54,7 @@ export class Conversation {
   }
 
   /**
-   * Returns a resource name that no other conversation uses. The name may appear in any string or bytes field of a
+   * Returns a resource name that is unique to this test case. The name may appear in any string or bytes field of a
    * request, but not inside record batches.
    */
   name(suffix: string): string {
@@ -116,7 +116,7 @@ export class Connection {
     return responseOf((await this.#play('send', api, request, version)).outcome)
   }
 
-  /** Like `send`, but returns undefined instead of stopping the conversation if there is no response. */
+  /** Sends a request. If there is no response, this method returns undefined, whereas `send` stops the test case. */
   async trySend<Req extends Shape, Res extends Shape>(
     api: Api<Req, Res>,
     request: Sent<Req>,

@@ -98,8 +98,8 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'The assignment is computed at the next heartbeat of any member. Group epochs start at 2',
     why: 'gRPC members are notified of changes without sending a heartbeat',
     cost: 'Tools rarely show the `Assigning` state, and classic members of such a group rejoin sooner',
-    // Epochs may differ too, if one broker reuses an old epoch number and the other broker does not. The old number
-    // dates from when the group was a classic group, or from before the group was deleted.
+    // Epochs may differ too, because Weir and Kafka do not always agree on whether to reuse an old epoch number. The
+    // old number dates from when the group was a classic group, or from before the group was deleted.
     allows: (one) =>
       one.path === 'groups.groupState'
         ? one.kafka === 'Assigning' && (one.weir === 'Reconciling' || one.weir === 'Stable')

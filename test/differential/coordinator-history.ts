@@ -1,4 +1,5 @@
-// Predicates that inspect Kafka's side of a conversation to decide whether an intended difference applies.
+// Predicates that inspect the earlier requests of a test case and Kafka's responses. They help decide whether a
+// difference between Weir and Kafka is intentional.
 
 import type { ErrorName } from '../../src/base/error-code.ts'
 import { readConsumerAssignment } from '../../src/kafka/consumer-protocol.ts'
@@ -103,8 +104,8 @@ export function classicStates({ history }: Difference): unknown[] {
 }
 
 /**
- * True if a consumer protocol member is joining, or has joined, a classic group in which a rebalance was interrupted
- * before SyncGroup.
+ * True if a rebalance of a classic group was interrupted before SyncGroup, and a member that uses the consumer protocol
+ * (KIP-848) is now joining that group or has joined it.
  */
 export function isUpgradeAfterInterruption(one: Difference): boolean {
   const states = classicStates(one).filter((state) => state !== 'Dead' && state !== '')
@@ -285,7 +286,8 @@ function acceptedSequences(one: Difference): number[] {
 }
 
 /**
- * True if the partition has already rejected a batch from this producer with a higher epoch than the current batch has.
+ * True if the partition has already rejected a batch from this producer, and the epoch of that batch was higher than
+ * the epoch of the current batch.
  */
 export function followsRejectedEpoch(one: Difference): boolean {
   const now = batchIn(one.request)
@@ -299,7 +301,7 @@ export function followsRejectedEpoch(one: Difference): boolean {
   )
 }
 
-/** True if the batch has the next sequence number, and the last batch that the partition accepted was a duplicate. */
+/** True if the batch has the next sequence number, and the last successful request resent an earlier batch. */
 export function followsDuplicate(one: Difference): boolean {
   const sequences = acceptedSequences(one)
   return (
@@ -333,7 +335,7 @@ export function followsFencedInit({ history }: Difference): boolean {
   return callsOf(history.slice(-1), 'InitProducerId').some(({ response }) => errorAt([response]) === 'PRODUCER_FENCED')
 }
 
-/** True if Weir lists exactly the topics from Kafka's list for which the conversation created an ACL. */
+/** True if Weir's topic list equals Kafka's list after removing the topics for which the test created no ACL. */
 export function listsGrantedTopics({ history, kafka, weir }: Difference): boolean {
   const granted = new Set(
     callsOf(history, 'CreateAcls')

@@ -30,8 +30,8 @@ export function structsIn(value: unknown): Struct[] {
 }
 
 /**
- * Finds the request entries with the same name as the response item that differs, and returns them with all of their
- * nested structs.
+ * Takes the response item on which Weir and Kafka disagree, and looks up its name in the request. Returns the matching
+ * request entries and all of their nested structs.
  */
 export function sentFor({ request, kafkaParents }: Difference): Struct[] {
   const item = kafkaParents.find((parent) => 'errorCode' in parent) ?? {}

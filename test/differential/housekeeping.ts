@@ -1,5 +1,5 @@
-// Sends the auxiliary requests that are not part of a script. They wait for metadata changes to reach the broker, and
-// delete the resources that the script created.
+// Sends the auxiliary requests that are not part of a test script. This module uses them to wait for metadata changes
+// to reach the broker, and to delete the resources that the script created.
 
 import { ErrorCode } from '../../src/base/error-code.ts'
 import { createAcls, deleteAcls } from '../../src/kafka/messages/access-messages.ts'
@@ -80,8 +80,8 @@ export class Housekeeping {
    */
   async #awaitMetadata(): Promise<void> {
     const [admin, witness] = [await this.#admin(), await this.#clientOf(WITNESS)]
-    // The marker's name looks as if it belonged to another conversation, so the normalizer removes the marker from all
-    // responses.
+    // Create a dummy ACL to detect when the broker has caught up. Its resource name appears to belong to another test
+    // case, so the normalizer removes the ACL from all responses.
     const key = `qzmarker-${this.#normalizer.prefix}${this.#markers.length}`
     this.#markers.push(key)
     await admin.send(createAcls, 3, {

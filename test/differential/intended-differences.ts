@@ -37,8 +37,8 @@ const folded = (name: unknown) => String(name).replaceAll('.', '_')
 const [DYNAMIC_DEFAULT, STATIC] = [3, 4]
 
 /**
- * True if Weir and Kafka list the same synonyms for `min.insync.replicas`. Kafka's synonyms from the dynamic default
- * config and the static broker config are ignored.
+ * True if Weir and Kafka list the same synonyms for `min.insync.replicas`. The comparison ignores two sources in
+ * Kafka's list: the dynamic default config and the static broker config.
  */
 function lacksDynamicDefault({ kafkaParents, weirParents }: Difference): boolean {
   const [kafka, weir] = [kafkaParents, weirParents].map((parents) => parents.find((one) => 'synonyms' in one))
@@ -50,8 +50,9 @@ function lacksDynamicDefault({ kafkaParents, weirParents }: Difference): boolean
 }
 
 /**
- * True if a MAX_TIMESTAMP lookup found a deleted record in Kafka. Weir must have found either no record, or a retained
- * record whose timestamp is not later than that of Kafka's record.
+ * True if a MAX_TIMESTAMP lookup meets two conditions:
+ * - Kafka found a deleted record.
+ * - Weir found no record, or found a retained record whose timestamp is no later than the one Kafka found.
  */
 function findsDeletedRecord({ request, history, kafkaParents: [kafka, topic], weirParents: [weir] }: Difference) {
   const entriesIn = (message: unknown) =>
@@ -180,8 +181,8 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       hasErrors(one, 'NONE', 'NONE') &&
       typeof one.request['transactionalId'] === 'string' &&
       repeatsAbortedBatch(one) &&
-      // Weir's offset must be below the number of steps, because each step adds at most one record or marker to a
-      // partition.
+      // Each test step adds at most one record or transaction marker to a partition. The number of steps is therefore
+      // an upper bound for Weir's offset.
       Number(one.weir) > Number(one.kafka) &&
       Number(one.weir) < one.history.length,
     changesState: true

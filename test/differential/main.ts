@@ -1,5 +1,5 @@
-// The entry point of `make differential`, which runs the same random conversations against a real Kafka and against
-// Weir, and prints the differences between their responses. See test/differential/README.md for the variables.
+// The entry point of `make differential`, which sends the same random request sequences to a real Kafka and to Weir,
+// and prints the differences between their responses. See test/differential/README.md for the environment variables.
 
 import { once } from 'node:events'
 

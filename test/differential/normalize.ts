@@ -38,8 +38,8 @@ export class Normalizer {
     .toString(36)
     .padStart(6, '0')}-`
   /**
-   * The first leader epoch of each partition of a re-created topic. The key consists of the topic and the partition
-   * number. The topic is given by its name in the script or by its id.
+   * The first leader epoch of each partition in a re-created topic. Each epoch is stored under two keys: `<topic name
+   * in the script> <partition>` and `<topic id> <partition>`.
    */
   readonly #firstEpochs = new Map<string, number>()
   #bindings: SymbolBinding[] = []
@@ -79,7 +79,7 @@ export class Normalizer {
     const comparable = api === 'Fetch' ? withMergedTopics(response) : masked(response, MASKED_IN[api])
     const own = this.#own(comparable, '', toJson(request))
     // Sort the lists first, ignoring broker-generated values that have no symbol (placeholder) yet. Symbols are
-    // numbered in order of appearance, so that order must be the same for both brokers.
+    // numbered in order of appearance, which means that both brokers must produce the same order.
     const known: LeafMapper = (value, field, within) => {
       const kind = KINDS.get(field)
       return kind?.isGenerated(value) === true ? (this.#find(kind, within, 'actual', value)?.symbol ?? '?') : value
@@ -94,7 +94,7 @@ export class Normalizer {
     }) as Struct
   }
 
-  /** Normalizes a response like `response`, but discards any symbols that were created in the process. */
+  /** Calls `this.response` to normalize a response, but does not keep any placeholders that the call creates. */
   preview(id: number, step: RequestStep, response: Struct): Struct {
     const before = [...this.#bindings]
     const normalized = this.response(id, step, response)
@@ -102,9 +102,9 @@ export class Normalizer {
     return normalized
   }
 
-  /** Removes the items that belong to other conversations, and masks the values that cannot be compared. */
+  /** Removes the items that belong to other test cases, and masks the values that cannot be compared. */
   #own(value: unknown, field: string, request: string): unknown {
-    // Null records stay distinct from empty records, because librdkafka cannot parse null.
+    // Do not treat a null `records` field as an empty one, because librdkafka cannot parse null there.
     if (field === 'records' && value instanceof Uint8Array) return this.#own(decodeBatches(value), '', request)
     // Kafka may send either null or an empty list for this field, and clients treat both the same way.
     if (field === 'abortedTransactions' && value === null) return []

@@ -64,7 +64,7 @@ export async function rerecord(address: string, exchanges: readonly Exchange[], 
   }
 }
 
-/** Returns a string that is equal for divergences that probably have the same cause. */
+/** Returns a key for grouping divergences. Divergences with the same key probably have the same cause. */
 export function signatureOf({ differences }: Divergence): string {
   const { api, path, kafka, weir } = differences.find((one) => /errorCode$/i.test(one.path)) ?? differences[0]!
   const kind = (value: unknown) =>

@@ -46,7 +46,7 @@ export interface Exchange {
   readonly outcome: StepOutcome
 }
 
-/** A conversation with Kafka. */
+/** A recorded sequence of requests and Kafka's responses to them. */
 export interface Recording {
   readonly seed: number
   readonly generator: string

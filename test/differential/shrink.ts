@@ -1,4 +1,4 @@
-// Shrinks a conversation to the few requests that are needed to reproduce its difference.
+// Shrinks a failing test case to the few requests that are needed to reproduce a difference between Weir and Kafka.
 
 import type { Divergence } from './compare.ts'
 import { DEFAULT_TIMEOUTS } from './player.ts'

@@ -1,5 +1,5 @@
-// The users of both brokers. Cluster permissions are fixed, because concurrent conversations share the cluster. Each
-// conversation grants permissions on its own topics, groups and transactional ids.
+// The test users, which are the same for Weir and Kafka. Their cluster-level permissions never change, because test
+// cases run concurrently. Each test case grants permissions only on its own topics, groups and transactional ids.
 
 import { saltedPassword } from '../../src/os/scram.ts'
 import { alterUserScramCredentials } from '../../src/kafka/messages/access-messages.ts'
@@ -7,7 +7,7 @@ import { saslAuthenticate, saslHandshake } from '../../src/kafka/messages/cluste
 import type { Operation } from '../../src/metadata/acl.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 
-/** The cluster operations that each user is allowed. `admin` is a super user and needs no ACLs. */
+/** The cluster operations that each user may perform. `admin` is a super user and needs no ACLs. */
 export const CLUSTER_PERMISSIONS = {
   admin: [],
   alice: [],

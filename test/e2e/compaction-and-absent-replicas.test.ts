@@ -22,7 +22,8 @@ describe('compaction and an absent replica', () => {
 
   /**
    * Stops a replica so that it misses a tombstone and two transaction markers. The replica receives three records
-   * before it stops. While it is down, one is deleted, one is aborted, and one is committed and then overwritten.
+   * before it stops. While it is down, one record is deleted, the transaction of another record is aborted, and the
+   * remaining record is committed and then overwritten.
    */
   async function missDeletions(topic: string): Promise<void> {
     const { cluster, weir } = fixture

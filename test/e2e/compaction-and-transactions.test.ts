@@ -25,8 +25,8 @@ describe('compaction and transactions', () => {
   }
 
   /**
-   * Commits k0, aborts a record, and then commits k1 and k2. Compaction is enabled last, so that a single compaction
-   * pass covers all these records.
+   * Writes k0 in a committed transaction and again in an aborted transaction, and then commits k1 and k2. Compaction is
+   * enabled last, so that a single compaction pass covers all these records.
    */
   async function fill(topic: string, configs: Record<string, string> = {}): Promise<void> {
     await create(topic, {})

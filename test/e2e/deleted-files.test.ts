@@ -28,7 +28,7 @@ describe('files deleted under running nodes', () => {
     await cluster?.close()
   })
 
-  /** Lists the node's files, except `log` and `config.json`, which the test needs to inspect and restart the node. */
+  /** Lists the node's files, except `log` and `config.json`. The test uses those to inspect and restart the node. */
   const files = ({ dir }: LocalNode) => readdirSync(dir).filter((name) => !['log', 'config.json'].includes(name))
 
   /**

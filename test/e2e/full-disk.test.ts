@@ -1,5 +1,6 @@
-// Tests resource exhaustion. When another program fills the volume, produce requests must fail with the cause, other
-// requests must keep working, and writes must resume automatically. Also tests a low limit on open files.
+// Tests resource exhaustion. When another program fills the volume, produce requests must fail with an error that names
+// the cause. Other requests must keep working, and writes must resume automatically. This file also tests a low limit
+// on open files.
 
 import { expect } from 'chai'
 

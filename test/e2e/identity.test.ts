@@ -59,7 +59,8 @@ describe('the identity of a client', function () {
   const nameOf = (error: unknown) => (error as Error).name
 
   /**
-   * Returns the topics visible to a certificate, first through a forwarded gRPC call and then on the Kafka listener.
+   * Authenticates with a certificate and lists the topics twice. Returns the result of a forwarded gRPC call and the
+   * result of a Kafka Metadata request.
    */
   async function visibleTo(cert: string): Promise<readonly string[]> {
     const tls = { ca: secure.ca, cert }

@@ -61,7 +61,7 @@ describe('reads and weaker acks settings', () => {
       const ledger = new Ledger(fixture.weir, { topic, partitions: 2, producer: { acks } }).start()
       await ledger.progress(50)
       await ledger.stop()
-      // With these settings a record is acknowledged before it is committed, so it may not be readable yet.
+      // With these settings, a record is acknowledged before it is committed, so it may not be readable yet.
       await until(async () => {
         const ends = await fixture.weir.admin.offsets(topic, 'end')
         const committed = ends.reduce((sum, { offset }) => sum + offset, 0)

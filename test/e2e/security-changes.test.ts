@@ -61,7 +61,7 @@ describe('security changes under load', () => {
 
   const asUser = (user: string) => connect({ bootstrap: cluster.bootstrap, tls, user, password: PASSWORD })
 
-  /** Opens a producer and a consumer stream, and returns two functions that send and poll on them. */
+  /** Opens a producer and a consumer. Returns two functions: the first sends a record, and the second polls. */
   async function busy(weir: Weir): Promise<readonly Act[]> {
     const [producer, consumer] = [weir.producer(), weir.consumer({ topics: ['t'], from: 'start' })]
     const acts = [() => producer.send({ topic: 't', value: 'v' }), () => consumer.poll(LIMIT_MS)]

@@ -10,7 +10,7 @@ import { useCluster } from '../support/cluster-fixture.ts'
 import { until } from '../support/ledger.ts'
 import { allInSync } from '../support/replicas.ts'
 
-/** The batches to write. `a1` stands for version 1 of key a, and `d-` for a tombstone of key d. */
+/** The batches to write. For example, `a1` is version 1 of the key `a`, and `d-` is a tombstone for the key `d`. */
 const BATCHES = [
   ['a0', 'b0'],
   ['a1', 'c1', 'd-'],
@@ -149,7 +149,7 @@ describe('topic settings at their minimum and maximum @slow', () => {
       expect(await write(weir, one), one.setting).to.equal(REJECTS_RECORDS[one.setting])
     }
     await untilAllMatch()
-    // Stop broker 1, so that the replicas of broker 2 are read.
+    // Stop broker 1, so that reads go to the replicas on broker 2.
     await cluster.broker(1).stop()
     await untilAllMatch()
     await cluster.broker(1).start()

@@ -1,4 +1,5 @@
-// Runs generated conversations against the clusters, checks the properties after every request, and shrinks failures.
+// Sends generated request sequences to the clusters, checks the invariants after every request, and shrinks failing
+// sequences.
 
 import * as fc from 'fast-check'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -18,8 +19,8 @@ const POLL_MS = 10
 /** The nodes are considered idle if they use less CPU time than this between two polls. */
 const IDLE_CPU_MS = 4
 /**
- * The fuzzer stops waiting for a response after this many polls have found the nodes idle. Setup requests (`opening`)
- * get more polls than ordinary steps, because later steps depend on them.
+ * How many times the fuzzer may find the nodes idle before it stops waiting for a response. The limit is higher for
+ * setup requests (`opening`) than for ordinary steps, because later steps depend on the setup.
  */
 const IDLE_POLLS = { sending: 50, large: 50, opening: 12, step: 4 }
 /** The CPU time after which a request is reported as hung. */
@@ -66,7 +67,7 @@ export class Fuzzer {
     this.#options = options
   }
 
-  /** Runs the conversation for a seed, and returns the new findings. */
+  /** Generates a request sequence from the seed, runs it, and returns the new findings. */
   async run(listener: FuzzListener, seed: number): Promise<FuzzFinding[]> {
     const arbitrary =
       this.#arbitraries.get(listener) ?? conversations(listener.protocol, listener.identities, this.#options.sizes)
@@ -197,8 +198,8 @@ export class Fuzzer {
 }
 
 /**
- * Waits for the response, and then for any background work that the request started. Stops waiting once the nodes are
- * idle.
+ * Waits for the response. Then waits until the nodes have finished any background work that the request started. Stops
+ * waiting once the nodes are idle.
  */
 async function awaitReply(
   cluster: TargetCluster,

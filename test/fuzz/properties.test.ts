@@ -1,5 +1,5 @@
-// Tests that the fuzzer detects a violation of each node property, and that a busy machine does not cause false reports
-// of a blocked event loop.
+// Tests that the fuzzer detects a violation of each invariant that it checks on a node. Also tests that a busy machine
+// does not cause false reports of a blocked event loop.
 
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'

@@ -15,7 +15,7 @@ const LIST_BYTES_MAX = 15 * 1024 * 1024
  * elements for the request's other lists.
  */
 const SPARE_ELEMENTS = 10
-/** Lists that conflict with other fields, and are therefore usually empty in a valid request. */
+/** Matches the list fields that are usually empty in a valid request, because they conflict with other fields. */
 const USUALLY_EMPTY =
   /(topics\.assignments?|join\.partitions|topicPartitions|forgottenTopicsData|unset|remove|deletions)$/
 

@@ -3,13 +3,13 @@
 import type { FuzzFinding, Fuzzer } from './fuzzer.ts'
 import { LISTENERS } from './listeners.ts'
 
-/** The number of consecutive fuzzer seeds that each `runSlice` seed covers. */
+/** `runSlice` multiplies its `seed` argument by this number to get the first seed that it passes to the fuzzer. */
 const SEED_RANGE = 100
 const CONVERSATIONS_MIN = 5
 
 /**
- * Fuzzes each listener briefly. The number of conversations is half the listener's number of message types, but at
- * least `CONVERSATIONS_MIN`. `fuzzer` must have shrinking disabled.
+ * Fuzzes each listener briefly. Runs one request sequence for every two message types that the listener supports, and
+ * at least `CONVERSATIONS_MIN` sequences. `fuzzer` must have shrinking disabled.
  */
 export async function runSlice(fuzzer: Fuzzer, seed: number): Promise<FuzzFinding[]> {
   const findings: FuzzFinding[] = []

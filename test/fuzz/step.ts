@@ -1,4 +1,4 @@
-// The types that describe one step of a conversation: a valid request and the changes to apply to it.
+// The types that describe one step of a fuzz test. A step consists of a valid request and the changes to apply to it.
 
 export type FieldChange =
   | { readonly to: 'null' }
@@ -11,7 +11,7 @@ export type FieldChange =
    * items, or -1 if all items are identical.
    */
   | { readonly to: 'list'; readonly count: number; readonly vary: number }
-  /** A record batch or another embedded message with `count` items of `bytes` each. */
+  /** A record batch or another embedded message. `count` is the number of items, and `bytes` is the size of each. */
   | { readonly to: 'content'; readonly count: number; readonly bytes: number }
   | { readonly to: 'corrupted'; readonly corruptions: readonly ByteCorruption[] }
   | { readonly to: 'wrong length'; readonly declared: number }

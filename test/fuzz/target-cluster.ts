@@ -199,7 +199,7 @@ export class TargetCluster {
   }
 }
 
-/** Enables every SASL mechanism, with the public key for tokens in a file in `directory`. */
+/** Returns settings that enable every SASL mechanism. Writes the public key that verifies tokens to `directory`. */
 function saslSettings(directory: string): Record<string, string> {
   const file = join(directory, 'jwks.json')
   writeFileSync(file, JSON.stringify({ keys: [{ ...TOKEN_KEYS.publicKey.export({ format: 'jwk' }), kid: 'key' }] }))

@@ -8,14 +8,14 @@ import { IP_QUOTA_KEY, QUOTA_KEYS } from '../../src/metadata/quota.ts'
 import type { FuzzField, Sample } from './message.ts'
 
 /**
- * The resources that a conversation uses. Each conversation has its own group and transactional id, so it can be
- * replayed.
+ * The resources that a request sequence uses. Each sequence has its own group and transactional id, so that the
+ * sequence can be replayed.
  */
 export interface ConversationResources {
   readonly topic: string
   readonly topicId: string
   readonly leaderEpoch: number
-  /** A name that no earlier conversation has used. */
+  /** A name that no earlier request sequence has used. */
   readonly fresh: string
   readonly clusterId: string
   readonly brokerAddress: string

@@ -26,7 +26,7 @@ type NodeProcess = Pick<LocalNode, 'name' | 'dir' | 'logFile' | 'exited'>
 
 export interface PropertyViolation {
   readonly property: 'exit' | 'internal error' | 'memory' | 'event loop' | 'service' | 'response'
-  /** A key that is equal for violations that probably have the same cause. If undefined, the request name is used. */
+  /** A key for grouping violations that probably have the same cause. If undefined, the request name is used. */
   readonly cause?: string
   readonly detail: string
 }

@@ -1,6 +1,7 @@
-// A worker thread that measures the cost of assigning 10,000 partitions in each scenario. The cost is counted in steps:
-// executions of a code block, as reported by V8 coverage, and elements copied into or out of a Set. V8 covers only code
-// that is compiled after coverage is enabled, so this file runs in its own thread and uses dynamic imports.
+// A worker thread that measures the cost of assigning 10,000 partitions in each scenario. The cost is counted in steps.
+// Each execution of a code block, as reported by V8 coverage, is one step. Copying an element into or out of a Set is
+// also one step. V8 covers only code that is compiled after coverage is enabled, so this file runs in its own thread
+// and uses dynamic imports.
 
 import { Session } from 'node:inspector/promises'
 import { parentPort } from 'node:worker_threads'
@@ -14,7 +15,9 @@ export type StepsPerPartition = Record<string, number>
 
 interface Shape {
   readonly topics: number
-  /** `existing` is the number of members that own all partitions at first. `joining` is the number of new members. */
+  /**
+   * `existing` is the number of members that initially share the partitions. `joining` is the number of new members.
+   */
   readonly existing: number
   readonly joining: number
   /** The topics that each member subscribes to. Default: every topic. */

@@ -107,7 +107,7 @@ describe('a consumer protocol group', () => {
       const counts = members.map((member) => member.partitions().length)
       expect([Math.min(...counts), Math.max(...counts)]).to.deep.equal([1, 2])
       // A member that joins after a quiet period gets its assignment immediately. The assignment for the next member is
-      // delayed, and the new coordinator must complete it after a failover.
+      // delayed. If a failover happens during that delay, the new coordinator must complete the assignment.
       await fixture.time.advance(1_000)
       const late = new TestMember(fixture, 'late')
       await late.join()

@@ -20,7 +20,7 @@ import { until } from '../support/ledger.ts'
 
 export type Versions = 'oldest' | 'newest'
 
-/** The response timeout. It is longer than any deliberate wait in a conversation. */
+/** The response timeout. It is longer than any delay that a test causes on purpose. */
 const RESPONSE_TIMEOUT_MS = 10_000
 
 /** The response fields that are not recorded, because they may differ between brokers. */
@@ -29,12 +29,12 @@ const EPOCHS: ReadonlySet<string> = new Set(['generationId', 'memberEpoch', 'gro
 const SHOWN_BYTES_MAX = 200
 const SHOWN_ELEMENTS_MAX = 100
 
-/** The oldest API versions that Kafka 4 supports. An API is listed only if Weir supports even older versions. */
+/** The oldest API versions that Kafka 4 supports. Lists only the APIs for which Weir also supports older versions. */
 const OLDEST: Readonly<Record<string, number>> = { JoinGroup: 2, SyncGroup: 1, Heartbeat: 1, LeaveGroup: 1 }
 
 export interface Conversation {
   readonly title: string
-  /** Restricts the conversation to the oldest or the newest API versions. Default: run with both. */
+  /** Runs this test with only the oldest or only the newest API versions. By default, it runs with both. */
   readonly only?: Versions
   readonly play: (recorder: Recorder) => Promise<void>
 }
@@ -63,7 +63,7 @@ export class Recorder implements Disposable {
   readonly #address: string
   readonly #clients: KafkaClient[] = []
   readonly #lines: { readonly title: string; response: unknown }[] = []
-  /** The stable name of each generated id. */
+  /** Maps each generated id to a placeholder that is the same in every run. */
   readonly #names = new Map<string, string>()
   readonly #epochs: number[] = []
   #observer: KafkaClient | undefined

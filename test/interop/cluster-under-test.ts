@@ -135,8 +135,8 @@ export class ClusterUnderTest implements AsyncDisposable {
         const { abortedTransactions, highWatermark, lastStableOffset, records } = responses[0]!.partitions[0]!
         const aborted = [...(abortedTransactions ?? [])].sort((a, b) => a.firstOffset - b.firstOffset)
         /**
-         * The ids of the producers whose transaction at the current offset was aborted. Their records are skipped up to
-         * the abort marker.
+         * The ids of the producers that have an aborted transaction spanning the current offset. Their records are
+         * skipped up to the abort marker.
          */
         const aborting = new Set<number>()
         const bytes = Buffer.from(records ?? [])

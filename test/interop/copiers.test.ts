@@ -114,8 +114,9 @@ describe('interop: transactional copiers', function () {
     const input = numbered(TURNS * PER_TURN)
     const producer = weir.producer()
     await Promise.all(input.map((value) => producer.send({ topic: 'first', value })))
-    // The Java and Python copiers take turns. They share a transactional id, and each resumes from the other's offset.
-    // The second stage reads the output of the first stage, which includes aborted transactions.
+    // A Java program and a Python program take turns copying records. They share a transactional id, and each resumes
+    // from the other's offset. They copy the topic `first` to `second`, and then `second` to `third`. The topic
+    // `second` includes aborted transactions.
     for (const [from, to, order] of [
       ['first', 'second', [turns.python, turns.java]],
       ['second', 'third', [turns.java, turns.python]]
@@ -161,8 +162,8 @@ describe('interop: transactional copiers', function () {
 
   it(`copies each record once while coordinators, leaders and the copier are killed (${KILLS} kills)`, async () => {
     await create('orders', 'bills')
-    // The copier stops at the end offset that it saw at startup, so the input must be large enough to outlast the
-    // kills.
+    // The copying program stops at the end offset that it saw at startup. Write enough records that it is still copying
+    // when the last process is killed.
     const input = numbered(KILLS * RECORDS_PER_KILL)
     const producer = weir.producer()
     await Promise.all(input.map((value) => producer.send({ topic: 'orders', value })))

@@ -34,8 +34,8 @@ export interface Installation {
 }
 
 /**
- * Installs unless the result is already cached. Returns the installation directory, or the reason why installation
- * failed.
+ * Runs an installation, unless its result is already cached. Returns the installation directory, or the reason why the
+ * installation failed.
  */
 export async function installOnce({ kind, inputs, salt = '', fill }: Installation): Promise<Installed> {
   const hash = createHash('sha256').update(salt)
@@ -83,7 +83,9 @@ export async function installPython(requirements: string): Promise<Installed> {
   })
 }
 
-/** Installs the packages in a folder's lock file into `node_modules` in the installation directory. */
+/**
+ * Installs the packages listed in the lock file of `folder`. They go to `node_modules` in the installation directory.
+ */
 export function installNode(folder: string): Promise<Installed> {
   const inputs = ['package-lock.json', 'package.json'].map((name) => `${folder}/${name}`)
   return installOnce({
@@ -104,7 +106,10 @@ export function buildGo(folder: string): Promise<Installed> {
   return compileGo(folder, ['build'], '.', [...sources, 'test/interop/clients/contract/contract.go'])
 }
 
-/** Builds the tests of `name`, a dependency of the Go module in `folder`, into an executable named `program`. */
+/**
+ * Builds a test executable named `program` for the Go package `name`. The module in `folder` must depend on that
+ * package.
+ */
 export function buildGoTests(folder: string, name: string): Promise<Installed> {
   return compileGo(folder, ['test', '-c'], name, [`${folder}/go.mod`, `${folder}/go.sum`])
 }

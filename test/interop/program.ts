@@ -72,7 +72,7 @@ export interface TransactCommand {
   readonly transactionalId: string
   readonly topic: string
   readonly records: readonly ClientRecord[]
-  /** The group that commits `offset` for partition 0 in the same transaction. */
+  /** The consumer group for which the transaction commits `offset` on partition 0. */
   readonly group: string
   readonly offset: number
   /** True to commit the transaction, false to abort it. */
@@ -115,7 +115,7 @@ export class ClientProgram {
     this.#process = new LineProcess(command, args, env)
   }
 
-  /** Resolves when the program has started, which is detected by its error response to an unknown command. */
+  /** Waits for the program to start, by sending it an unknown command and waiting for the error response. */
   async ready(): Promise<void> {
     await this.#process.request(JSON.stringify({ op: 'unknown' }), RESPONSE_TIMEOUT_MS)
   }

@@ -28,8 +28,8 @@ export async function startRealKafka(
 }
 
 /**
- * Finds a free port, starting the search at a random one. Kafka binds its ports many seconds later, so concurrent runs
- * that started at the same port would collide.
+ * Finds a free port. The search starts at a random port number, because Kafka does not bind its ports until many
+ * seconds later. With a fixed starting point, concurrent tests would pick the same port.
  */
 async function freePort(): Promise<number> {
   const count = LAST_PORT - FIRST_PORT + 1

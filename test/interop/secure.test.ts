@@ -22,7 +22,7 @@ const COMMAND_MS = 60_000
 const POLL_MS = 1_000
 const GROUP_MS = 60_000
 const USER = 'alice'
-/** The authentication methods to test, each paired with the user whose client files are used. */
+/** The authentication methods to test. Each method is paired with the user to authenticate as. */
 const WAYS = [
   ['a certificate', 'admin'],
   ['a password', USER]

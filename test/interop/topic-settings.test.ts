@@ -25,8 +25,8 @@ const recordOf = (value: Buffer) => ({ key: null, value: value.toString('base64'
 const recent = (records: readonly ClientRecord[]) => records.map((record) => ({ ...record, time: Date.now() }))
 
 /**
- * The source topics in Kafka. The test records from `plain` and `ODD` have old timestamps, so only the `archive` topic
- * retains those records.
+ * The source topics in Kafka. `plain` and `ODD` provide records with old timestamps. Only the `archive` topic retains
+ * records of that age.
  */
 const TOPICS = {
   archive: {

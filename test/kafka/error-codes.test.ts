@@ -519,7 +519,7 @@ describe('Kafka error codes by version', () => {
       ]
     ],
     [initProducerId, 'REQUEST_TIMED_OUT', [[0, 'COORDINATOR_LOAD_IN_PROGRESS']]],
-    // Kafka never sends these codes, because a lost connection between brokers does not concern the client.
+    // Kafka never sends these codes, because it does not expose a lost connection between brokers to clients.
     [createTopics, 'NETWORK_EXCEPTION', [[2, 'REQUEST_TIMED_OUT']]],
     [electLeaders, 'THROTTLING_QUOTA_EXCEEDED', [[0, 'REQUEST_TIMED_OUT']]]
   ]

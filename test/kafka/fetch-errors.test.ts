@@ -1,6 +1,6 @@
-// Tests the error codes of Fetch by version and situation. Each expected code makes a client repeat its leader lookup
-// or offset lookup. This holds for Java, librdkafka, franz-go, sarama and kafkajs. Other codes make some of these
-// clients throw.
+// Tests which error code each Fetch version returns for each kind of failure. The expected codes cause Java,
+// librdkafka, franz-go, sarama and kafkajs to look up the leader or the offset again. Other codes would make some of
+// these clients throw.
 
 import { expect } from 'chai'
 

@@ -107,8 +107,8 @@ describe('Kafka fetch sessions', () => {
           answered = true
           return got
         })
-        // Let some time pass with 50 round trips. A fetch that did not wait would have returned long before they
-        // finish.
+        // Make 50 round trips to let some time pass. If the fetch were not waiting, it would return well within that
+        // time.
         for (let count = 0; count < 50; count++) await writer.send(metadata, 12, { topics: [] })
         expect(answered).to.equal(false)
         await write(stays)

@@ -13,7 +13,7 @@ import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 
 /**
- * A placeholder value. The function `far` overwrites it in the encoded request with an int64 that is not a safe
+ * A placeholder value. After the request is encoded, `far()` replaces this value with an int64 that is not a safe
  * integer.
  */
 const PLACEHOLDER = 0x1122334455667

@@ -22,7 +22,10 @@ import { KafkaClient } from '../support/kafka-client.ts'
 import { until } from '../support/ledger.ts'
 
 const TIMEOUT_MS = 10_000
-/** The last API versions before transaction version 2 (KIP-890). A producer keeps its epoch across transactions. */
+/**
+ * The last API versions before transaction version 2 (KIP-890). In these versions, a producer keeps its epoch across
+ * transactions.
+ */
 const OLD = { produce: 11, endTxn: 4, txnOffsetCommit: 4 }
 const JOINING = { produce: 12, endTxn: 5 }
 const COMMITTED = 1

@@ -158,7 +158,7 @@ describe('log manager, clean shutdown', () => {
     await whole.open(orders())
     await whole.close(43)
     const clean = await fixture.open()
-    // A log that stays closed between two shutdowns keeps its clean state.
+    // The log is not opened during this run, so it still counts as cleanly closed at the next shutdown.
     await clean.close(44)
     expect((await fixture.open()).previousBrokerEpoch).to.equal(44)
   })

@@ -88,8 +88,8 @@ class RandomScenario {
   /** All batches that the log should contain, including those deleted by retention. */
   #model: readonly Uint8Array[] = []
   /**
-   * The expected batches just before each truncation. They are kept because a power loss may undo a truncation that is
-   * not yet durable.
+   * Snapshots of the expected log contents, taken each time the log is about to be truncated. They are kept because a
+   * power loss may undo a truncation that is not yet durable.
    */
   readonly #cut: (readonly Uint8Array[])[] = []
   #epoch = 1

@@ -1,4 +1,5 @@
-// Tests which leading segments retention deletes by age, size and log start offset, and which it must keep.
+// Tests log retention, which deletes the oldest segments based on age, size and the log start offset. Also tests the
+// cases in which a segment must be kept.
 
 import { expect } from 'chai'
 

@@ -288,8 +288,9 @@ describe('partition log, storage faults', () => {
     expect([next.logStartOffset, next.logEndOffset]).to.deep.equal([1, 5])
   })
 
-  // This is a regression test for a bug that the cluster simulator found with seed 1220. When the leader has already
-  // deleted records, a follower deletes its own copies without checking that they match the leader's.
+  // This is a regression test for a bug that the cluster simulator found with seed 1220. By design, a follower deletes
+  // the records that the leader has deleted, without comparing them first. If such records reappear, they may differ
+  // from the leader's, so they must not count as committed.
   it('does not treat records as committed when they reappear because their deletion was not saved', async () => {
     const fixture = createDataDirFixture()
     const manager = await fixture.open()

@@ -14,7 +14,7 @@ export interface Mutant {
   readonly breaks: string
   /** The tool that must detect ("kill") the mutant: a simulator, `make differential` or `make fuzz`. */
   readonly tool: 'cluster' | 'swarm' | 'raft' | 'differential' | 'fuzz'
-  /** The maximum number of seeds that the test tool may run before it must have detected this mutant. */
+  /** The test tool must detect this mutant within this number of seeds. */
   readonly budget: number
   readonly edits: readonly SourceEdit[]
   /** Background on the bug, such as how the patch differs from its textbook form. */

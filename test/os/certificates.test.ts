@@ -17,7 +17,7 @@ describe('certificates', () => {
     expect(of(`DNS:localhost, IP Address:127.0.0.1, URI:${nodeUri('c1', 'broker', 3)}`)).to.equal('broker-3')
     expect(of(`URI:${nodeUri('other', 'broker', 3)}`)).to.equal('')
     expect(of('DNS:localhost')).to.equal('')
-    // Node.js quotes a name that contains a comma. It must not be mistaken for two names.
+    // Node.js quotes a name that contains a comma. The quoted name must not be mistaken for two names.
     expect(of(`DNS:"a, URI:${nodeUri('c1', 'broker', 3)}, b"`)).to.equal('')
   })
 

@@ -18,7 +18,7 @@ export interface FaultProfile {
   readonly delays: number
   /** The chance, in percent, that a node's store is wiped right after the node sends a vote or an acknowledgment. */
   readonly wipesAfterPromise: number
-  /** The rates from `crashes` to `leaderIsolations` are occurrences per 1,000 steps. */
+  /** This field and the next six fields are rates, given as occurrences per 1,000 steps. */
   readonly crashes: number
   readonly partitions: number
   readonly wipes: number

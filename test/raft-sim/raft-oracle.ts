@@ -22,8 +22,8 @@ export interface ObservedVoter {
   readonly id: number
   readonly persisted: PersistedState
   /**
-   * The state of this node's store before each wipe. Acknowledgments sent before a wipe may still be in flight and
-   * count toward a quorum.
+   * The state of this node's store before each wipe. An acknowledgment that was sent before a wipe can arrive after it,
+   * and then still counts toward a quorum.
    */
   readonly wipedStores: readonly PersistedState[]
   readonly status:
@@ -52,7 +52,7 @@ export class RaftOracle {
   readonly #values: number[] = []
   readonly #hashes: number[] = []
   readonly #leaders = new Map<number, number>()
-  /** The voters that sent a vote, keyed by term and then by candidate. */
+  /** The voters that granted a vote, keyed by term and then by candidate. */
   readonly #grants = new Map<number, Map<number, Set<number>>>()
   /** The value of each entry and the term of the preceding entry, keyed by index and term. */
   readonly #slots = new Map<number, { readonly value: number; readonly previous: number }>()
@@ -182,7 +182,10 @@ export class RaftOracle {
     for (const entry of entries) this.#put(persisted, entry, id)
   }
 
-  /** Adds an entry, and checks that entries with the same index and term have equal values and previous terms (R3). */
+  /**
+   * Adds an entry and checks invariant R3. If two entries have the same index and term, they must have the same value,
+   * and the entries before them must have the same term.
+   */
   #put(persisted: PersistedState, { index, term, data }: LogEntry, id: number): void {
     persisted.terms.length = index - 1
     persisted.values.length = index - 1

@@ -37,8 +37,8 @@ const TICK_MS = 1
 /** The maximum number of ticks for which the driver sleeps. */
 const SLEEP_TICKS_MAX = 4
 /**
- * The read timeout of the Raft driver. The simulator identifies timers by their delay. A timer that is shorter than
- * this timeout but too long for a Raft tick is a retry after a full disk.
+ * The read timeout of the Raft driver. The simulator identifies timers by their delay. The shortest delays are Raft
+ * ticks. Any other delay below this timeout belongs to the timer that retries a write when the disk is full.
  */
 const READ_TIMEOUT_MS = 2_000
 const NO_VOTER_STATE: VoterState = { storeId: 0, canVote: false, initialVoters: [] }
@@ -338,7 +338,7 @@ export class SimVoter implements ObservedVoter {
   #timers(): Timers {
     return {
       after: (delayMs, fire) => {
-        // Read timeouts never fire, and retries after a full disk run without delay.
+        // A timer for a read timeout never fires. A timer that retries a write on a full disk fires without delay.
         if (delayMs <= SLEEP_TICKS_MAX * TICK_MS) {
           this.#tick = fire
           this.#ticksLeft = Math.ceil(delayMs / TICK_MS)

@@ -175,7 +175,7 @@ export class RaftWorld {
     if (this.#someLeader()?.driver?.transfer(to) === true) this.#cover('transfers')
   }
 
-  /** Sends a driver a random, possibly false, report about its connection to a peer. */
+  /** Reports a random connection event, such as an unreachable peer, to a random node. The report may be false. */
   #reportLink(): void {
     const peer = 1 + this.#random.below(this.#nodes.length)
     const which = this.#random.below(4)
@@ -200,7 +200,7 @@ export class RaftWorld {
     this.#cover('leaderIsolations')
   }
 
-  /** Splits the nodes into two groups, in one or both directions, or heals the network. */
+  /** Either heals the network or splits the nodes into two groups. A split blocks traffic in one or both directions. */
   #partition(): void {
     if (this.#random.below(2) === 0) this.#cut.clear()
     else this.#cutOff(() => this.#random.below(2) === 0)
@@ -254,7 +254,10 @@ export class RaftWorld {
     await this.#startQuickly(node)
   }
 
-  /** Returns true if the other trusted voters form a majority, so that the node can safely lose its store. */
+  /**
+   * Returns true if the node can safely lose its store. That requires the other nodes to form a majority, counting only
+   * those that can vote and were not restored from an older copy.
+   */
   #canLoseStore(node: SimVoter): boolean {
     const others = this.#nodes.filter((other) => other !== node && other.trusted)
     return others.length >= Math.floor(this.#nodes.length / 2) + 1

@@ -21,8 +21,8 @@ describe('known Raft failures: durability, logs, snapshots', () => {
   })
 
   /**
-   * Calls `provoke` to make a follower write to its store, and blocks that write. In the result, `before` holds the
-   * messages that the follower sent before the write.
+   * Calls `provoke`, which must cause a follower to write to its store, and blocks that write. In the result, `before`
+   * holds the messages that the follower sent before the write.
    */
   async function heldWrite(provoke: (fixture: RaftFixture, id: number) => void) {
     fixture = await new RaftFixture(3).start()

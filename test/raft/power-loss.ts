@@ -1,4 +1,4 @@
-// Simulates a power loss between every two I/O operations of a Raft store call.
+// Tests a method of the Raft store by simulating a power loss at each point between its I/O operations.
 
 import { RaftStore } from '../../controller/store/raft-store.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
@@ -8,9 +8,9 @@ import { optionsIn } from '../store/store-fixture.ts'
 const DIR = '/data'
 
 /**
- * Runs `act` repeatedly, each time on a new store that `prepare` has durably filled. Cuts the power after 0 syncs, then
- * after 1 sync, and so on, until `act` completes before the power is cut. Returns the reopened store of each run.
- * Rejects if a store fails to reopen.
+ * Runs `act` repeatedly, each time on a new store. `prepare` writes the initial contents, which are durable before
+ * `act` starts. Cuts the power after 0 syncs, then after 1 sync, and so on, until `act` completes before the power is
+ * cut. Returns the reopened store of each run. Rejects if a store fails to reopen.
  */
 export async function powerLossAtEachIo(
   prepare: (store: RaftStore) => Promise<void>,

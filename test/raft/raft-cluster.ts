@@ -16,7 +16,7 @@ export interface ClusterOptions {
   readonly fresh?: boolean
   /** Returns a uniform integer in [0, bound) for node `id`. */
   random(id: number, bound: number): number
-  /** Called with each Ready that a node takes. */
+  /** Called with each `Ready` that a node produces. */
   took(id: number, ready: Ready): void
   /** Called with each message that a node sends. */
   sent(message: Message): void
@@ -170,7 +170,7 @@ export class Member {
     }
   }
 
-  /** Takes a snapshot of the state machine, and deletes the entries covered by the snapshot from the disk. */
+  /** Takes a snapshot of the state machine, and deletes the stored log entries that the snapshot covers. */
   compact(): void {
     const index = this.machine.length
     if (this.node === undefined || index === 0 || index <= (this.disk.snapshot?.index ?? 0)) return

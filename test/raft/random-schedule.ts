@@ -84,7 +84,7 @@ export class RandomSchedule {
     else this.#rare(member)
   }
 
-  /** Returns a random node in the leader role, which may be a stale leader, or `member` if there is none. */
+  /** Returns a random node that considers itself the leader. If there is no such node, returns `member`. */
   #leaderOr(member: Member): Member {
     const leaders = this.#members.filter(({ node }) => node?.status().role === 'leader')
     return leaders[this.#random.below(Math.max(leaders.length, 1))] ?? member

@@ -14,7 +14,7 @@ const EPOCH = 3
 describe('leadership of a partition', () => {
   let time: FakeTime
   let broker: ReplicaFixture
-  /** The leader epoch that each other broker reports. Undefined means that it does not respond. */
+  /** The leader epochs that the other brokers report. The value is undefined for a broker that does not respond. */
   let known: Map<number, number | undefined>
   let queried: number[]
   let leadership: LeadershipCheck

@@ -1,4 +1,5 @@
-// Tests the gauges that count the partitions that a broker hosts and leads. Only changed topics are counted again.
+// Tests the gauges for the number of partitions on a broker and the number of partitions led by it. The broker recounts
+// only the topics that have changed.
 
 import { expect } from 'chai'
 

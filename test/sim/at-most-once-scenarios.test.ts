@@ -1,4 +1,5 @@
-// Tests `delivery: 'at-most-once'`, which commits offsets before delivery. Only a crash may lose undelivered records.
+// Tests `delivery: 'at-most-once'`, which commits offsets before it delivers records. Records must not be lost unless
+// the consumer crashes.
 
 import { expect } from 'chai'
 

@@ -1,4 +1,5 @@
-// A complete cluster on virtual time: production controllers, brokers and SDK clients that use simulated ports.
+// A complete cluster that runs on virtual time. It uses the real controller, broker and SDK code with a simulated
+// clock, disk and network.
 
 import { connect } from '../../src/client/index.ts'
 import type { ClientPorts, Weir } from '../../src/client/types.ts'

@@ -12,7 +12,7 @@ const KEYS = 4
 const RECORDS_AT_ONCE = 10
 const SEND_TIMEOUT_MS = 15_000
 /**
- * The values of delete.retention.ms to test. With 8 s, most reads are fast enough to see every tombstone. With 0, a
+ * The values of delete.retention.ms to test. With 8 s, most reads finish before any tombstone expires. With 0, a
  * replica that was down has to be rebuilt.
  */
 const DELETE_RETENTIONS_MS = [8_000, 0]
@@ -54,7 +54,8 @@ export class CompactedTopic {
           const value = written.isDeletion ? null : '.'.repeat(random.below(80))
           const { offset } = await producer.send({ topic: COMPACTED_TOPIC, partition: 0, key: written.key, value })
           this.history.acknowledged(written, offset)
-          // Sometimes stop using a deleted key, because a later write would hide that a replica missed the tombstone.
+          // Sometimes stop using a deleted key. If a replica missed the tombstone, a later write to the key would hide
+          // the bug.
           if (written.isDeletion && random.below(2) === 0) this.history.retire(written)
         } catch (error) {
           note(error)

@@ -8,7 +8,8 @@ import { unit, type Links } from './links.ts'
 import type { World } from './world.ts'
 
 /**
- * The keepalive timeout. An endpoint that receives nothing closes the connection after one to two times this duration.
+ * The keepalive timeout. An endpoint that receives nothing closes the connection after at least this long, and at most
+ * twice this long.
  */
 const KEEPALIVE_MS = 10_000
 
@@ -55,7 +56,7 @@ class Direction {
   lastArrivalMs = 0
   /** True if a frame was lost on a cut link. Nothing is delivered until that frame is retransmitted. */
   stalled = false
-  /** The number of frames that have been held back since the direction stalled. */
+  /** The number of frames that have been held back during the current stall. */
   missed = 0
   /** True if no more frames can be sent, because the sender lost power or the connection was reset. */
   severed = false
@@ -101,7 +102,7 @@ export class Connection {
     this.#fin(end, 'connection reset by peer')
   }
 
-  /** Handles a power loss at `end`. Nothing more is sent, not even a FIN or a reset. */
+  /** Handles a power loss at the given endpoint. That endpoint sends nothing more, not even a FIN or a reset. */
   onPowerLoss(end: ConnectionEnd): void {
     if (!end.open) return
     end.open = false
@@ -119,7 +120,7 @@ export class Connection {
     })
   }
 
-  /** Closes the connection from `end`. Frames that were already sent are still delivered. */
+  /** Closes the connection on behalf of the given endpoint. Frames that were already sent are still delivered. */
   close(end: ConnectionEnd, reason: string): void {
     if (!end.open) return
     this.#fin(end, 'connection closed by peer')

@@ -27,7 +27,7 @@ async function copyAtLeast(count: number, consumer: GroupConsumer, transaction: 
   for (let copied = 0; copied < count; ) copied += await copy(consumer, transaction)
 }
 
-/** Copies the remaining records with each member, and returns the committed output. */
+/** Lets the members take turns copying the remaining records, and returns the committed output. */
 async function finish(weir: Weir, members: readonly GroupConsumer[]): Promise<string[]> {
   const producer = weir.producer({ transactionalId: 'finisher' })
   for (const member of [...members, ...members, ...members]) {
@@ -162,8 +162,8 @@ describe('a transaction that spans several polls', () => {
       expect(outcome).to.equal('STALE_MEMBER_EPOCH')
     }))
 
-  // The consumer cannot know whether the application has buffered some or all of the last poll's records, so it must
-  // not commit their offsets in either case.
+  // The application may have buffered all of the last poll's records, or only some of them. The consumer cannot tell
+  // these cases apart, so it must not commit the offsets of those records.
   for (const buffered of [1, 2]) {
     it(`fails in onRevoked during close, with ${buffered} of 2 polled records buffered`, () =>
       scenario(38, 2, async ({ weir }) => {

@@ -243,7 +243,7 @@ export class FaultActions {
     }
   }
 
-  /** Cuts the power of a machine during disk operations, up to five times. */
+  /** Cuts power to a machine during disk operations, up to five times. */
   #crashAtDisk(target: SimNode): void {
     const { world } = this.#cluster
     const [op, path] = this.#pick(DISK_WORK)
@@ -336,7 +336,8 @@ export class FaultActions {
 
   #loseWrites(node: SimNode): void {
     const hosted = [...(node.broker?.replicas.partitions() ?? [])]
-    // At most one disk loses writes. Skip a stopping broker, because a clean shutdown would bypass log recovery.
+    // Do not let more than one disk lose writes. Also skip a broker that is shutting down, because a clean shutdown
+    // would bypass log recovery.
     if (hosted.length === 0 || node.isStopping || this.#cluster.brokers.some(({ disk }) => disk.hasLostWrites)) return
     const { topic, index } = this.#pick(hosted)
     this.#takeDown([node], () => {

@@ -33,8 +33,8 @@ export class GroupWorkload {
   }
 
   /**
-   * Checks that each partition has exactly one owner that has committed since `sinceMs`. Returns a description of the
-   * problem, or undefined if there is none.
+   * Considers only the members that have committed after `sinceMs`, and checks that exactly one of them owns each
+   * partition. Returns a description of the problem, or undefined if there is none.
    */
   problemSince(sinceMs: number): string | undefined {
     const running = this.members.filter(({ servedAtMs }) => servedAtMs !== undefined)

@@ -1,5 +1,5 @@
-// The entry point of the cluster simulator. `main.js` runs SEED, or RUNS seeds starting at SEED. `main.js shrink`
-// minimizes a failing seed. README.md describes the other variables.
+// The entry point of the cluster simulator. The environment variable SEED sets the first seed, and RUNS sets the number
+// of seeds to run. `main.js shrink` minimizes a failing run. README.md describes the other variables.
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 

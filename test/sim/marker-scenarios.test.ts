@@ -22,7 +22,8 @@ describe('transaction marker scenarios', () => {
         const producer = weir.producer({ transactionalId: ID })
         await producer.transaction((transaction) => transaction.send({ topic: 't', value: 'x' }))
         const coordinator = coordinatorPartition(cluster.image!, TRANSACTIONS_TOPIC, ID)!.leader
-        // Delay the coordinator's metadata by making it create 400 logs on a slow disk before it applies later updates.
+        // Make the coordinator create 400 logs on a slow disk. Until it has finished, it cannot apply later metadata
+        // updates.
         const { disk } = cluster.node(`b${coordinator}`)
         disk.syncMs = 300
         await weir.admin.createTopic({ name: 'large', assignment: Array.from({ length: 400 }, () => [coordinator]) })

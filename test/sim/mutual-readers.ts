@@ -1,5 +1,6 @@
-// A workload of transactions that read each other's records. Each writes to both partitions of one topic and reads that
-// topic before it completes. `ZombieProducer` writes to the same topic, and `TransactionHistory` checks the result.
+// A workload of transactions that read each other's records. Each transaction writes to both partitions of one topic,
+// reads that topic, and only then completes. `ZombieProducer` writes to the same topic, and `TransactionHistory` checks
+// the result.
 
 import type { Weir } from '../../src/client/types.ts'
 import type { TransactionHistory } from './checkers/transaction-history.ts'

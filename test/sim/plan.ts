@@ -31,15 +31,15 @@ export const FAULTS = [
   'processPause',
   'emptyController'
 ] as const
-/** The faults that can lose acknowledged records. Few seeds include them, and brokers must report any loss. */
+/** The faults that can lose acknowledged records. Brokers must report any such loss. */
 export const BEYOND_GUARANTEES = ['lostWrites'] as const
 /**
- * The name of a fault. Three faults (`movePartitions`, `bitRot` and `cutBrokerFromBrokers`) each have their own random
- * stream, which decides whether the fault is enabled. Half of all seeds never reassign a partition.
+ * The name of a fault. `movePartitions`, `bitRot` and `cutBrokerFromBrokers` are enabled by random choices that are
+ * separate from those for the other faults. For example, `movePartitions` is enabled in half of all runs.
  */
 export type FaultName =
   (typeof FAULTS)[number] | (typeof BEYOND_GUARANTEES)[number] | 'movePartitions' | 'bitRot' | 'cutBrokerFromBrokers'
-/** One in this many seeds includes the faults in `BEYOND_GUARANTEES`. */
+/** A run includes the faults in `BEYOND_GUARANTEES` with a probability of 1 / `BEYOND_ONE_IN`. */
 const BEYOND_ONE_IN = 5
 
 /** The average virtual time that a run spends outside its fault phase, on startup, recovery and the final read. */

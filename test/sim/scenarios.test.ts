@@ -105,9 +105,9 @@ describe('scenarios', () => {
       expect(await readAll(weir)).to.deep.equal(['before', 'meanwhile'])
     }))
 
-  // Found by seed 100. Raft appends an empty entry before a wiped node becomes a voter again. If the state machine
-  // counted only its own proposals, every later offset would be too low by one, and the controller would respond before
-  // the commit.
+  // This is a regression test for seed 100. Raft appends an empty entry before a wiped node becomes a voter again. That
+  // entry takes up an offset, although the state machine did not propose it. If the state machine did not count the
+  // entry, every later offset would be too low by one, and the controller would respond before the commit.
   it('the active controller responds only after the commit, even after a wiped controller has rejoined', () =>
     scenario(16, 1, async ({ world, cluster, weir }) => {
       const active = cluster.activeController!
@@ -184,8 +184,8 @@ describe('scenarios', () => {
       expect(await readAll(weir)).to.deep.equal(['c'])
     }))
 
-  // Found by swarm simulation seed 2124. After a trim, the new leader's epoch can start in the middle of its first
-  // batch. The former leader must still truncate far enough to append that whole batch.
+  // This is a regression test for swarm simulation seed 2124. After a trim, the new leader's epoch can start in the
+  // middle of the first batch in the log. The former leader must still truncate far enough to append that whole batch.
   it('a former leader catches up after the new leader was trimmed to the middle of its first batch', () =>
     scenario(23, 1, async ({ world, cluster, weir, leader }) => {
       await produce(weir, 't', ['a'])

@@ -23,7 +23,10 @@ export class Script {
     return this.#random.fork(step)
   }
 
-  /** Returns true and records the step if it should run. A step name consists of two words. */
+  /**
+   * Returns true if the step should run, and in that case adds it to `taken`. `step` is a two-word name, such as `fault
+   * 3`.
+   */
   take(step: string): boolean {
     if (this.#only?.has(step) === false) return false
     this.taken.push(step)
@@ -48,7 +51,7 @@ export function stepsText(steps: readonly string[]): string {
   return [...kinds].map(([kind, all]) => [kind, ...all].join(' ')).join(', ')
 }
 
-/** Parses the output of `stepsText`. The returned steps are ordered by group. */
+/** Parses the output of `stepsText`. Steps whose names start with the same word are adjacent in the result. */
 export function parseSteps(text: string): readonly string[] {
   return text.split(',').flatMap((group) => {
     const [kind, ...all] = group.trim().split(/\s+/)

@@ -9,10 +9,13 @@ import { shrink } from './shrink.ts'
 /** The time after which shrinking stops with its best result. Swarm failures involve more clients and take longer. */
 const LIMIT_MS = { cluster: 50_000, swarm: 300_000 }
 const RUN_LIMIT_MS = 120_000
-/** The number of words of a violation message that identify the invariant. */
+/** How many words from a violation message are used to identify the invariant. */
 const WORDS = 8
 
-/** Shrinks a run of the build in `tree`. Resolves with false if the run does not fail or does not finish. */
+/**
+ * Shrinks a failing simulation, using the compiled code in the directory `tree`. Resolves with false if the simulation
+ * does not fail or does not finish.
+ */
 export async function shrinkCase(what: SimCase, tree: string): Promise<boolean> {
   const shrinker = new Shrinker(what, tree)
   try {
@@ -69,7 +72,7 @@ class Shrinker {
     return true
   }
 
-  /** Looks for a shorter fault phase that still fails, because shorter runs are faster and have fewer steps. */
+  /** Tries to reproduce the failure with a shorter fault phase. Shorter runs are faster and have fewer steps. */
   async #shorten(first: SeedOutcome): Promise<{ readonly ms: number | undefined; readonly steps: readonly string[] }> {
     let best = { ms: this.#given.ms, steps: first.steps }
     for (let wholeMs = first.virtualMs; ; ) {
@@ -94,7 +97,10 @@ class Shrinker {
   }
 }
 
-/** Returns a key for the violated invariant, built from the checker and its message without names and numbers. */
+/**
+ * Returns a key that identifies the violated invariant. The key consists of the checker's name and the first words of
+ * the failure message. Node names and numbers are left out.
+ */
 export function invariantOf({ checker, message }: SeedFailure): string {
   const words = message
     .split('\n', 1)[0]!

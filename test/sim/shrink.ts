@@ -1,6 +1,6 @@
-// Implements probabilistic delta debugging (Wang et al., ESEC/FSE 2021), which removes steps from a failing run as long
-// as it fails in the same way. Each attempt omits the steps that are least likely to be needed, choosing their number
-// to maximize the expected reduction.
+// Implements probabilistic delta debugging (Wang et al., ESEC/FSE 2021). The algorithm keeps removing steps from a run
+// as long as the run still fails in the same way. Each attempt omits the steps that are least likely to be needed. It
+// chooses how many to omit so as to maximize the expected number of steps removed.
 
 export interface ShrinkOptions {
   /** Runs only `steps`. Resolves with the executed steps if the same failure occurs, and otherwise with undefined. */
@@ -13,7 +13,10 @@ export interface ShrinkOptions {
 
 /** The initial estimate of how many steps are needed to reproduce the failure. */
 const NEEDED = 4
-/** If a run still fails without a step, the estimated probability that the step is needed is scaled by this factor. */
+/**
+ * If a run still fails after a step is removed, the estimated probability that the step is needed is multiplied by this
+ * factor.
+ */
 const DOUBT = 0.1
 
 /** Removes steps until no more can be removed or time is up, and returns the shortest failing run. */
@@ -28,8 +31,8 @@ export async function shrink(steps: readonly string[], options: ShrinkOptions): 
 }
 
 /**
- * Tries to reproduce the failure with all faults but at most one client. Returns the shortest run that still fails, or
- * `steps` if none does.
+ * Tries to reproduce the failure with one client or with no clients, while keeping all faults. Returns the shortest run
+ * that still fails, or `steps` if none does.
  */
 async function fewClients(steps: readonly string[], { fails, onBetter }: ShrinkOptions): Promise<readonly string[]> {
   const clients = steps.filter((step) => step.startsWith('client ')).map((step) => step.split(' ')[1]!)
@@ -79,7 +82,10 @@ async function reduce(steps: readonly string[], options: ShrinkOptions): Promise
   return best
 }
 
-/** Returns up to `width` disjoint groups of steps to omit, each sized to maximize the expected reduction. */
+/**
+ * Returns up to `width` disjoint groups of steps to omit. The size of each group maximizes the expected number of steps
+ * removed.
+ */
 function promising(steps: readonly string[], needed: ReadonlyMap<string, number>, width: number): readonly string[][] {
   const order = steps
     .filter((step) => needed.get(step)! < 1)

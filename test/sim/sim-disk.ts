@@ -418,7 +418,7 @@ function bytesOf(entry: DirectoryEntry | undefined): number {
   return entry?.size ?? 0
 }
 
-/** A cache of split paths, because the same few paths are resolved constantly. */
+/** Caches the components of each path, because the same few paths are resolved constantly. */
 const STEPS = new Map<string, readonly string[]>()
 
 function steps(path: string): readonly string[] {

@@ -9,8 +9,9 @@ import { allocate, copyOf } from './slab.ts'
 export const SECTOR_BYTES = 512
 const NO_BYTES: Uint8Array = new Uint8Array(0)
 
+/** The changes made to a file between two consecutive syncs. */
 interface Stage {
-  /** The content of each sector before this stage first changed it, keyed by sector number. */
+  /** The original content of each changed sector, keyed by sector number. */
   readonly before: Map<number, Uint8Array>
   sizeBefore: number
   /** The smallest size to which the file was truncated between the two syncs, or undefined if it was not truncated. */
@@ -29,7 +30,9 @@ export class SimFile {
   #size = 0
   /** All bytes from this position on are known to be zero. This avoids rescanning preallocated space. */
   #zerosFrom = 0
-  /** The unsynced stages, oldest first. New writes go to the last stage. */
+  /**
+   * The changes that are not yet durable, with one entry per interval between syncs. New writes go to the last entry.
+   */
   #stages: Stage[] = []
   #open = false
   /** Incremented whenever existing bytes may have changed. Overwriting trailing zeros counts as an append. */
@@ -106,7 +109,10 @@ export class SimFile {
     if (this.#stages.length === 0) this.#open = false
   }
 
-  /** Marks sectors as durable if their earlier sync failed but they were written again in `stage`. */
+  /**
+   * Handles sectors that were written again after a failed sync. If `stage` includes such a sector, marks it as
+   * durable.
+   */
   #cover(stage: Stage): void {
     const at = this.#stages.indexOf(stage)
     const size = this.#stages[at + 1]?.sizeBefore ?? this.#size
@@ -146,8 +152,7 @@ export class SimFile {
   #undo(stage: Stage, random: Random): void {
     const { before, sizeBefore, cutTo } = stage
     const sizeAfter = this.#size
-    // A truncation reaches the disk atomically. If it is lost, all other writes between the same two syncs are lost
-    // too.
+    // A truncation reaches the disk atomically. If it is lost, the writes that were to be synced with it are lost too.
     const all = cutTo !== undefined && random.below(2) === 0
     const fate = stage.lost || all ? 0 : random.below(4)
     const kept: number =

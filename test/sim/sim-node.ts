@@ -131,7 +131,7 @@ export class SimNode {
     this.#network.kill(lifetime)
   }
 
-  /** Cuts the power of the machine. `start` powers it on again. */
+  /** Cuts power to the machine. `start` powers it on again. */
   losePower(): void {
     const lifetime = this.#end('POWER LOSS')
     this.#network.powerOff(this.name, lifetime ?? new ProcessLifetime(this.name))
@@ -211,7 +211,7 @@ export class SimNode {
     const world = this.#world
     const ports: Ports = {
       ...timePorts(world, lifetime, this.clock),
-      // Do not rename this random stream, because that would change the run of every seed.
+      // This name seeds the random number generator. Changing it would change the outcome of every simulation.
       random: world.random.fork(`${this.name} life ${this.#startCount}`),
       disk: this.disk.port(lifetime),
       openKeyValueStore: this.stores.port(lifetime),

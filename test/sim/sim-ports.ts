@@ -1,4 +1,4 @@
-// The clock, timer, metrics and logger ports of a simulated process. They have no effect after the process has exited.
+// The clock, timers, metrics and logger of a simulated process. They have no effect after the process has exited.
 
 import type { Clock, LogFields, Logger, Metrics, Random, Timer, Timers } from '../../src/ports.ts'
 import type { SimEvent } from './event-heap.ts'
@@ -33,8 +33,8 @@ export class SimClock {
   }
 
   /**
-   * Returns the `Clock` port. `floor` is the due time of the timer that fired last, and the monotonic time never falls
-   * below it.
+   * Returns a `Clock` implementation. Its monotonic time never falls below `floor`, the time for which the most
+   * recently fired timer was scheduled.
    */
   port(floor: { ms: number }): Clock {
     return {

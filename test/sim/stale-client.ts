@@ -13,8 +13,8 @@ import type { History, TrackedSend } from './history.ts'
 import { WALL_EPOCH_MS } from './sim-ports.ts'
 
 /**
- * The name of this client in scripts and on the network. Its random stream derives from the name, so renaming it would
- * change the run of every seed.
+ * The name of this client in scripts and on the network. The name also seeds the client's random number generator, so
+ * changing it would change the outcome of every simulation.
  */
 export const STALE_CLIENT = 'rogue'
 

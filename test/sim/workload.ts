@@ -229,7 +229,9 @@ export class Workload {
     await weir.close()
   }
 
-  /** Repeatedly consumes from the timestamp of an acknowledged record, and checks the first record that is returned. */
+  /**
+   * Repeatedly starts a consumer at the timestamp of an acknowledged record, and checks the first record it returns.
+   */
   async #byTime(random: Random): Promise<void> {
     const weir = await this.#connect('bytime')
     while (!this.#stopping) {

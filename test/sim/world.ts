@@ -107,7 +107,7 @@ export class World {
     })
   }
 
-  /** Polls `holds` every `everyMs`. Resolves with true once it holds, or with false after `limitMs`. */
+  /** Checks a condition at intervals of `everyMs`. Resolves with true once it is met, or with false after `limitMs`. */
   async until(holds: () => boolean | Promise<boolean>, limitMs: number, everyMs = 20): Promise<boolean> {
     const endMs = this.#nowMs + limitMs
     while (!(await holds())) {
@@ -130,7 +130,10 @@ export class World {
     this.note('world', 'VIOLATION', `${checker}: ${message.split('\n', 1)[0]!}`)
   }
 
-  /** Runs `main` and processes events until it settles. Rejects with a `Violation` or with the error from `main`. */
+  /**
+   * Calls `main`, and processes events until the promise from `main` settles. Rejects with a `Violation` or with the
+   * error from `main`.
+   */
   async run<T>(main: () => Promise<T>): Promise<T> {
     let outcome: { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: unknown } | undefined
     const restore = this.#catchUnhandled()

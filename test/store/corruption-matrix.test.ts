@@ -184,8 +184,8 @@ describe("corruption of any file in a controller's data directory", function () 
     const begun = new Map<string, Uint8Array>()
     for (const [name, text] of Object.entries(level)) begun.set(name, new TextEncoder().encode(text))
     expect(await startOn({ name: 'half a LevelDB', files: begun })).to.equal('non-voting')
-    // If the rollback guard shows that the store was ever written to, the same incomplete files are rejected as
-    // corrupt.
+    // Add a rollback guard file, which shows that the store has been written to. The incomplete LevelDB files must now
+    // be rejected as corrupt.
     begun.set('witness', states[0]!.get('witness')!)
     expect(await startOn({ name: 'half a LevelDB, and a witness', files: begun })).to.equal('rejected')
   })

@@ -133,8 +133,8 @@ function crashingStore(kv: KeyValueStore, effects: DiskOperations): KeyValueStor
     get: (key) => effects.later(() => kv.get(key)),
     range: (from, to, limit) => effects.later(() => kv.range(from, to, limit)),
     lostFile: () => kv.lostFile(),
-    // If the process dies before a sync, the data is still written. The next start sees that data, but a power loss
-    // would discard it.
+    // If the process dies before a sync, the data remains in the page cache. The next start sees that data, but a power
+    // loss would discard it.
     write: (batch, durability) =>
       effects.later(
         () => kv.write(batch, durability),

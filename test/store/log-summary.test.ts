@@ -1,4 +1,4 @@
-// Compares LogSummary with an array of entries.
+// Tests LogSummary against a reference model, which is a plain array of entries.
 
 import { expect } from 'chai'
 

@@ -24,7 +24,7 @@ export interface StoreFixture {
   open(other?: Partial<RaftStoreOptions>): Promise<RaftStore>
   /** Opens the underlying LevelDB directly, runs `task` on it, and closes it. */
   tamper(task: (kv: KeyValueStore) => Promise<void>): Promise<void>
-  /** Copies the LevelDB, and returns a function that restores the copy. */
+  /** Copies the LevelDB database, and returns a function that restores the copy. */
   copyOfLevel(): Promise<() => Promise<void>>
   /** Reads a file. `name` is a path relative to the store's directory. */
   readFile(name: string): Uint8Array

@@ -83,7 +83,7 @@ export async function restoreAll(cluster: Cluster): Promise<void> {
   const nodes = [...cluster.controllers, ...cluster.brokers]
   for (const node of nodes) node.heal()
   await Promise.all(nodes.map((node) => node.start()))
-  // `ready` has its own timeout, which can expire on a busy machine, so allow about three attempts.
+  // `ready` has its own timeout, which can expire on a busy machine, so retry it a few times.
   await until(() => cluster.ready().then(() => undefined, String), 40)
 }
 

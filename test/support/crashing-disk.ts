@@ -16,7 +16,8 @@ export class CrashingDisk implements Disk {
   readonly #locks: DiskLock[] = []
   readonly #onCrash: () => void
   /**
-   * The number of modifying operations so far. Reads are not counted, because a crash during a read adds no new state.
+   * The number of modifying operations so far. Reads are not counted, because a crash during a read leaves the same
+   * data on disk as a crash just before the read.
    */
   effects = 0
   hasCrashed = false

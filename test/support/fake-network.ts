@@ -57,7 +57,7 @@ export class FakeNetwork {
     this.time = time
   }
 
-  /** Returns the Network port of the given node. */
+  /** Returns the `Network` implementation for the given node. */
   node(name: string): Network {
     return {
       listen: (address, handlers) => this.#listen(name, address, handlers),

@@ -6,7 +6,10 @@ type ArgumentsOf<F> = F extends (...args: infer A) => unknown ? A : never
 
 const restores: (() => void)[] = []
 
-/** Replaces a method. `replacement` receives a function that calls the original method, followed by the arguments. */
+/**
+ * Replaces a method. The first argument to `replacement` is a function that calls the original method. The remaining
+ * arguments are those of the method call.
+ */
 export function replaceMethod<T extends object, K extends keyof T>(
   prototype: T,
   name: K,

@@ -39,8 +39,8 @@ export function decodeRequest<Req extends Shape>(api: Api<Req>, frame: Buffer): 
 }
 
 /**
- * Replaces a broker's address in a response, so that the client keeps connecting through the proxy. This relies on the
- * port following the host as an int32 in every response. Both host names must have the same length.
+ * Replaces a broker's address in a response, so that the client keeps connecting through the proxy. This works because
+ * every response encodes an address as a host name and then an int32 port. Both host names must have the same length.
  */
 export function replaceAddress(frame: Buffer, from: string, to: string): void {
   const [old, replacement] = [encodeAddress(from), encodeAddress(to)]

@@ -24,7 +24,7 @@ export async function checkPowerLosses(fixture: KvFixture): Promise<void> {
   ).to.equal(true)
 }
 
-/** The number of batches that were written before a crash, and the number that survived it. */
+/** The number of batches that were written before a crash, and the number of batches that survived the crash. */
 interface CrashCycle {
   readonly written: number
   readonly found: number

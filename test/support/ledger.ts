@@ -27,7 +27,7 @@ const DELIVERY_TIMEOUT_MS = 60_000
 export interface LedgerOptions {
   readonly topic: string
   readonly partitions: number
-  /** The records per second across all partitions. Default: 1000. */
+  /** The number of records to write per second, across all partitions. Default: 1000. */
   readonly perSecond?: number
   /** The length of each value, at least 64. Default: 100. */
   readonly valueBytes?: number

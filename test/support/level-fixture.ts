@@ -1,7 +1,7 @@
 // A key-value store fixture that runs LevelDB on real files and simulates kills and power losses.
 //
-// LevelDB appends batches to a log file in order, and syncs its other files as it writes them. A power loss is
-// therefore simulated by truncating the log to a random length that is at least its length at the last sync.
+// LevelDB appends batches to a log file in order, and syncs its other files as it writes them. The fixture therefore
+// simulates a power loss by truncating the log file at a random position in its unsynced tail.
 
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

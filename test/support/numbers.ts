@@ -8,7 +8,7 @@ export function seeded(seed: number): () => number {
   return () => random.uint32() / 2 ** 32
 }
 
-/** Returns the median, which is the mean of the two middle values for an even count, and NaN for no values. */
+/** Returns the median, or NaN if `values` is empty. If there are two middle values, returns their mean. */
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b)
   const middle = sorted.length >> 1

@@ -85,8 +85,8 @@ describe('TcpProxy', () => {
   }
 
   /**
-   * Advances virtual time, and waits for the proxy's output to arrive. The wait lasts until one byte has crossed a new
-   * connection that bypasses the proxy.
+   * Advances virtual time, and gives the proxy's output time to arrive. To let enough real time pass, this function
+   * opens a direct connection to the server and waits for one byte to cross it.
    */
   async function advance(ms: number): Promise<void> {
     await time.advance(ms)

@@ -8,7 +8,7 @@ const V8_FLAGS = [
   // Disabling V8's helper threads raised the measured throughput per core by a third.
   '--single-threaded',
   '--stack-trace-limit=0',
-  // Start the heap at its working size, and keep the bytecode of rarely used functions.
+  // Start with a large heap so that V8 does not have to grow it, and keep the bytecode of rarely used functions.
   '--min-semi-space-size=64',
   '--max-semi-space-size=64',
   '--initial-old-space-size=256',

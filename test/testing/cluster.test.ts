@@ -26,7 +26,7 @@ await weir.consumer({ topics: ['a'], from: 'start' }).poll(5_000)
 describe('startCluster', () => {
   let forgetful: ChildProcessByStdio<null, null, Readable>
 
-  // Start the child process first, so that the other tests can run during the 10 s until it prints its warning.
+  // The child process takes 10 s to print its warning. Start it first, so that the other tests can run in the meantime.
   before(() => {
     forgetful = spawn(process.execPath, ['--input-type=module', '--eval', FORGETFUL], {
       stdio: ['ignore', 'ignore', 'pipe'],

@@ -1,5 +1,5 @@
-// Tests coordinator topics. They are always compacted, gain replicas as brokers join, and cannot be deleted or expanded
-// by clients.
+// Tests the internal topics that coordinators use. These topics are always compacted, and replicas are added to them as
+// brokers join. Clients cannot delete them or add partitions to them.
 
 import { expect } from 'chai'
 

@@ -1,4 +1,4 @@
-// Tests that fenced brokers stay in an ISR as long as no member of that ISR is responsive. As an exception, a broker is
+// Tests that fenced brokers stay in an ISR while all members of that ISR are unresponsive. As an exception, a broker is
 // removed if its log may have changed.
 
 import { expect } from 'chai'

@@ -122,8 +122,8 @@ export const QUOTAS: Generator = {
     const name = () => c.name(dice.pick(['u', 'v']))
     const types = () =>
       dice.mostly(dice.some(['user', 'client-id']), [['user', 'user'], ['group'], ['user', 'ip']], 0.1)
-    // Each quota entity includes at least one name that is unique to this conversation, so that no quota applies to a
-    // real connection.
+    // Each quota entity includes at least one name that is unique to this test case, so that no quota applies to a real
+    // connection.
     const entity = () =>
       types().map((entityType, _, [first]) => ({
         entityType,

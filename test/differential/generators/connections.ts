@@ -1,4 +1,4 @@
-// Conversations about the cluster and the connection itself: versions, brokers, the quorum, and authentication.
+// Generates request sequences that test API versions, broker and quorum information, and authentication.
 
 import {
   apiVersions,

@@ -1,4 +1,4 @@
-// Members of the consumer group protocol (KIP-848).
+// Simulates group members that use the consumer protocol (KIP-848).
 //
 // Kafka's uniform assignor depends on the hashes of random ids. Groups with several members therefore use the range
 // assignor and client-chosen member ids. Only a group with a single member may use the default assignor or a

@@ -1,4 +1,4 @@
-// Conversations with the group and transaction coordinators.
+// Generates request sequences that test the group coordinator and the transaction coordinator.
 
 import type { Conversation, Generator } from '../conversation.ts'
 import { ClassicMembers } from './classic-members.ts'

@@ -1,5 +1,5 @@
-// The fixture for coordinator conversations: topics, a group, a transactional id, and a user who may lack some
-// permissions. The fixture also sends the offset and administration requests that both group protocols share.
+// The fixture for coordinator tests. It provides topics, a group, a transactional id, and a user who may lack some
+// permissions. It also sends the requests that both group protocols share, which manage offsets and administer groups.
 
 import {
   consumerGroupDescribe,
@@ -72,7 +72,7 @@ export class GroupFixture {
     return fixture
   }
 
-  /** Returns a random connection. Use it only for requests that do not stay pending. */
+  /** Returns a random connection. Use it only for requests that the broker responds to immediately. */
   caller(): Connection {
     return this.conversation.dice.chance(0.4) ? this.#user : this.conversation.admin
   }
@@ -202,7 +202,7 @@ export class GroupFixture {
     ]
   }
 
-  /** Adds a partition to a topic, or deletes and re-creates it. */
+  /** Picks a topic, and either adds a partition to it or deletes and re-creates the topic. */
   async changeTopic(): Promise<void> {
     const { admin, dice } = this.conversation
     const index = dice.int(0, this.topics.length - 1)

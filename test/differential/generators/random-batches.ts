@@ -1,4 +1,4 @@
-// Random record batches, some of them with a defect.
+// Generates random record batches, some of which are invalid.
 
 import { headerOf, writeBatchHeader, type BatchHeader } from '../../../src/records/batch.ts'
 import { buildBatch, buildControlBatch, type BatchOptions, type NewRecord } from '../../../src/records/builder.ts'

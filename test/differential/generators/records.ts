@@ -1,4 +1,5 @@
-// Conversations that write, read, search and delete records, with and without idempotence and fetch sessions.
+// Generates request sequences that write, read, search and delete records. Some of the sequences use idempotence or
+// fetch sessions.
 
 import { incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
 import {
@@ -211,7 +212,7 @@ function initAgain(fixture: TopicFixture, { producerId, epoch }: IdempotentProdu
   const { c } = fixture
   const former = c.dice.pick([{}, { producerId, producerEpoch: epoch }, { producerId }, { producerEpoch: epoch }])
   // Do not send this request as the user alice. WRITE permission on any topic is enough to authorize the request, and
-  // another test conversation could grant alice that permission at any time.
+  // a concurrent test case could grant alice that permission at any time.
   const caller = c.dice.pick([c.admin, c.connect('operator'), c.connect('auditor')])
   return caller.send(initProducerId, { transactionTimeoutMs: c.dice.pick([60_000, 0, -1]), ...former })
 }
@@ -272,8 +273,8 @@ function fetchTopics(fixture: TopicFixture) {
 }
 
 /**
- * Sends a Fetch request. Each size limit is either smaller than all batches or larger than all batches, because
- * compressed sizes differ between Kafka and Weir.
+ * Sends a Fetch request. Compressed sizes differ between Kafka and Weir, so each size limit is either too small for a
+ * single batch or large enough for all batches together.
  */
 function read(fixture: TopicFixture) {
   const { dice } = fixture.c

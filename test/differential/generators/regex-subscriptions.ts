@@ -1,4 +1,4 @@
-// Members of the consumer group protocol that subscribe with a regular expression.
+// Simulates group members that subscribe with a regular expression. They use the consumer protocol (KIP-848).
 //
 // Kafka resolves a regular expression in the background, and refreshes it at most every 10 s. Each expression therefore
 // gets its own group, whose member rejoins until it is assigned the matching topics.

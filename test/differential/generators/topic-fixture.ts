@@ -1,5 +1,5 @@
-// The topics and users of one conversation, with helpers that pick one at random. The helpers sometimes return an
-// invalid name or id on purpose.
+// Holds the topics and users of a test case, and provides helpers that pick a random topic or user. The helpers
+// sometimes return an invalid name or id on purpose.
 
 import { deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import type { Operation } from '../../../src/metadata/acl.ts'

@@ -124,7 +124,7 @@ function describePartitions(fixture: TopicFixture) {
   const { dice } = fixture.c
   // Do not paginate a listing of all topics, because the pages would depend on other conversations' topics.
   if (dice.chance(0.1)) return fixture.caller().send(describeTopicPartitions, { topics: [] })
-  // Kafka fails with an internal error on an empty name.
+  // Avoid empty topic names, because they cause an internal error in Kafka.
   const names = fixture.someNames().map((name) => (name === '' ? '.' : name))
   return fixture.caller().send(describeTopicPartitions, {
     topics: names.map((name) => ({ name })),

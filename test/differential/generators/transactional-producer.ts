@@ -261,7 +261,10 @@ export class ScriptedTransactionalProducer {
     return { transactionalId: dice.mostly(transactionalId, [`${transactionalId}-none`], 0.02), ...this.#producer() }
   }
 
-  /** Returns the current producer id and epoch or, with the given probability, an earlier or future pair. */
+  /**
+   * Usually returns the current producer id and epoch. With the given probability, returns recently issued values or an
+   * epoch that has not been issued yet.
+   */
   #producer(probability = 0.1): IssuedProducerId {
     const current = this.#history.at(-1)!
     return this.#fixture.conversation.dice.mostly(

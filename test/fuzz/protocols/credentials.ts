@@ -11,7 +11,10 @@ export const ISSUER = 'fuzz-issuer'
 export const AUDIENCE = 'fuzz-audience'
 const YEAR_2100_SECONDS = '4102444800'
 
-/** The fields of a JWT. They are edited before signing, so that the signature is valid and the node parses them. */
+/**
+ * The fields of a JWT. The fuzzer edits them before it signs the token. The signature is therefore valid, and the node
+ * goes on to parse the edited fields.
+ */
 export const TOKEN_FIELDS: readonly FuzzField[] = [
   text('algorithm', 'EdDSA', 'none', 'HS256', 'RS256'),
   text('keyId', 'key'),

@@ -37,7 +37,7 @@ export interface RunCounts {
   readonly duplicates: number
   /** The number of rebalances after the group first formed. The script itself causes one. */
   readonly rebalances: number
-  /** How often the application had to restart its client, after an error or because it hung. */
+  /** The number of times that the application had to restart its client because the client failed or hung. */
   readonly restarts: number
 }
 

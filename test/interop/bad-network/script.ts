@@ -62,7 +62,7 @@ export function scriptOf(seed: number): readonly FaultStep[] {
   const perRecord = ['produce', 'offsets', 'commit'] as const
   const steps: Omit<FaultStep, 'partition'>[] = [
     // A lost response is harder for the broker to handle than a lost request, so every script drops one response for
-    // each of these triggers.
+    // each of these request types.
     ...(['fetch', ...perRecord, 'heartbeat'] as const).map((trigger) => ({
       fault: { kind: 'reset', trigger, before: 'response' } as const
     })),

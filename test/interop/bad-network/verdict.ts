@@ -6,15 +6,16 @@ export const COUNTS = ['lost', 'duplicates', 'rebalances', 'restarts'] as const
 export type CountName = (typeof COUNTS)[number]
 
 /**
- * The maximum number of runs per broker. The script is repeated while Weir appears worse. If both brokers behave the
- * same, the probability that all 5 Weir runs are worse than all 5 Kafka runs is at most 1 in 252.
+ * The maximum number of runs per broker. The script is repeated as long as Weir's results are worse than Kafka's. If
+ * both brokers behave the same, the probability that all 5 Weir runs are worse than all 5 Kafka runs is at most 1 in
+ * 252.
  */
 export const MAX_RUNS = 5
 
 /**
  * Returns the names of the counters, such as `lost` or `duplicates`, on which Weir did worse than Kafka. Normally, Weir
  * did worse if the count of its best run exceeds that of Kafka's worst run. Two rules are stricter:
- * - A single lost record is a failure. Otherwise, a client that hangs with both brokers would pass.
+ * - A single lost record is a failure, even if Kafka lost records too. A hung client loses records on both brokers.
  * - With transactions, a single duplicate is a failure, unless a Kafka run also had duplicates.
  */
 export function worseCounts(

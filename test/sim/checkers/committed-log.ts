@@ -70,7 +70,7 @@ export class CommittedLog {
     return this.#byKey.get(key)?.findLast(isCommitted)
   }
 
-  /** Returns true if every reader must receive the record, because it is committed and not eligible for removal. */
+  /** Returns true if the record is committed and not eligible for removal. Every reader must receive such a record. */
   isRequired(record: LoggedRecord): boolean {
     if (!isCommitted(record) || record.offset < this.startOffset) return false
     return !this.identity.mayBeCompacted || (record.value !== null && this.latestCommitted(record.key) === record)

@@ -27,7 +27,7 @@ export interface CompactedRead {
 export class KeyedHistory {
   readonly #fail: (what: string) => void
   readonly #writes = new Map<string, KeyWrite[]>()
-  /** The number of keys that each writer has stopped using, keyed by the writer's number (`slot`). */
+  /** Maps each writer (`slot`) to the number of record keys that it has stopped using. */
   readonly #generations = new Map<number, number>()
 
   constructor(fail: (what: string) => void) {

@@ -93,7 +93,8 @@ export class LogScanner {
   #walkFile(limit: number, visit?: (batch: BatchView) => void): void {
     const file = this.#file!
     const end = this.#durableOnly ? file.durableSize : file.size
-    // Do not read the header of a batch past the limit: it may be torn, and the checksum does not cover its offset.
+    // Stop at `limit` without reading the next batch header. That header may be partially written, and the batch
+    // checksum does not cover the base offset.
     while (this.next < limit && this.#position + HEADER_BYTES <= end) {
       file.read(header, this.#position)
       const size = batchBytes(header)

@@ -17,11 +17,14 @@ export interface PartitionHistory {
   readonly knownBatches: KnownBatches
   /** The scanners that read the durable part of each replica's log, keyed by broker id. */
   readonly durable: Map<number, LogScanner>
-  /** The maximum high watermark that any leader reached while the committed metadata named it as the leader. */
+  /** The maximum high watermark that any broker reached while it was the leader according to the committed metadata. */
   committedHighWatermark: number
   /** The maximum high watermark of any leader, including deposed leaders. Consumers may have read up to it. */
   visibleHighWatermark: number
-  /** True if an unclean election or lost writes may have dropped acknowledged records. Brokers must log such a loss. */
+  /**
+   * True if an unclean election or lost writes may have dropped acknowledged records. Brokers must report such a loss
+   * in a log message.
+   */
   isLossy: boolean
 }
 

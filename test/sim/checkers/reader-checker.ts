@@ -61,7 +61,10 @@ export class ReaderChecker {
     return this.#moveTo(log, record.offset, record.offset + 1)
   }
 
-  /** Records that the reader's position has advanced to `offset`, for example by skipping aborted batches. */
+  /**
+   * Advances the reader's position to `offset`. A reader can advance without receiving records, for example by skipping
+   * aborted batches.
+   */
   reach(log: CommittedLog, offset: number): void {
     const problem = this.#moveTo(log, offset, offset)
     if (problem !== undefined) this.#fail(problem)
@@ -85,7 +88,8 @@ export class ReaderChecker {
   }
 
   /**
-   * Describes a required record in `topics` that the reader has not received, or returns undefined if there is none.
+   * Looks for a record in `topics` that the reader should have received but has not. Returns a description of that
+   * record, or undefined if there is none.
    */
   unread(topics: readonly string[]): string | undefined {
     for (const log of this.#logs) {
@@ -96,7 +100,10 @@ export class ReaderChecker {
   }
 }
 
-/** Describes a deleted key that still has a value in `records`, which must be the result of reading the whole log. */
+/**
+ * Looks for a deleted key that still has a value in `records`, and returns a description of it. The caller must pass
+ * the records from a read of the whole log.
+ */
 export function revivedKey(log: CommittedLog, records: readonly ReadRecord[]): string | undefined {
   for (const [key, { offset, value }] of new Map(records.map((record) => [record.key, record]))) {
     const latest = log.latestCommitted(key)

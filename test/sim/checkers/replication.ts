@@ -1,6 +1,7 @@
-// Checks partition replication after every event on a broker. Each epoch has one leader, which matches the committed
-// metadata. The high watermark is within the log, never decreases, and covers only records that are durable on every
-// member of the maximal ISR. Acknowledgments from other epochs are ignored, and flushed records survive a restart.
+// Checks partition replication after every event on a broker. Each epoch has exactly one leader, the broker named in
+// the committed metadata. The high watermark is within the log, never decreases, and covers only records that are
+// durable on every member of the maximal ISR. Acknowledgments from other epochs are ignored, and flushed records
+// survive a restart.
 
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { GroundTruth } from '../history.ts'
@@ -57,8 +58,8 @@ export class Replication implements GroundTruth {
     const { log, role, leaderEpoch, image, config } = partition
     const seen = this.#seen.get(partition) ?? this.#begin(node, partition)
     if (log.offline) {
-      // The replica's failure may have interrupted a change to its log, so stop checking that its flushed records
-      // survive.
+      // The replica has failed, possibly in the middle of changing its log. Stop checking that the flushed records of
+      // this replica survive.
       this.#histories.of(partition).flushedOffsets.delete(node.id)
       return
     }

@@ -9,7 +9,10 @@ export class TransactionDecisions {
   readonly #fail: (what: string) => void
   readonly #registered = new Set<string>()
   readonly #decided = new Map<string, string>()
-  /** The commit and abort decisions of producers without KIP-890, which run several transactions in the same epoch. */
+  /**
+   * The commit and abort decisions of producers that do not use KIP-890. Such a producer runs several transactions in
+   * the same epoch.
+   */
   readonly #sharedDecisions = new Set<string>()
   /**
    * The batches that are checked at the end of the run. They cannot be checked earlier, because the checker may see a

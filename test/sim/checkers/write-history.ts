@@ -36,7 +36,10 @@ export class WriteHistory {
     return id
   }
 
-  /** Checks an acknowledgment. `offset` is -1 if the broker detected a duplicate but no longer knows its offset. */
+  /**
+   * Checks an acknowledgment. `offset` is -1 if the write was a duplicate and the broker no longer knows the offset of
+   * the original record.
+   */
   acknowledged(id: string, to: { readonly topic: string; readonly partition: number; readonly offset: number }): void {
     const { offset, partition, topic } = to
     this.acknowledgements++

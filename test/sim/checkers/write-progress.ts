@@ -7,7 +7,10 @@ export const HEALTH_WITHIN_MS = 5_000
 export interface Topology {
   /** The names of all controllers. */
   readonly controllers: readonly string[]
-  /** Returns true if both nodes are up and connected in both directions. For a single node, true if it is up. */
+  /**
+   * Returns true if both nodes are up and connected in both directions. If both arguments name the same node, returns
+   * true if that node is up.
+   */
   canCommunicate(one: string, other: string): boolean
 }
 
@@ -69,7 +72,7 @@ export class WriteProgress {
     this.#healthyAtMs = undefined
   }
 
-  /** Records a failed write. `deadline` is undefined while faults are being injected or healed. */
+  /** Records a failed write. `deadline` is undefined while the simulator is injecting or removing faults. */
   failed(
     write: { readonly beganMs: number; readonly endedMs: number },
     state: PartitionState,

@@ -91,7 +91,8 @@ export class KafkaFetcher {
     // A throttled response may be empty.
     if (result === undefined) return []
     if (result.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
-      // A follower's log start offset may be ahead of the leader's. Unless pinned to a broker, retry on the leader.
+      // A follower's log start offset may be ahead of the leader's. Retry on the leader, unless the caller asked for a
+      // specific broker.
       if (from === leader) this.position = undefined
       else if (from === brokerId) this.position = Math.max(fetchOffset, log.startOffset)
     }

@@ -59,8 +59,8 @@ export async function readReplicas(swarm: Swarm, connections: KafkaConnections):
 }
 
 /**
- * Runs a client that an ACL denies all access. The client tries to produce and to fetch from random replicas, and the
- * simulation fails if any request succeeds.
+ * Runs a client that is denied all access by an ACL. The client tries to produce and to fetch from random replicas, and
+ * the simulation fails if any request succeeds.
  */
 export function runDeniedClient(swarm: Swarm): Promise<void> {
   const connections = new KafkaConnections(swarm, OUTSIDER)

@@ -1,5 +1,5 @@
-// The Kafka producers of a swarm simulation. The variant `new` runs transactions with KIP-890, and the variant `old`
-// runs them without it.
+// The Kafka producers of a swarm simulation. Transactional producers come in two variants: `new` uses the KIP-890
+// transaction protocol, and `old` uses the earlier protocol.
 
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { findCoordinator } from '../../../src/kafka/messages/group-messages.ts'

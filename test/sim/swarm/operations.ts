@@ -65,7 +65,10 @@ export class Operations {
     }
   }
 
-  /** Runs the operations of all enabled features concurrently. Resolves after removing all temporary restrictions. */
+  /**
+   * Runs the operations of all enabled features concurrently. Before it resolves, it undoes the temporary changes, such
+   * as quotas, that the operations made.
+   */
   async run(): Promise<void> {
     const swarm = this.#swarm
     const { topics } = swarm.plan
@@ -231,7 +234,7 @@ export class Operations {
     await this.#movePartitions(feature, moves)
   }
 
-  /** Reassigns partitions. The feature counts as exercised once a newly added replica has joined the ISR. */
+  /** Reassigns partitions. Once a newly added replica has joined the ISR, marks `feature` as used in this run. */
   async #movePartitions(feature: Feature, moves: Parameters<Admin['movePartitions']>[0]): Promise<void> {
     const { cluster, world } = this.#swarm
     for (const { partition, replicas, topic } of moves) {

@@ -16,7 +16,7 @@ const KINDS = [
   'cutPair',
   'diskStall'
 ] as const
-/** The minimum duration of an outage. It exceeds the time within which the health check must report a problem. */
+/** The minimum duration of an outage. An outage must outlast the health check's deadline for reporting a problem. */
 const OUTAGE_MS = 8_500
 /** How long a replica stays offline. This covers two compaction passes with delete.retention.ms between them. */
 const ABSENCE_MS = 7_000

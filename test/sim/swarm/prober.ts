@@ -1,6 +1,6 @@
 // Probes the availability of a swarm simulation by writing to every partition twice per second. When writes keep
-// failing, the prober also requests the cluster's health. The write progress checker receives all results. No fault
-// isolates the prober from the cluster.
+// failing, the prober also requests the cluster's health. All results are passed to `WriteProgress`, which checks them.
+// The simulator never disconnects the prober from the cluster.
 
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { topicSetting } from '../../../src/config/keys.ts'
@@ -21,8 +21,8 @@ const PROBE_EVERY_MS = 500
 const PROBE_TIMEOUT_MS = 1_000
 const RETRY_BACKOFF_MS = 100
 /**
- * The time allowed for writes to resume. replica.lag.time.max.ms is added to it, because shrinking the ISR can take
- * that long.
+ * The time allowed for writes to resume. The prober adds the value of `replica.lag.time.max.ms`, because shrinking the
+ * ISR can take that long.
  */
 const RESUME_WITHIN_MS = 10_000
 /** The errors caused by a topic setting or an ACL. They do not indicate that the partition is unavailable. */
@@ -39,7 +39,10 @@ export class Prober {
   readonly #swarm: Swarm
   readonly #withinMs: number
   readonly #progress = new Map<CommittedLog, WriteProgress>()
-  /** The current connectivity. It is set only during an outage, while the set of faults does not change. */
+  /**
+   * The current connectivity between nodes. It is defined only during the part of an outage in which no faults are
+   * added or removed.
+   */
   topology: Topology | undefined
 
   constructor(swarm: Swarm) {
@@ -53,7 +56,7 @@ export class Prober {
     }
   }
 
-  /** True while writes to a partition fail although enough nodes are available. */
+  /** True if writes to some partition are failing even though enough nodes are available. */
   get isWaiting(): boolean {
     return [...this.#progress.values()].some(({ isOverdue }) => isOverdue)
   }

@@ -22,7 +22,7 @@ export interface SdkProcess {
    * the registered resources, chosen at random.
    */
   own<T extends { close(): Promise<void> }>(resource: T): T
-  /** Simulates record processing, which is usually instant but sometimes slow or blocks the event loop. */
+  /** Simulates record processing. It usually returns at once, but sometimes it waits or blocks the event loop. */
   work(): Promise<void>
 }
 

@@ -119,8 +119,8 @@ export async function consumeInGroup(swarm: Swarm): Promise<void> {
 }
 
 /**
- * Consumes by iterating or polling, and sometimes pauses a partition. A closing process drops its unhandled records.
- * `afterHandling` is called with the first record of each handled batch.
+ * Consumes by iterating or polling, and sometimes pauses a partition. If the process is shutting down, it drops its
+ * unhandled records. `afterHandling` is called with the first record of each handled batch.
  */
 async function consume(
   swarm: Swarm,

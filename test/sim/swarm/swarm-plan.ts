@@ -101,7 +101,7 @@ export function drawExtremeSetting(features: ReadonlySet<Feature>, random: Rando
   ]
 }
 
-/** Returns a random change of a topic's settings within their normal ranges. */
+/** Returns new values for a random subset of a topic's settings. Each value is within the setting's normal range. */
 export function drawSettings(name: string, features: ReadonlySet<Feature>, random: Random): Record<string, string> {
   const { configs } = drawTopic(name, features, random)
   return Object.fromEntries(Object.entries(configs).filter(() => random.below(2) === 0))

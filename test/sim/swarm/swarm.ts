@@ -59,7 +59,7 @@ export class Swarm {
     return this.plan.features.has(feature)
   }
 
-  /** Records that the feature had an effect on `topic`, or on all topics if `topic` is omitted. */
+  /** Marks the feature as having had an effect on `topic`, or on all topics if `topic` is omitted. */
   used(feature: Feature, topic?: string): void {
     for (const name of topic === undefined ? this.topics : [topic]) this.#used.get(name)?.add(feature)
   }
