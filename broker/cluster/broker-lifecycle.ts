@@ -91,7 +91,7 @@ export class BrokerLifecycle {
     return this.#lastResponseMs
   }
 
-  /** Starts registering and sending heartbeats, until `close` is called. */
+  /** Registers this broker in the background, and then sends heartbeats until `close` is called. */
   start(hooks: BrokerLifecycleHooks): void {
     this.#hooks = hooks
     void this.#run()
@@ -185,8 +185,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Returns a summary of this broker's state. The controller uses the summary to check that its own metadata continues
-   * from the metadata that this broker has applied.
+   * Returns a summary of this broker's state. The controller uses the summary to check that it has the same metadata
+   * history as this broker.
    */
   #heldState(): Pick<RegisterBrokerRequest, 'hasState' | 'topicIds'> {
     const { metadata } = this.#deps
@@ -251,7 +251,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Sends a heartbeat as soon as new metadata has been applied, because admin requests wait until all brokers have it.
+   * Sends a heartbeat as soon as new metadata has been applied. Admin requests wait until every broker has reported
+   * that it applied the metadata.
    */
   async #reportPublished(): Promise<void> {
     const { metadata } = this.#deps

@@ -1,8 +1,8 @@
-// Decides whether this broker should receive traffic, for readiness probes.
+// Decides whether this broker is ready to receive traffic. Readiness probes report the result.
 //
 // A broker that cannot reach a controller does not know whether it has been fenced, so it is not ready. The exception
-// is a controller outage, in which all other brokers confirm that they cannot reach a controller either. No partition
-// can have a new leader during such an outage, so the broker stays ready.
+// is a controller outage, in which all other brokers confirm that they cannot reach a controller either. Partition
+// leaders cannot change during such an outage, so the broker stays ready.
 
 import type { Clock, Logger, Timer, Timers } from '../../src/ports.ts'
 import type { BrokerState } from './broker-lifecycle.ts'
@@ -50,8 +50,8 @@ export class BrokerReadiness {
   }
 
   /**
-   * True if this broker has had no controller response for half of the readiness timeout. Using only half of the
-   * timeout lets this value reach the other brokers before their own timeouts expire.
+   * True if this broker has had no controller response for half of the readiness timeout. The other half leaves time to
+   * inform the other brokers before their own timeouts expire.
    */
   get isWithoutController(): boolean {
     return this.#silenceMs > this.#silenceMaxMs / 2
@@ -72,7 +72,7 @@ export class BrokerReadiness {
     this.#onChange = undefined
   }
 
-  /** Reports a change now instead of at the next periodic check. */
+  /** Checks readiness now, without waiting for the next periodic check. Calls `onChange` if readiness has changed. */
   check(): void {
     const [before, now] = [this.#reported, this.current]
     this.#reported = now

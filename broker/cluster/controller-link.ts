@@ -74,7 +74,7 @@ export class ControllerLink {
     const { clock, logger } = this.#deps
     if (this.#closed || !this.#logThrottle.allows(address, clock.monotonicMs())) return
     logger.warn(
-      'cannot reach controller, retrying; check that it is running and that the controllers setting is correct',
+      'cannot reach controller, retrying; check that it is running and that the `controllers` setting is correct',
       {
         address,
         error: error.message

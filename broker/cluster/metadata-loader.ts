@@ -19,7 +19,7 @@ export class MetadataLoader {
   #image: MetadataImage = EMPTY_IMAGE
   #receivedOffset = -1
   #publishedOffset = -1
-  /** The time at which the latest change started being published, on the monotonic clock. */
+  /** The time at which the loader began to publish the latest change, on the monotonic clock. */
   #publishStartMs = 0
   #controllerEpoch = -1
   #controllerId = -1

@@ -23,7 +23,7 @@ import type { PingRequest, PingResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 
 const ROUND_MS = 250
-/** A peer counts as disconnected if its responses or its own pings are missing for more than this many rounds. */
+/** A peer counts as disconnected if it stops responding, or stops sending pings, for more than this many rounds. */
 const SILENT_ROUNDS_MAX = 4
 /** A fenced broker is probably down, so it is dialed only once in this many rounds. */
 const FENCED_DIAL_ROUNDS = 4
@@ -191,7 +191,7 @@ export class PeerMonitor {
       logger.warn('disconnected from another broker', { peer: id, address: peer.connection.address })
     } else {
       this.#disconnected.delete(id)
-      logger.info('no longer disconnected from another broker', { peer: id })
+      logger.info('cleared the disconnected status of a peer broker', { peer: id })
     }
     metrics.gauge('weir_disconnected_brokers', this.#disconnected.size)
     this.#onChange?.()

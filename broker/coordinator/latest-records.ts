@@ -1,6 +1,6 @@
-// Deduplicates a range of a coordinator's log before it is replayed, keeping the last record for each key in log order.
-// Compaction retains the same records, so replaying only these yields the same state. Most offset commits of a busy
-// group are soon overwritten and never need to be decoded.
+// Deduplicates part of a coordinator's log before it is replayed. Only the last record for each key is kept, and the
+// records stay in log order. Compaction retains the same records, so replaying only these yields the same state. Most
+// offset commits of a busy group are soon overwritten and never need to be decoded.
 
 import { StringMap } from '../../src/base/string-map.ts'
 import { RecordWalker, type StoredRecord } from '../../src/records/record.ts'

@@ -33,8 +33,8 @@ export interface ShardWrite {
   /** True if the records are in the local log and the shard has replayed them. If false, nothing has changed. */
   readonly isAppended: boolean
   /**
-   * Resolves when the records are replicated, or with the error that prevented the append. After a successful append,
-   * an error means that the outcome is unknown: the records may still be committed.
+   * Resolves when the records are replicated. If the append failed, the promise resolves with that error. An error
+   * after a successful append means that the outcome is unknown: the records may still be committed.
    */
   readonly replication: Promise<Result<undefined>>
 }
@@ -61,8 +61,8 @@ export interface ShardContext<R> {
   /** Resolves when all records that this shard has replayed so far are replicated. */
   awaitReplication(): Promise<Result<undefined>>
   /**
-   * Like `awaitReplication`, but also confirms that no other broker was the coordinator at the time of the call. A
-   * response that reports state without writing a record waits for this barrier.
+   * Like `awaitReplication`, but also confirms that no other broker was the coordinator at the time of the call.
+   * Handlers of read-only requests wait for this barrier before they respond.
    */
   readBarrier(): Promise<Result<undefined>>
 }
@@ -91,7 +91,10 @@ export interface CoordinatorLog {
    * Returns a function that cancels the wait, or undefined if too many requests are already waiting.
    */
   awaitReplicas(endOffset: number, wake: (code: number) => void): (() => void) | undefined
-  /** Resolves with false if another broker was the partition's leader at the time of the call. */
+  /**
+   * Resolves with true if no other broker was the partition's leader at the time of the call. Resolves with false if
+   * this broker has lost leadership.
+   */
   confirmLeadership(): Promise<boolean>
   /** Calls `listener` once, when this broker stops being the partition's leader for this leader epoch. */
   onLost(listener: () => void): void

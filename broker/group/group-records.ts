@@ -118,7 +118,7 @@ export type GroupRecord =
       readonly memberId: string
       readonly value: CurrentAssignment | null
     }
-  /** The topics that match a regular expression to which members subscribe, before ACLs are applied. */
+  /** The topics that match a subscribed regular expression. The list is not filtered by ACLs. */
   | {
       readonly kind: 'regularExpression'
       readonly group: string

@@ -200,7 +200,7 @@ export class GroupRegistry {
     // An empty consumer protocol group can be replaced by a classic group.
     if (known instanceof ConsumerGroup && !this.#tryAppend(known.tombstones())) return reject(notWritable(groupId))
     const group = this.getOrCreate(groupId)
-    assert(group instanceof ClassicGroup, 'the tombstones must have removed the consumer protocol group')
+    assert(group instanceof ClassicGroup, 'the consumer protocol group still exists after being deleted')
     return group.join(request, client)
   }
 
@@ -279,7 +279,7 @@ export class GroupRegistry {
     if (!records.ok) return records
     if (!this.#tryAppend(records.value)) return errFrom(notWritable(classic.id))
     const group = this.#groups.get(classic.id)
-    assert(group instanceof ConsumerGroup, 'the upgrade records must have created a consumer protocol group')
+    assert(group instanceof ConsumerGroup, 'the group upgrade did not create a consumer protocol group')
     classic.stop(changedProtocol(classic.id))
     group.start()
     this.#context.logger.info('upgraded group to the consumer protocol', { group: group.id })

@@ -169,7 +169,7 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   /**
-   * Writes records in the background. Failed writes are repeated by the next expiration check or the next coordinator.
+   * Writes records in the background. If a write fails, the next expiration check or the next coordinator retries it.
    */
   #writeInBatches(records: readonly GroupRecord[]): void {
     for (let at = 0; at < records.length; at += BATCH_RECORDS_MAX) {

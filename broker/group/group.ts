@@ -14,9 +14,12 @@ export interface Group {
   readonly emptySinceMs: number | undefined
   /** Returns the subscribed topics, or undefined if the subscriptions cannot be decoded and any topic may be in use. */
   subscribedTopics(): ReadonlySet<string> | undefined
-  /** Returns an error if the request may not commit offsets. In a classic group, a commit also renews the session. */
+  /**
+   * Returns an error if the request is not allowed to commit offsets. In a classic group, a commit also renews the
+   * member's session.
+   */
   checkCommit(request: CommitRequest): Fault | undefined
-  /** Returns an error if the request may not fetch committed offsets. */
+  /** Returns an error if the request is not allowed to fetch committed offsets. */
   checkFetch(request: Omit<OffsetFetchRequest, 'partitions'>): Fault | undefined
   describe(): GroupDescription
   /** Returns the tombstones that delete this group, excluding its offsets. */

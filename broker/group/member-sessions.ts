@@ -86,12 +86,12 @@ export class MemberSessions<M extends SessionMember> {
   }
 
   /**
-   * Expires a member that loses its connection and does not reconnect within the grace period.
+   * Expires a member that loses its connection and does not reconnect within the grace period. This detects a killed
+   * client quickly, because its connections close immediately.
    *
-   * When a client is killed, its connections close immediately. By default only gRPC members are removed this way,
-   * because the SDK reconnects at once, whereas a Kafka client may not reconnect until its next heartbeat. Static
-   * members keep their full session timeout. So do members that the broker disconnected because their authentication
-   * expired or was revoked.
+   * By default, the grace period applies only to gRPC members, because the SDK reconnects immediately. A healthy Kafka
+   * client might not reconnect until its next heartbeat. Static members keep their full session timeout. So do members
+   * that the broker disconnected because their authentication expired or was revoked.
    */
   #watchConnection(member: M, client: GroupClient): void {
     const { protocol, signal } = client

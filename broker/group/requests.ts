@@ -39,9 +39,12 @@ export interface ClassicJoinRequest {
   /** The protocols that the member supports, in order of preference. */
   readonly protocols: readonly ClassicProtocol[]
   readonly reason: string | null
-  /** True from JoinGroup version 4, where a new dynamic member first receives a member id and then joins with it. */
+  /**
+   * True for JoinGroup version 4 and later. In these versions, a new dynamic member first receives a member id and then
+   * joins with it.
+   */
   readonly requiresKnownMemberId: boolean
-  /** True from JoinGroup version 9, where the client supports `skipAssignment`. */
+  /** True for JoinGroup version 9 and later. These versions support `skipAssignment`. */
   readonly supportsSkippingAssignment: boolean
 }
 

@@ -67,7 +67,10 @@ export class Durability {
     this.#isDirectoryDirty = true
   }
 
-  /** Makes the log durable up to `end`, the current log end offset. A disk error takes the log offline instead. */
+  /**
+   * Makes the log durable up to `end`, the current log end offset. On a disk error, the log goes offline and the
+   * promise still resolves.
+   */
   async flush(end: number, onFlushed: () => void): Promise<void> {
     const sealed = this.#unsynced
     this.#unsynced = []
@@ -160,7 +163,10 @@ export class Durability {
     return true
   }
 
-  /** Records that the checkpoint on disk holds this log start offset. Returns true if `savedLogStart` advanced. */
+  /**
+   * Called after `offset` has been saved to the checkpoint file as the log start offset. Returns true if
+   * `savedLogStart` advanced.
+   */
   logStartSaved(offset: number): boolean {
     if (offset <= this.#savedLogStart || this.#state.isOffline) return false
     this.#savedLogStart = offset

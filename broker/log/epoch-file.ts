@@ -1,8 +1,8 @@
 // Keeps the leader epoch checkpoint file of a partition log in sync with the epochs in memory.
 //
-// Acknowledgements never wait for this file, because recovery can read the epochs after the recovery point from the
-// batches themselves. The recovery point never advances past an epoch that is missing from the file. An epoch that has
-// no batches is not written to the file.
+// Acknowledgements never wait for this file. Recovery scans all batches beyond the recovery point, and those batches
+// contain their epochs. The recovery point never advances past an epoch that is missing from the file. An epoch that
+// has no batches is not written to the file.
 
 import type { Disk } from '../../src/ports.ts'
 import { encodeEpochs, EPOCH_FILE } from '../../src/storage/checkpoint-format.ts'

@@ -12,7 +12,7 @@ export interface HostedLog {
 }
 
 /**
- * The number of logs that are opened, saved or closed concurrently. This number keeps the disk busy. It needs few file
- * descriptors, because each of these logs has only one small file open.
+ * The number of logs that are opened, saved or closed concurrently. It is high enough to keep the disk busy. Few file
+ * descriptors are needed, because each of these logs has only one small file open.
  */
 export const LOG_CONCURRENCY = 16

@@ -20,10 +20,10 @@ export class LeaderEpochs {
   }
 
   /**
-   * Records that the batches from `startOffset` onward belong to `epoch`, and returns true if the list changed. The
-   * call has no effect if the epoch is already known to start at or before that offset. It also has no effect if an
-   * older epoch is replayed before the start of the latest epoch. Otherwise, any entries that conflict with the new one
-   * are dropped.
+   * Assigns `epoch` to the batches from `startOffset` onward, and returns true if the list changed. The call has no
+   * effect if the epoch is already known to start at or before that offset. It also has no effect if both the epoch and
+   * the offset are lower than those of the latest entry, which happens during a replay. Otherwise, any entries that
+   * conflict with the new one are dropped.
    */
   assign(epoch: number, startOffset: number): boolean {
     if (epoch < 0) return false

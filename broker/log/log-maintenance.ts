@@ -18,7 +18,7 @@ export class LogMaintenance {
   readonly #compactable = new Set<HostedLog>()
   /** The logs that have changed since retention was last applied to them. */
   readonly #retentionDue = new Set<HostedLog>()
-  /** The wall clock time at which each log next needs retention if it does not change. */
+  /** The wall clock time at which each log's next segment expires, assuming that the log does not change. */
   readonly #expiryMs = new Map<HostedLog, number>()
   /** The earliest time in `#expiryMs`. */
   #firstExpiryMs = Infinity

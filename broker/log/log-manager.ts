@@ -151,8 +151,8 @@ export class LogManager {
     try {
       const { directoryId } = await claimDirectory(disk, dir, options, options.random)
       const space = new FreeSpace(options)
-      // Measure the free space first. Startup writes files, and needs the space of the reserve file if the volume is
-      // full.
+      // Measure the free space before writing any files. If the volume is full, the measurement deletes the reserve
+      // file, which frees enough space for the broker to start.
       await space.measure()
       const previousBrokerEpoch = await readCleanShutdown(disk, dir)
       const names = new Set(await disk.list(dir))
@@ -171,7 +171,7 @@ export class LogManager {
       manager.#runPeriodically(IDLE_FILE_MS, 'failed to close idle log files', () =>
         Promise.resolve(manager.#files.closeCold())
       )
-      manager.#runPeriodically(SPACE_CHECK_MS, 'disk space and log file check failed', async () => {
+      manager.#runPeriodically(SPACE_CHECK_MS, 'failed to check the free disk space or the log files', async () => {
         await space.measure()
         if (space.isFull) await manager.#maintenance.applyRetention()
         await manager.#maintenance.checkFiles()
@@ -234,7 +234,7 @@ export class LogManager {
     }
   }
 
-  /** Loads a log and registers it. `failed` is the offline log that previously had the same files open, if any. */
+  /** Loads a log and registers it. If the log is being reopened after going offline, `failed` is the old instance. */
   async #host(request: OpenLogRequest, name: string, failed: HostedLog | undefined): Promise<HostedLog> {
     const { disk, clock, timers, logger, metrics } = this.#options
     const { partition, topic, topicId } = request
@@ -245,8 +245,8 @@ export class LogManager {
       await this.#dirs.setAside(name, { reason: 'some log files were deleted' })
     }
     const dir = `${this.#options.dir}/${name}`
-    // The log may have gone offline because of one missing file when in fact its whole directory is gone. Re-create the
-    // directory if necessary, so that recovery can report the data loss.
+    // The log may have reported only one missing file even though its whole directory is gone. Re-create the directory
+    // if necessary, so that recovery can report the data loss.
     if (failed?.log.isLost === false) await this.#dirs.claim(name, topicId, () => Promise.resolve())
     const deps: PartitionLogDependencies = {
       topic,
@@ -436,8 +436,8 @@ export class LogManager {
 
   /**
    * Flushes and closes every log. The clean-shutdown file is written only if `brokerEpoch` is given and every log was
-   * flushed. `brokerEpoch` is undefined if the broker never registered. If such a broker has changed nothing, the
-   * directory is left untouched.
+   * flushed. `brokerEpoch` is undefined if the broker never registered. In that case, checkpoints are written only if
+   * the broker has already modified the data directory.
    */
   async close(brokerEpoch: number | undefined): Promise<void> {
     if (this.#closed) return

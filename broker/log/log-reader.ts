@@ -138,7 +138,10 @@ export function largestTimestampOf(segments: readonly Segment[]): number {
   return segments.reduce((max, { largestTimestamp }) => Math.max(max, largestTimestamp), -1)
 }
 
-/** Returns the largest timestamp at or after `fromOffset`. Only a batch that starts before that offset is decoded. */
+/**
+ * Returns the largest timestamp of the records at or after `fromOffset`. The batch headers usually provide the
+ * timestamps. A batch is decoded only if some of its records precede `fromOffset` and must be excluded.
+ */
 function largestTimestampIn(bytes: Uint8Array, fromOffset: number): number {
   let largest = -1
   for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {

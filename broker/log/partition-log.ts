@@ -257,8 +257,8 @@ export class PartitionLog {
   append(batch: Uint8Array, leaderEpoch: number): AppendResult {
     if (!this.#state.isOpen) return this.#state.rejectAppend()
     // Corrupt batches may have been skipped when the producer state was rebuilt. A producer's retry of such a batch
-    // would not be detected as a duplicate, so appends are rejected until the repair has finished. They are allowed if
-    // no replica has a valid copy to repair from.
+    // would not be detected as a duplicate, so appends are rejected until the repair has finished. However, if no
+    // replica has a valid copy to repair from, appends are allowed.
     if (!this.hasCompleteProducerState && !this.corruptRanges.some(({ hasNoCopy }) => hasNoCopy)) {
       return err(
         'KAFKA_STORAGE_ERROR',
@@ -315,8 +315,8 @@ export class PartitionLog {
 
   /**
    * Appends batches from the leader, preserving their offsets and epochs. All batches are validated before any is
-   * written. If this log starts in the middle of a batch because the leader deleted earlier records, the whole batch is
-   * appended.
+   * written. If this log is empty, the first batch may begin before the log start offset, because the leader can delete
+   * records up to the middle of a batch. That batch is still appended in full.
    */
   appendReplicated(bytes: Uint8Array): Result<undefined> {
     if (!this.#state.isOpen) return this.#state.rejectAppend()
@@ -470,7 +470,8 @@ export class PartitionLog {
   truncateTo(offset: number): Promise<void> {
     return this.#runExclusive(async () => {
       if (offset < this.#logEndOffset) await this.#truncate(offset)
-      // A leader epoch without batches at the end of the log may conflict with the leader's epochs, so remove it.
+      // The latest leader epoch may have no batches. Remove such an epoch, because it may conflict with the leader's
+      // epochs.
       else this.#epochs.truncateFromEnd(this.#logEndOffset)
       await this.#saveEpochs()
     })
@@ -495,7 +496,8 @@ export class PartitionLog {
     this.#isTruncating = true
     this.compaction.truncatedTo(end)
     await this.#durability.lowerTo(end)
-    // Durably remove the stale snapshots and aborted transactions before new batches reuse their offsets.
+    // Durably remove the producer snapshots and aborted transaction entries for the truncated offsets, before new
+    // batches reuse those offsets.
     const snapshots = await removeSnapshots(this.#deps, (at) => at > end)
     await this.#producers.aborted.truncateTo(this.#deps, end)
     await this.#deps.disk.syncDir(this.#deps.dir)
@@ -525,9 +527,9 @@ export class PartitionLog {
   }
 
   /**
-   * Empties the log and adopts the leader's purged offset, so that a follower can copy the leader's log from scratch.
-   * The empty log starts at the current log start offset. If `leaderLogStart` equals the current log end offset, the
-   * empty log starts there instead.
+   * Empties the log so that a follower can copy the leader's log from scratch, and saves the leader's `purgedOffset`.
+   * The log start offset normally stays the same. If the leader's log starts exactly where this log ends, the log start
+   * offset moves to `leaderLogStart`.
    */
   clearForCopy(purgedOffset: number, leaderLogStart = -1): Promise<void> {
     return this.#runExclusive(async () => {
@@ -663,7 +665,7 @@ export class PartitionLog {
     if (await this.#durability.saveLogStart(offset)) this.logStartSaved(offset)
   }
 
-  /** Called by the log manager once the checkpoint on disk holds this log start offset. */
+  /** Called by the log manager after it has saved `offset` to the checkpoint file as the log start offset. */
   logStartSaved(offset: number): void {
     if (this.#durability.logStartSaved(Math.min(offset, this.#logStartOffset))) this.onStartSaved?.()
   }

@@ -43,7 +43,7 @@ export interface LoadDependencies {
   readonly metrics: Metrics
 }
 
-/** The checkpointed offsets of a log, together with a flag for whether the previous process shut down cleanly. */
+/** The checkpointed offsets of a log, and a flag that is true if the previous process shut down cleanly. */
 export interface LoadHints extends LogOffsets {
   /** True after a clean shutdown, in which case no scan is needed. */
   readonly clean: boolean
@@ -116,7 +116,7 @@ export function loadLogFromSummary(
     producers.load(summary.producers, deps.clock.wallMs()) !== undefined
   )
     return undefined
-  // Transactions that completed after the high watermark can only be found by a replay (see `reloadProducers`).
+  // Only a replay can find the transactions whose markers are beyond the high watermark (see `reloadProducers`).
   if (highWatermark < end && producers.hasMarkers) return undefined
   producers.snapshotOffset = end
   for (const aborted of decodeAborted(summary.aborted).entries) producers.aborted.add(aborted)
@@ -308,7 +308,7 @@ function report(
     readonly dropped: number
   }
 ): void {
-  // Missing records before the log start offset do not count as data loss.
+  // Records before the log start offset have been deleted, so their absence does not count as data loss.
   const end = Math.max(found.end ?? 0, hints.logStartOffset)
   const isLoss = end < hints.recoveryPoint
   if (found.truncation === undefined && !isLoss) return

@@ -1,4 +1,4 @@
-// A pure function that decides which segments retention deletes from a log.
+// A pure function that applies the retention policy to a log and decides which segments to delete.
 
 export interface RetainedSegment {
   readonly baseOffset: number

@@ -11,8 +11,8 @@ import { borrowBuffer, borrowedBytes, releaseBuffer, retainBuffer } from './buff
 const CHUNK_BYTES_MIN = 1024
 const CHUNK_BYTES_MAX = 256 * 1024
 /**
- * A log counts as having no consumers if it grows by this fraction of the cache budget while nobody reads its committed
- * records.
+ * A log is assumed to have no consumers if too many bytes have been appended since a consumer last read from it. This
+ * is the threshold, as a fraction of the cache budget.
  */
 const UNREAD_FRACTION_MAX = 1 / 16
 const NO_BYTES = new Uint8Array(0)
@@ -88,7 +88,7 @@ export class TailCache {
     this.#unreadBytes += batch.length
   }
 
-  /** Records that a consumer read committed records from the log, either from this cache or from a file. */
+  /** Called when a consumer has read committed records from the log, either from this cache or from a file. */
   consumed(): void {
     this.#unreadBytes = 0
   }

@@ -66,8 +66,8 @@ export class BatchRecompression {
 }
 
 /**
- * Returns a retriable error for a valid batch whose compression thread exited, for example because it ran out of
- * memory. A new thread is started for the next batch.
+ * Returns a retriable error for a valid batch that could not be compressed because the compression thread exited. The
+ * thread may have run out of memory, for example. A new thread is started for the next batch.
  */
 export function compressionFault(error: unknown): Fault {
   return fault('KAFKA_STORAGE_ERROR', `failed to compress the batch: ${String(error)}`, 'retry')

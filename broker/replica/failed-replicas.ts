@@ -36,8 +36,8 @@ export interface FailedReplicasDependencies {
   /** Returns this broker's epoch, or -1 if it is not registered. */
   brokerEpoch(): number
   /**
-   * Reopens the log and puts the replica back in service in `leaderEpoch` or later. Resolves with the error if the log
-   * cannot be opened, in which case the call is retried.
+   * Reopens the log and returns the replica to service, with a leader epoch of at least `leaderEpoch`. Resolves with
+   * the error if the log cannot be opened, in which case the call is retried.
    */
   restore(replica: ReplicaName, leaderEpoch: number): Promise<DiskError | undefined>
 }

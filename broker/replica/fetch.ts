@@ -62,7 +62,7 @@ const PARTITIONS_PER_TICK = 1_000
 
 const UNKNOWN_TOPIC: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID])
 
-/** How far a partition has been read, and the number of bytes found since the requested offset. */
+/** The offset up to which a partition has been read, and the total number of bytes found so far. */
 interface FetchProgress {
   readonly offset: number
   readonly bytes: number
@@ -123,8 +123,8 @@ export async function fetch(
       release(outcomes)
       if (outcomes.some(({ bytes }) => bytes > 0)) progress = advanceProgress(progress, outcomes)
       if (waiterLimit.full) {
-        // Too many requests are parked. Fetch has no error code for overload, so respond after a short wait, which
-        // keeps clients from retrying in a tight loop.
+        // Too many requests are already waiting. Fetch has no error code for overload, so respond after a short delay.
+        // The delay keeps clients from retrying in a tight loop.
         deadlineMs = Math.min(deadlineMs, deps.clock.monotonicMs() + OVERLOAD_WAIT_MS)
         await move.awaitChange(Math.min(leftMs, OVERLOAD_WAIT_MS), signal)
       } else {
@@ -164,9 +164,9 @@ export function release(outcomes: readonly FetchOutcome[]): void {
 }
 
 /**
- * Returns how long, in ms, the request may wait for records when some partitions fail on the first read. As in Kafka,
- * an unknown topic does not end the wait if another partition can be read. Any other error ends the wait immediately.
- * However, if the client got the same error in its previous fetch, the wait may last `FAULT_REPEAT_MS`.
+ * Returns how long, in ms, the request may wait for records when some partitions fail on the first read. A new error
+ * allows no wait. An error that the client also got in its previous fetch allows a wait of `FAULT_REPEAT_MS`. As in
+ * Kafka, unknown topics are ignored here if another partition can be read.
  */
 function maxWaitWithErrors(faults: readonly number[], { partitions }: FetchParams): number {
   const someCanBeRead = faults.includes(0)
@@ -184,7 +184,7 @@ function hasNewFault(before: readonly number[], now: readonly number[]): boolean
 
 /**
  * Returns true if enough bytes are available to respond. If a partition has more data than its size limit allows, the
- * whole limit is counted, because batches rarely end exactly at the limit.
+ * full limit counts toward `minBytes`, because batches rarely end exactly at the limit.
  */
 function isEnough(
   { maxBytes, minBytes, partitions }: FetchParams,

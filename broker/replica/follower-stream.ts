@@ -99,9 +99,9 @@ export function checkPosition(
 }
 
 /**
- * Returns true if a follower must clear its log and adopt the leader's purged offset, even though its position is
- * valid. This is necessary if compaction purged tombstones or markers before the follower received them. The follower
- * would otherwise keep deleted keys and open transactions forever.
+ * Returns true if a follower must clear its log and copy the leader's log again, even though the follower's fetch
+ * offset is valid. This is necessary if compaction purged tombstones or markers before the follower received them. The
+ * follower would otherwise keep deleted keys and open transactions forever.
  */
 export function mustRebuild(partition: Partition, replicaId: number, request: FollowRequest): Result<boolean> {
   const { purgedOffset } = partition.log.compaction
@@ -118,8 +118,8 @@ export function mustRebuild(partition: Partition, replicaId: number, request: Fo
   if (isEmpty ? request.purgedOffset >= purgedOffset : leader.hasKeptFor(replicaId, request.fetchOffset)) {
     return ok(false)
   }
-  // An ISR member can be elected at any time, so it must keep its log. Make it retry until it has been removed from the
-  // ISR for lagging.
+  // An ISR member can be elected at any time, so it must keep its log. Reject the subscription with a retriable error
+  // until the follower has been removed from the ISR for lagging.
   if (leader.otherMembers.includes(replicaId)) return errFrom(subscriptionFault(ErrorCode.UNKNOWN_LEADER_EPOCH))
   leader.forgetProgress(replicaId)
   return ok(true)

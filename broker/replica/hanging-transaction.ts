@@ -1,4 +1,5 @@
-// Aborts a hanging transaction, which is open in a partition although no coordinator will ever write a marker for it.
+// Aborts a hanging transaction. A transaction is hanging if it is open in a partition but no coordinator will ever
+// write a marker for it.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'

@@ -170,7 +170,10 @@ export class IsrUpdates {
   }
 }
 
-/** Returns false if the partition has changed since the proposal was made, in which case its result is ignored. */
+/**
+ * Returns false if the partition has changed since the proposal was made. The controller's response to such a proposal
+ * is ignored.
+ */
 function isCurrent(proposal: PendingIsrChange): boolean {
   const { partition } = proposal
   return (

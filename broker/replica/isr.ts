@@ -10,7 +10,7 @@ export interface FollowerSyncState {
   ackOffset: number
   /** The follower's durable log start offset, or -1 if it has not subscribed in this leader epoch. */
   logStartOffset: number
-  /** The broker epoch in which the follower sent its acknowledgements, or -1 if it has not subscribed. */
+  /** The follower's broker epoch when it sent its acknowledgements, or -1 if the follower has not subscribed. */
   brokerEpoch: number
   /** The last time at which the follower is known to have had all of the leader's records, on the monotonic clock. */
   lastCaughtUpMs: number
@@ -21,8 +21,8 @@ export interface FollowerSyncState {
   sampleEnd: number
   sampleMs: number
   /**
-   * The monotonic time at which the follower came close to catching up, or undefined if it is not close. See
-   * `isAwaited`.
+   * The monotonic time since which the follower's lag has been within the `CLOSE_FRACTION` threshold. It is undefined
+   * while the lag is higher. See `isAwaited`.
    */
   closeSinceMs: number | undefined
   /** True if the follower was found to be lagging and has not sent an acknowledgement since. */
@@ -99,8 +99,8 @@ export function highWatermark(from: {
 }
 
 /**
- * Returns the offset before which records are permanently deleted. No member of the maximal ISR has them, even after a
- * crash, so no future leader can bring them back. Returns -1 if a member has not subscribed in this epoch.
+ * Returns the low watermark. Every member of the maximal ISR has durably deleted all records before this offset, so no
+ * future leader can bring them back. Returns -1 if a member has not subscribed in this epoch.
  */
 export function lowWatermark(from: {
   readonly leaderId: number
@@ -146,9 +146,9 @@ export function findOutOfSync(from: {
  * Returns true if the follower may join the ISR. All of the following must hold:
  * - In its current broker epoch, it has reached the high watermark and the start of the leader's epoch (KAFKA-7128).
  * - It is neither fenced nor draining.
- * - It has deleted the records that the leader has deleted. Otherwise they would reappear if it became leader.
- * - If it was removed for lagging, it has sent an acknowledgement since. Even a dead follower may be at the high
- *   watermark, because the high watermark does not advance while the ISR is smaller than min.insync.replicas.
+ * - Its log start offset has reached the leader's, so that deleted records cannot reappear after a leader change.
+ * - If it was removed for lagging, it has sent an acknowledgement after its removal. Even a dead follower may be at the
+ *   high watermark, because the high watermark does not advance while the ISR is smaller than min.insync.replicas.
  */
 export function canJoinIsr(
   follower: FollowerSyncState,
@@ -172,16 +172,16 @@ export function canJoinIsr(
   )
 }
 
-/** A follower is close to catching up if its lag is at most this fraction of replica.lag.time.max.ms. */
+/** The maximum lag at which a follower counts as nearly caught up, as a fraction of replica.lag.time.max.ms. */
 const CLOSE_FRACTION = 1 / 2
 /**
- * How long a follower must be close to catching up before the high watermark waits for it, as a fraction of
+ * How long a follower must be nearly caught up before the high watermark waits for it, as a fraction of
  * replica.lag.time.max.ms. Most followers join the ISR sooner than that.
  */
 const WAIT_DELAY_FRACTION = 1 / 20
 
 /**
- * Returns true while the high watermark should wait for a follower that is outside the ISR but close to catching up.
+ * Returns true while the high watermark should wait for a follower that is outside the ISR but nearly caught up.
  * Under steady writes, a follower with slower fsyncs than the ISR members would never reach the advancing high
  * watermark. Pausing the high watermark lets the follower catch up and join the ISR. Each wait lasts at most half of
  * `lagMaxMs`, and there is at most one wait per `lagMaxMs`.

@@ -1,6 +1,6 @@
-// Confirms that this broker still leads a partition. A broker that is partitioned from the controllers does not learn
-// that a new leader was elected, so it asks the replicas that could have been elected. Writes do not need this check,
-// because the followers would not replicate them.
+// Confirms that this broker still leads a partition. A broker that cannot reach the controllers does not learn that a
+// new leader was elected, so it asks the replicas that could have been elected. Writes do not need this check, because
+// followers do not replicate writes from a former leader.
 
 import { sleep } from '../../src/base/async.ts'
 import type { Timers } from '../../src/ports.ts'
@@ -38,7 +38,7 @@ export class LeadershipCheck {
 
   /**
    * Resolves with true if no other broker led the partition at the time of the call, or with false if this broker is no
-   * longer the leader. The promise stays pending while an in-sync replica does not respond.
+   * longer the leader. If an in-sync replica does not respond, the promise stays pending.
    */
   confirm(): Promise<boolean> {
     if (this.#others.length === 0) return Promise.resolve(this.#isLeader)

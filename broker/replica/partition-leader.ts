@@ -73,7 +73,7 @@ export class PartitionLeader {
   /** The requests that are waiting for all in-sync replicas to delete old records. */
   readonly #deletions: Purgatory
   #proposedIsr: readonly number[] | undefined
-  /** The lagging followers that stay in the ISR only so that they can be elected. See `checkIsr`. */
+  /** The lagging followers that are kept in the ISR to remain eligible for leader election. See `checkIsr`. */
   #retained = NO_REPLICAS
   /** The last time that the high watermark advanced or was at the log end offset, on the monotonic clock. */
   #progressMs: number
@@ -139,7 +139,7 @@ export class PartitionLeader {
     return !this.#produces.isFull
   }
 
-  /** Returns the error message for a request that cannot be parked. */
+  /** Returns the error message for a request that is rejected because too many requests are already waiting. */
   describeParkedLimit(): string {
     return `the queue of waiting requests is full (max.parked.requests=${this.#deps.parkedMax})`
   }
@@ -219,7 +219,10 @@ export class PartitionLeader {
     return cancel
   }
 
-  /** Completes each waiting DeleteRecords request once all members of the maximal ISR have deleted its records. */
+  /**
+   * Completes waiting DeleteRecords requests. A request is complete once all members of the maximal ISR have deleted
+   * the requested records.
+   */
   completeDeletions(): void {
     if (this.#deletions.isEmpty) return
     const { image, log } = this.#partition
@@ -272,16 +275,16 @@ export class PartitionLeader {
   // ---- followers ------------------------------------------------------------------------------------------
 
   /**
-   * The lowest offset acknowledged by any follower in this epoch, in sync or not. Compaction must keep the tombstones
-   * and markers from this offset on.
+   * The lowest offset acknowledged by any follower in this epoch. Followers outside the ISR are included. Compaction
+   * must keep the tombstones and markers from this offset onward.
    */
   get purgeLimit(): number {
     return Math.min(...Array.from(this.#followers.values(), ({ ackOffset }) => (ackOffset < 0 ? Infinity : ackOffset)))
   }
 
   /**
-   * Returns true if compaction has kept all tombstones and markers from `offset` onward since this follower first
-   * subscribed. See `purgeLimit`.
+   * Returns true if this follower's subscription has kept compaction from purging tombstones and markers at or after
+   * `offset`. See `purgeLimit`.
    */
   hasKeptFor(replicaId: number, offset: number): boolean {
     const ackOffset = this.#followers.get(replicaId)?.ackOffset ?? -1
@@ -357,8 +360,9 @@ export class PartitionLeader {
       lagMaxMs: this.#deps.lagMaxMs,
       minIsr
     })
-    // Below min.insync.replicas, removing a disconnected follower would not let the partition commit. The follower may
-    // also be on the healthy side of the network partition, where it can take over once another replica is available.
+    // Keep disconnected followers if the ISR would shrink below min.insync.replicas, because removing them would not
+    // allow any writes to commit. Also, this leader may be the broker that is cut off. A follower that stays in the ISR
+    // can then take over once another replica is available.
     const isBelowMinIsr = isr.length - outOfSync.length < minIsr
     this.#retained = isBelowMinIsr ? outOfSync.filter((id) => this.#deps.isDisconnected(id)) : NO_REPLICAS
     const lagging = outOfSync.filter((id) => !this.#retained.includes(id))

@@ -107,8 +107,8 @@ export class Partition {
   }
 
   /**
-   * The offset up to which this replica may acknowledge records. They must have been flushed, unless
-   * flush.mode=replicated.
+   * The offset up to which this replica may acknowledge records. Unless flush.mode=replicated, a record cannot be
+   * acknowledged until it has been flushed.
    */
   get ackableEnd(): number {
     return this.#config['flush.mode'] === 'sync' ? this.log.flushedOffset : this.log.flushSchedule.ackableEnd

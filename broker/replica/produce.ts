@@ -152,8 +152,8 @@ function validateBatch(deps: ProduceDependencies, { config }: Partition, batch: 
 }
 
 /**
- * Passes a valid batch on to `recompress`. A transactional batch first waits until its transaction includes the
- * partition.
+ * Calls `recompress` for a valid batch. For a transactional batch, the call is delayed until the partition is known to
+ * be part of the transaction.
  */
 function verifyTransaction(
   deps: ProduceDependencies,
@@ -440,7 +440,7 @@ class PendingProduce {
       })
     )
     if (this.#wait.add(unpark)) return
-    // The limit on parked requests was reached during the append.
+    // The limit on waiting requests was reached during the append.
     outcome.fault = fault(
       'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
       `${leader.describeParkedLimit()}; the batch was written but may not be replicated`,

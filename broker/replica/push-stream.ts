@@ -262,8 +262,8 @@ export class PushStream {
   }
 
   /**
-   * Returns a push without records for each subscription whose high watermark or log start offset has changed. A
-   * subscription is skipped if it already has a push in `beside`, because that push carries both offsets.
+   * Returns an empty push for each subscription whose high watermark or log start offset has changed. A subscription is
+   * skipped if the `beside` array already has a push for it, because that push carries both offsets.
    */
   #offsetPushes(beside: readonly Push[] = []): Push[] {
     const pushes: Push[] = []
@@ -292,7 +292,7 @@ export class PushStream {
       if (messageBytes >= MESSAGE_BYTES_MAX || (push.decoded !== undefined && hasCompressed(push.bytes))) break
     }
     if (pushes.length > 0) {
-      // Piggyback pending offset updates on this message to avoid sending a second one.
+      // Add pending offset updates to this message, to avoid sending a separate message for them.
       if (this.#policy.highWatermarkDelayMs !== undefined && this.#movedOffsets.size > 0) {
         pushes.push(...this.#offsetPushes(pushes))
       }

@@ -206,8 +206,9 @@ export class ClassicGroup implements Group, ClassicGroupView {
   }
 
   /**
-   * Replaces a static member that has rejoined with a new member id. No rebalance is needed if the group is stable, the
-   * member subscribes to the same topics, and the selected protocol stays the same.
+   * Handles a static member that has rejoined, by replacing its old entry with one that has a new member id. No
+   * rebalance is needed if the group is stable, the member subscribes to the same topics, and the selected protocol
+   * stays the same.
    */
   #replaceStaticMember(
     old: ClassicMember,

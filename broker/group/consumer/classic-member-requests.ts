@@ -1,6 +1,6 @@
-// Handles classic protocol requests in a group that has migrated to the consumer protocol, as Kafka does. Such a member
-// sees a classic group in which it is never the leader. It joins, syncs to receive its partitions, and is told to
-// rejoin for every reconciliation step.
+// Handles requests from members that still use the classic protocol after their group has migrated to the consumer
+// protocol. As in Kafka, such a member sees a classic group in which it is never the leader. It joins, syncs to receive
+// its partitions, and is told to rejoin for every reconciliation step.
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
 import {
@@ -83,7 +83,7 @@ export async function joinConsumerGroup(
       }
 }
 
-/** Restarts the member's rebalance timeout after JoinGroup, which gives it the full timeout to send SyncGroup. */
+/** Restarts the rebalance timeout after JoinGroup, so that the member has the full timeout to send SyncGroup. */
 function restartRebalanceTimeout(group: ConsumerGroup, memberId: string): void {
   const member = group.members.get(memberId)
   if (member === undefined) return

@@ -1,9 +1,9 @@
 // A group that uses the consumer protocol (KIP-848), in which the coordinator assigns the partitions.
 //
 // When a member joins, leaves or changes its subscription, the group epoch is bumped and a new target assignment is
-// computed, usually in the same write. Each member then reconciles independently, one step per request
-// (reconciliation.ts), until it has its target and the group's epoch. consumer-heartbeats.ts handles the members that
-// use the consumer protocol, and classic-member-requests.ts those that still use the classic protocol.
+// computed, usually in the same write. Each member then reconciles independently, one step per request (see
+// reconciliation.ts), until it reaches its target assignment and the group epoch. Consumer protocol members are handled
+// in consumer-heartbeats.ts, and classic protocol members are handled in classic-member-requests.ts.
 
 import { fault, type Fault, type Result } from '../../../src/base/error-code.ts'
 import type { Timer } from '../../../src/ports.ts'
@@ -38,8 +38,8 @@ import type { GroupCoordinatorSettings } from '../group-settings.ts'
 import { assignPartitions, subscribedTopics, subscriptionHash } from './target-assignment.ts'
 
 /**
- * The minimum interval between two target assignments, in ms per member. An assignment costs more in a larger group, so
- * the interval grows with the group. Hundreds of members that join together then need only one assignment.
+ * Each member adds this many ms to the minimum interval between two target assignments, because an assignment costs
+ * more in a larger group. If hundreds of members join at once, a single assignment can cover all of them.
  */
 const WAIT_PER_MEMBER_MS = 0.2
 const WAIT_MIN_MS = 20
@@ -95,7 +95,10 @@ export class ConsumerGroup implements Group {
   readonly #liveness: MemberLiveness
   readonly #history: RebalanceHistory
   #emptySinceMs: number | undefined
-  /** The topics that match each regex after a topic change. Kept until the resulting assignment has been written. */
+  /**
+   * The topics that match each regex, recomputed after topics were created or deleted. They are kept here until the
+   * resulting assignment has been written.
+   */
   #unwrittenMatches: MatchingTopics | undefined
   /** The time of the last target assignment, on the monotonic clock. */
   #assignedMs = -Infinity
@@ -172,8 +175,8 @@ export class ConsumerGroup implements Group {
     const state = draft ?? this.#state
     const next = this.#reconcile(state, { ...member, target: state.members.get(member.id)!.target }, owned)
     const delivery = this.#liveness.deliveryOf(member.id)
-    // Postpone the revocation until the member confirms its previous assignment. If the member never received a
-    // partition, it would never acknowledge that the partition was revoked.
+    // Postpone the revocation until the member confirms its previous assignment. If that assignment was lost in
+    // transit, the member would not know that it owns the partitions, and would never acknowledge their revocation.
     const isPostponed = delivery === 'sent' && owned === null && next.state === MemberState.unrevokedPartitions
     const current = isPostponed ? member.current : next
     const records = [...before, ...(draft?.records ?? [])]
@@ -368,7 +371,7 @@ export class ConsumerGroup implements Group {
     draft.add({ kind: 'targetAssignmentEpoch', group, value: { assignmentEpoch: epoch } })
   }
 
-  /** Updates the stored matches of the regular expressions in use, and deletes those that no member uses. */
+  /** Stores the matching topics of each subscribed regex, and deletes every regex that has no subscribers. */
   #matchTopics(draft: ConsumerDraft, expressions: MatchingTopics): void {
     if (draft.expressions.size === 0 && expressions.size === 0) return
     const { context } = this.#deps
@@ -470,7 +473,7 @@ export class ConsumerGroup implements Group {
     return fault(
       isClassic ? 'ILLEGAL_GENERATION' : 'STALE_MEMBER_EPOCH',
       `invalid epoch ${memberEpoch} for member ${memberId}: the current epoch is ${member.current.memberEpoch}`,
-      'retry with the next epoch that the coordinator returns'
+      'get the current epoch from the coordinator and retry'
     )
   }
 

@@ -1,4 +1,5 @@
-// Handles ConsumerGroupHeartbeat, the one request with which consumer protocol members join, stay in and leave a group.
+// Handles ConsumerGroupHeartbeat. In the consumer protocol, a member uses this one request to join a group, to keep its
+// session alive, and to leave.
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
@@ -24,8 +25,8 @@ export interface HeartbeatDependencies {
 }
 
 /**
- * Handles a heartbeat. The records in `before` are written first, in the same batch. The group is updated
- * synchronously; only the response waits for replication.
+ * Handles a heartbeat. The records in `before` and the heartbeat's own records are written as one batch, in that order.
+ * The group is updated synchronously; only the response waits for replication.
  */
 export async function heartbeat(
   deps: HeartbeatDependencies,
@@ -61,8 +62,8 @@ export async function heartbeat(
 }
 
 /**
- * Returns the configured heartbeat interval, capped at a third of the session timeout. librdkafka also uses the
- * interval as its heartbeat request timeout, so it is never shortened just to speed up a rebalance.
+ * Returns the configured heartbeat interval, capped at a third of the session timeout. The interval is never shortened
+ * to speed up a rebalance, because librdkafka also uses it as the timeout for heartbeat requests.
  */
 function heartbeatIntervalMs({
   consumerHeartbeatIntervalMs,

@@ -141,7 +141,8 @@ export class MemberLiveness {
   }
 
   /**
-   * Notifies the watchers of members that need reconciliation. It runs in a later tick, to coalesce several changes.
+   * For each member that needs reconciliation, notifies that member's watchers. The notifications are sent in a later
+   * tick, so that several changes are coalesced.
    */
   notify(): void {
     if (this.#willNotify || this.#watchers.size === 0) return
@@ -154,7 +155,7 @@ export class MemberLiveness {
     })
   }
 
-  /** Cancels all timeouts and notifies every watcher, because this broker no longer has the group. */
+  /** Cancels all timeouts and notifies every watcher, because this broker no longer coordinates the group. */
   stop(): void {
     for (const id of [...this.#live.keys()]) this.remove(id)
     const watchers = [...this.#watchers.values()].flatMap((ofMember) => [...ofMember])

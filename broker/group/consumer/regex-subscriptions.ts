@@ -19,7 +19,7 @@ const CACHED_PATTERNS_MAX = 1_000
 
 interface CachedExpression {
   readonly pattern: TopicPattern
-  /** The cluster's topics at the time this expression was last matched. */
+  /** The topics that existed in the cluster when this expression was last evaluated. */
   known: MetadataImage['topicIdByName']
   matching: ReadonlySet<string>
 }

@@ -130,7 +130,10 @@ class Receivers {
     return this.#heapOf(subscription).top!
   }
 
-  /** Adds the partition to the least loaded member of `subscription`, and returns that member's share. */
+  /**
+   * Assigns the partition to the least loaded of the members that have this subscription. Returns the assignment of
+   * that member.
+   */
   give(subscription: SharedSubscription, topicId: string, partition: number): Share {
     const heap = this.#heapOf(subscription)
     const { share } = heap.pop()!
@@ -171,7 +174,8 @@ class Candidates {
   }
 
   /**
-   * Returns the least loaded candidate. Loads only grow, so a stale entry is refreshed only when it reaches the top.
+   * Returns the least loaded candidate. A candidate's load never decreases, so a stale entry does not need to be
+   * refreshed until it reaches the top of the heap.
    */
   best(): ReceiverCandidate | undefined {
     for (let { top } = this.#heap; top !== undefined; { top } = this.#heap) {
@@ -194,7 +198,10 @@ class Candidates {
   }
 }
 
-/** A heap entry for one member's partitions of one topic. `count` is their number when the entry was pushed. */
+/**
+ * A heap entry for one member's partitions of one topic. `count` is how many partitions the member had in that topic
+ * when the entry was pushed.
+ */
 interface HeldTopic {
   readonly topicId: string
   readonly partitions: number[]
@@ -215,7 +222,7 @@ class Donor {
   readonly #receivers: Receivers
   /** The heap of all subscriptions, shared by all donors of a round. */
   readonly #everyone: Candidates
-  /** The subscriptions that may still include a topic of which the donor has partitions. */
+  /** The subscriptions whose members may still be eligible to take a partition from the overloaded member. */
   #takers: Candidates | undefined
   #skipsLeft = 0
   readonly #topicsByTaker = new Map<SharedSubscription, Heap<HeldTopic>>()
@@ -245,8 +252,8 @@ class Donor {
   }
 
   /**
-   * Finds the least loaded subscription that can take a partition. Entries popped from the shared heap are added to
-   * `skipped`.
+   * Finds the least loaded member that can take a partition, and returns that member's subscription. Entries that are
+   * popped from the shared heap are added to `skipped`.
    */
   #findTaker(skipped: SharedSubscription[]): SharedSubscription | undefined {
     for (;;) {
@@ -269,8 +276,8 @@ class Donor {
   }
 
   /**
-   * Among the topics that `taker` includes, returns the one of which the donor has the most partitions. Taking a
-   * partition from that topic keeps each topic evenly spread.
+   * Returns the topic in which the overloaded member has the most partitions. Only topics in the `taker` subscription
+   * are considered. Moving a partition from the largest topic keeps each topic evenly spread.
    */
   #largestTopicFor(taker: SharedSubscription): HeldTopic | undefined {
     const topics = getOrCreate(
@@ -285,7 +292,10 @@ class Donor {
     return topics.top?.count === 0 ? undefined : topics.top
   }
 
-  /** Returns the donor's topics that the subscription includes, iterating over the smaller of the two sets. */
+  /**
+   * Returns the topics that are both in the subscription and in the overloaded member's assignment. The loop iterates
+   * over the smaller of the two sets.
+   */
   #commonTopics({ topicIds }: SharedSubscription): HeldTopic[] {
     const held = this.#share.topics
     const common: HeldTopic[] = []

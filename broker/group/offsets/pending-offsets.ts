@@ -16,7 +16,7 @@ export class PendingOffsets {
   readonly #byPartition = new StringMap<Map<number, PendingOffset>>()
   readonly #producers = new Map<number, StringMap<true>>()
 
-  /** Returns the offsets that `group` has committed for the partition in open transactions. */
+  /** Returns the offsets of `group` for this partition that are pending in open transactions. */
   get(group: string, topic: string, partition: number): readonly OffsetRecord[] {
     if (this.#byPartition.size === 0) return []
     return Array.from(this.#byPartition.get(keyOf({ group, topic, partition }))?.values() ?? [], ({ record }) => record)

@@ -96,8 +96,8 @@ export class PartitionHandover {
 
   /**
    * Returns the topic id of each partition that the client owns, and undefined for the other partitions. After a topic
-   * is deleted and re-created, the client may own the same partition of both topics. A request without a topic id then
-   * refers to the deleted topic.
+   * is deleted and re-created, the client may own the same partition number in the old topic and in the new one. A
+   * request without a topic id then refers to the old topic.
    */
   ownedTopicIds(partitions: readonly MemberPartition[]): readonly (string | undefined)[] {
     let byName: ReadonlyMap<string, string> | undefined

@@ -40,7 +40,7 @@ const REBALANCE_TIMEOUT_MS = 60_000
 /** How long to wait for the coordinator to become available before the client receives a retriable error. */
 const COORDINATOR_TIMEOUT_MS = 30_000
 const RETRY_MS = 10
-/** The interval for polling offsets that are pending in a transaction, which usually completes within a few ms. */
+/** The interval for polling offsets that are pending in a transaction. Most transactions complete within a few ms. */
 const UNSTABLE_RETRY_MS = 50
 const PARTITIONS_PER_STEP = 10_000
 const SORTED_TOPICS_MIN = 1_000
@@ -143,8 +143,8 @@ export class StreamMember {
   }
 
   /**
-   * Called when the stream has closed. A dynamic member stays in the group, which removes it unless the client
-   * reconnects. A static member leaves temporarily, so that it can rejoin with a new member id.
+   * Called when the stream has closed. A dynamic member stays in the group for now, and is removed later if the client
+   * does not reconnect. A static member leaves temporarily, so that it can rejoin with a new member id.
    */
   onClose(): void {
     if (this.#state === 'joined' && this.#session?.isUnresponsive === true) {
@@ -218,16 +218,17 @@ export class StreamMember {
     { offsets, sequence, transaction }: MemberCommit,
     principal: Principal
   ): Promise<Result<readonly PartitionCommitResult[]>> {
-    // A heartbeat in progress may change the member epoch, which the commit must include.
+    // The commit must include the current member epoch, so wait for any heartbeat that could change the epoch.
     while (this.#heartbeat !== undefined) await this.#heartbeat
     if (sequence !== undefined && sequence < this.#commitSequence) {
       return err(
         'REQUEST_TIMED_OUT',
         `commit ${sequence} arrived too late: expected a sequence of at least ${this.#commitSequence}`,
-        'commit the current offsets with a new sequence'
+        'commit the current offsets with a higher sequence number'
       )
     }
-    // Only the member's own principal advances the sequence, so that another user cannot block its commits.
+    // Only the member's own principal advances the sequence number. Otherwise another user could block the member from
+    // committing.
     if (principal.name === this.#client.principal.name) this.#commitSequence = sequence ?? this.#commitSequence
     if (this.#handover.hasLost) return ok(offsets.map(({ partition, topic }) => ({ topic, partition, fault: LOST })))
     const {
@@ -272,9 +273,9 @@ export class StreamMember {
   }
 
   /**
-   * Joins the group. If the group still has this member, the client keeps its partitions. Otherwise the client must
-   * release them before the member rejoins. The order matters: if the member rejoined first and this stream then broke,
-   * the next join would treat the client's stale positions as valid.
+   * Joins the group on behalf of the client. If the client is still a member, it keeps its partitions. Otherwise it
+   * must release them before it rejoins. If it rejoined first and this stream then broke, the next join would treat the
+   * client's stale positions as valid.
    */
   async #join(): Promise<Fault | undefined> {
     const { partitions: held, topics } = this.#options.join
@@ -421,7 +422,10 @@ export class StreamMember {
     return undefined
   }
 
-  /** Fetches the committed offsets, waiting for open transactions that affect them and heartbeating in the meantime. */
+  /**
+   * Fetches the committed offsets. If an open transaction affects them, waits for the transaction to complete.
+   * Heartbeats continue during the wait.
+   */
   async #fetchStableOffsets(partitions: readonly MemberPartition[]): Promise<Result<readonly AssignedOffset[]>> {
     if (partitions.length === 0) return ok([])
     const { clock, groups, timers } = this.#deps

@@ -38,7 +38,10 @@ export interface StreamJoinRequest {
 export interface MemberUpdate {
   readonly fault: Fault | undefined
   readonly memberId: string
-  /** The number of the assignment change, which the client confirms. 0 if the message carries no change. */
+  /**
+   * The sequence number of this assignment change, or 0 if the message carries no change. The client sends this number
+   * back to confirm the change.
+   */
   readonly number: number
   readonly revoked: readonly MemberPartition[]
   readonly assigned: readonly AssignedOffset[]

@@ -1,6 +1,6 @@
-// The session of a stream member whose client sends heartbeats. When the stream closes, the session distinguishes a
-// client that has exited from one that is unresponsive, for example because its event loop is blocked. Only an
-// unresponsive client keeps its partitions.
+// Tracks the heartbeats of a client that has joined a group over a gRPC stream. When the stream closes, the client has
+// either exited or become unresponsive, for example because its event loop is blocked. The session tells these cases
+// apart. An unresponsive client keeps its partitions, but a client that has exited loses them.
 
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import type { Clock, Timer, Timers } from '../../../src/ports.ts'
@@ -43,7 +43,10 @@ export class StreamSession {
     this.#timer = this.#checkAfter(timeoutMs)
   }
 
-  /** True if the client has been silent for long enough that a ping timeout may have closed its connection. */
+  /**
+   * True if the client has sent nothing for `UNRESPONSIVE_MS`. After that long, a ping timeout may have closed its
+   * connection.
+   */
   get isUnresponsive(): boolean {
     return this.#silentMs >= UNRESPONSIVE_MS
   }

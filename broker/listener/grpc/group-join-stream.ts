@@ -1,4 +1,5 @@
-// Serves `Groups.Join`: translates between the messages of a gRPC stream and a stream member.
+// Serves the `Groups.Join` gRPC stream. It passes incoming messages to a `StreamMember`, and sends that member's
+// messages to the client.
 
 import { streamBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
 import type { Caller, MessageStream } from '../../../src/ports.ts'

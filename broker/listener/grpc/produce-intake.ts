@@ -29,7 +29,10 @@ type ProduceCallback = (outcomes: ProduceOutcome[]) => void
 interface ProduceBacklog {
   /** Resolves when the most recent request has been appended. */
   readonly last: Promise<void>
-  /** The total work of the requests that run in the same event loop iteration as the most recent request. */
+  /**
+   * The estimated total cost of the most recent request and all requests that share its event loop iteration. It has
+   * the same unit as `WORK_PER_TURN`.
+   */
   readonly turnWork: number
 }
 
@@ -83,8 +86,8 @@ export class ProduceIntake {
       )
       return false
     }
-    // `produce` charges the quota only when it appends. Reserve an estimate until then, so that the client's other
-    // requests are throttled.
+    // `produce` charges the quota only when it appends. Until then, charge the estimated request size, so that the
+    // client's other requests are throttled.
     const { quotas } = this.#deps
     const bytes = sizeOf(request)
     const reservedBytes = quotas.isEmpty ? 0 : bytes
@@ -107,8 +110,8 @@ export class ProduceIntake {
   }
 
   /**
-   * Appends a request in parts. After the last append, resolves with one promise per part. Each of these promises
-   * resolves with the outcomes of its part, and may wait for replication first.
+   * Splits a request into parts and appends them. After the last append, resolves with an array that has one promise
+   * per part. Each promise provides the outcomes of its part once any required replication has finished.
    */
   async #appendInTurns(
     caller: Caller,
@@ -180,8 +183,8 @@ export class ProduceIntake {
 }
 
 /**
- * Returns a function to call before each piece of work. If the work exceeds the budget of the current event loop
- * iteration, the function calls `endTurn` and returns a promise for the next iteration.
+ * Returns a callback that must be called before each piece of work. If the work exceeds the budget of the current event
+ * loop iteration, the callback calls `endTurn` and returns a promise for the next iteration.
  */
 function pacer(timers: Timers, endTurn: () => void): (work: number) => Promise<void> | undefined {
   let spent = 0

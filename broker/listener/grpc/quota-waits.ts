@@ -7,7 +7,10 @@ import type { Caller, Clock, Timers } from '../../../src/ports.ts'
 
 /** The maximum total size of the throttled unary requests on one broker. */
 export const WAITING_BYTES_MAX = 64 * 1024 * 1024
-/** The minimum size charged per request, which also bounds the number of throttled requests. */
+/**
+ * Each throttled request counts as at least this many bytes toward `WAITING_BYTES_MAX`. This limits how many small
+ * requests can wait.
+ */
 const REQUEST_BYTES_MIN = 8 * 1024
 
 export interface QuotaWaitDependencies {

@@ -16,8 +16,8 @@ import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 const SUBSCRIPTIONS_MAX = 100_000
 
 /**
- * The maximum number of duplicate subscriptions on one stream. A follower legitimately has a duplicate only until it
- * cancels the older subscription.
+ * The maximum number of duplicate subscriptions on one stream. Duplicates are normally short-lived, because the
+ * follower cancels the older subscription.
  */
 const REPEATED_SUBSCRIPTIONS_MAX = 10_000
 /** Subscriptions are processed in chunks of this size, because older releases send all of them in one message. */
@@ -49,7 +49,7 @@ export function replicaService(deps: ReplicaServiceDependencies): readonly Handl
   ]
 }
 
-/** Counts distinct partitions without preventing deleted partitions from being garbage collected. */
+/** Counts distinct partitions. It holds only weak references, so deleted partitions can be garbage collected. */
 class PartitionCount {
   count = 0
   readonly #seen = new WeakSet<Partition>()

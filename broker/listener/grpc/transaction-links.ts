@@ -10,7 +10,7 @@ import { statusOf } from '../../../src/rpc/status-codec.ts'
 import { writeMarker, type MarkerDependencies } from '../../replica/write-marker.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 
-/** The margin subtracted from the caller's timeout so that the response arrives before the deadline, in ms. */
+/** This many ms are subtracted from the caller's timeout, so that the response arrives before the deadline. */
 const MARGIN_MS = 50
 
 export interface TransactionLinkDependencies extends MarkerDependencies {
@@ -20,8 +20,8 @@ export interface TransactionLinkDependencies extends MarkerDependencies {
 export function transactionLinks(deps: TransactionLinkDependencies): readonly Handler[] {
   return [
     unary(methods.replica.writeMarkers, async ({ partitions }, { timeoutMs }) => {
-      // Append all markers before waiting for their replication. A marker that is appended late could complete the
-      // producer's next transaction by mistake.
+      // Append all markers before waiting for their replication. If a marker were delayed until the producer had begun
+      // its next transaction, the marker could complete that transaction by mistake.
       const writes: Promise<Fault | undefined>[] = []
       await forEachYielding(deps.timers, partitions, 1, (marker) => {
         const write = writeMarker(deps, marker, Math.max(timeoutMs - MARGIN_MS, MARGIN_MS))

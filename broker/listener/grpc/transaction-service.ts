@@ -170,7 +170,10 @@ async function listTransactions(
   }
 }
 
-/** Describes one transactional id. An error is returned in the description, so that it does not fail the other ids. */
+/**
+ * Describes one transactional id. Any error is returned in the description, so that the other ids in the request can
+ * still be described.
+ */
 async function describe(
   { transactions }: TransactionServiceDependencies,
   routing: CoordinatorRouting,

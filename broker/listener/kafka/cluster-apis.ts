@@ -80,7 +80,7 @@ function endpointTypeFault(endpointType: number): Fault | undefined {
     ? fault(
         'MISMATCHED_ENDPOINT_TYPE',
         'controllers do not serve the Kafka protocol',
-        'request the endpoints of the brokers instead'
+        'use endpoint type 1 (broker) instead'
       )
     : fault('UNSUPPORTED_ENDPOINT_TYPE', `unsupported endpoint type ${endpointType}: expected 1 (broker)`)
 }
@@ -222,7 +222,8 @@ async function topicPartitions(
   let remaining = Math.min(Math.max(request.responsePartitionLimit, 1), PARTITIONS_MAX)
   const topics: TopicPartitionsPage['topics'][number][] = []
   const visible: string[] = []
-  // Every page includes an error for each remaining topic that the caller is not authorized to describe.
+  // Unauthorized topics do not count toward the page limit. Each page reports an error for all such topics from the
+  // cursor onward.
   await mapPaced(requested, (name) => {
     const denied = access.authorize(principal, 'describeTopic', name)
     if (denied === undefined) visible.push(name)

@@ -226,7 +226,8 @@ async function alter<R extends AlterableResource>(
     },
     (resource, altered, error) => {
       const { errorCode, errorMessage } = errorFields(error ?? altered?.status)
-      // Kafka returns INVALID_CONFIG only for topics, and INVALID_REQUEST for brokers.
+      // For an invalid setting, Kafka returns INVALID_CONFIG if the resource is a topic, and INVALID_REQUEST if it is a
+      // broker.
       const isBrokerError = errorCode === ErrorCode.INVALID_CONFIG && resource.resourceType !== TOPIC_RESOURCE
       return {
         ...resourceFields(resource),
@@ -276,7 +277,7 @@ function alterationFault(
       ? invalid
       : fault(
           'INVALID_CONFIG',
-          `cannot append to or subtract from ${nonList.name}: it is not a list`,
+          `cannot use APPEND or SUBTRACT on ${nonList.name}: it is not a list`,
           'use the SET operation'
         )
   return error && (deps.access.authorize(client.principal, 'alterTopicConfigs', resource.resourceName) ?? error)

@@ -28,8 +28,8 @@ import { detectProtocol } from './protocol-sniffer.ts'
 
 /**
  * The maximum number of Produce requests in progress on one connection. The Java client keeps 5 in flight, but a
- * non-idempotent librdkafka producer sends many small requests without waiting. With a lower limit, each of its
- * requests would wait for several flushes.
+ * non-idempotent librdkafka producer sends many small requests without waiting. A lower limit would make each
+ * librdkafka request wait for several flushes.
  */
 const PIPELINE_MAX = 64
 /**
@@ -41,7 +41,8 @@ const PIPELINE_BYTES = 1024 * 1024
 /** The size of the shortest valid request header. */
 const FRAME_BYTES_MIN = 10
 /**
- * The maximum delay that the per-IP connection rate quota imposes. A connection that would wait this long is closed.
+ * A new connection is delayed if its IP address has exceeded the connection rate quota. If the delay would reach this
+ * limit, the connection is closed instead.
  */
 const CONNECT_DELAY_MS_MAX = 1_000
 const TIMEOUT_CHECK_MS = 1_000
@@ -50,7 +51,8 @@ const LOG_INTERVAL_MS = 1_000
 /** The time within which a new connection must complete SASL authentication. */
 const AUTHENTICATION_TIMEOUT_MS = 10_000
 /**
- * Once a request has been arriving for this long, its average transfer rate must be at least `FRAME_BYTES_PER_MS_MIN`.
+ * If a request is still incomplete after this long, the client must have sent it at an average rate of at least
+ * `FRAME_BYTES_PER_MS_MIN`.
  */
 const FRAME_GRACE_MS = 30_000
 const FRAME_BYTES_PER_MS_MIN = 1
@@ -331,8 +333,8 @@ class ClientConnection implements ConnectionHandlers, ConnectionContext {
   }
 
   /**
-   * Handles a disconnect. A producer with acks=0 considers its records written once they are sent, so the connection
-   * stays registered until those requests have been processed.
+   * Handles a disconnect. A producer with acks=0 may disconnect as soon as it has sent its Produce requests, so the
+   * connection stays registered until those requests have been processed.
    */
   close(): void {
     const isHeldBack = this.#isDraining || this.#throttledUntilMs > 0 || this.#inFlight.length > 0
@@ -429,7 +431,7 @@ class ClientConnection implements ConnectionHandlers, ConnectionContext {
     }
     const protocol = detectProtocol(length)
     if (protocol !== undefined)
-      this.abort('client is using a different protocol on the Kafka port', { speaks: protocol })
+      this.abort('client is using a non-Kafka protocol on the Kafka port', { speaks: protocol })
     else if (length < lengthMin) this.abort('request size is too small', { length })
     else this.abort('request size exceeds max.request.bytes', { length })
     return undefined
@@ -529,7 +531,7 @@ class ClientConnection implements ConnectionHandlers, ConnectionContext {
       return
     }
     // As in Kafka, a connection with an expired session stays open so that the client can re-authenticate. The
-    // connection is closed if the client sends any other request.
+    // connection is closed if the client sends anything other than an authentication request.
     if (this.saslSession !== undefined && this.#listener.deps.isRevoked(this.saslSession)) {
       this.endAuthentication()
       return this.abort('credentials changed or removed', { user: this.saslSession.user })

@@ -28,7 +28,8 @@ export function consumerGroupHandlers(deps: ConsumerGroupApiDependencies): reado
   const { access, groups } = deps
   return [
     pacedHandler(consumerGroupHeartbeat, async (received, call, mapPaced) => {
-      // The coordinator sorts the topic names without yielding. Pre-sorting a large list here makes that fast.
+      // The coordinator sorts the topic names synchronously, which is fast only if they are already in order. Sort a
+      // large list here first, while yielding to the event loop.
       const request =
         !call.isLarge || received.subscribedTopicNames === null
           ? received

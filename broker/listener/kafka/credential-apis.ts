@@ -15,8 +15,8 @@ type UserAlteration = Parameters<AdminCalls['alterUsers']>[0]['users'][number]
 
 const TIMEOUT_MS = 10_000
 /**
- * The maximum number of credentials per request: two mechanisms for each user, up to the controller's user limit. The
- * limit is enforced here because credentials are hashed before the request is authorized.
+ * The maximum number of credentials per request. The controller accepts 1,000 users per request, and each user can have
+ * two mechanisms. The broker checks the count too, because it hashes the credentials before the request is authorized.
  */
 const CREDENTIALS_MAX = 2_000
 /**

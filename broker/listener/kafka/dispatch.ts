@@ -75,7 +75,10 @@ export interface RequestContext {
   readonly isLarge: boolean
   /** Use these timers to yield, so that the resumed work is charged to the client's request quota. */
   readonly timers: Timers
-  /** A callback that the handler may set. It runs after the response is sent, or never if the connection breaks. */
+  /**
+   * A callback that the handler may set. It runs after the response is sent. It does not run if the connection breaks
+   * first.
+   */
   whenSent?: () => void
 }
 

@@ -118,7 +118,8 @@ const RULES: readonly TranslationRule[] = [
     errors: ['PRODUCER_FENCED'],
     sentAs: 'INVALID_PRODUCER_EPOCH'
   },
-  // The partition was not added to the transaction. Clients that use these versions recover by aborting.
+  // The partition was not added to the transaction. Clients that use these versions recover by aborting the
+  // transaction.
   { apis: [produce], from: 11, upTo: 11, errors: ['INVALID_TXN_STATE'], sentAs: 'TRANSACTION_ABORTABLE' },
   { apis: [txnOffsetCommit], from: 4, upTo: 4, errors: ['INVALID_TXN_STATE'], sentAs: 'TRANSACTION_ABORTABLE' },
   // Producers older than Kafka 2.3 treat COORDINATOR_LOAD_IN_PROGRESS as fatal.

@@ -38,7 +38,10 @@ const FOLLOWER_FETCH_FROM = 11
 const DEBUG_CONSUMER = -2
 /** A `maxBytes` value that reads nothing, not even the first batch. */
 const NO_BATCHES = -1
-/** Requests with more partitions than this are deduplicated, so that each partition is read once, as in Kafka. */
+/**
+ * If a request lists more partitions than this, duplicate partitions are removed. Each partition is then read only
+ * once, as in Kafka.
+ */
 const UNCHECKED_PARTITIONS_MAX = 10_000
 
 export interface KafkaFetchDependencies extends FetchDependencies {
@@ -72,8 +75,8 @@ export function fetchHandler(deps: KafkaFetchDependencies): ApiHandler {
     const reads = isLarge ? await pacer(timers)(partitions, readOf) : partitions.map(readOf)
     const isolation = isolationOf(request.isolationLevel)
     // While the client is throttled, start at a random partition so that no partition starves. librdkafka rotates its
-    // partition order with every request, and the same partition could always be first when the quota withholds all
-    // records.
+    // partition order with every request, but a throttled client receives records for only some of its requests. Those
+    // requests could all happen to start with the same partition.
     const first =
       session === undefined && client.throttledSinceMs !== undefined && reads.length > 1
         ? deps.random.below(reads.length)

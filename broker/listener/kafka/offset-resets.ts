@@ -15,8 +15,8 @@ type CommitResult = Result<readonly PartitionCommitResult[]>
 export class OffsetResets {
   readonly #groups: GroupCoordinator
   /**
-   * For each connection, the partitions for which it has sent a commit without being a group member. The value is true
-   * once such a commit has succeeded.
+   * Tracks commits from clients that are not group members, by connection and then by partition. The value is false if
+   * a commit was only attempted, and true once a commit has succeeded.
    */
   readonly #succeeded = new WeakMap<ConnectionContext, Map<string, boolean>>()
 
@@ -25,8 +25,8 @@ export class OffsetResets {
   }
 
   /**
-   * Commits offsets. A commit from outside the group is audited as a reset if it moves an offset backward. The first
-   * attempted commit and the first successful commit of each partition on a connection are audited too.
+   * Commits offsets. A commit from outside the group is audited as a reset if it moves an offset backward. It is also
+   * audited if it is the connection's first attempt or first success for a partition.
    */
   commit(client: ConnectionContext, request: CommitRequest): Promise<CommitResult> {
     if (request.generationIdOrMemberEpoch >= 0) return this.#groups.commit(request, client.principal)
@@ -38,7 +38,10 @@ export class OffsetResets {
     )
   }
 
-  /** Records the outcome. Returns true if this was the first attempt or the first success for any partition. */
+  /**
+   * Stores the outcome of a commit. Returns true if, for at least one partition, this was the connection's first
+   * attempt or first success.
+   */
   #recordCommit(client: ConnectionContext, { groupId, offsets }: CommitRequest, committed: CommitResult): boolean {
     let succeeded = this.#succeeded.get(client)
     if (succeeded === undefined) this.#succeeded.set(client, (succeeded = new Map<string, boolean>()))

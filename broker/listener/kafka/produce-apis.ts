@@ -105,7 +105,10 @@ export function produceHandler(deps: ProduceDependencies): ApiHandler {
   })
 }
 
-/** Appends the partitions in order, one chunk per event loop iteration. All chunks await replication concurrently. */
+/**
+ * Appends each partition's batch in request order, processing one chunk of partitions per event loop iteration. All
+ * chunks await replication concurrently.
+ */
 async function appendInChunks(
   timers: Timers,
   partitions: readonly ProducePartition[],

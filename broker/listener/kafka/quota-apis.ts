@@ -76,7 +76,10 @@ export function quotaHandlers({ calls, random }: AdminDependencies): readonly Ap
   ]
 }
 
-/** Returns the keys to remove. Like Kafka, ignores a key that is invalid for the entity, unless the key is repeated. */
+/**
+ * Returns the keys to remove. As in Kafka, a key that is invalid for the entity is ignored. A repeated key is always
+ * returned, so that validation can reject the duplicate.
+ */
 function removedKeys({ entity, ops }: WireQuotaAlteration): string[] {
   const valid = quotaKeysFor(entity.some(({ entityType }) => entityType === 'ip'))
   const repeated = repeatedIn(ops.map(({ key }) => key))

@@ -12,17 +12,20 @@ const UNREDUCED_MAX = 1_000
  */
 const FAILED_TOPICS_MAX = 1_000
 /**
- * Topic names are truncated to this length, which exceeds that of any valid name. Comparing 32 KiB names for every
- * partition would block the event loop.
+ * Topic names are truncated to this length. All valid names are shorter. An invalid name can be 32 KiB long, and
+ * comparing such a name for every partition would block the event loop.
  */
 const NAME_CHARACTERS_MAX = 250
 
 export interface ReducedPartitions<T> {
   /** The reduced list to pass to the coordinator. */
   readonly partitions: readonly T[]
-  /** Maps the index of a request entry to the index of the entry in `partitions` that represents it. */
+  /** Converts an index in the original request to the corresponding index in `partitions`. */
   indexOf(index: number): number
-  /** The error code of each placeholder for unknown or unauthorized partitions, by its index in `partitions`. */
+  /**
+   * Unknown and unauthorized partitions are replaced by placeholders in `partitions`. This map holds the error code for
+   * each placeholder's index.
+   */
   readonly errors?: ReadonlyMap<number, number>
 }
 

@@ -21,8 +21,8 @@ import {
 import type { Received, Shape } from '../../../src/kafka/schema.ts'
 
 /**
- * The general limit for a list. It is above the controller's limit of 1,000 topics, resources, ACLs or quotas per
- * request, and above the number of settings of a topic.
+ * The default maximum length of a list in a request. It is above the controller's limit of 1,000 topics, resources,
+ * ACLs or quotas per request. It is also large enough to list every topic setting.
  */
 const ITEMS_MAX = SLICE_ELEMENTS
 /** The maximum number of settings per request. It is large enough for every setting of 1,000 topics. */

@@ -13,13 +13,16 @@ interface MeterDependencies {
 }
 
 /**
- * Timers that measure one request. The time spent in `soon` callbacks is charged to the client, including the promise
- * callbacks that they trigger.
+ * Timers that measure the event loop time of one request. The client is charged for the time spent in `soon` callbacks
+ * and in any promise callbacks that run as a result.
  */
 export class RequestMeter implements Timers {
   readonly #deps: MeterDependencies
   readonly #client: QuotaClient
-  /** The time up to which work has been charged, or undefined while the request is not running. */
+  /**
+   * The time up to which the request has been charged to the client's quota. It is undefined while the request is not
+   * running.
+   */
   #chargedUntilMs: number | undefined
 
   constructor(deps: MeterDependencies, client: QuotaClient) {
@@ -40,7 +43,7 @@ export class RequestMeter implements Timers {
       this.#chargedUntilMs = clock.monotonicMs()
       run()
     })
-    // Node.js runs only promise callbacks between two consecutive immediates, so this measures just this request.
+    // Only microtasks can run between two consecutive immediates, so the measured time belongs to this request alone.
     timers.soon(() => {
       this.charge()
       this.#chargedUntilMs = undefined

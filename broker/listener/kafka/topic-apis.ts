@@ -231,8 +231,8 @@ async function addPartitions(
 // ---- delete -----------------------------------------------------------------------------------------------
 
 /**
- * A topic in a DeleteTopics request. `name` is null if the request lists the topic only by id. If the request lists the
- * topic twice, by name and by id, the error in the response includes the name and the id.
+ * A topic in a DeleteTopics request. `name` is null if the request lists the topic only by id. Listing the same topic
+ * both by name and by id is an error, and the response then includes both the name and the id.
  */
 interface NamedTopic {
   readonly name: string | null

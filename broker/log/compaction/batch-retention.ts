@@ -31,7 +31,7 @@ import type { OffsetMap } from './offset-map.ts'
 const HORIZON_MAX_MS = 2 ** 51
 
 export interface RetentionRules {
-  /** The base offset of the first segment after the group that is being merged. */
+  /** The base offset of the segment that follows the segments being merged. */
   readonly endOffset: number
   /** The last offset of the newest batch of each active producer. */
   readonly producerEnds: readonly number[]
@@ -45,7 +45,7 @@ export interface RetentionRules {
   readonly purgeLimit: number
   /** The current wall clock time. */
   readonly nowMs: number
-  /** All transactions in the log that were aborted before `endOffset`. */
+  /** All of the log's aborted transactions whose abort markers precede `endOffset`. */
   readonly aborted: readonly AbortedTransaction[]
 }
 
@@ -136,8 +136,8 @@ export class BatchRetention implements RecordFilter {
 
   /**
    * Sets the delete horizon for the batch at `at`. The horizon stored in the batch is ignored if `isRenewed` is true.
-   * It is also ignored during the first compaction pass over the batch, because a follower may have copied the horizon
-   * from the leader while still holding the older records.
+   * It is also ignored the first time that this replica compacts the batch. In that case the horizon came from the
+   * leader, and this replica may still have the records that the batch's tombstones or markers apply to.
    */
   #chooseHorizon(bytes: Uint8Array, at: number, isRenewed: boolean): void {
     const { deleteRetentionMs, nowMs, purgeLimit } = this.#rules

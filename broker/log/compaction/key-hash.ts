@@ -1,6 +1,6 @@
 // SipHash-1-3 with a 128-bit output, which compaction uses to identify record keys. The hash is keyed with a secret so
 // that a producer cannot craft a colliding key and thereby delete the record of another key. It is implemented here
-// because `node:crypto` has no SipHash, and each call to its digests costs about a microsecond.
+// because `node:crypto` has no SipHash, and the built-in hash functions cost about a microsecond per call.
 //
 // Source: Aumasson and Bernstein, "SipHash: a fast short-input PRF" (2012).
 

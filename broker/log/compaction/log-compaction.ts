@@ -102,14 +102,14 @@ export class LogCompaction {
     this.configChanged()
   }
 
-  /** All records before this offset are compacted. It is -1 if compaction was never enabled for the topic. */
+  /** The log has been compacted up to this offset. The value is -1 if compaction was never enabled for the topic. */
   get cleanedOffset(): number {
     return this.#cleanedOffset
   }
   /**
-   * The offset before which compaction may have purged tombstones and transaction markers. The purge happened either in
-   * this log or on the replica from which this log was copied. A replica whose log ends before this offset cannot
-   * resume replication from this log. The value is -1 if compaction was never enabled for the topic.
+   * Tombstones and transaction markers before this offset may have been purged by compaction. A follower inherits the
+   * value when it copies the leader's log. A replica whose log ends before this offset cannot resume replication from
+   * here. The value is -1 if compaction was never enabled for the topic.
    */
   get purgedOffset(): number {
     return this.#purgedOffset
@@ -119,7 +119,7 @@ export class LogCompaction {
     return this.#pass !== undefined
   }
 
-  /** True if a pass is running or can become due without further changes to the log. */
+  /** True if a compaction pass is running, or if one may be needed later even if nothing more is appended. */
   get hasWork(): boolean {
     const { compaction } = this.#log.config()
     if (compaction === undefined) return this.isRunning
@@ -177,8 +177,8 @@ export class LogCompaction {
   }
 
   /**
-   * Returns the age of `timestamp`. The result is never less than the time since this method first saw the segment, so
-   * that a wrong clock on a producer or on this machine cannot postpone compaction forever.
+   * Returns the age of `timestamp`, or the time since this method first saw the segment, whichever is greater. This
+   * ensures that a wrong clock on a producer or on this machine cannot postpone compaction forever.
    */
   #ageOf(segment: Segment, timestamp: number): number {
     const nowMs = this.#deps.clock.monotonicMs()
@@ -321,8 +321,8 @@ export class LogCompaction {
       },
       signal
     )
-    // Abort if a follower that needs the purged records subscribed during the rewrite. A follower that subscribes later
-    // sees the new purged offset.
+    // A follower may have subscribed during the rewrite. Abort if that follower still needs the purged records. A
+    // follower that subscribes later sees the new `purgedOffset`.
     if (purgedOffset > this.purgeLimit()) this.abort()
     if (purgedOffset > 0 && !signal.aborted) await this.savePurgedOffset(Math.max(this.#purgedOffset, purgedOffset))
     const sizeBytes = await this.replace(
@@ -330,8 +330,8 @@ export class LogCompaction {
       () => !signal.aborted,
       () => aborted.compacted(this.#deps, group[0]!.baseOffset, endOffset, abortMarkers)
     )
-    // If the group's last segment is still in the log, the replacement did not happen, for example because retention
-    // deleted part of the group. Abort so that the remaining segments are not recorded as compacted.
+    // If the last source segment is still in the log, the replacement did not happen, for example because retention
+    // deleted some of the source segments. Abort so that the remaining segments are not recorded as compacted.
     if (this.#segments.all.includes(group.at(-1)!)) this.abort()
     signal.throwIfAborted()
     return sizeBytes

@@ -46,8 +46,8 @@ export class FreeSpace {
     return this.#freeBytes < this.#limitBytes
   }
   /**
-   * True if there is enough free space to append replicated batches. Followers need less free space than leaders,
-   * because producers are waiting for the batches that a leader has already accepted.
+   * True if there is enough free space to append replicated batches. The threshold is lower than for new writes on a
+   * leader, because the leader has already accepted these batches and producers are waiting for their replication.
    */
   get acceptsReplicatedBatches(): boolean {
     return this.#freeBytes >= this.reservedBytes

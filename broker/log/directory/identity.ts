@@ -46,7 +46,8 @@ export async function createOwnershipCheck(disk: Disk, dir: string): Promise<() 
   return async () => {
     const found = await disk.identityOf(lock)
     if (found === undefined || found !== held) return lock
-    // Check only that meta.properties exists, because an operator may have replaced it with an edited copy.
+    // An operator may have replaced meta.properties with an edited copy, so it does not have to be the same file. It
+    // only has to exist.
     const identity = `${dir}/${IDENTITY_FILE}`
     return (await disk.exists(identity)) ? undefined : identity
   }
@@ -98,14 +99,14 @@ export async function claimDirectory(
     throw weirError(
       'INCONSISTENT_CLUSTER_ID',
       `${path} belongs to cluster.id ${clusterId}, but this node is configured for ${configured.clusterId}`,
-      'correct cluster.id or data.dir'
+      'fix the cluster.id or data.dir setting'
     )
   }
   if (nodeId !== String(configured.nodeId)) {
     throw weirError(
       'KAFKA_STORAGE_ERROR',
       `${path} belongs to node.id ${nodeId}, but this node is configured for node.id ${configured.nodeId}`,
-      'correct node.id or data.dir'
+      'fix the node.id or data.dir setting'
     )
   }
   return { clusterId, nodeId: configured.nodeId, directoryId }

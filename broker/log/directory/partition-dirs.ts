@@ -114,8 +114,8 @@ export class PartitionDirs {
     if (owner === topicId) return 'owned'
     const files = await disk.list(dir)
     if (owner === undefined && files.some((file) => parseOffsetFileName(file)?.suffix === LOG_SUFFIX)) {
-      // partition.metadata is written before the first batch, so the file must have been lost. Starting with an empty
-      // log would discard a replica that the cluster relies on.
+      // The directory has log files but no valid partition.metadata. That file is always written before the first
+      // batch, so it was lost later. Starting with an empty log would discard a replica that the cluster relies on.
       logger.error('partition.metadata is missing or corrupt, assuming that the log belongs to this topic', {
         dir,
         topicId

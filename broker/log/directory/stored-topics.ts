@@ -15,8 +15,8 @@ export interface StoredTopics {
 }
 
 /**
- * Reads the stored topic ids without modifying `dir`. `names` lists the entries of `dir`, and `summaries` is keyed by
- * those names.
+ * Reads the stored topic ids without modifying `dir`. The `names` parameter is the directory listing of `dir`, and
+ * `summaries` is keyed by the same names.
  */
 export async function readStoredTopics(
   disk: Disk,
@@ -29,7 +29,8 @@ export async function readStoredTopics(
     const found = parsePartitionDir(name)
     if (found !== undefined && found.suffix === undefined) dirByTopic.set(found.topic, name)
   }
-  // Prefer names that look like internal topics, because clients cannot delete internal topics.
+  // Only a sample of the topic ids is returned. Put names that look like internal topics first. Clients cannot delete
+  // internal topics, so the controller should still know their ids.
   const sample = [...dirByTopic]
     .sort(([a], [b]) => Number(b.startsWith('__')) - Number(a.startsWith('__')))
     .slice(0, REGISTRATION_TOPIC_IDS_MAX)

@@ -32,9 +32,7 @@ export class AbortedTransactions {
     return this.#generation
   }
 
-  /**
-   * Adds an aborted transaction unless it is already listed, which can happen when a replay passes its marker again.
-   */
+  /** Adds an aborted transaction unless it is already listed. Duplicates occur when an abort marker is replayed. */
   add(aborted: AbortedTransaction): void {
     if (aborted.lastOffset > (this.#all.at(-1)?.lastOffset ?? -1)) this.#all.push(aborted)
   }

@@ -18,7 +18,8 @@ interface ReplayedLog {
 }
 
 /**
- * Rebuilds the producer state while a log is being opened. Its batches must be durable, and `names` lists its files.
+ * Rebuilds the producer state while a log is being opened. The log's batches must already be durable. The `names`
+ * parameter lists the files in the log's directory.
  */
 export async function recoverProducers(
   deps: SnapshotDependencies,

@@ -43,7 +43,7 @@ export interface DuplicateBatch {
   readonly timestamp: number
 }
 
-/** The result of nearly every check, shared to avoid an allocation. */
+/** Nearly every check returns this same result, so one instance is shared to avoid allocations. */
 const APPEND = ok(undefined)
 
 /** The state of a producer, with the fields that Kafka's DescribeProducers API reports. */
@@ -79,7 +79,10 @@ interface TrackedProducer {
   coordinatorEpoch: number
 }
 
-/** The first batch of a producer, which was rejected with a retriable error. The producer is expected to resend it. */
+/**
+ * Identifies a producer's first batch after that batch was rejected with a retriable error. The producer is expected to
+ * resend it.
+ */
 interface AwaitedBatch {
   readonly epoch: number
   readonly sequence: number
@@ -90,13 +93,13 @@ export class ProducerState {
   readonly #maxProducers: number
   /** The known producers, keyed by id and ordered from least to most recently active. */
   readonly #producers = new Map<number, TrackedProducer>()
-  /** For each producer id, the producer's first batch if that batch was rejected and a retry is expected. */
+  /** The rejected first batches that producers are expected to resend, keyed by producer id. */
   #awaited: Map<number, AwaitedBatch> | undefined
   readonly transactions = new OpenTransactions()
   readonly aborted = new AbortedTransactions()
   /** The offset of the newest snapshot file, or 0 if there is none. */
   snapshotOffset = 0
-  /** The offset from which transaction outcomes are unknown because a replay skipped corrupt batches. */
+  /** Transaction outcomes are unknown from this offset onward, because a replay skipped corrupt batches. */
   #unknownFrom: number | undefined
 
   /** When there are more than `maxProducers` (at least 1) producers, the least recently active one is evicted. */
@@ -246,9 +249,9 @@ export class ProducerState {
   }
 
   /**
-   * Records that a batch from an unknown producer was rejected and will be retried. Otherwise the producer's next
-   * in-flight batch would be accepted as its first. The retry would then fail as out of order, and clients do not
-   * recover from that error.
+   * Remembers that a batch from an unknown producer was rejected and will be retried. Without this information, the
+   * producer's next in-flight batch would be accepted as its first. The retry would then fail as out of order, and
+   * clients do not recover from that error.
    */
   expectRetry(bytes: Uint8Array, at: number, nowMs: number): void {
     const id = producerId(bytes, at)

@@ -1,4 +1,5 @@
-// Scrubs and repairs one partition log, synchronized with its flushes, truncations, retention and compaction.
+// Scrubs and repairs one partition log. This work is coordinated with the log's flushes, truncations, retention and
+// compaction, so that they do not interfere with each other.
 
 import { DiskError } from '../../../src/ports.ts'
 import type { CorruptRange, KnownEpochs } from '../segment/corruption.ts'
@@ -69,8 +70,8 @@ export class LogRepairer {
   }
 
   /**
-   * Must be called once all corruption is repaired. If the producer state is missing the repaired batches, takes the
-   * log offline so that recovery replays them.
+   * Must be called after all corruption has been repaired. If the producer state does not include the repaired batches,
+   * this method takes the log offline so that recovery replays them.
    */
   finish(): void {
     const { segmentOptions, producers, state } = this.#log

@@ -16,14 +16,14 @@ const CHUNK_BYTES = 1024 * 1024
 /** Positions in the offset index are unsigned 32-bit integers. */
 const FILE_BYTES_MAX = 2 ** 32
 
-/** An in-memory window over a file that moves forward as batch headers are requested. */
+/** Buffers part of a file in memory. The buffered range moves forward as batch headers are requested. */
 export class HeaderWindow {
   readonly #file: DiskFile
   readonly bytes: Uint8Array
   #from = 0
   #length = 0
 
-  /** `buffer` must hold at least one batch header, and is owned by the window while the window is in use. */
+  /** `buffer` must be large enough for one batch header. The caller must not use it while this object is in use. */
   constructor(file: DiskFile, buffer: Uint8Array) {
     this.#file = file
     this.bytes = buffer

@@ -24,7 +24,7 @@ export interface CorruptRange {
   /** The exclusive end of the range. */
   readonly to: BatchBoundary
   readonly reason: string
-  /** Set by the repair if no other replica has a valid copy. */
+  /** True if a repair attempt found that no other replica has a valid copy. */
   hasNoCopy?: boolean
 }
 
@@ -61,9 +61,10 @@ export function epochMismatch(bytes: Uint8Array, at: number, epochs: KnownEpochs
 }
 
 /**
- * Validates the base offset and leader epoch of the batch that starts at the boundary `before`, and returns the reason
- * if either is invalid. The batch must have passed all other checks. Compaction leaves offset gaps, so a gap before the
- * batch is accepted unless it makes the batch overlap the next one. Throws DiskError.
+ * Validates the base offset and leader epoch of the batch that starts at the boundary `before`. Returns an error
+ * message if either is invalid. The batch must have passed all other checks. A base offset that is higher than expected
+ * is normally accepted, because compaction leaves gaps. It is rejected if the batch's offsets then overlap those of the
+ * next batch. Throws DiskError.
  */
 export function baseOffsetOrEpochFault(
   bytes: Uint8Array,
@@ -111,8 +112,8 @@ export async function findNextValidBatch(
       if (offset <= from.offset || (position !== claimedEnd && !isBatchEnd(position + size, expected))) continue
       const batch = new Uint8Array(size)
       await file.read(batch, position)
-      // A batch that starts at `end.offset` was appended after `expected` was captured, so its base offset and leader
-      // epoch cannot be checked against `expected`.
+      // If the batch starts at `end.offset`, it was appended after `expected` was captured. In that case its base
+      // offset and leader epoch cannot be checked against `expected`.
       const fault =
         checkBatch(batch, 0, size) ??
         (offset === end.offset

@@ -1,6 +1,6 @@
-// The file format shared by both indexes of a segment. Each entry is a pair of numbers, and both increase from one
-// entry to the next. Lookups search the file on disk, so memory use does not grow with the log. New entries are
-// buffered and written in groups.
+// The file format of a segment's offset index and time index. Each entry is a pair of numbers, and both numbers
+// increase from one entry to the next. Lookups search the file on disk, so memory use does not grow with the log. New
+// entries are buffered and written in groups.
 
 import { assert } from '../../../src/base/assert.ts'
 import type { PooledFile } from './file-pool.ts'
@@ -127,7 +127,10 @@ export class EntryFile {
     await this.file.sync()
   }
 
-  /** Validates the file. Returns the number of leading entries that increase, and the first problem found, if any. */
+  /**
+   * Validates the file. `rising` is the number of entries at the start of the file that are in ascending order. `fault`
+   * describes the first problem found, if any.
+   */
   async check(): Promise<{ readonly rising: number; readonly fault: string | undefined }> {
     const { entryBytes } = this.#format
     const { path } = this.file

@@ -95,7 +95,10 @@ export class PooledFile implements DiskFile {
   #isDeferred: boolean
   #isClosed = false
 
-  /** `file` is an open file, the size of a closed file, or undefined if the file may not exist yet. */
+  /**
+   * If the file is open, pass its handle as `file`. If it is closed, pass its size. If it might not exist yet, pass
+   * undefined.
+   */
   constructor(pool: FilePool, path: string, file: DiskFile | number | undefined, isSynced: boolean) {
     this.#pool = pool
     this.#path = path
@@ -202,7 +205,7 @@ export class PooledFile implements DiskFile {
     return this.#file
   }
 
-  /** Creates the file if it is deferred. Returns undefined if the file already exists. */
+  /** Creates the file if its creation was deferred. Returns undefined if the file already exists. */
   #createIfDeferred(): DiskFile | undefined {
     if (!this.#isDeferred) return undefined
     let file: DiskFile | undefined

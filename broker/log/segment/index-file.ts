@@ -72,8 +72,8 @@ export class OffsetIndex {
   }
 
   /**
-   * Finds the last entry at or before `offset`, goes back `steps` more entries, and returns the result. Returns (base
-   * offset, 0) if there is no such entry.
+   * Returns the last entry at or before `offset`. A positive `steps` selects an entry that many places earlier. Returns
+   * (base offset, 0) if there is no such entry.
    */
   lookup(offset: number, steps = 0): OffsetPosition {
     return this.#toAbsolute(this.entries.at(this.#countBefore(offset + 1) - 1 - steps))
@@ -99,7 +99,7 @@ export class OffsetIndex {
     await this.entries.truncate(this.#countBefore(offset))
   }
 
-  /** Returns the reason if the last entry points past the end of the .log file. */
+  /** Returns an error message if the last entry points past the end of the .log file. */
   endFault(logSizeBytes: number): string | undefined {
     const { file, last } = this.entries
     return last === undefined || (last[0] <= RELATIVE_OFFSET_MAX && last[1] < logSizeBytes)
@@ -148,7 +148,7 @@ export class TimeIndex {
     await this.entries.truncate(this.entries.countWhile(([, relative]) => this.#baseOffset + relative < offset))
   }
 
-  /** Returns the reason if the last entry points at or past `nextOffset`, the end offset of the segment. */
+  /** Returns an error message if the last entry points at or past `nextOffset`, the end offset of the segment. */
   endFault(nextOffset: number): string | undefined {
     const { offset } = this.last
     return this.entries.count === 0 || offset < nextOffset

@@ -20,7 +20,7 @@ export class SegmentContent {
   /** The total size of the batches, excluding preallocated space. */
   sizeBytes: number
   nextOffset: number
-  /** The largest record timestamp. All timestamps in this class are -1 if there is none. */
+  /** The largest record timestamp. Each timestamp field in this class is -1 until it has a value. */
   largestTimestamp = -1
   offsetOfLargestTimestamp: number
   /** The largest timestamp among the batches whose records were all removed by compaction. */

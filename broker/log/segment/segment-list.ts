@@ -25,8 +25,8 @@ export class SegmentList {
   #isUnconfirmed: boolean
 
   /**
-   * `segments` must not be empty. `isUnconfirmed` is true if they were loaded from a summary and their files have not
-   * been checked yet.
+   * `segments` must not be empty. `isUnconfirmed` is true if the segments were loaded from a summary and their files
+   * have not been checked yet.
    */
   constructor(deps: SegmentListDependencies, segments: readonly Segment[], isUnconfirmed = false) {
     this.#deps = deps

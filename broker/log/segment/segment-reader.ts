@@ -115,8 +115,8 @@ export class SegmentReader {
   }
 
   /**
-   * Verifies the checksum of the batch before an apparent offset gap. Only its header has been read so far, and if that
-   * header is corrupt, the batch may actually contain the requested offset.
+   * Verifies the checksum of the batch that precedes an apparent offset gap. Only its header has been read so far. If
+   * that header is corrupt, the batch may actually contain the requested offset.
    */
   #checkSkipped(from: number, to: number): void {
     if (from === to) return

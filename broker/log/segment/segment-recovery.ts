@@ -142,7 +142,7 @@ export async function recoverContent(
   }
 }
 
-/** Resets the segment state to the last batch boundary before `offset` that is covered by both indexes. */
+/** Rewinds the segment state to a batch boundary before `offset`. It uses the last boundary that both indexes cover. */
 async function rewind(content: SegmentContent, offset: number): Promise<void> {
   const { baseOffset, offsetIndex, timeIndex } = content
   const reader = new SegmentReader(content)
@@ -153,8 +153,8 @@ async function rewind(content: SegmentContent, offset: number): Promise<void> {
     await index.truncateTo(offset)
   }
   if (timeIndex.entries.count > 0 && !reader.agreesWith(timeIndex.last)) await timeIndex.entries.truncate(0)
-  // A crash may have lost more entries from the time index than from the offset index. Timestamps after the last time
-  // index entry are unknown, so the scan must start there.
+  // A crash may have lost more entries from the time index than from the offset index. The scan must start at the last
+  // time index entry, because later timestamps are unknown.
   const from = reader.boundaryBefore(timeIndex.last.offset + 1)
   await offsetIndex.entries.truncate(
     from.position === 0 ? 0 : offsetIndex.entries.countWhile(([, position]) => position <= from.position)
@@ -187,8 +187,8 @@ async function findEndOfCorruption(
   // The file may end in preallocated space or a torn write, so use the batch's length field to find the end of the
   // range. If that field is corrupt too, the repair rewrites the whole segment.
   const claimedEnd = from.position + Math.max(batchBytes(headerAt(file, from.position)), BATCH_HEADER_BYTES)
-  // End the range before the next valid batch. Otherwise the scan would resume there and mistake the missing batches
-  // for a compaction gap.
+  // End the range at least one byte before the next valid batch. If the range ended exactly at that batch, the scan
+  // would accept the batch and mistake the missing offsets for a compaction gap.
   return { position: Math.min(claimedEnd, next === undefined ? end.position : next.position - 1), offset: durableEnd }
 }
 

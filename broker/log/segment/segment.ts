@@ -4,8 +4,8 @@
 // Appends write synchronously to the page cache, and `sync` makes them durable. After a DiskError the segment is in an
 // unknown state and must no longer be used.
 //
-// The index files of an empty log are created with the first batch, because file creation is the main cost of a new
-// partition.
+// A new log does not create its index files until the first batch is appended, because file creation is the main cost
+// of a new partition.
 
 import { assert } from '../../../src/base/assert.ts'
 import { noop } from '../../../src/base/async.ts'
@@ -296,7 +296,10 @@ export class Segment {
 
   // ---- append ---------------------------------------------------------------------------------------------
 
-  /** Appends the batch of `length` bytes at `at`. It must start at or after `nextOffset`. Throws DiskError. */
+  /**
+   * Appends one batch, which starts at index `at` in `bytes` and is `length` bytes long. The batch's base offset must
+   * be at least `nextOffset`. Throws DiskError.
+   */
   append(bytes: Uint8Array, at: number, length: number): void {
     this.#checkAppend(bytes, at, length, this.nextOffset)
     this.#write(at === 0 && length === bytes.length ? bytes : bytes.subarray(at, at + length))
