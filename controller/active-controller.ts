@@ -74,14 +74,19 @@ export interface ActiveControllerDependencies {
   restored(image: MetadataImage): void
 }
 
-/** The maximum size of one command's Raft entry. It must stay below 8 MiB, the Raft store's fatal limit. */
+/**
+ * The maximum size of one command's Raft entry. It must stay below 8 MiB, because a larger entry causes a fatal error
+ * in the Raft store.
+ */
 const COMMAND_BYTES_MAX = 7 * 1024 * 1024
 
 /**
  * The commands that may be split across several Raft entries. They write a record of about 50 bytes for every partition
- * of a broker. The records that fit in one entry are proposed first, and the command is then evaluated again for the
- * rest. A failover may lose the later entries, so each handler orders its records such that an incomplete command is
- * resubmitted.
+ * of a broker. The records that fit in one entry are proposed first, and the command's handler then runs again to
+ * produce the rest.
+ *
+ * A failover may lose the later entries. Each handler therefore orders its records so that the metadata shows whether
+ * the command finished. An unfinished command is then submitted again.
  */
 const SPLITTABLE_COMMANDS: ReadonlySet<Command['kind']> = new Set([
   'registerBroker',
@@ -235,7 +240,7 @@ export class ActiveController {
     }
   }
 
-  /** Proposes the records of `result`. The returned result differs from it only if the command had to be split. */
+  /** Proposes the records of `result`. Returns the same `result`, or a new one if the command had to be split. */
   #proposeDecision<C extends Command>(
     role: { speculative: MetadataImage },
     command: C,
@@ -250,9 +255,9 @@ export class ActiveController {
     if (!first.ok) return { result, proposed: first }
     role.speculative = first.value.next
     const rest = handle(role.speculative, command, this.#deps.keepAlive)
-    // When a command is split, keep the reply of its first evaluation, because the counts in that reply cover all
-    // partitions. A broker registration uses the last reply instead, because the broker epoch must be the offset of the
-    // final entry.
+    // The handler of a split command runs several times. Keep the reply from the first run, because its counts cover
+    // all partitions. A broker registration uses the last reply instead, because the broker epoch must be the offset of
+    // the final entry.
     const keepsReply = rest.ok && command.kind !== 'registerBroker'
     return this.#proposeDecision(
       role,
@@ -326,7 +331,7 @@ export class ActiveController {
   #ownProposal(entry: CommittedEntry): ProposedChange | undefined {
     const head = this.#pending.peek()
     if (this.#role.kind !== 'active' || head === undefined || head.offset !== entry.index) return undefined
-    // The oldest pending command did not propose this entry. It is only waiting for a no-op entry that Raft appended.
+    // A pending command without a proposal is only waiting for a no-op entry that Raft appended.
     if (head.proposal === undefined) return undefined
     assert(
       entry.term === this.#leadership.term,
@@ -410,7 +415,10 @@ function replayedReply<K extends Command['kind']>(
   return ok({ reply: (JSON.parse(completed.reply) ?? undefined) as ReplyOf<K>, records: [] })
 }
 
-/** Returns the records of a decision, followed by a record that stores the reply for retries of the request. */
+/**
+ * Returns the metadata records that a command produced. Appends a record that stores the command's reply, so that a
+ * retry of the request gets the same reply.
+ */
 function withReplyRecord(
   { records, reply }: Decision<unknown>,
   command: Command,

@@ -64,7 +64,10 @@ interface BrokerSession {
   lastFullMs: number
   /** The number of open streams of this registration. There may briefly be two while the broker reconnects. */
   streams: number
-  /** Maps the id of each broker that reported this broker as unreachable to the time of its last report. */
+  /**
+   * The reports that this broker is unreachable. The key is the reporting broker's id, and the value is the time of its
+   * latest report.
+   */
   readonly reports: Map<number, number>
   /** The brokers that this broker cannot reach, according to its last heartbeat. */
   disconnectedPeers: readonly number[]
@@ -85,7 +88,10 @@ export class BrokerSessions {
   #timer: Timer | undefined
   #running = false
   #dueMs = 0
-  /** Lost connections and reports are ignored until this time, because a stall of this process may have caused them. */
+  /**
+   * Until this time, a broker is not fenced for losing its connection or for being reported as unreachable. A stall of
+   * this controller may have caused either event.
+   */
   #ignoreHintsUntilMs = -1
 
   constructor(deps: SessionsDependencies) {
@@ -196,7 +202,7 @@ export class BrokerSessions {
     if (session === undefined || brokerId === reporterId) return
     if (session.reports.size >= REPORTERS_MAX && !session.reports.has(reporterId)) return
     session.reports.set(reporterId, this.#nowMs())
-    if (session.streams === 0) this.#scheduleCheck(session, `unreachable for broker ${reporterId}`)
+    if (session.streams === 0) this.#scheduleCheck(session, `unreachable from broker ${reporterId}`)
   }
 
   // ---- queries ------------------------------------------------------------------------------------------
@@ -292,7 +298,7 @@ export class BrokerSessions {
     return session?.brokerEpoch === brokerEpoch ? session : undefined
   }
 
-  /** Re-checks the broker after the grace period, which gives the same incarnation time to reconnect. */
+  /** Checks the broker again after a grace period, so that a broker process that is still running can reconnect. */
   #scheduleCheck(session: BrokerSession, reason: string): void {
     if (!this.#deps.hints) return
     const lastContactMs = session.lastContactMs
@@ -342,7 +348,7 @@ export class BrokerSessions {
     // heartbeat would unfence it, so it would flap between fenced and unfenced.
     const silent = this.#isSilent(session)
     if (this.#deps.hints && silent && session.reports.size >= 2 && nowMs >= this.#ignoreHintsUntilMs) {
-      this.#expire(session, 'unreachable for two brokers')
+      this.#expire(session, 'unreachable from two brokers')
     }
   }
 

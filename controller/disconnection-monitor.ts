@@ -28,7 +28,10 @@ export class DisconnectionMonitor {
   readonly #deps: DisconnectionMonitorDependencies
   #timer: Timer | undefined
   #checks = 0
-  /** The input of the last command. The command scans every partition, so it is resubmitted only for new input. */
+  /**
+   * The input of the last submitted command. The command scans every partition, so the monitor submits it again only
+   * when the input has changed.
+   */
   #handled: { readonly pairs: string; readonly offset: number } | undefined
 
   constructor(deps: DisconnectionMonitorDependencies) {

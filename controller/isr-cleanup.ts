@@ -7,9 +7,11 @@ import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Clock } from '../src/ports.ts'
 
 /**
- * How many session timeouts to wait after a fenced broker returns before removing other fenced brokers from its ISRs.
- * The first broker to return may be faulty, so the others get time to return too. They may spend five heartbeat
- * intervals waiting for an unresponsive controller before they reconnect.
+ * The delay of the ISR cleanup after a fenced broker comes back online, as a number of session timeouts. The cleanup
+ * removes brokers that are still fenced from the ISRs that contain this broker.
+ *
+ * The first broker to come back may be faulty, so the delay lets the other brokers come back too. A broker may wait
+ * five heartbeat intervals for an unresponsive controller before it reconnects.
  */
 const RETURN_WAIT_SESSIONS = 3
 
@@ -25,8 +27,8 @@ export interface IsrCleanupDependencies {
 export class IsrCleanup {
   readonly #deps: IsrCleanupDependencies
   /**
-   * For each broker id, the earliest time (in monotonic ms) at which fenced members may be removed from that broker's
-   * ISRs. A broker that needs no cleanup is absent.
+   * The time (in monotonic ms) at which each broker's ISR cleanup is due, keyed by broker id. The cleanup removes
+   * fenced brokers from the ISRs that contain this broker. A broker that needs no cleanup has no entry.
    */
   readonly #dueMs = new Map<number, number>()
 

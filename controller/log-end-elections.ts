@@ -24,7 +24,10 @@ export class LogEndElections {
     this.#logger = logger
   }
 
-  /** Records a broker's report and elects leaders where possible. Rejects as `ActiveController.submit` does. */
+  /**
+   * Stores a broker's report of its log ends, and elects leaders where possible. Rejects with the same errors as
+   * `ActiveController.submit`.
+   */
   async report({ brokerId, brokerEpoch, logEnds }: ReportLogEndsRequest): Promise<void> {
     const changed = new Map<string, PartitionReports>()
     for (const { topicId, partition, ...end } of logEnds) {

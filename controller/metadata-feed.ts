@@ -168,7 +168,10 @@ function partsOf(batch: FeedBatch, partBytes: number): FeedPart[] {
 
 export class FeedReader {
   readonly #send: (part: FeedPart) => boolean
-  /** Returns the parts of the next batch after an offset, or an empty array if there are no newer entries. */
+  /**
+   * Returns the batch that follows offset `after`, split into parts. Returns an empty array if there are no newer
+   * entries.
+   */
   readonly #next: (after: number) => FeedPart[]
   readonly #leave: () => void
   #cursor: number

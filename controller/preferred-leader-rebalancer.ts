@@ -37,7 +37,9 @@ export interface RebalancerDependencies {
 
 export class PreferredLeaderRebalancer {
   readonly #deps: RebalancerDependencies
-  /** Maps each broker id to its broker epoch and to the time since which this controller has seen it unfenced. */
+  /**
+   * For each broker id, the broker epoch and the time at which this controller noticed that the broker was unfenced.
+   */
   readonly #unfencedSince = new Map<number, { readonly epoch: number; readonly atMs: number }>()
   /** The last topic map in which every partition had its preferred leader. An unchanged map is not scanned again. */
   #balanced: MetadataImage['topics'] | undefined

@@ -3,8 +3,9 @@
 //
 // Each recovery has a RECOVERY EPOCH, which is a number above every term and index of the old quorum. It is 0 in a
 // quorum that has never been recovered. The seed's log is replaced by a snapshot with the epoch as its term and index.
-// The seed also becomes non-voting, so that it bootstraps together with the empty stores as in a first start (see
-// raft/bootstrap.ts). recovery-gate.ts keeps stores with different recovery epochs from communicating.
+// The other controllers restart with empty stores. The seed loses its right to vote, so all controllers bootstrap
+// together as they do in a new cluster (see raft/bootstrap.ts). recovery-gate.ts prevents communication between
+// controllers with different recovery epochs.
 
 import { weirError } from '../src/base/error-code.ts'
 import { decodeRecord, splitRecords } from '../src/metadata/codec.ts'
@@ -24,7 +25,7 @@ export { votersHash } from './raft-transport.ts'
 const CLOCK_ZERO = 1_735_689_600
 /**
  * Upper limits for the clock value and for the recovery epoch. The recovery epoch becomes a leader epoch, which has
- * only 31 bits, so a wrong clock or repeated recoveries must not make it too large.
+ * only 31 bits. These limits prevent an overflow even if the clock is wrong or the quorum is recovered many times.
  */
 const CLOCK_MAX = 1_000_000_000
 const EPOCH_MAX = 2_000_000_000
@@ -38,9 +39,11 @@ export interface RecoveryPlan {
 }
 
 /**
- * Recovers the quorum from the store in `options.dir`. Holds the directory lock while it calls `confirm`, and changes
- * nothing unless that resolves with true. A crash leaves the store unchanged, fully recovered, or unable to start until
- * the recovery is run again. Rejects as `RaftStore.open` does, and with INVALID_REQUEST if the store has no metadata.
+ * Recovers the quorum from the store in `options.dir`. Calls `confirm` while holding the directory lock, and changes
+ * nothing unless `confirm` resolves with true.
+ *
+ * After a crash, the store is in one of three states: unchanged, fully recovered, or unusable until the recovery is run
+ * again. Rejects with the same errors as `RaftStore.open`, and with INVALID_REQUEST if the store has no metadata.
  */
 export async function recoverQuorum(
   options: RaftStoreOptions,

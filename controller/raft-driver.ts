@@ -171,8 +171,8 @@ export class RaftDriver {
       })
     }
     const fromLeader = messages.some(({ kind, term }) => isFromLeader(kind) && term === node.term)
-    // If this node was just deposed as leader, do not postpone its ticks. While its disk write is blocked, it can step
-    // down only on a tick.
+    // If this node still reports itself as the leader although another node now leads, do not postpone its ticks. While
+    // a disk write is blocked, only a tick can update the reported leadership.
     this.#ticker.changed(fromLeader && this.#leadership.leaderId !== this.#deps.nodeId)
     this.#schedule()
   }
@@ -260,9 +260,9 @@ export class RaftDriver {
       leaderId > 0
         ? 'catching up with the leader'
         : replaced.length > 0
-          ? 'waiting for a leader, because a data.dir was emptied. If this cluster has never worked, empty the ' +
-            'data.dir of all controllers. Otherwise start the controllers that still have their data. If they are ' +
-            'not a majority, run `weir quorum recover` on one of them and empty the data.dir of the others'
+          ? 'waiting for a leader, because a data.dir was emptied. If this cluster has never had a leader, empty the ' +
+            'data.dir of all controllers. Otherwise start the controllers that still have their data. If they do not ' +
+            'form a majority, run `weir quorum recover` on one of them and empty all other data directories'
           : 'waiting for all controllers: a new cluster needs every controller for its first start, ' +
             'but only a majority for later starts'
     this.#deps.logger.warn('controller is not a voter yet', {

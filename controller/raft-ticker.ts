@@ -36,9 +36,10 @@ export class RaftTicker {
   }
 
   /**
-   * Adjusts the timer. Must be called after the node has processed messages or a lost connection. A follower's timer is
-   * set no further ahead than the next expected heartbeat plus one tick. A stall of this process therefore counts as
-   * only a few ticks and does not trigger an election.
+   * Adjusts the timer. Must be called whenever the node has processed messages or has lost a connection.
+   *
+   * A follower's timer fires at most one tick after the next heartbeat is due. A stall of this process therefore counts
+   * as only a few ticks and does not trigger an election.
    */
   changed(fromLeader: boolean): void {
     if (this.#timer === undefined) return

@@ -70,7 +70,10 @@ export class RaftTransport {
   readonly #nearlyFull = new Set<number>()
   /** Maps each incoming stream to the id of its sender, or to undefined until its hello has been accepted. */
   readonly #accepted = new Map<MessageStream<RaftReceipt, RaftEnvelope>, number | undefined>()
-  /** Maps each controller to its newest incoming stream, once that stream has carried one of `REPLICATION_REPLIES`. */
+  /**
+   * The newest incoming stream of each controller. A stream is added once it has delivered a message of a kind listed
+   * in `REPLICATION_REPLIES`.
+   */
   readonly #following = new Map<number, MessageStream<RaftReceipt, RaftEnvelope>>()
   #lastRejection = { last: '', atMs: 0 }
   #closed = false
@@ -99,8 +102,8 @@ export class RaftTransport {
   }
 
   /**
-   * True if controller `nodeId` has replied to replication on a stream that is still open. Until then, the leader's
-   * progress for that controller may describe an earlier process whose data directory has since been emptied.
+   * True if controller `nodeId` has replied to a replication message on a stream that is still open. Until then, the
+   * leader's progress for that controller may describe an earlier process whose data directory has since been emptied.
    */
   isFollowing(nodeId: number): boolean {
     return this.#following.has(nodeId)
@@ -311,7 +314,7 @@ function quorumName(voters: readonly number[], recoveryEpoch: number): string {
   return recoveryEpoch === 0 ? votersHash(voters) : `${votersHash(voters)}@${recoveryEpoch}`
 }
 
-/** Returns the sorted voter ids as a string, which is equal on two controllers if they have the same voters. */
+/** Returns the sorted voter ids as a string. Controllers that have the same voters get the same string. */
 export function votersHash(voters: readonly number[]): string {
   return [...voters].sort((a, b) => a - b).join(',')
 }

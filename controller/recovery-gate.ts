@@ -28,13 +28,13 @@ export class RecoveryGate {
   }
 
   /**
-   * Returns the reason for rejecting the sender of `hello`, or undefined to accept it. If the local store is empty, it
-   * adopts the sender's newer recovery epoch.
+   * Returns the reason for rejecting the sender of `hello`, or undefined to accept the sender. If the sender has a
+   * newer recovery epoch and the local store is empty, this controller adopts that epoch.
    */
   admit({ from, recoveryEpoch = 0, canVote }: RaftHello): string | undefined {
     if (recoveryEpoch === this.epoch) return undefined
     if (recoveryEpoch < this.epoch) {
-      return `the connecting controller has not joined quorum recovery ${this.epoch}; restart it with an empty data.dir`
+      return `the connecting controller has a recovery epoch below ${this.epoch}; restart it with an empty data.dir`
     }
     const own = this.#deps.status()
     if (!own.canVote && own.last === 0) {
@@ -44,11 +44,11 @@ export class RecoveryGate {
       })
       return undefined
     }
-    const reason = `this data.dir predates the quorum recovery (epoch ${recoveryEpoch}) that controller ${from} joined`
-    // Exit only if the peer is a voter, which proves that the recovered quorum has replaced this controller's store.
-    // Two stale controllers could otherwise elect a second leader. A non-voting peer proves nothing, because it may
-    // have been recovered by mistake while the old quorum still works.
-    if (canVote === true) this.#deps.die(`${reason}: start this controller with an empty data.dir`)
+    const reason = `this data.dir predates the quorum recovery (controller ${from} has recovery epoch ${recoveryEpoch})`
+    // If the peer is a voter, the recovered quorum has replaced this controller's store. This controller must then
+    // exit, or two stale controllers could elect a second leader. A non-voting peer is no reason to exit, because an
+    // operator may have run `weir quorum recover` on it by mistake while the old quorum still works.
+    if (canVote === true) this.#deps.die(`${reason}; start this controller with an empty data.dir`)
     return reason
   }
 

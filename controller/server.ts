@@ -450,7 +450,7 @@ function createDataDirectory(config: ControllerConfig, ports: Ports, store: Raft
     metrics: ports.metrics,
     lostFile: () => store.lostFile(),
     measured: (space) => store.measured(space),
-    // The node has lost its votes and acknowledgments, so it must not send anything else.
+    // The node no longer has a record of its votes and acknowledgments, so it must not send any more messages.
     onLost: (path) => {
       ports.die(
         `${path} was removed or replaced while this controller was running. Restart with an empty data.dir, ` +
@@ -479,7 +479,10 @@ async function stop(
   await store.close()
 }
 
-/** Transfers leadership to the most up-to-date voter that is in recent contact, to avoid an election timeout. */
+/**
+ * Transfers leadership, so that the other controllers need not wait for an election timeout. Chooses the most
+ * up-to-date voter among those that have responded recently.
+ */
 async function handOver(
   { config, driver, controller, transport, delays }: ControllerComponents,
   clock: Clock

@@ -13,14 +13,17 @@ import type { Clock, Logger } from '../src/ports.ts'
  */
 const REDIRECTS_MIN = 3
 const STRANDED_AFTER_MS = 2_000
-/** This standby forgets how often it redirected a broker once it has not redirected that broker for this long. */
+/** A broker's redirect count is reset if this standby has not redirected the broker for this long. */
 const FORGET_AFTER_MS = 5_000
-/** The minimum interval between requests to take over leadership while most brokers cannot reach the leader. */
+/**
+ * This standby asks the active controller to hand over leadership at most once per this interval. The interval applies
+ * if a majority of the brokers cannot reach the active controller.
+ */
 const URGENT_INTERVAL_MS = 3_000
 /**
- * The minimum interval between requests to take over leadership while at most half of the brokers cannot reach the
- * active controller. The interval is long to keep leadership from flapping, since the remaining brokers may be unable
- * to reach this controller.
+ * This standby asks the active controller to hand over leadership at most once per this interval. The interval applies
+ * if at least half of the brokers can still reach the active controller. It is long to keep leadership from flapping,
+ * because those brokers may be unable to reach this standby.
  */
 const INTERVAL_MS = 300_000
 /**
@@ -90,7 +93,10 @@ export class StrandedBrokers {
     if (nowMs - this.#requestedMs < (stranded.length > served ? urgentMs : INTERVAL_MS)) return
     this.#requests++
     this.#requestedMs = nowMs
-    logger.warn('brokers cannot reach the active controller, taking over', { leaderId, brokers: stranded.join() })
+    logger.warn('requesting leadership, because brokers cannot reach the active controller', {
+      leaderId,
+      brokers: stranded.join()
+    })
     this.#deps.takeOver(leaderId)
   }
 }

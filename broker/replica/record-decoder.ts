@@ -18,8 +18,8 @@ import type { RecompressBatch } from './batch-recompression.ts'
  */
 export const FIRST_BATCH_BYTES = 2 * 1024 * 1024
 /**
- * The maximum number of records and headers per response. Each takes 1 to 3 µs to encode, and a response is encoded in
- * one tick.
+ * The maximum number of records and headers per response. Each record or header takes 1 to 3 µs to encode, and the
+ * whole response is encoded in one tick.
  */
 const OBJECTS_MAX = 10_000
 /** The maximum number of headers per record. An uncompressed batch of 1 MiB cannot exceed it. */
@@ -207,7 +207,7 @@ function payloadBytes({ headers, key, value }: WireRecord): number {
 function tooManyHeaders({ headerCount, offset }: RecordWalker): Fault {
   return fault(
     'MESSAGE_TOO_LARGE',
-    `the record at offset ${offset} has ${headerCount} headers, but the RECORDS form allows at most ${HEADERS_MAX}`,
-    'fetch it in the BATCHES form, or skip this offset'
+    `the record at offset ${offset} has ${headerCount} headers, but the RECORDS format allows at most ${HEADERS_MAX}`,
+    'fetch it in the BATCHES format, or skip this offset'
   )
 }

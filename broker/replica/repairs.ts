@@ -12,8 +12,9 @@ import type { CopyRequest } from '../log/repair/segment-repair.ts'
 const RETRY_MS = 1_000
 /** How long to keep retrying an unresponsive replica before readers are told that there is no intact copy. */
 const UNRESPONSIVE_TIMEOUT_MS = 30_000
-/** The maximum number of ranges reported per heartbeat, in total and per log. */
+/** The maximum number of corrupt ranges that one heartbeat reports. */
 const REPORTED_MAX = 100
+/** The maximum number of corrupt ranges that one heartbeat reports for a single log. */
 const REPORTED_PER_LOG_MAX = 10
 const CORRUPT_RECORDS_GAUGE = 'weir_log_damaged_records'
 

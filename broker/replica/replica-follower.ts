@@ -50,8 +50,8 @@ const FIRST_BACKOFF_MS = 4
 /** The maximum number of concurrent truncations. Each one holds a few files open. */
 const TRUNCATIONS_MAX = 16
 /**
- * After the replication stream is lost, the follower resubscribes to at most this many partitions until the leader
- * responds. This keeps retries cheap while the leader is down.
+ * The maximum number of partitions that the follower resubscribes to after losing the replication stream. The other
+ * partitions wait until the leader responds. This keeps retries cheap while the leader is down.
  */
 const PROBES_MAX = 16
 /** The maximum length of each list in a request, so that the request fits any max.request.bytes on the leader. */
@@ -344,7 +344,10 @@ export class ReplicaFollower {
       // The leader's log starts inside the rejected batch, so the leader cannot detect that the two logs diverge at an
       // earlier offset. Remove the last local batch. The local log then ends before the leader's log start offset,
       // which makes the follower reset its log to that offset.
-      this.#deps.logger.info("truncating a batch that diverges before the leader's log start offset", details)
+      this.#deps.logger.info(
+        "removing the last local batch, because it overlaps the start of the leader's log",
+        details
+      )
       this.#rewrite(followed, () => log.truncateTo(lastOffset))
     } else {
       this.#deps.logger.error('failed to append replicated batches, resubscribing', details)
@@ -425,7 +428,7 @@ export class ReplicaFollower {
       highWatermark: log.highWatermark
     })
     if (offset < log.highWatermark) this.#deps.onTruncatedBelowHighWatermark(followed.partition, offset)
-    // Compaction may have removed older records because the records that are now being truncated superseded them. In
+    // The records that are being truncated may have caused compaction to remove older records with the same keys. In
     // that case the log must be rebuilt. This can happen only after data loss.
     const lacksRecords =
       offset < log.compaction.cleanedOffset && !followed.partition.image.isr.includes(this.#deps.brokerId)
@@ -437,7 +440,7 @@ export class ReplicaFollower {
   #rebuild(followed: FollowedPartition, purgedOffset: number, leaderLogStart = -1): void {
     const { index, log, topic } = followed.partition
     if (leaderLogStart === log.logEndOffset) {
-      this.#deps.logger.info('the leader has deleted all records that this replica has, clearing its log', {
+      this.#deps.logger.info('clearing the local log, because the leader has already deleted the same records', {
         topic,
         partition: index,
         leaderLogStart

@@ -224,8 +224,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Reopens the log of a failed replica. The replica then takes the role that the metadata assigns to it, but not in an
-   * epoch before `leaderEpoch`. Resolves with the error if the log cannot be opened.
+   * Reopens the log of a failed replica. The replica resumes its role as leader or follower once the partition's leader
+   * epoch is at least `leaderEpoch`. Resolves with the error if the log cannot be opened.
    */
   async restore(replica: ReplicaName, leaderEpoch: number): Promise<DiskError | undefined> {
     const before = this.#roleOfFailed(replica)
@@ -376,8 +376,8 @@ export class ReplicaManager {
       this.#hostedList = undefined
       if (byIndex?.size === 0) this.#hosted.delete(change.topicId)
     }
-    // Clients cannot delete internal topics. If a deleted topic has the name of an internal topic, a client must have
-    // created it, and the real internal topic has now replaced it. Keep the records that the client wrote.
+    // A real internal topic is never deleted. So if this deleted topic has an internal name, it was a client's topic
+    // that the controller replaced with the real internal topic. Keep the records that the client wrote.
     const mayHoldRecords = isInternalTopic(change.topic) && !image.topics.has(change.topicId)
     await this.#guard(change, () => this.#deps.logs.delete(change, mayHoldRecords))
   }
@@ -434,7 +434,7 @@ export class ReplicaManager {
         this.#deps.onUnreachable(leaderId)
       },
       onNoSpace: ({ topicId, topic, index, image }) => {
-        // Leave the ISR now. Otherwise producers would wait for this replica for replica.lag.time.max.ms.
+        // Leave the ISR now. Otherwise this replica would block producers until replica.lag.time.max.ms has passed.
         if (image.isr.includes(this.#deps.brokerId)) this.#deps.onReplicaFailed({ topicId, topic, partition: index })
       },
       onTruncatedBelowHighWatermark: (partition, offset) => {

@@ -34,7 +34,8 @@ type Admit = (error: Fault | undefined) => void
 /** Detects whether a transaction completes while one of its batches is waiting. */
 export interface TransactionGuard {
   /**
-   * Call this once, in the same tick as the append. Returns an error if the transaction has completed in the meantime.
+   * Call this once, in the same tick as the append. Returns an error if the transaction has completed since this guard
+   * was created.
    */
   release(): Fault | undefined
 }
@@ -97,8 +98,8 @@ export class TransactionAdmission {
   }
 
   /**
-   * Returns a guard that detects whether the transaction completes while a batch is waiting. A transactional batch
-   * needs a guard whenever its append is deferred.
+   * Returns a guard for a transactional batch that cannot be appended immediately. Every such batch needs one, because
+   * its transaction may complete during the wait. The guard detects that case.
    */
   guard({ producerEpoch, producerId }: ProducerIdAndEpoch): TransactionGuard {
     const guarded: GuardedBatch = { producerId, producerEpoch, hasEnded: false }
@@ -116,7 +117,7 @@ export class TransactionAdmission {
    * batch, which must then be rejected.
    */
   onMarkerAppended({ producerEpoch, producerId }: ProducerIdAndEpoch, raisesEpoch: boolean): void {
-    // If the marker bumped the epoch, no waiting batch needs to be marked. The log rejects batches of earlier epochs,
+    // If the marker bumped the epoch, the waiting batches can be left alone. The log rejects batches of earlier epochs,
     // and batches of the new epoch belong to the next transaction.
     if (raisesEpoch) return
     for (const guarded of this.#guarded) {

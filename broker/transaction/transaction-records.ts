@@ -18,7 +18,7 @@ export type TransactionPartitions = ReadonlyMap<string, ReadonlySet<number>>
 export interface TransactionState {
   readonly producerId: number
   readonly producerEpoch: number
-  /** The producer id that was replaced by `producerId` when its epochs were exhausted. */
+  /** The previous producer id, which ran out of epochs and was replaced by `producerId`. */
   readonly previousProducerId: number
   /** The producer id that will replace `producerId` when the transaction completes. */
   readonly nextProducerId: number

@@ -150,7 +150,8 @@ export class TransactionShard implements Shard<TransactionRecord> {
   }
 
   /**
-   * Aborts the transaction and fences its producer. A failed append is retried, because nothing else would abort it.
+   * Aborts the transaction and fences its producer. A failed append is retried, because the transaction would otherwise
+   * stay open forever.
    */
   async #abort(transaction: TransactionEntry): Promise<Result<undefined>> {
     const { isAppended, replication } = this.#save(

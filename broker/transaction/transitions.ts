@@ -179,7 +179,7 @@ export function prepareEndTxn(
     return ok({ ...state, ...next, status: prepared, bumpsEpoch, lastUpdateMs: nowMs })
   }
   if (state.status === prepared) return errFrom(checkNotCompleting(state)!)
-  // If the coordinator's abort used up the last epoch, the producer needs a new producer id to continue.
+  // If the coordinator's abort raised the epoch to its maximum, the producer needs a new producer id to continue.
   const needsNewId = isRetry && state.status === 'CompleteAbort' && !hasUsableEpoch(state)
   if (state.status === complete && (isRetry || !bumpsEpoch) && !needsNewId) return ok(state)
   // Aborting an empty transaction needs no markers, but bumps the epoch because the producer resets its sequences.

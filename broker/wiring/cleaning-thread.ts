@@ -1,5 +1,5 @@
-// Runs the file I/O of log compaction in a worker thread. The thread starts when a compaction round cleans its first
-// log. It exits after the last log of the round, so that all of its memory is freed.
+// Runs the file I/O of log compaction in a worker thread. In each round of compaction, the thread is started for the
+// first log that needs cleaning. The thread exits after the last log, so that all of its memory is freed.
 
 import { nodeDisk } from '../../src/os/node-disk.ts'
 import { systemClock, systemRandom, systemTimers } from '../../src/os/system.ts'

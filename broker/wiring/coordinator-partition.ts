@@ -94,7 +94,7 @@ export function createEpochFetcher(calls: BrokerCalls): LeadershipCheckDependenc
       return leaderEpoch < 0 ? undefined : leaderEpoch
     } catch (error) {
       if (!(error instanceof WeirError)) throw error
-      // Older releases do not support this method. Such a broker is treated as knowing no newer epoch.
+      // A broker that runs an older release does not support this method. Assume that it has not seen a newer epoch.
       return error.code === ErrorCode.UNSUPPORTED_VERSION ? -1 : undefined
     }
   }

@@ -68,7 +68,7 @@ async function newProducerId(producerIds: ProducerIdManager): Promise<Result<num
     return ok(await producerIds.next(NODE, PRODUCER_ID_TIMEOUT_MS))
   } catch (error) {
     if (!(error instanceof WeirError)) throw error
-    // Use an error code that clients retry.
+    // Use a retriable error code, so that the client tries again.
     return errFrom({ ...error.fault(), code: ErrorCode.COORDINATOR_NOT_AVAILABLE })
   }
 }

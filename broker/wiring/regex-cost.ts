@@ -28,7 +28,7 @@ export function estimateRegexCost(text: string): RegexCost {
   /** The expanded length at the start of each open group. */
   const groupStarts: number[] = []
   let length = 0
-  /** The expanded length of the element that a repetition at this position would apply to. */
+  /** The expanded length of the most recent element. A repetition such as `{3}` multiplies this length. */
   let operand = 0
   for (const { 0: token, groups } of text.matchAll(TOKEN)) {
     const { ignored, max, min, open, quoted } = groups!

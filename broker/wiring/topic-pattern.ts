@@ -13,8 +13,8 @@ const LENGTH_MAX = 1_000
 /** The maximum number of instructions in a compiled expression. */
 const STEPS_MAX = 1_000
 /**
- * The maximum length of an expression after expanding its repetitions. It is far above `STEPS_MAX`, because the
- * compiler merges alternatives.
+ * The maximum length of an expression after expanding its repetitions. This limit is much higher than `STEPS_MAX`,
+ * because the compiler merges alternatives, so a long expression may compile to only a few steps.
  */
 const EXPANDED_LENGTH_MAX = 20_000
 const UNICODE_SETS_MAX = 16

@@ -11,14 +11,15 @@
 // (1) Bootstrap of a new cluster
 //
 // Non-voting stores exchange their ids in `bootstrap-probe` messages. A store that knows all n ids freezes that list as
-// its VOTER SET: it persists the list, sends it to the others, and never adopts a different one. The store becomes a
-// voter when all n stores have frozen the same list, or when a store that is already a voter has frozen that list.
+// its VOTER SET: it persists the list, sends it to the others, and never adopts a different one. A list is COMPLETE
+// once all n stores have frozen it. A store becomes a voter when it learns that its list is complete, either from all
+// the other stores or from one store that is already a voter and has the same list.
 //
-// Each store freezes only one list, so two different completed lists have no store in common. Unless every directory is
+// Each store freezes only one list, so two different complete lists have no store in common. Unless every directory is
 // emptied in between, there is only one bootstrap, and its members were empty and had cast no votes when they froze the
-// list. A store that is created later cannot be in a list that completes, because the other stores have frozen a
-// different list and reply with it. Hence the first start needs all voters, while later starts need only a majority.
-// The list survives a power loss at any point of the bootstrap.
+// list. A store that is created later cannot be in a complete list, because the other stores have frozen a different
+// list and reply with it. Hence the first start needs all voters, while later starts need only a majority. The list
+// survives a power loss at any point of the bootstrap.
 //
 // (2) Promotion by the leader of an existing cluster
 //
@@ -32,12 +33,13 @@
 //   existed, so the log of C ends before e. C needs q - 1 more votes from the n - 1 other nodes, q of which hold e.
 //   Because 2q - 1 > n - 1, some node m both holds e and votes for C. If m voted after storing e, it rejected C,
 //   because e is newer than the log of C. If m voted before, it was in term T > t and would not have accepted e from L.
-//   (If m is emptied in the meantime, it cannot vote until it holds e again.) So above term t only the votes of b can
-//   elect a leader, and up to term t, b does not vote.
-// - Every entry that an acknowledgment from w helped, or may still help, to commit in a term up to t precedes e in the
-//   log of L. This is Raft's own argument, with w as a voter that has stopped. Store b holds the entire log of L up to
-//   e. Store w acknowledged nothing in a term above t, because the leader of such a term would have been elected
-//   before e existed by a voter that holds e, which is impossible as shown above.
+//   (If m is emptied in the meantime, it cannot vote until it holds e again.) So w and b never both count in the same
+//   term: the votes of w count only up to term t, and b votes only in later terms.
+// - An acknowledgment from w can help to commit an entry in term t or earlier, even if it arrives late. Every such
+//   entry precedes e in the log of L. This is Raft's own argument, with w as a voter that has stopped. Store b holds
+//   the entire log of L up to e, so it has all of these entries.
+// - Store w acknowledged nothing in a term above t. If it had, the leader of that term was elected before e existed.
+//   One of its voters must also hold e, which is impossible as shown above.
 // - Store b was non-voting when it acknowledged entries to leaders of terms below t, so no leader counted those.
 //
 // A late acknowledgment from w carries the id of w. When the store id of a follower changes, L resets the progress of
@@ -81,7 +83,7 @@ export function handleBootstrapProbe(state: RaftState, message: Message): void {
       if (!nonVoting || allAgree) becomeVoter(state, state.voterState.initialVoters)
     }
   }
-  // A voter sends probes only as replies.
+  // A voter never starts an exchange of store ids. It sends its own id only in response to a non-voting peer.
   if (nonVoting && state.voterState.canVote) sendProbe(state, from)
 }
 
@@ -111,7 +113,7 @@ function freezeVoterSet(state: RaftState): void {
   else sendProbes(state)
 }
 
-/** True if the sender of a probe has frozen the same voter set as this node. */
+/** True if the probe's sender has persisted the same initial voter set as this node. */
 function hasSameVoterSet({ voterState: { initialVoters } }: RaftState, { entries }: Message): boolean {
   return (
     initialVoters.length > 0 &&

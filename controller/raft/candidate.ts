@@ -4,7 +4,10 @@ import { tally } from './quorum.ts'
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate, send, type RaftState } from './state.ts'
 import type { Message } from './types.ts'
 
-/** The `context` of a vote request that overrides the leader lease, because the leader is transferring leadership. */
+/**
+ * The `context` value that marks a vote request as part of a leadership transfer. Such a request overrides the leader
+ * lease.
+ */
 const TRANSFER = 1
 
 /** Starts an election. A leadership transfer skips the pre-vote round, because the leader requested the election. */

@@ -46,9 +46,9 @@ function acceptPromotion(state: RaftState, leader: number): void {
 }
 
 /**
- * Advances the commit index and replies to the heartbeat. A leader never sends a commit index above the index that this
- * node acknowledged. A non-voting node still ignores the commit index, because the acknowledgment may date from before
- * its data directory was emptied.
+ * Handles a heartbeat and replies to it. A voter adopts the leader's commit index, which is safe because the leader
+ * never sends an index above the one that this node acknowledged. A non-voting node ignores the commit index, because
+ * its acknowledgment may date from before its data directory was emptied.
  */
 export function handleHeartbeat(state: RaftState, message: Message): void {
   if (state.voterState.canVote) state.log.commitTo(message.commit)

@@ -109,7 +109,8 @@ function sendSnapshot(state: RaftState, follower: Progress): boolean {
 export function handleAppendReply(state: RaftState, message: Message): void {
   const follower = followerOf(state, message.from)
   if (recordReply(state, follower, message) && message.reject) {
-    // The follower has a new store, so the rejection refers to outdated progress. Probe its log again.
+    // The follower's data directory was emptied, so the rejected append was based on a log that no longer exists. Probe
+    // the follower's new log.
     sendAppend(state, follower, true)
     return
   }

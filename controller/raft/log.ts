@@ -205,8 +205,8 @@ export class RaftLog {
   }
 
   /**
-   * Compacts the log after a local snapshot has become durable. Keeps the last `tail` of the entries that the snapshot
-   * covers.
+   * Compacts the log after a local snapshot has become durable. `tail` is the number of entries to keep up to and
+   * including the snapshot's index.
    */
   compact(snapshot: Snapshot, tail: number): void {
     assert(

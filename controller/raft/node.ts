@@ -49,7 +49,10 @@ export interface RaftOptions {
   readonly heartbeatTicks: number
   /** The maximum number of unacknowledged, non-empty appends per follower. */
   readonly maxInflightMessages: number
-  /** The maximum size of the entries in one append, counting 24 bytes of framing each. A larger entry is sent alone. */
+  /**
+   * The maximum total size of the entries in one append, including 24 bytes of framing per entry. An entry that exceeds
+   * this size is sent alone.
+   */
   readonly maxAppendBytes: number
   /** Returns a uniformly distributed integer in [0, bound). */
   readonly random: (bound: number) => number
@@ -157,8 +160,8 @@ export class RaftNode {
   }
 
   /**
-   * Requests a linearizable read, which a later Ready confirms in `reads` unless leadership is lost first. Returns
-   * false if this node is not the leader.
+   * Requests a linearizable read. Returns false if this node is not the leader. Once the read is confirmed, it appears
+   * in `Ready.reads`. It is never confirmed if this node loses leadership first.
    */
   readIndex(context: number): boolean {
     if (this.#state.leadership === undefined) return false
@@ -184,7 +187,7 @@ export class RaftNode {
     const state = this.#state
     const { settings } = state
     if (state.role !== 'follower' || state.leaderId !== id) return
-    // If the lease had already expired, this report must not postpone the election that is already scheduled.
+    // If the lease has already expired, an election is scheduled. Losing the leader must not postpone that election.
     const latest = state.electionElapsed < settings.electionTicks ? Infinity : state.electionTimeout
     state.electionElapsed = Math.max(state.electionElapsed, settings.electionTicks)
     const campaignTick = state.electionElapsed + 1 + campaignOrder(id, settings) * Math.ceil(settings.electionTicks / 3)

@@ -101,8 +101,9 @@ export class Progress {
   }
 
   /**
-   * Records which store replied and whether it is a voter. A store with a different id has none of the previously
-   * acknowledged entries, so probing restarts at `next`. Returns true if the id changed.
+   * Saves the store id from the follower's reply, and whether the follower is a voter. A different store id means that
+   * the follower has lost all the entries that it acknowledged, so probing restarts at `next`. Returns true if the id
+   * changed.
    */
   identifyStore(storeId: number, canVote: boolean, next: number): boolean {
     const changed = this.#storeId !== storeId && this.#storeId !== 0

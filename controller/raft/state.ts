@@ -40,7 +40,8 @@ export interface PendingRead extends ConfirmedRead {
 export interface LeaderState {
   readonly followers: ReadonlyMap<number, Progress>
   /**
-   * The index of the first entry of this term. No entry is committed and no read is served until this entry commits.
+   * The index of the first entry of this term. Until this entry is committed, the leader commits no earlier entries and
+   * serves no reads.
    */
   readonly firstIndex: number
   /** The target of the leadership transfer in progress, or 0 if there is none. */
@@ -60,7 +61,7 @@ export interface LeaderState {
 export interface BootstrapState {
   /** The store id of each peer, keyed by node id. */
   readonly storeIds: Map<number, number>
-  /** The peers that have frozen the same voter set as this node. */
+  /** The peers that have persisted the same initial voter set as this node. */
   readonly agreed: Set<number>
   /** Ticks since this node last sent probes. */
   elapsed: number
@@ -86,7 +87,7 @@ export interface RaftState {
   leadership: LeaderState | undefined
   /** Messages that may be sent only after the state in the next Ready is durable. */
   outbox: Message[]
-  /** The leader's appends and heartbeats, which may be sent in parallel with its own disk write. */
+  /** The appends and heartbeats that the leader may send without waiting for its own disk write to finish. */
   immediate: Message[]
   confirmedReads: ConfirmedRead[]
 }

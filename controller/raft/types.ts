@@ -17,20 +17,26 @@ export interface HardState {
   readonly commit: number
 }
 
-/** A member of the voter set that was frozen during the bootstrap. */
+/** One of the voters that took part in the cluster's bootstrap. */
 export interface InitialVoter {
   readonly id: number
   /** See `VoterState.storeId`. */
   readonly storeId: number
 }
 
-/** Records whether a store may vote; see bootstrap.ts for the rules. It is persisted like the hard state. */
+/** Describes whether this node may vote; see bootstrap.ts for the rules. It is persisted like the hard state. */
 export interface VoterState {
   /** The random id of this store, generated when its directory is created. It is 0 only in tests. */
   readonly storeId: number
-  /** True if the store may vote and lead, and its acknowledgments count. Once true, it never becomes false. */
+  /**
+   * True if this node may vote and become the leader. Only then do its acknowledgments count toward a majority. Once
+   * true, the value never becomes false.
+   */
   readonly canVote: boolean
-  /** The voter set that this store froze during the bootstrap, including itself, sorted by node id. May be empty. */
+  /**
+   * The initial voter set that this node persisted during the bootstrap, sorted by node id. The list is either empty or
+   * includes this node.
+   */
   readonly initialVoters: readonly InitialVoter[]
 }
 
@@ -90,8 +96,8 @@ export interface RaftMessageFields {
   readonly rejectHint: number
   readonly hintTerm: number
   /**
-   * In a heartbeat and its reply, the ReadIndex round, or 0 for none. In a vote, 1 marks a leadership transfer, which
-   * overrides the leader lease.
+   * For a heartbeat and its reply, this is the ReadIndex round (0 if there is none). For a vote request, the value 1
+   * marks a leadership transfer, which overrides the leader lease.
    */
   readonly context: number
   /**
@@ -100,11 +106,11 @@ export interface RaftMessageFields {
    */
   readonly entries: readonly LogEntry[]
   /**
-   * In a bootstrap-probe or a reply to the leader, the sender's store id. In an append, the id of the store that is
-   * promoted to voter, or 0 for none.
+   * A bootstrap-probe or a reply to the leader carries the sender's store id here. An append carries the store id of
+   * the follower if that follower is being promoted to voter, and 0 otherwise.
    */
   readonly storeId: number
-  /** In a bootstrap-probe or a reply to the leader, true if the sender's store is not a voter. */
+  /** True if the sender is not a voter. This field is used in bootstrap-probe messages and in replies to the leader. */
   readonly nonVoting: boolean
 }
 
@@ -150,9 +156,9 @@ export interface Ready {
   readonly messages: readonly Message[]
   /** The leader's appends and heartbeats, which may be sent before this Ready is durable. */
   readonly immediate: readonly Message[]
-  /** The entries to apply, in order, after restoring `snapshot`. They were all durable before this Ready. */
+  /** The entries to apply, in order, after restoring `snapshot`. All of them are already durable. */
   readonly committed: readonly LogEntry[]
-  /** The reads to serve after `committed` has been applied. */
+  /** The confirmed read requests. Serve them after applying the entries in `committed`. */
   readonly reads: readonly ConfirmedRead[]
   readonly role: RaftRole
   /** The id of the current leader, or 0 if it is unknown. */
@@ -171,7 +177,7 @@ export interface FollowerStatus {
   readonly state: FollowerState
   /** True if the follower has replied since the leader's last quorum check. */
   readonly recentActive: boolean
-  /** True if the follower's store is a voter, as far as the leader knows. */
+  /** True if the follower is a voter, as far as the leader knows. */
   readonly canVote: boolean
 }
 
@@ -191,7 +197,9 @@ export interface RaftStatus {
   readonly canVote: boolean
   /** On a non-voting node, the peers from which no bootstrap probe has arrived. */
   readonly unheard: readonly number[]
-  /** On a non-voting node, the peers whose store id differs from the id in the frozen voter set. */
+  /**
+   * On a non-voting node, this lists the peers whose store id has changed since the initial voter set was persisted.
+   */
   readonly replaced: readonly number[]
   /** The progress of each follower. Empty unless this node is the leader. */
   readonly followers: readonly FollowerStatus[]

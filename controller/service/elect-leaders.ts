@@ -41,8 +41,9 @@ export async function electLeaders(
 }
 
 /**
- * True if the caller should yield to the event loop at item `index` of a list. In a long list, it also yields at the
- * first and last items, because writing the audit log and running the command each block for the entire list.
+ * True if the caller should yield to the event loop at item `index` of a list. For a long list, the result is also true
+ * at the first and last items. The reason is that two steps process the entire list without yielding: writing the audit
+ * log and running the command.
  */
 function shouldYield(index: number, { length }: readonly unknown[]): boolean {
   return length > PARTITIONS_PER_TICK && (index % PARTITIONS_PER_TICK === 0 || index === length - 1)

@@ -132,7 +132,7 @@ export class Forwarder {
   #withScopedId<Req>(request: Req, principal: Principal): Req {
     const { access, controller } = this.#deps
     const { requestId = '' } = request as Partial<WithRequestId>
-    // Do not append the principal to a request id that is already stored without it. Such ids were stored by an earlier
+    // If the plain request id is already stored, do not append the principal to it. Plain ids were stored by an earlier
     // release, or before ACLs were enforced.
     if (!access.isEnforced || requestId === '' || controller.latestImage.requests.has(requestId)) return request
     return { ...request, requestId: `${requestId} ${principalText(principal).slice(0, PRINCIPAL_CHARS_MAX)}` }
@@ -157,8 +157,8 @@ export class Forwarder {
       const address = controller.notController().leader?.address ?? ''
       const leftMs = deadlineMs - clock.monotonicMs()
       if (address === '' || leftMs <= 0) return undefined
-      // If a broker forwarded the request and this node has not verified the principal, pass on the principal that the
-      // broker named.
+      // A broker that forwards a request includes the client's principal. If the broker did not authenticate as a node,
+      // pass that claim on unchanged, so that the active controller can verify it.
       const forwarded =
         caller.node === undefined && caller.forwarded !== undefined
           ? caller.forwarded
@@ -173,9 +173,9 @@ export class Forwarder {
 
   /**
    * Returns the client on whose behalf a request was forwarded. Only a registered broker is trusted to name the
-   * client's principal. If another sender forwarded the request, the client is anonymous. It never gets the sender's
-   * own principal, which may have more permissions. If nodes authenticate with certificates, the principal has already
-   * been resolved.
+   * client's principal. If the sender is not a registered broker, the client is treated as anonymous. The sender's own
+   * principal is never used, because it may have more permissions than the client. If nodes authenticate with
+   * certificates, the client's principal has already been resolved.
    */
   #originalCaller(caller: Caller): Caller {
     const { forwarded } = caller

@@ -50,7 +50,7 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
       ? undefined
       : fault('THROTTLING_QUOTA_EXCEEDED', `user ${principal.name} has exceeded the ${MUTATIONS} quota`, 'retry later'))
   const awaitBrokers = () => waitForBrokers(deps)
-  /** Charges the mutation quota for the partitions that were added or deleted since `before`. */
+  /** Charges the mutation quota for each added or deleted partition. Compares the current metadata with `before`. */
   const chargeChanges = (principal: Principal, before: MetadataImage, results: readonly WireTopicResult[]) => {
     const countIn = (image: MetadataImage, name: string) => topicByName(image, name)?.partitions.length ?? 0
     for (const { fault: error, name } of results) {

@@ -2,8 +2,8 @@
 // all resulting leader and ISR changes are written in one Raft entry (invariant M8), unless they do not fit.
 //
 // If they need several entries, record order matters: a broker is fenced first and unfenced last. A failover between
-// two entries therefore leaves the broker fenced. The new controller completes its removal from the partitions, and the
-// broker's next heartbeat unfences it.
+// two entries therefore leaves the broker fenced. The new controller then finishes removing the broker from its
+// partitions, and the broker's next heartbeat unfences it.
 
 import { err, errFrom, type Err } from '../../src/base/error-code.ts'
 import { REGISTRATION_TOPIC_IDS_MAX } from '../../src/base/size-limits.ts'
@@ -39,8 +39,9 @@ export interface RegisterReply {
 }
 
 /**
- * Registers a broker process. A retry from the same incarnation keeps its broker epoch. A new incarnation gets a new
- * epoch, and because it may have lost data, the same entry removes the broker as a leader and ISR member.
+ * Registers a broker process. A retry from the same process keeps its broker epoch. A restarted broker gets a new
+ * epoch. Because a restarted broker may have lost data, the registration also takes away its leaderships and removes it
+ * from ISRs.
  */
 export function registerBroker(
   image: MetadataImage,
@@ -118,12 +119,12 @@ function invalidFieldReason(command: RegisterBroker): string | undefined {
 }
 
 /**
- * Rejects a broker whose data was not created under this quorum's metadata. Such a broker would delete every replica
- * that the metadata does not assign to it.
+ * Rejects a broker that has data from another cluster, or from before the controllers lost their metadata. Such a
+ * broker would delete every replica that the current metadata does not assign to it.
  *
- * A matching `cluster.id` or offset does not prove a shared history, because controllers that restart empty reuse both.
- * A known directory id or topic id does prove it, because these ids are random. A rejection stores nothing, so retries
- * are rejected too.
+ * A matching `cluster.id` or offset does not prove a shared history, because controllers that have lost their disks use
+ * the same values again. A known directory id or topic id does prove it, because these ids are random. A rejection
+ * stores nothing, so retries are rejected too.
  */
 function checkSameHistory(image: MetadataImage, command: RegisterBroker): Err | undefined {
   const { brokerId, directoryId, hasState, topicIds } = command
@@ -141,7 +142,10 @@ function checkSameHistory(image: MetadataImage, command: RegisterBroker): Err | 
 
 // ---- fence and unfence ----------------------------------------------------------------------------------
 
-/** Takes a broker out of service. If the broker is already fenced, this only completes an interrupted command. */
+/**
+ * Takes a broker out of service. If the broker is already fenced, the command makes any leader and ISR changes that are
+ * still missing, for example because a failover interrupted the fencing.
+ */
 export interface FenceBroker {
   readonly kind: 'fenceBroker'
   readonly brokerId: number
@@ -184,7 +188,7 @@ export function unfenceBroker(
       : [
           // Elect the broker for leaderless partitions even if it is draining, because no other broker can lead them.
           ...electWhereLeaderless(image, brokerId, keepAlive),
-          // A draining broker may still be in the ISR of partitions that have gained a leader in the meantime.
+          // A draining broker may still be in the ISR of partitions that gained a leader while the broker was fenced.
           ...(broker.draining ? transferLeaderships(image, brokerId, keepAlive).records : []),
           { kind: 'brokerChange', brokerId, brokerEpoch, fenced: false }
         ]

@@ -1,6 +1,8 @@
 // The command that changes the configuration of topics and brokers. A broker applies a topic setting as soon as it has
-// replayed the record. Per-broker and cluster-wide settings are stored but have no effect. For these, the command
-// accepts only Kafka settings whose value is fixed in Weir, and rejects any other value.
+// replayed the record.
+//
+// Per-broker and cluster-wide settings cannot really be changed. Some of these Kafka settings have a fixed value in
+// Weir. The command accepts and stores that value, which has no effect, and rejects everything else.
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import { ADMIN_KEYS, checkTopicConfigs, normalizeTopicValue } from '../../src/config/admin-keys.ts'

@@ -1,6 +1,6 @@
-// Moves leadership from a replica with corrupt records to an intact replica. The corrupt replica stays in the ISR,
-// because it has all other records, keeps replicating, and may hold the only intact copy of records that are corrupt
-// elsewhere.
+// Elects an intact replica as leader when the current leader has corrupt records. The corrupt replica stays in the ISR,
+// because the rest of its records are intact and it keeps replicating. It may also hold the only intact copy of records
+// that are corrupt elsewhere.
 
 import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'

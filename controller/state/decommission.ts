@@ -17,8 +17,8 @@ const MOVING_MAX = 1_000
 const LEADERLESS_MAX = 20
 
 /**
- * Moves replicas off a broker and stops new ones from being placed on it. The caller must repeat the command until no
- * replicas are left. At that point the broker is unregistered, provided that it is fenced.
+ * Moves all replicas off a broker and excludes the broker from future replica placement. The caller must repeat the
+ * command until no replicas are left. The broker is then unregistered if it is fenced.
  */
 export interface DecommissionBroker {
   readonly kind: 'decommissionBroker'
@@ -112,7 +112,7 @@ function moveOff(
       return err(
         'INVALID_REPLICATION_FACTOR',
         `${topic.name}-${partition} has ${targetReplicas(state).length} replicas, ` +
-          'and no other active broker is available to replace this one',
+          `and no other active broker is available to take over the replica on broker ${brokerId}`,
         'start another broker, or reduce the number of replicas with `weir partition move`'
       )
     }
@@ -124,8 +124,8 @@ function moveOff(
 }
 
 /**
- * Returns the replicas of an internal topic's partition without `brokerId`. Returns undefined if the topic is not
- * internal or no replica would remain. An internal topic gets its missing replica back when another broker joins.
+ * Removes `brokerId` from a partition's replica list and returns the remaining replicas. Returns undefined if the topic
+ * is not internal or no replica would remain. When another broker joins, the partition gets a new replica there.
  */
 function withoutReplacement(
   { name }: TopicImage,

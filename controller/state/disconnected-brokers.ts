@@ -20,7 +20,10 @@ export interface AvoidDisconnections {
   readonly disconnections: Disconnections
 }
 
-/** Changes the leaders and ISRs that `disconnections` affects. The reply is the number of partitions changed. */
+/**
+ * Changes the leader or ISR of each partition whose leader cannot reach an ISR member. The command's result is the
+ * number of partitions changed.
+ */
 export function avoidDisconnections(
   image: MetadataImage,
   { disconnections }: AvoidDisconnections,
@@ -46,22 +49,24 @@ function decide(
   const reachedBy = (id: number, among: readonly number[]) => among.filter((other) => !lostBy(id).includes(other))
   const unfenced = old.replicas.filter(unfencedIn(image))
   const reach = (id: number) => reachedBy(id, unfenced).length
-  // Break ties in favor of the broker with fewer unreachable peers. With two replicas there is always a tie.
+  // Prefer the broker that can reach more replicas. If two brokers reach equally many, prefer the one with fewer
+  // unreachable peers in the whole cluster. With only two replicas, this second rule always decides.
   const betterFirst = (a: number, b: number) => reach(b) - reach(a) || lostBy(a).length - lostBy(b).length
   const remaining = reachedBy(old.leader, old.isr).filter(unfencedIn(image))
   const canCommit = remaining.length >= minIsr
-  // While the leader can still commit, do not move leadership to an ISR member that the leader can reach. The former
-  // leader would stay in the ISR, and could be re-elected if the new leader had a full disk or a corrupt replica.
+  // If the current leader can still commit, consider only the ISR members that it cannot reach. Electing any other
+  // member would leave the current leader in the ISR. It could then be re-elected if its successor had a full disk or a
+  // corrupt replica.
   const best = old.replicas
     .filter((id) => old.isr.includes(id) && activeIn(image)(id))
     .filter((id) => !canCommit || (reach(id) >= minIsr && !remaining.includes(id)))
     .sort(betterFirst)[0]
   if (best !== undefined && betterFirst(best, old.leader) < 0) {
-    // Elect the best-connected ISR member even if it reaches too few replicas to commit. A replica that is added later
-    // can then catch up with this leader.
+    // Elect the best-connected ISR member, even if it cannot commit because too many replicas are unreachable. A
+    // replica that is added later can then catch up with this leader.
     return { leader: best, isr: reach(best) >= minIsr ? reachedBy(best, old.isr) : old.isr }
   }
-  // Do not shrink the ISR below min.insync.replicas. The partition still could not commit, and the removed members
-  // could no longer be elected.
+  // Do not shrink the ISR below min.insync.replicas. Such a small ISR would not let the partition commit either, and
+  // the removed members would no longer be eligible to lead.
   return canCommit ? { isr: remaining } : undefined
 }

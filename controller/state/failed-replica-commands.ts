@@ -25,8 +25,10 @@ interface ReplicaFailureReport {
 
 /**
  * Takes a broker's failed replicas out of service. For each replica, the reply has the first leader epoch in which the
- * replica may serve again, or -1 if it is not assigned to the broker. Each affected partition gets a new leader epoch,
- * even if another broker leads it, because the reopened log may lack records that the replica had acknowledged.
+ * replica may serve again. The value is -1 if the replica is not assigned to the broker.
+ *
+ * Each affected partition gets a new leader epoch, even if the failed replica was only a follower. The reason is that
+ * the reopened log may lack records that the replica had acknowledged.
  */
 export function failReplicas(image: MetadataImage, command: FailReplicas): CommandResult<readonly number[]> {
   const stale = checkBrokerEpoch(image, command.brokerId, command.brokerEpoch)

@@ -1,5 +1,6 @@
 // Special cases of topic creation for coordinator topics such as `__consumer_offsets`. A broker sends CreateTopics for
-// such a topic when a client first needs the coordinator, and again whenever the topic could have more replicas.
+// such a topic when a client first needs the coordinator. It sends the request again if the topic has too few replicas
+// and more brokers have become available.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import { normalizeTopicValue } from '../../src/config/admin-keys.ts'

@@ -37,14 +37,17 @@ export function electedChange(elected: ElectionOutcome, isr: readonly number[] |
 }
 
 export interface RemovalOptions {
-  /** If true, the broker leaves an ISR even as its last member. That partition then needs an unclean election. */
+  /**
+   * If true, the broker is removed from an ISR even if it is the last member. A partition whose ISR becomes empty needs
+   * an unclean election.
+   */
   readonly diskLost: boolean
   /** True if a new incarnation of the broker has registered. See `canResumeAlone`. */
   readonly restarted?: boolean
   /**
-   * The brokers that have a working connection to the controller. If this is set, a broker is removed from an ISR only
-   * if another member is both in this list and unfenced. Without such a member, the ISR is kept, because any of its
-   * members could be the first to return.
+   * The brokers that have a working connection to the controller. If this list is set, a broker is removed from an ISR
+   * only if the ISR has another broker that is unfenced and in this list. Otherwise the ISR is kept, because any of its
+   * brokers could be the first to come back online.
    */
   readonly responsive?: readonly number[] | undefined
 }
@@ -150,8 +153,9 @@ export interface DrainReply {
 }
 
 /**
- * Moves leadership from `brokerId` to other ISR members, and removes it from the ISR of each partition that another
- * broker leads. It stays in the ISR of a leaderless partition, because the other members may never return.
+ * Transfers the leaderships of broker `brokerId` to other ISR members. Also removes the broker from the ISR of each
+ * partition that another broker leads. The broker stays in the ISR of a leaderless partition, because the other members
+ * may never come back online.
  */
 export function transferLeaderships(
   image: MetadataImage,

@@ -1,7 +1,7 @@
 // Assigns the replicas of new partitions to brokers. Each broker gets a similar share of a topic's leaders and a
 // similar total number of replicas. The replicas of a partition are spread across racks. Partitions with the same
-// leader get different second replicas, so that they move to different brokers if that leader fails. The same random
-// seed and metadata image always produce the same placement.
+// leader get different second replicas, so that several brokers share the leaderships if that leader fails. The same
+// random seed and metadata image always produce the same placement.
 
 import { assert } from '../../src/base/assert.ts'
 import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
@@ -28,8 +28,8 @@ interface BrokerLoad {
 export class Placement {
   readonly #loads: readonly BrokerLoad[]
   /**
-   * The number of the current topic's partitions that have a given preferred leader and second replica. The key is the
-   * two broker ids, such as `1 2`.
+   * Counts how often each pair of brokers holds the first and second replica of a partition in the current topic. The
+   * key is the two broker ids, such as `1 2`.
    */
   readonly #successions = new Map<string, number>()
   #seed: number
@@ -95,8 +95,8 @@ export class Placement {
   }
 
   /**
-   * Returns the broker ids, leader first. The second replica is the follower that has least often been second to this
-   * leader.
+   * Returns the broker ids, leader first. The second position goes to the follower that holds it in the fewest
+   * partitions with the same leader.
    */
   #withSuccessor([leader, ...followers]: readonly BrokerLoad[]): number[] {
     const ids = [leader!.id]
@@ -131,8 +131,8 @@ export class Placement {
   }
 
   /**
-   * Extends `replicas` with active brokers, up to `replicationFactor` if enough are available. If any are added, the
-   * least loaded replica becomes the preferred leader.
+   * Adds active brokers to `replicas` until the list has `replicationFactor` entries or no more brokers are available.
+   * If the list grows, the least loaded replica becomes the preferred leader.
    */
   extend(replicas: readonly number[], replicationFactor: number): readonly number[] {
     const chosen = this.#loads.filter(({ id }) => replicas.includes(id))

@@ -62,8 +62,8 @@ export function startReassignment(
   if (reason !== undefined) return err('INVALID_REPLICA_ASSIGNMENT', `the target assignment ${reason}`)
   if (target.join() === targetReplicas(old).join()) return ok({})
   const isUnfenced = unfencedIn(image)
-  // Reject the reassignment if every target replica is a fenced ISR member. It would complete immediately and delete
-  // the only available copies, although the fenced brokers may never return.
+  // Reject the reassignment if every target replica is a fenced ISR member. Otherwise the reassignment would complete
+  // immediately and delete the only available copies, although the fenced brokers may never come back online.
   if (target.every((id) => old.isr.includes(id) && !isUnfenced(id)) && old.isr.some(isUnfenced)) {
     return err(
       'INVALID_REPLICA_ASSIGNMENT',

@@ -11,8 +11,8 @@ import { electedChange, partitionChange } from './leadership.ts'
 
 /**
  * Returns the metadata image that the recovered quorum starts from. `epoch` must exceed every metadata offset of the
- * old quorum. This guarantees that the old quorum never used the epochs and producer ids in the result: one Raft entry
- * raises an epoch by at most one, and allocates at most one block of producer ids.
+ * old quorum. This guarantees that the new epochs and producer ids have never been used, because one Raft entry raises
+ * an epoch by at most one and allocates at most one block of producer ids.
  */
 export function recoveredImage(image: MetadataImage, epoch: number): MetadataImage {
   const recovered = (old: PartitionImage): PartitionImage => ({

@@ -3,8 +3,8 @@
 import { weirError, type WeirError } from '../../src/base/error-code.ts'
 
 /**
- * Returns a KAFKA_STORAGE_ERROR for Raft state in `dir` that must not take part in elections. The remedy is always to
- * empty the directory, because the other voters have the entire Raft log.
+ * Returns a KAFKA_STORAGE_ERROR saying that the Raft state in `dir` cannot be trusted. A controller must not vote with
+ * such state. The remedy is always to empty the directory, because the other voters have the entire Raft log.
  */
 export function corruptStateError(dir: string, reason: string): WeirError {
   return weirError(

@@ -67,7 +67,7 @@ function guardFault(found: GuardRecord, guard: GuardRecord): string | undefined 
     found.lastIndex !== guard.lastIndex ||
     found.lastTerm !== guard.lastTerm
   if (found.sequence === guard.sequence && differs)
-    return `the witness file belongs to another LevelDB database: ${both}`
+    return `the file named "witness", which tracks the latest write, belongs to another LevelDB database: ${both}`
   return undefined
 }
 

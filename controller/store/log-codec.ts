@@ -75,7 +75,8 @@ export function decodeEntry(index: number, value: Uint8Array): Result<StoredEntr
   const problem = valueFault(value, ENTRY_OVERHEAD_BYTES)
   if (problem !== undefined) return err('KAFKA_STORAGE_ERROR', `entry ${index} ${problem}`)
   const found = readInt64(value, HEADER_BYTES)
-  if (found !== index) return err('KAFKA_STORAGE_ERROR', `the value stored for entry ${index} contains entry ${found}`)
+  if (found !== index)
+    return err('KAFKA_STORAGE_ERROR', `the entry stored under index ${index} has the wrong index ${found}`)
   return ok({
     entry: { index, term: readInt64(value, HEADER_BYTES + 8), data: value.subarray(ENTRY_OVERHEAD_BYTES) },
     previousTerm: readInt64(value, HEADER_BYTES + 16)

@@ -142,8 +142,7 @@ async function syncParents(disk: Disk, dir: string): Promise<void> {
 async function openGuard({ disk, dir }: RaftStoreOptions, isNew: boolean): Promise<RollbackGuard> {
   const found = await RollbackGuard.open(disk, dir)
   if (found !== undefined) return found
-  if (!isNew)
-    throw corruptStateError(dir, 'the witness file is missing, so lost votes or log entries cannot be detected')
+  if (!isNew) throw corruptStateError(dir, 'the file named "witness" is missing, so lost writes cannot be detected')
   return RollbackGuard.create(disk, dir, guardRecordOf(EMPTY_STATE))
 }
 
@@ -177,8 +176,8 @@ async function checkStore(
   for (const meta of await snapshots.list()) {
     if (meta.index > state.snapshot.index) await snapshots.remove(meta)
   }
-  // The node is about to act on this state, so the state must be durable and recorded by the rollback guard. After the
-  // process was killed, the last write may exist only in the page cache.
+  // If the previous process was killed, its last write may exist only in the page cache. The node is about to act on
+  // this state, so sync the state to disk and then update the rollback guard.
   if (state.sequence > guard.current.sequence) {
     await kv.write([{ kind: 'put', key: STATE_KEY, value: encodeState(state) }], 'sync')
     await guard.write(guardRecordOf(state))

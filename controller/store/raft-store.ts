@@ -21,9 +21,12 @@ const DELETE_BATCH = 1_000
 export interface StoreUpdate {
   readonly hardState: HardState | undefined
   readonly voterState?: VoterState | undefined
-  /** Entries with consecutive indexes. They replace all stored entries starting at the first of these indexes. */
+  /** Entries with consecutive indexes. They replace every stored entry whose index is `entries[0].index` or higher. */
   readonly entries: readonly LogEntry[]
-  /** A snapshot received from the leader. Stored entries after the snapshot are kept only if the log matches it. */
+  /**
+   * A snapshot received from the leader. Stored entries after the snapshot are kept only if the log has an entry with
+   * the snapshot's index and term.
+   */
   readonly snapshot: Snapshot | undefined
 }
 
@@ -148,13 +151,14 @@ export class RaftStore {
   }
 
   /**
-   * Maintains the reserve file. Must be called about once per second with the free space. May reject with DiskError.
+   * Maintains the file that reserves disk space for use when the disk is full. Call this about once per second, and
+   * pass the current amount of free space. May reject with DiskError.
    */
   measured(space: DiskSpace): Promise<void> {
     return this.#parts.volume.measured(space)
   }
 
-  /** Stops waiting for disk space, so that pending and future calls reject if the disk is full. */
+  /** Makes all pending and future calls reject when the disk is full, instead of waiting for free space. */
   stopWaiting(): void {
     this.#parts.volume.close()
   }
@@ -215,7 +219,8 @@ export class RaftStore {
       await this.#write(ops, hardState, voterState, meta)
       ops = []
     }
-    // Write the guard strictly after LevelDB. If a crash left the guard ahead of LevelDB, the next start would fail.
+    // Update the rollback guard file only after the LevelDB write has finished. If a crash left that file with a newer
+    // write than LevelDB, the next start would fail.
     await this.#parts.guard.write(guardRecordOf(this.#state))
     if (snapshot === undefined) return
     await this.#deleteCompacted(from, Math.min(this.#log.firstIndex, lastBefore + 1), (task) => task())
@@ -238,8 +243,8 @@ export class RaftStore {
   }
 
   /**
-   * Writes the snapshot file. Returns false if the disk is full, without using the reserve file: the snapshot is
-   * optional, and the log needs the reserved space more.
+   * Writes the snapshot file. Returns false if the disk is full. The reserved disk space is not used, because it is
+   * kept for the log and the snapshot is optional.
    */
   async #tryWriteSnapshot(snapshot: Snapshot): Promise<boolean> {
     try {
@@ -270,7 +275,7 @@ export class RaftStore {
     return ops
   }
 
-  /** Adds operations to `ops` that store `group` and delete all entries after it. */
+  /** Extends `ops` with the operations that write the entries in `group` and delete all later entries. */
   #append(group: readonly LogEntry[], snapshot: SnapshotMeta, ops: KvOp[]): void {
     const first = group[0]
     if (first === undefined) return

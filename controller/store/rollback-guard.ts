@@ -42,8 +42,8 @@ export class RollbackGuard {
   }
 
   /**
-   * Opens the witness file, or returns undefined if it does not exist. Rejects with KAFKA_STORAGE_ERROR if neither slot
-   * is valid, and with DiskError if the disk fails.
+   * Opens the file that tracks the latest write, or returns undefined if it does not exist. The file has two slots for
+   * records. Rejects with KAFKA_STORAGE_ERROR if both slots are corrupt, and with DiskError if the disk fails.
    */
   static async open(disk: Disk, dir: string): Promise<RollbackGuard | undefined> {
     let file: DiskFile
@@ -74,7 +74,7 @@ export class RollbackGuard {
     }
   }
 
-  /** Atomically creates the witness file for an empty store. */
+  /** Atomically creates the file that tracks the latest write. The store must be empty. */
   static async create(disk: Disk, dir: string, none: GuardRecord): Promise<RollbackGuard> {
     const bytes = new Uint8Array(FILE_BYTES)
     encodeSlot(bytes.subarray(0, SLOT_BYTES), none)

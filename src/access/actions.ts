@@ -184,7 +184,7 @@ export const UNRESTRICTED_APIS: readonly string[] = [
 
 const ALL = Object.entries(ACTIONS) as readonly (readonly [ActionName, Action])[]
 
-/** Returns the actions that list the gRPC method `path`, for example `/weir.v1.Admin/DrainBroker`. */
+/** Returns the actions whose `requests` include the gRPC method `path`, for example `/weir.v1.Admin/DrainBroker`. */
 export function actionsOf(path: string): readonly ActionName[] {
   const name = path.slice(path.lastIndexOf('.') + 1)
   return ALL.flatMap(([action, { requests }]) => (requests.includes(name) ? [action] : []))

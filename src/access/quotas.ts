@@ -17,7 +17,10 @@ export type QuotaName = (typeof QUOTA_KEYS)[number] | typeof IP_QUOTA_KEY
 
 /** The longest pause before a quota is checked again, since the quota may have been raised or removed. */
 const PAUSE_MS_MAX = 1_000
-/** A throttled request may start early by this fraction of the time it has waited, up to `HEAD_START_MS_MAX`. */
+/**
+ * The fraction of its waiting time by which a throttled request may start early. For example, after waiting 10 s it may
+ * start 200 ms early. `HEAD_START_MS_MAX` caps this head start.
+ */
 const HEAD_START_RATIO = 0.02
 const HEAD_START_MS_MAX = 1_000
 /** The maximum number of token buckets, and also of cached bucket lookups. */
@@ -141,7 +144,7 @@ export class Quotas {
   }
 
   /**
-   * Evicts the half of the token buckets that are closest to full. The emptiest buckets are kept, so that a throttled
+   * Evicts half of the token buckets, starting with the fullest. The emptiest buckets are kept, so that a throttled
    * client cannot get its own bucket evicted by using many client ids.
    */
   #evictBuckets(): void {

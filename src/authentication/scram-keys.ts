@@ -1,4 +1,5 @@
-// Derives the stored SCRAM keys from a salted password, which is the form in which Kafka's admin clients send it.
+// Derives the stored SCRAM keys from a salted password. Kafka's admin clients send the salted password instead of the
+// plain one.
 
 import { keysOf } from '../os/scram.ts'
 

@@ -7,7 +7,10 @@ export class AssertionError extends Error {
   }
 }
 
-/** Throws unless `condition` holds. The message states the invariant. Pass a function if it is expensive to build. */
+/**
+ * Throws unless `condition` holds. The message states the invariant. If the message is expensive to build, pass a
+ * function that returns it.
+ */
 export function assert(condition: unknown, message: string | (() => string)): asserts condition {
   if (!condition) throw new AssertionError(typeof message === 'string' ? message : message())
 }

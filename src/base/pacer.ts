@@ -28,8 +28,8 @@ export type MapPaced = <T, Out>(
 ) => Promise<Out[]>
 
 /**
- * Creates the `MapPaced` function for one request. Nested and concurrent calls of that function share one limit on the
- * number of items that start in an event loop iteration.
+ * Creates the `MapPaced` function for one request. That function processes a limited number of items per event loop
+ * iteration. Nested and concurrent calls share the same limit.
  */
 export function pacer(timers: { soon(run: () => void): void }): MapPaced {
   let startedInTick = 0

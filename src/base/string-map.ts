@@ -19,7 +19,10 @@ export class StringMap<V> extends Map<string, V> {
     for (const [key, value] of entries) this.set(key, value)
   }
 
-  /** Returns the key that represents `text` in the underlying Map, or undefined for a long key that is not present. */
+  /**
+   * Returns the key under which the underlying Map stores `text`. Returns undefined if `text` is a long string that has
+   * not been stored.
+   */
   #find(text: string): string {
     if (text.length <= HASHED_LENGTH_MAX) return text
     if (this.#lastLookup?.text !== text) {

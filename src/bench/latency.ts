@@ -25,7 +25,7 @@ export interface LatencyReport {
   readonly ms: number
   /** The latency from the scheduled send time of a record to its acknowledgment. */
   readonly produceMs: Percentiles
-  /** The latency from the scheduled send time of a record until a consumer in this process receives it. */
+  /** The time between when a record is scheduled to be sent and when a consumer in this process receives it. */
   readonly consumeMs: Percentiles
   readonly nodes: readonly NodeMetrics[]
 }

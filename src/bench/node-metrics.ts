@@ -1,4 +1,4 @@
-// Reads CPU time, memory and event loop delay of the nodes from their /metrics.
+// Reads the CPU time, memory usage and event loop delay of each node from its /metrics endpoint.
 
 import { rounded } from './latencies.ts'
 import type { BenchContext } from './context.ts'

@@ -92,7 +92,10 @@ class RawProduceRun {
     this.meter = new Meter(context.clock, load)
   }
 
-  /** Counts the records of `batches` batches as sent. Returns false instead if the benchmark should stop sending. */
+  /**
+   * Adds the records in the given number of batches to the count of sent records. If the benchmark should stop sending,
+   * adds nothing and returns false.
+   */
   tryReserve(batches: number): boolean {
     if (
       this.context.signal.aborted ||

@@ -197,7 +197,7 @@ describe('broker sessions', () => {
       await time.advance(GRACE_MS - 1)
       expect(expired).to.deep.equal([])
       await time.advance(1)
-      expect(expired).to.deep.equal(['1/10 unreachable for broker 2'])
+      expect(expired).to.deep.equal(['1/10 unreachable from broker 2'])
     })
 
     it('fences a broker after two reports once its heartbeats stop', async () => {
@@ -208,7 +208,7 @@ describe('broker sessions', () => {
       await time.advance(200)
       expect(expired).to.deep.equal([])
       await time.advance(100)
-      expect(expired).to.deep.equal(['1/10 unreachable for two brokers'])
+      expect(expired).to.deep.equal(['1/10 unreachable from two brokers'])
     })
 
     it('ignores two reports while the broker sends heartbeats', async () => {

@@ -235,7 +235,7 @@ describe('the command line during an outage', () => {
       await coordinator.kill()
       const ran = await Promise.race([weir('consume', 't', '--group', 'g', '--timeout', '2s'), pause(12_000)])
       expect(ran?.code).to.equal(3)
-      expect(ran?.err).to.contain('no coordinator of group g').and.to.contain('2000 ms')
+      expect(ran?.err).to.contain('the coordinator for group g did not become available').and.to.contain('2000 ms')
     })
 
     it('an SDK consumer emits a warning, and joins when the coordinator is back', async () => {
@@ -266,7 +266,9 @@ describe('the command line during an outage', () => {
       await client.producer().send({ topic: 't', value: 'first' })
       await until(() => Promise.resolve(out.includes('first') ? undefined : out))
       await coordinator.kill()
-      await until(() => Promise.resolve(err.includes('warning: no coordinator of group g') ? undefined : err))
+      await until(() =>
+        Promise.resolve(err.includes('warning: the coordinator for group g did not become available') ? undefined : err)
+      )
       await coordinator.start()
       await cluster.ready()
       await client.producer().send({ topic: 't', value: 'second' })

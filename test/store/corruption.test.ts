@@ -87,7 +87,7 @@ for (const [backend, make] of STORE_FIXTURES) {
           { kind: 'put', key: other!.key, value: one!.value }
         ])
       })
-      await expectRejected(fixture, /the value stored for entry 5 contains entry 6/)
+      await expectRejected(fixture, /the entry stored under index 5 has the wrong index 6/)
     })
 
     it('detects a LevelDB that was rolled back', async () => {
@@ -245,7 +245,7 @@ for (const [backend, make] of STORE_FIXTURES) {
       fixture.writeFile('witness', new Uint8Array(0))
       await expectRejected(fixture, /both slots of .*witness are corrupt/)
       await fixture.removeFile('witness')
-      await expectRejected(fixture, /witness file is missing/)
+      await expectRejected(fixture, /file named "witness" is missing/)
       fixture.writeFile('witness', good)
       expect((await reopened(fixture)).entries).to.have.length(6)
     })

@@ -177,7 +177,7 @@ const RESET_OPTIONS = shape<GroupResetOptions>(
   { aliases: { topic: 'partitions', topics: 'partitions', dryRun: { key: 'execute', harmless: [true] } } }
 )
 
-/** Validates an extra options object that the caller passes after a method's last parameter. */
+/** Validates an unexpected argument: an options object that the caller passes after a method's last parameter. */
 const EXTRA_ARGUMENT = shape<object>({}, { aliases: NO_DRY_RUN })
 
 type ParameterRule = readonly [name: string, rule: ArgumentRule]

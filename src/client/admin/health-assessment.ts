@@ -61,11 +61,11 @@ function controllerProblems(cluster: ClusterDescription, quorum: QuorumDescripti
   return quorum.voters.flatMap(({ id, address, lastContactMs, matchIndex, nonVoting, role }): HealthProblem[] => {
     const name = `controller ${id} (${address})`
     if (role === 'unknown') {
-      const since = lastContactMs < 0 ? 'since it started' : `for ${lastContactMs} ms`
+      const since = lastContactMs < 0 ? 'since becoming active' : `for ${lastContactMs} ms`
       return [
         {
           code: 'controller-down',
-          message: `${name} is down: the active controller has had no contact ${since}`
+          message: `${name} is down: the active controller has not heard from it ${since}`
         }
       ]
     }

@@ -48,7 +48,7 @@ export class HealthObserver {
     this.#stepTimeoutMs = Math.min(client.timeoutMs / 2, STEP_TIMEOUT_MS_MAX)
   }
 
-  /** Rejects with REQUEST_TIMED_OUT if no node responds, or with the cluster's error if the caller is rejected. */
+  /** Rejects with REQUEST_TIMED_OUT if no node responds, or with the cluster's error if the caller is denied access. */
   async observe(): Promise<ClusterObservation> {
     const { address, node } = await this.#firstReply()
     const known = { controllers: node?.controllers ?? [], brokers: node?.brokers ?? [] }

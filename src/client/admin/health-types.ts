@@ -43,7 +43,7 @@ export interface ClusterObservation {
   /** The cluster state according to the active controller. Absent if no active controller responded. */
   readonly metadata?: {
     readonly cluster: ClusterDescription
-    /** The quorum state. It must have been read after `cluster`. */
+    /** The quorum state. The caller must read `cluster` first and the quorum state second. */
     readonly quorum: QuorumDescription
     /** Present while `__consumer_offsets` has fewer replicas than `offsets.topic.replication.factor`. */
     readonly offsetsReplicas?: { readonly now: number; readonly wanted: number }

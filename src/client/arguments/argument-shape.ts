@@ -33,9 +33,9 @@ export interface ShapeOptions<T> {
   /** Keys that are ignored without a warning, because they appear in results that callers pass back in. */
   readonly ignored?: readonly string[]
   /**
-   * How to handle an unknown key that resembles no known key. Use 'reject' for objects such as filters, where ignoring
-   * a key would make the call affect more resources. If the object already sets every known key, 'reject' behaves like
-   * 'warn'. Default: 'warn'.
+   * How to handle an unknown key that does not look like a typo of a valid key. Use 'reject' for objects such as
+   * filters, where ignoring a key would make the call affect more resources. If all valid keys are present too,
+   * 'reject' only warns. Default: 'warn'.
    */
   readonly unknownKeys?: 'ignore' | 'warn' | 'reject'
   /**
@@ -91,7 +91,7 @@ class UnknownKeys {
     if (this.#mustReject(object, key, alias)) {
       const keys =
         this.#rules.size === 0
-          ? 'the call has no such argument'
+          ? 'this method does not accept such an argument'
           : `the valid keys are ${[...this.#rules.keys()].join(', ')}`
       throw weirError(
         'INVALID_REQUEST',

@@ -97,7 +97,8 @@ const PRODUCER = shape<ProducerOptions & TransactionalProducerOptions>(
     retryBackoffMs: TUNING,
     metadataMaxAgeMs: TUNING,
     partitioner: FUNCTION,
-    // A misspelled `acks` or `idempotent` is safe to ignore, because the defaults give the strongest guarantee.
+    // A typo in the option name `acks` or `idempotent` is safe to ignore, because the defaults give the strongest
+    // guarantee.
     acks: TUNING,
     idempotent: tuning(BOOLEAN),
     transactionalId: CHECKED_ON_USE,
@@ -156,7 +157,8 @@ const RECORD_OPTIONS = {
     val: 'value',
     msg: 'value',
     topicName: 'topic',
-    // A record copied from a topic definition has a `partitions` key. Warn about the key, but accept the record.
+    // An object that was built by copying a topic definition has a `partitions` property. Warn about the property, but
+    // accept the record.
     partitions: { key: 'partition', isRedundant: () => true }
   }
 } as const satisfies ShapeOptions<OutgoingRecord>
@@ -212,8 +214,8 @@ const PARTITION_FIELDS: FieldRules<AssignedPartition> = {
   from: POSITION
 }
 /**
- * Warns about an invalid `offset`, such as -1 for "not stored". The offset is not rejected, because the application may
- * call `seek` before reading.
+ * Warns about an invalid `offset`. For example, an application may pass -1 when it has no saved offset. The offset is
+ * not rejected, because the application may call `seek` before reading.
  */
 const UNUSABLE_OFFSET = shape<Pick<AssignedPartition, 'from'>>({ from: TUNING }, { aliases: { offset: 'from' } })
 

@@ -23,7 +23,10 @@ const METADATA_TIMEOUT_MS = 2_000
 const ATTEMPT_TIMEOUT_MS = 5_000
 const RETRY_FIRST_MS = 10
 const RETRY_MAX_MS = 500
-/** If a broker does not know a topic for this long, the client asks the active controller whether the topic exists. */
+/**
+ * If a topic is missing from the broker's metadata for this long, the client asks the active controller whether the
+ * topic exists.
+ */
 const UNKNOWN_TOPIC_GRACE_MS = 3_000
 /** The maximum time to wait for fresh metadata of a known topic before using the cached metadata. */
 const UPDATE_WAIT_MS = 500
@@ -182,9 +185,9 @@ export class ClusterClient {
   }
 
   /**
-   * Like `trackTopic`, but refreshes the topic's metadata first if it is cached, because partitions may have been
-   * added. If `partition` exists according to the active controller, also waits until it appears in the brokers'
-   * metadata.
+   * Like `trackTopic`, but first refreshes any cached metadata of the topic, because partitions may have been added. If
+   * the active controller confirms that `partition` exists, this method also waits until the brokers' metadata includes
+   * that partition.
    */
   async refreshTopic(name: string, deadlineMs: number, partition = -1): Promise<TopicView> {
     if (this.#view.topic(name) !== undefined) await this.#refreshBriefly(deadlineMs)

@@ -1,5 +1,5 @@
-// Keeps every active partition of a consumer subscribed at its leader, using one fetch stream per broker. Partitions
-// are resubscribed after errors and leader changes.
+// Subscribes to each of a consumer's active partitions on the partition's leader, using one fetch stream per broker.
+// Partitions are resubscribed after errors and leader changes.
 
 import { backoffMs, noop } from '../../base/async.ts'
 import { ErrorCode, type WeirError } from '../../base/error-code.ts'
@@ -95,7 +95,7 @@ export class ConsumerFetcher {
     // A retry timer may fire after the partition has been reassigned to another member.
     if (this.#lifetime.endError !== undefined || !this.#partitions.has(partition)) return
     // If the topic was re-created, the metadata may have a different topic id than this partition. Ignore such
-    // metadata. If it is newer, the consumer will replace this partition.
+    // metadata. If the metadata describes the newer topic, the consumer will replace this partition.
     const topic = this.#cluster.topic(partition.topic)
     const view = topic?.topicId === partition.topicId ? topic.partitions[partition.partition] : undefined
     const { subscription } = partition

@@ -91,9 +91,9 @@ export interface GroupConsumerOptions {
    */
   readonly onRevoked?: (partitions: readonly TopicPartition[]) => void | Promise<void>
   /**
-   * Called when an automatic commit fails. The next automatic commit retries the offsets. If the callback throws, the
-   * consumer fails instead. By default, a process warning with the code WEIR_COMMIT_FAILED is emitted once per series
-   * of failures.
+   * Called when an automatic commit fails. The next automatic commit tries to commit the offsets again. If the callback
+   * throws, the consumer fails and does not retry. By default, a process warning with the code WEIR_COMMIT_FAILED is
+   * emitted once per series of failures.
    */
   readonly onCommitError?: (error: WeirError) => void | Promise<void>
   /**
@@ -110,8 +110,8 @@ export interface GroupConsumerOptions {
   readonly rebalanceTimeoutMs?: number
   /**
    * The time without heartbeats after which this member loses its partitions, in milliseconds. Heartbeats stop when the
-   * event loop is blocked or the network is down. If a responsive process exits, its partitions are reassigned
-   * immediately. Range: 6000 to 1800000. Default: 60000.
+   * event loop is blocked or the network is down. If the process exits while its heartbeats are still arriving, its
+   * partitions are reassigned immediately. Range: 6000 to 1800000. Default: 60000.
    */
   readonly sessionTimeoutMs?: number
   /** Enables static membership. A member that restarts with the same instance id keeps its partitions. */
@@ -150,8 +150,8 @@ export interface ConsumedRecord {
 export interface Consumer extends AsyncIterable<ConsumedRecord>, AsyncDisposable {
   /**
    * Returns the buffered records immediately if there are any. Otherwise waits up to `maxWaitMs` (0 or more) for
-   * records to arrive. Resolves with an empty array if the wait times out, `until` has been reached, or the consumer is
-   * closed.
+   * records to arrive. Resolves with an empty array if the wait times out, if the consumer has reached its `until`
+   * position, or if the consumer is closed.
    */
   poll(maxWaitMs: number): Promise<readonly ConsumedRecord[]>
   /** Moves to `position` in a partition and discards the partition's prefetched records. */

@@ -180,8 +180,8 @@ export class WeirConsumer implements Consumer {
     await lifetime.within(this.#checkExplicitPartitions(deadlineMs))
     const views = await lifetime.within(Promise.all(topics.map((topic) => this.#cluster.trackTopic(topic, deadlineMs))))
     this.#lookUp([...explicit, ...this.#assignmentsOf(views)], deadlineMs)
-    // Refresh the cached metadata, which may lack new partitions. The refresh comes after the lookup above so that it
-    // does not delay resolving 'end'. A delay could make a new consumer miss a record that is sent right away.
+    // Refresh the cached metadata, which may lack new partitions. Do this after starting the offset lookup above. If
+    // the lookup were delayed, a consumer that starts at 'end' could miss a record sent just after its creation.
     const latest = await lifetime.within(
       Promise.all(cached.map((topic) => this.#cluster.refreshTopic(topic, deadlineMs)))
     )
@@ -262,7 +262,7 @@ export class WeirConsumer implements Consumer {
       return this.#reader.fail(
         weirError(
           'UNKNOWN_TOPIC_ID',
-          `topic ${topic} was deleted and re-created before it was read up to \`until\``,
+          `topic ${topic} was deleted and re-created before the consumer reached its \`until\` position`,
           'create a new consumer'
         )
       )

@@ -12,11 +12,14 @@ import type { FetchedPartition } from './fetched-partition.ts'
 const FORM_BATCHES = 1
 const NEXT_SUBSCRIPTION_MAX = 2 ** 31 - 1
 
-/** The credit accounting of one stream. It outlives the stream until all fetched bytes have been released. */
+/**
+ * The flow control credit of one stream. This object is kept after the stream closes, until all fetched bytes have been
+ * released.
+ */
 export interface CreditGrant {
   /** The bytes that the broker may still send. */
   outstandingBytes: number
-  /** The bytes that the consumer has released but that have not been granted to the broker again. */
+  /** The bytes that the consumer has freed from its buffer but has not yet returned to the broker as credit. */
   owedBytes: number
   /** The bytes that have been fetched but not released yet. */
   bufferedBytes: number

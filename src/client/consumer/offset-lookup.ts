@@ -43,9 +43,9 @@ export async function resolvePositions(
     requests.map((request) => ({ ...request, timestamp: firstTimestampOf(request.position) })),
     deadlineMs
   )
-  // A timestamp that is later than every record resolves to the end offset. The end offset was requested first, so that
-  // a matching record is not skipped if it is written between the two requests. For `fromEnd`, this second request
-  // returns the log start offset, which is the lower bound of the result.
+  // Some positions need a second lookup. For `fromEnd`, it returns the log start offset, which is the lower bound of
+  // the result. For a timestamp, it returns the first matching record. If no record matches, the result is the end
+  // offset from the first lookup. This order ensures that a record written between the lookups is not skipped.
   const second = await listOffsets(
     cluster,
     requests.map((request) => ({ ...request, timestamp: secondTimestampOf(request.position) })),

@@ -18,7 +18,7 @@ export interface DeliveredRecord {
   readonly record: ConsumedRecord
 }
 
-/** A reusable record that reads its fields from the fetched bytes on access. */
+/** A reusable record. Each time a field is accessed, its value is read from the fetched bytes. */
 class CurrentRecord implements ConsumedRecord {
   taken!: DequeuedRecord
   get topic(): string {
@@ -192,7 +192,10 @@ export class RecordReader {
     }
   }
 
-  /** Returns the next record in a reused object, which is valid only until the following record is requested. */
+  /**
+   * Returns the next record. The returned object is reused, so it is valid only until the following record is
+   * requested.
+   */
   nextInPlace(): ConsumedRecord | undefined {
     const taken = this.#take()
     if (taken === undefined) return undefined
@@ -289,7 +292,7 @@ export class RecordReader {
     if (error.code !== ErrorCode.OFFSET_OUT_OF_RANGE || resetTo === undefined) {
       return this.#failPartition(partition, error)
     }
-    // During the lookup, the application may seek, or a new leader may resume serving the partition.
+    // During the lookup, the application may call `seek`, or a new leader may resume serving the partition.
     const isUnchanged = () => partition.generation === generation && partition.fetchOffset === fetchOffset
     try {
       const offset = await this.lifetime.within(this.#offsetAfterReset(partition, resetTo))

@@ -70,7 +70,10 @@ export class StartLookup<R extends StartRequest> {
     return this.#pending.get(keyOf({ topic, partition }))
   }
 
-  /** Starts lookups, and retries them until `deadlineMs` (which may be Infinity) or until the requests are removed. */
+  /**
+   * Starts a lookup for each request. A lookup is retried until `deadlineMs` (which may be Infinity), unless `remove`
+   * cancels it first.
+   */
   add(requests: readonly R[], deadlineMs: number): void {
     for (const request of requests) this.#pending.set(keyOf(request), request)
     this.#run(requests, deadlineMs).catch((error: unknown) => {
@@ -133,8 +136,8 @@ export class StartLookup<R extends StartRequest> {
   }
 
   /**
-   * Groups requests by leader. Partitions that are missing from the metadata get a separate group per topic, because a
-   * single unknown partition fails the lookup of its whole group.
+   * Splits the requests into one group per leader. Partitions that are missing from the metadata get a separate group
+   * per topic, because one unknown partition causes the lookup to fail for its whole group.
    */
   #groupByLeader(requests: readonly R[]): readonly (readonly R[])[] {
     const groups = new Map<string, R[]>()
@@ -169,7 +172,8 @@ export class StartLookup<R extends StartRequest> {
         })),
         attemptDeadlineMs()
       )
-    // Query the leader even for a numeric offset if the topic id came from cached metadata, which may be outdated.
+    // A numeric offset normally needs no query. But if the topic id came from cached metadata, it may be outdated, so
+    // query the leader anyway.
     await resolve(({ from, topicId }) => (topicId === undefined && typeof from === 'number' ? 'start' : 0))
     // Resolve the end offsets first, so that records written during the lookup can affect only the start offsets.
     const ends = until === undefined ? undefined : await resolve(() => until)

@@ -1,5 +1,5 @@
-// Reports when a group member has had no coordinator for the connection's `timeoutMs`. The member keeps retrying, so it
-// survives the outage.
+// Reports when a group member has been without a coordinator for longer than the `timeoutMs` connection option. The
+// member keeps retrying, so it survives the outage.
 
 import { weirError } from '../../base/error-code.ts'
 import { emitWarning } from '../../os/warning.ts'
@@ -46,7 +46,7 @@ export class CoordinatorTimeout {
     } = this.#settings
     const error = weirError(
       'REQUEST_TIMED_OUT',
-      `no coordinator of group ${group} was available within ${this.#timeoutMs} ms: ${this.#reason}`,
+      `the coordinator for group ${group} did not become available within ${this.#timeoutMs} ms: ${this.#reason}`,
       'run `weir cluster health` to see which nodes are down'
     )
     if (onCoordinatorTimeout === undefined) emitWarning('WEIR_COORDINATOR_TIMEOUT', error.message)

@@ -36,11 +36,11 @@ export class WeirGroupConsumer implements GroupConsumer {
   readonly #offsets: GroupOffsets
   readonly #autoCommit: AutoCommit
   readonly #transactions: MemberTransactions
-  /** Records committed ahead of delivery. Used only for at-most-once delivery. */
+  /** The records whose offsets are committed before they are delivered. Used only for at-most-once delivery. */
   readonly #precommitted: PrecommittedRecords
   /**
-   * A pending revocation of partitions. It starts once the application is not processing a record. Unless `isOverdue`
-   * is set, it also waits for any open transaction to complete.
+   * A pending revocation of partitions. It starts as soon as the application has finished processing the current
+   * record. Unless `isOverdue` is set, it also waits for any open transaction to complete.
    */
   #revocation: { isOverdue: boolean; start(): void } | undefined
   /** Pending while partitions are being revoked or assigned, including the callbacks. Polls wait for this promise. */
@@ -189,7 +189,9 @@ export class WeirGroupConsumer implements GroupConsumer {
     this.#reader.wake()
   }
 
-  /** Revokes the partitions once the application is idle. Until then, polls continue to deliver their records. */
+  /**
+   * Revokes the partitions once the application is idle. Until then, polls still return records from these partitions.
+   */
   #revokeWhenIdle(partitions: readonly FetchedPartition[]): Promise<void> {
     return new Promise((resolve) => {
       const revocation = {
@@ -362,8 +364,8 @@ export class WeirGroupConsumer implements GroupConsumer {
       if (this.#isCatchingUp || heartbeats.hasStalled) await heartbeats.catchUp().catch(noop)
       await this.#membership.leave()
     } catch (error) {
-      // With at-most-once delivery, undelivered records are already committed. Commit the rewound positions so that
-      // these records are not lost.
+      // With at-most-once delivery, the committed offsets may be past records that were never delivered. Move the
+      // committed offsets back, so that these records are not lost.
       if (this.#settings.atMostOnce) await this.#autoCommit.commit()
       throw error
     } finally {

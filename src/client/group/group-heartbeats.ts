@@ -46,7 +46,9 @@ export class GroupHeartbeats {
     cancel()
   }
 
-  /** Records that the coordinator received heartbeat `number`. Omit `number` when the coordinator accepts a stream. */
+  /**
+   * Called when the coordinator acknowledges heartbeat `number`. Omit `number` when the coordinator accepts a stream.
+   */
   acknowledge(number = Infinity): void {
     if (this.#awaited === undefined || number < this.#awaited.number) return
     this.#awaited.acknowledged.resolve()

@@ -46,7 +46,7 @@ interface CommitRequestOptions {
 }
 
 export interface OffsetSource {
-  /** Returns the offsets to commit now. */
+  /** Returns the offsets that are ready to be committed. */
   pending(): readonly OffsetToCommit[]
   /** Called when the coordinator has stored the offsets that `pending` last returned. */
   committed(): void
@@ -117,7 +117,10 @@ export class GroupMembership {
     return this.#memberId
   }
 
-  /** Throws if `memberId` is outdated, because other members may have consumed and committed its partitions since. */
+  /**
+   * Throws if `memberId` is no longer this member's id. In that case, other members may already have consumed the same
+   * partitions and committed offsets for them.
+   */
   checkIsMember(memberId: string): void {
     if (memberId === this.#memberId) return
     throw weirError(
@@ -214,7 +217,7 @@ export class GroupMembership {
     this.runStep(async () => {
       // Skip responses from a lost stream. The coordinator resends the assignment on the new stream.
       if (stream !== this.#stream) return
-      // Ignore the assignment if the stream is lost during the revocation, because its offsets may be outdated.
+      // If the stream is lost during the revocation, ignore the assignment. The offsets in it may be outdated.
       await this.#events.rebalance(revoked, () => (stream === this.#stream ? assigned : []))
       if (revoked.length > 0) stream.send({ confirm: number })
     })
@@ -330,7 +333,7 @@ export class GroupMembership {
   }
 }
 
-/** Returns true if the error indicates a new coordinator that this client has not rejoined yet. */
+/** Returns true if the error means that the coordinator has changed and this client has not yet rejoined the group. */
 function isRejoinPending(error: unknown): boolean {
   return (error as Partial<WeirError>).code === ErrorCode.UNKNOWN_MEMBER_ID
 }

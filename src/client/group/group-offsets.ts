@@ -9,7 +9,7 @@ import type { GroupMembership } from './group-membership.ts'
 import type { DeliveredRecord, RecordReader } from '../consumer/record-reader.ts'
 
 interface PartitionProgress {
-  /** The member id to which the partition was assigned. */
+  /** The id that this member had when it was assigned the partition. */
   readonly memberId: string
   /** The offset at which the member started reading the partition. */
   readonly start: number
@@ -92,7 +92,7 @@ export class GroupOffsets {
     return new Map(this.#reader.partitions.map((partition) => [partition, partition.position]))
   }
 
-  /** Commits the processed records of the given partitions (default: all). */
+  /** Commits the offsets of the processed records in the given partitions (default: all). */
   commit(only?: readonly FetchedPartition[], timeoutMs = this.#cluster.timeoutMs): Promise<void> {
     let sent: PartitionPositions = new Map()
     return this.#membership.commit(

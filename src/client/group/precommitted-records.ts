@@ -1,5 +1,6 @@
-// Implements at-most-once delivery by committing a batch of records before delivering them. If some records are not
-// delivered, their partition is rewound, and the next commit moves the committed offset back to the first of them.
+// Implements at-most-once delivery by committing the offsets of a batch of records before delivering the records. If
+// some records are not delivered, their partition is rewound. The next commit then moves the committed offset back to
+// the first undelivered record.
 
 import type { ConsumedRecord } from '../consumer/consumer-types.ts'
 import type { FetchedPartition } from '../consumer/fetched-partition.ts'
@@ -30,7 +31,10 @@ export class PrecommittedRecords {
     return this.#records.find((buffered) => buffered.partition === partition)?.record.offset
   }
 
-  /** Refills the buffer from the reader if it is empty. Returns the commit to await before calling `take`, if any. */
+  /**
+   * If the buffer is empty, refills it from the reader. If a commit is in progress, returns its promise, which the
+   * caller must await before calling `take`.
+   */
   prepare(): Promise<void> | undefined {
     if (this.#commit !== undefined || !this.isEmpty) return this.#commit
     const hasSpace = this.#reader.limitDecodedBytes()

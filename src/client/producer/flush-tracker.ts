@@ -7,7 +7,9 @@ export class FlushTracker {
   readonly #open = new Map<number, number>()
   readonly #waiting: { readonly upTo: number; readonly done: () => void }[] = []
 
-  /** The flush round to which newly sent records belong. */
+  /**
+   * The number of flushes started so far. Each new record is tagged with this number, which is called its flush round.
+   */
   get current(): number {
     return this.#current
   }
@@ -25,7 +27,7 @@ export class FlushTracker {
     }
   }
 
-  /** Starts a new round. Resolves when every record of the earlier rounds has settled. */
+  /** Starts a flush. Resolves when every record that was sent before this call has been acknowledged or has failed. */
   settled(): Promise<void> {
     const upTo = this.#current++
     return new Promise((resolve) => {

@@ -42,14 +42,14 @@ const NOT_WRITTEN: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_PRODUCER_ID_MAPPING,
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
 ])
-/** Errors with which the leader rejects the sequence number or the producer id. */
+/** The errors that mean that the leader rejected the sequence number or the producer id. */
 const SEQUENCE_MISMATCH: ReadonlySet<number> = new Set([
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   ErrorCode.UNKNOWN_PRODUCER_ID,
   ErrorCode.INVALID_PRODUCER_EPOCH,
   ErrorCode.INVALID_PRODUCER_ID_MAPPING
 ])
-/** Errors after which another broker may be the leader. */
+/** The errors that suggest that the partition's leader may have changed. */
 const LEADER_UNCERTAIN: ReadonlySet<number> = new Set([
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.LEADER_NOT_AVAILABLE,
@@ -145,7 +145,7 @@ export class PartitionQueue {
     this.#establishedEpoch = -1
   }
 
-  /** Makes the next batch start a new sequence. The queue must be empty. */
+  /** Clears the producer id, so that sequence numbers restart with the next batch. The queue must be empty. */
   clearProducerId(): void {
     assert(this.empty, 'the queue must be empty when its producer id is cleared')
     this.#idAndEpoch = undefined

@@ -69,7 +69,10 @@ export class ProducerBatch {
   lastFault: Fault | undefined
   cancelLinger: (() => void) | undefined
 
-  /** The number of records per flush round, as ordered [round, count] pairs. */
+  /**
+   * The record counts as [round, count] tuples, oldest first. A round covers the records sent between two calls to
+   * `flush`; see `FlushTracker`.
+   */
   readonly flushRounds: [number, number][] = []
   /** One waiter per record. Empty if the records belong to a `RecordGroup`. */
   readonly #waiters: DeliveryWaiter[] = []
@@ -89,7 +92,10 @@ export class ProducerBatch {
     this.#builder = new BatchBuilder()
   }
 
-  /** Creates a closed batch with all records of a group. The batch counts `bytes` toward `maxBufferedBytes`. */
+  /**
+   * Creates a closed batch that holds all records of a `RecordGroup`. `bytes` is the amount of `maxBufferedBytes` that
+   * the batch uses.
+   */
   static ofGroup(
     target: TopicPartition & { readonly deadlineMs: number },
     group: RecordGroup,
@@ -175,7 +181,7 @@ export class ProducerBatch {
   #part(records: readonly NewRecord[], from: number, to: number): ProducerBatch {
     const part = new ProducerBatch(this.topic, this.partition, this.deadlineMs)
     const flushRounds = this.flushRounds.flatMap(([flushRound, count]) => new Array<number>(count).fill(flushRound))
-    // Divide the accounted bytes so that the two parts add up to exactly the original.
+    // Divide `bytes` so that the sizes of the two parts add up to exactly the size of the original batch.
     const bytesBefore = (index: number) => Math.floor((this.bytes * index) / this.count)
     for (let index = from; index < to; index++) {
       const bytes = bytesBefore(index + 1) - bytesBefore(index)

@@ -52,8 +52,8 @@ export interface ProducerOptions {
    */
   readonly metadataMaxAgeMs?: number
   /**
-   * Chooses the partition of records that do not specify one. By default, the producer behaves like Kafka's: it hashes
-   * the key with murmur2, and sends records without a key to one partition per batch.
+   * Chooses the partition of records that do not specify one. The default matches Kafka's partitioner, which hashes the
+   * key with murmur2. Records that have no key all go to the same partition until a new batch starts.
    */
   readonly partitioner?: Partitioner
 }
@@ -106,9 +106,9 @@ export interface ProducerStats {
 /** Writes records to topics in batches. */
 export interface Producer extends AsyncDisposable {
   /**
-   * Sends a record. Resolves when the record is acknowledged according to `acks`, and rejects with `WeirError`. Records
-   * for the same partition are written in the order of the calls. Do not modify the record's buffers until the promise
-   * has settled.
+   * Sends a record. Resolves when the record is acknowledged according to `acks`. Rejects with a `WeirError` if the
+   * send fails. Records for the same partition are written in the order of the calls. Do not modify the record's
+   * buffers until the promise has settled.
    */
   send(record: OutgoingRecord): Promise<Delivery>
   /** Resolves when every previously sent record has been acknowledged or has failed. */

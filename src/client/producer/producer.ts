@@ -221,7 +221,10 @@ export class WeirProducer implements Producer {
     })
   }
 
-  /** Admits an entry or blocks it until there is buffer space. Throws if it can never fit or too many are blocked. */
+  /**
+   * Adds an entry to the buffer, or queues it until there is space. Throws if the entry is larger than the whole
+   * buffer, or if too many entries are already waiting.
+   */
   #enqueue(entry: PendingEntry): void {
     if (entry.bytes > this.#settings.maxBufferedBytes) {
       throw weirError(
@@ -341,7 +344,7 @@ export class WeirProducer implements Producer {
         this.#rejectUnroutable(topic, failure, Math.max(deadlineMs, this.#cluster.nowMs))
       }
       // Check for an empty list before calling `#unblock`. If `#unblock` adds a record to an empty list, it calls this
-      // method again, and the current call must not continue as well.
+      // method again. The current call must then return, or two calls would process the same list.
       const isDone = waiting.length === 0
       this.#unblock()
       if (isDone) return
@@ -349,9 +352,11 @@ export class WeirProducer implements Producer {
   }
 
   /**
-   * Handles a failed wait for metadata. If the topic is unknown, all waiting records fail. Otherwise, in send order,
-   * each record is added to a batch if its partition is known, and fails if not. A record for an unknown partition
-   * keeps waiting if its deadline is after `dueMs`, and so do all later records.
+   * Handles a failed wait for metadata. If the topic is unknown, all waiting records fail. Otherwise the records are
+   * handled in send order:
+   * - If the record's partition is known, the record is added to a batch.
+   * - If the partition is unknown and the record's deadline is at or before `dueMs`, the record fails.
+   * - Otherwise the record keeps waiting, and so do all later records.
    */
   #rejectUnroutable(topic: ProducerTopicState, error: WeirError, dueMs: number): void {
     const count = this.#cluster.topic(topic.name)?.partitions.length ?? 0

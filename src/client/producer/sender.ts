@@ -22,7 +22,9 @@ import type { ClusterClient } from '../cluster/cluster-client.ts'
 
 const TICK_MS = 100
 const SILENT_MS = 300
-/** A stream that is unresponsive for this long is destroyed if no partition is still waiting for its responses. */
+/**
+ * A stream that is unresponsive for this long is destroyed, unless a partition is still waiting for a response on it.
+ */
 const ABANDON_MS = 1_000
 const RETRY_MAX_MS = 1_000
 /** The extra time beyond `requestTimeoutMs` to wait for a response before the stream is considered dead. */

@@ -11,9 +11,12 @@ import type { GroupOffsets } from '../group/group-offsets.ts'
 
 /** The offsets of one consumer in one transaction. */
 export interface TransactionOffsets {
-  /** True if the offsets also cover uncommitted records delivered before the latest poll. */
+  /** True if the offsets also cover records from earlier polls whose offsets have not been committed yet. */
   readonly includesEarlierPolls: boolean
-  /** Adds the offsets to the transaction. Resolves with false if there are none, and rejects if they are stale. */
+  /**
+   * Adds the offsets to the transaction. Rejects if the offsets are stale. Resolves with false if there are no offsets
+   * to add.
+   */
   commit(transaction: Transaction, deadlineMs: number): Promise<boolean>
   /** Must be called once when the transaction has completed. After an abort, the records are redelivered. */
   settle(isCommitted: boolean): Promise<void>

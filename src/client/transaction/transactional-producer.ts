@@ -33,7 +33,10 @@ const ID_LENGTH_MAX = 32_767
 const ABORT_TIMEOUT_MS = 10_000
 const CLOSE_TIMEOUT_MS = 15_000
 
-/** Supplies the producer id for one transaction. A partition cannot restart its sequence within the transaction. */
+/**
+ * Supplies the producer id for one transaction. Each partition gets the id only once, because sequence numbers cannot
+ * be reset within a transaction.
+ */
 class TransactionIds implements ProducerIdSource {
   readonly failure = undefined
   readonly transaction: WireTransaction
@@ -41,7 +44,8 @@ class TransactionIds implements ProducerIdSource {
   readonly #queues = new WeakSet<PartitionQueue>()
 
   /**
-   * `fail` is called if a partition would have to restart its sequence because the partition leader rejected records.
+   * `fail` is called if a partition leader rejects records and the producer cannot continue without resetting its
+   * sequence numbers.
    */
   constructor(transactionalId: string, producer: ProducerIdAndEpoch, fail: (error: WeirError) => void) {
     this.transaction = { transactionalId, ...producer }
@@ -245,7 +249,10 @@ export class WeirTransactionalProducer implements TransactionalProducer {
     }
   }
 
-  /** Aborts the transaction. If that fails, it is aborted when the next transaction starts or when it times out. */
+  /**
+   * Tries to abort the transaction. If the attempt fails, the coordinator aborts the transaction later: either on its
+   * timeout, or when the producer starts another transaction.
+   */
   async #abort(transaction: OpenTransaction, error: unknown): Promise<void> {
     transaction.fail(error)
     this.#producer = undefined
