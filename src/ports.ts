@@ -208,8 +208,8 @@ export interface Caller {
   /** The principal that sent the request on this connection. */
   readonly principal: Principal
   /**
-   * Set if the sender claims to forward the call for another principal. The claim is unverified, and only controllers
-   * use it, after verifying it. Brokers never forward such a call a second time.
+   * Set if the sender claims to forward the call for another principal. The transport does not verify this claim, so a
+   * controller must verify it before use. Brokers do not trust the claim, and never forward such a call a second time.
    */
   readonly forwarded?: ForwardedCaller | undefined
   /**

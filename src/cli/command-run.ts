@@ -204,7 +204,7 @@ export class CommandRun {
   }
 
   async close(): Promise<void> {
-    // The caller of `connect` has already reported a connection failure.
+    // Ignore any failure to connect, because the caller of `connect` reports it.
     const weir = await this.#weir?.catch(() => undefined)
     await weir?.close()
   }

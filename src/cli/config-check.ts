@@ -39,8 +39,8 @@ function valueText(value: string, unit: string | null): string {
 }
 
 /**
- * Guesses from the settings in `file` whether it configures a broker or a controller. If the settings fit both, the
- * node is taken to be a controller when `controllers` lists its `node.id` with its `listen` port.
+ * Guesses whether `file` configures a broker or a controller. If the settings fit both, the node counts as a controller
+ * when an entry in `controllers` has the same node id and port as this node.
  */
 function detectNodeKind(file: string): NodeKind {
   const entries = new Map(readConfigFile(file).map(({ name, text }) => [name, text]))

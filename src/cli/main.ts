@@ -2,8 +2,8 @@
 //usr/bin/env true; exec node --initial-old-space-size=48 --max-semi-space-size=8 "$0" "$@"
 // The entry point of the `weir` executable.
 //
-// Line 2 is a command to the shell and a comment to Node. `env -S` could also pass the flags, but BusyBox does not
-// support it. The flags are explained in src/node/flags.ts.
+// The shell executes line 2, while Node treats it as a comment. `env -S` could also pass the flags, but BusyBox does
+// not support it. The flags are explained in src/node/flags.ts.
 
 import * as modules from 'node:module'
 import { exit as exitProcess } from 'node:process'

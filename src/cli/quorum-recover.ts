@@ -15,10 +15,10 @@ import { keyValueTable } from './output/table.ts'
 
 const TOPICS_SHOWN = 20
 const MAY_BE_LOST = [
-  'new topics, new partitions and reassignments: brokers keep the affected records in directories ending in -stray',
-  'configuration changes: an earlier retention or cleanup policy applies again and may delete records',
-  'changes to users, passwords, ACLs and quotas: revoked access is restored',
-  'topic deletions: the deleted topics reappear empty'
+  'new topics, new partitions and reassignments (if these are lost, brokers keep their records in directories ending in -stray)',
+  'changed settings (if these are lost, the old retention and cleanup settings may delete records)',
+  'changes to users, passwords, ACLs and quotas (if these are lost, users may regain access that was revoked)',
+  'topic deletions (if these are lost, the deleted topics reappear empty)'
 ]
 
 export interface RecoverOptions {
@@ -49,7 +49,7 @@ export async function recover(run: CommandRun, options: RecoverOptions): Promise
       return (
         options.dryRun !== true &&
         run.confirm(
-          `this makes controller ${nodeId} the seed of a new quorum and discards the data of all other controllers`,
+          `this creates a new quorum from the data of controller ${nodeId} and discards the data of all other controllers`,
           options.yes
         )
       )
@@ -69,7 +69,7 @@ export async function recover(run: CommandRun, options: RecoverOptions): Promise
       !result.recovered
         ? ''
         : `
-controller ${nodeId} is the seed of a new quorum, which starts at index ${result.recoveryEpoch}
+created a new quorum from the data of controller ${nodeId}; its Raft log starts at index ${result.recoveryEpoch}
   1. stop the brokers and all other controllers
   2. start this controller, then start the other controllers with an empty data.dir
   3. reapply any lost configuration and ACL changes
@@ -92,7 +92,7 @@ function planText(config: ControllerConfig, { image, lastIndex, lastTerm }: Reco
       ['topics', names.slice(0, TOPICS_SHOWN).join(', ') + more || 'none']
     ]) +
     `\nChanges after index ${lastIndex} will be lost. Such changes exist if any broker reports a higher ` +
-    `metadataOffset at /status. They can include:\n${MAY_BE_LOST.map((text) => `  - ${text}\n`).join('')}`
+    `metadataOffset at /status. The lost changes can include:\n${MAY_BE_LOST.map((text) => `  - ${text}\n`).join('')}`
   )
 }
 

@@ -61,9 +61,9 @@ export async function benchPartitionsCommand(
       keyValueTable([
         ['partitions', report.partitions],
         ['replication factor', report.replicationFactor],
-        ['committed after', `${report.createMs} ms`],
-        ['leaders ready after', `${report.ledMs} ms`],
-        ['deleted in', `${report.deleteMs} ms`]
+        ['time to commit', `${report.createMs} ms`],
+        ['time until leaders are ready', `${report.ledMs} ms`],
+        ['time to delete', `${report.deleteMs} ms`]
       ])
     )
   })

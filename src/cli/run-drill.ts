@@ -174,7 +174,7 @@ function reportText(report: DrillReport): string {
           ['bits flipped', String(report.rot.flipped)] as const,
           ['found and repaired', String(report.rot.repaired)] as const,
           ['trials where a consumer saw corruption', String(report.rot.served)] as const,
-          ['error when all replicas were corrupt', report.rot.withoutGoodCopy] as const
+          ['error returned when all replicas were corrupt', report.rot.withoutGoodCopy] as const
         ]),
     ...(report.isolation === undefined ? [] : [['unstable partitions', String(report.isolation.unstable)] as const]),
     [report.rot === undefined ? 'unavailable' : 'time from restart to repair', formatSpread(unavailableMs)],

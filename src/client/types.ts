@@ -181,7 +181,7 @@ export interface ConfigValue {
 }
 
 export interface ConfigChange {
-  /** The settings to set, by key. */
+  /** The new values, keyed by setting name. */
   readonly set?: Readonly<Record<string, string>>
   /** The keys of the settings to reset to their defaults. */
   readonly unset?: readonly string[]
@@ -262,8 +262,8 @@ export interface Decommission {
   /** True if the broker has been unregistered from the cluster. */
   readonly forgotten: boolean
   /**
-   * The number of remaining partitions that have no leader. They cannot be reassigned until a broker that has their
-   * records is back online.
+   * The number of leaderless partitions that still have a replica on the broker. They cannot be reassigned until a
+   * broker that has their records is back online.
    */
   readonly leaderless: number
   /** Up to 20 of the leaderless partitions. `isr` lists the brokers that have every acknowledged record. */

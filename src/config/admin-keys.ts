@@ -32,7 +32,7 @@ const THROTTLED_REPLICAS: Key = {
   dynamic: true,
   expected: 'comma-separated partition:broker pairs, or `*`',
   form: /^\*$|^[\s,]*(\d+:\d+\s*(,[\s,]*|$))*$/,
-  doc: 'Has no effect, because replication throttling is not supported. Setting a throttle rate is rejected'
+  doc: 'Has no effect, because replication throttling is not supported. The separate settings for throttle rates are rejected'
 }
 
 function flag(doc: string): Key {
@@ -60,14 +60,16 @@ const KAFKA_TOPIC_KEYS: KeyTable = {
     max: 17,
     default: 9,
     dynamic: true,
-    doc: 'Has no effect. The leader always recompresses with the fast mode of LZ4, as Kafka does at level 9'
+    doc: 'Has no effect. The leader always recompresses with the fast mode of LZ4, which Kafka also uses at its default level, 9'
   },
   'errors.deadletterqueue.group.enable': flag('Has no effect, because share groups are not supported'),
   'follower.replication.throttled.replicas': THROTTLED_REPLICAS,
   'leader.replication.throttled.replicas': THROTTLED_REPLICAS,
   'local.retention.bytes': tieringLimit('bytes', -2, -2),
   'local.retention.ms': tieringLimit('ms', -2, -2),
-  preallocate: flag('Has no effect. With flush.mode=sync, up to 64 KiB is always preallocated in the active segment'),
+  preallocate: flag(
+    'Has no effect. Preallocation depends on flush.mode instead. In sync mode, the active segment is preallocated by up to 64 KiB'
+  ),
   'remote.copy.lag.bytes': tieringLimit('bytes', -1, -1),
   'remote.copy.lag.ms': tieringLimit('ms', -1, 0),
   'remote.log.copy.disable': flag(NO_TIERED_STORAGE),

@@ -1,5 +1,5 @@
-// The Kafka broker settings that Kafka's tools read, with the values that apply to a Weir broker. Some are derived from
-// a Weir setting with a different name, and the others are fixed.
+// The Kafka broker settings that Kafka's tools read, with the values that apply to a Weir broker. Each value is either
+// fixed or derived from one of Weir's own settings.
 
 import { defaultProtocol } from './kafka-listeners.ts'
 import { BROKER_KEYS, formatValue, TOPIC_KEYS, type FixedKey, type Key, type KeyTable } from './keys.ts'
@@ -54,8 +54,8 @@ const TOPIC_DEFAULTS = {
 } as const satisfies Readonly<Record<string, keyof typeof TOPIC_KEYS>>
 
 /**
- * The topic settings for which Kafka's DescribeConfigs response does not name a broker setting as the source of the
- * default value, even though such a broker setting exists.
+ * These topic settings take their default from a broker setting, but Kafka's DescribeConfigs response does not list
+ * that broker setting as a synonym.
  */
 const WITHOUT_SYNONYM: ReadonlySet<string> = new Set(['flush.ms', 'retention.ms', 'segment.ms'])
 const SYNONYMS: ReadonlyMap<string, string> = new Map([
@@ -72,8 +72,8 @@ const SYNONYMS: ReadonlyMap<string, string> = new Map([
 ])
 
 /**
- * Returns the broker setting that provides the default of a topic setting, if Kafka's DescribeConfigs response lists
- * one among the setting's synonyms.
+ * Returns the broker setting that provides the default for `topicKey`. Returns undefined if Kafka's DescribeConfigs
+ * response lists no such synonym for `topicKey`.
  */
 export function defaultSynonymOf(topicKey: string): string | undefined {
   return WITHOUT_SYNONYM.has(topicKey) ? undefined : SYNONYMS.get(topicKey)
@@ -103,19 +103,19 @@ export const KAFKA_BROKER_KEYS: KeyTable = {
   ),
   listeners: derived('text', '', 'The value of kafka.listen'),
   'log.cleaner.enable': fixed('bool', 'true', 'Topics with cleanup.policy=compact are always compacted'),
-  'log.cleaner.threads': fixed('int', '1', 'One log is compacted at a time'),
+  'log.cleaner.threads': fixed('int', '1', 'Logs are compacted one at a time'),
   'log.dir': derived('text', '', 'The value of data.dir'),
   'log.dirs': derived('text', '', 'The value of data.dir'),
-  'log.preallocate': fixed('bool', 'false', 'Segments grow as they are written'),
+  'log.preallocate': fixed('bool', 'false', 'Segment files are not preallocated to their full size'),
   'log.retention.hours': fixed(
     'int',
     String(TOPIC_KEYS['retention.ms'].default / HOUR_MS),
-    'The value of log.retention.ms in hours'
+    'The value of log.retention.ms, converted to hours'
   ),
   'log.roll.hours': fixed(
     'int',
     String(TOPIC_KEYS['segment.ms'].default / HOUR_MS),
-    'The value of log.roll.ms in hours'
+    'The value of log.roll.ms, converted to hours'
   ),
   'num.io.threads': fixed('int', '1', SINGLE_EVENT_LOOP),
   'num.network.threads': fixed('int', '1', SINGLE_EVENT_LOOP),

@@ -303,7 +303,7 @@ export const TOPIC_KEYS = {
     max: FOREVER,
     default: -1,
     dynamic: true,
-    doc: 'The size of a partition above which its oldest segments are deleted. A negative value means no limit'
+    doc: 'If a partition grows beyond this size, its oldest segments are deleted. A negative value means no limit'
   },
   'retention.ms': {
     type: 'int',
@@ -801,7 +801,7 @@ export const BROKER_KEYS = {
     min: 100,
     max: 21 * DAY_MS,
     default: DAY_MS,
-    doc: 'The interval between the starts of consecutive scrubs of a log. A scrub checks the log for corrupt records'
+    doc: 'How often each log is scrubbed (checked for corrupt records), measured from the start of the previous scrub'
   },
   'max.replicas': {
     type: 'int',
@@ -827,7 +827,7 @@ export const BROKER_KEYS = {
     default: 3_000,
     doc:
       'How long the first rebalance of an empty group waits for more members to join. Applies only to the classic ' +
-      'protocol. `weir up` and test clusters set this to 0'
+      'protocol. The value is 0 in test clusters and with `weir up`'
   },
   'group.min.session.timeout.ms': {
     type: 'int',
@@ -869,7 +869,7 @@ export const BROKER_KEYS = {
     default: -1,
     doc:
       "How long a group member may take to reconnect before it is removed from the group. With 0, the member's " +
-      'session timeout applies. With -1, Kafka clients get their session timeout, while gRPC clients get ' +
+      'session timeout applies. With -1, the limit is the session timeout for Kafka clients, and for gRPC clients it is ' +
       'group.grpc.connection.loss.grace.ms'
   },
   'group.grpc.connection.loss.grace.ms': {
@@ -880,8 +880,8 @@ export const BROKER_KEYS = {
     default: 200,
     doc:
       'How long a gRPC group member may take to reconnect before it is removed from the group. Applies only if ' +
-      "group.connection.loss.grace.ms is -1. With 0, the member's session timeout applies. `weir up` and test " +
-      'clusters set this to 100'
+      "group.connection.loss.grace.ms is -1. If this setting is 0, the member's session timeout applies. " +
+      'The value is 100 in test clusters and with `weir up`'
   },
   'group.consumer.session.timeout.ms': {
     type: 'int',
@@ -901,7 +901,7 @@ export const BROKER_KEYS = {
     default: 5_000,
     doc:
       'The heartbeat interval of members that use the consumer protocol (KIP-848), capped at a third of the ' +
-      'session timeout. librdkafka also uses this value as the timeout of its heartbeat requests'
+      'session timeout. librdkafka also uses the resulting interval as the timeout of its heartbeat requests'
   },
   'group.consumer.migration.policy': {
     type: 'enum',
@@ -919,7 +919,7 @@ export const BROKER_KEYS = {
     default: 50,
     doc:
       'The number of partitions with which __consumer_offsets is created. Groups are distributed across these ' +
-      'partitions. `weir up` and test clusters set this to 6'
+      'partitions. The value is 6 in test clusters and with `weir up`'
   },
   'offsets.topic.replication.factor': {
     type: 'int',
@@ -936,7 +936,7 @@ export const BROKER_KEYS = {
     max: 2 ** 31 - 1,
     default: 2 * MIB,
     doc:
-      'The segment.bytes with which __consumer_offsets and __transaction_state are created. The active segment ' +
+      'The initial value of segment.bytes for __consumer_offsets and __transaction_state. The active segment ' +
       'is never compacted, so small segments speed up coordinator loading'
   },
   'offsets.retention.minutes': {
@@ -975,7 +975,7 @@ export const BROKER_KEYS = {
     default: 50,
     doc:
       'The number of partitions with which __transaction_state is created. Transactional ids are distributed ' +
-      'across these partitions. `weir up` and test clusters set this to 6'
+      'across these partitions. The value is 6 in test clusters and with `weir up`'
   },
   'transaction.state.log.replication.factor': {
     type: 'int',
@@ -1064,7 +1064,7 @@ export const CONTROLLER_KEYS = {
     max: 60_000,
     default: 150,
     doc:
-      'The minimum time without contact from the Raft leader before a controller starts an election. Each ' +
+      'A controller starts an election if it has not heard from the Raft leader for at least this long. Each ' +
       'controller picks a random timeout between this value and twice this value'
   },
   'raft.snapshot.bytes': {
@@ -1103,7 +1103,7 @@ export const CONTROLLER_KEYS = {
     type: 'bool',
     default: true,
     doc:
-      'Whether to fence a broker before broker.session.timeout.ms expires. This happens in two cases: the broker ' +
+      'Whether to fence a broker before broker.session.timeout.ms expires. If true, a broker is fenced early in two cases: the broker ' +
       'has lost its connection to the active controller, or its heartbeats have stopped while two other brokers ' +
       'cannot reach it'
   },

@@ -69,8 +69,9 @@ export interface DiskFullDependencies {
 }
 
 /**
- * Runs one trial, and resolves with the milliseconds from deleting the file until every partition accepts records.
- * Rejects with WeirError if an operation that needs no disk space fails, or if a leader changes.
+ * Runs one trial. Resolves with the recovery time in milliseconds, which starts when the file is deleted and ends when
+ * every partition accepts records. Rejects with WeirError if an operation that needs no disk space fails, or if a
+ * leader changes.
  */
 export async function fillAndFree(deps: DiskFullDependencies): Promise<number> {
   const {

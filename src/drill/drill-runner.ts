@@ -216,7 +216,7 @@ function buildReport(
     ...(isGreen(found) ? [] : ['records were lost, duplicated, reordered or corrupted']),
     ...(found.copy === undefined || hasNoViolations(found.copy)
       ? []
-      : ['the transactional copy has lost, duplicated, reordered or corrupted records']),
+      : ['records copied in transactions were lost, duplicated, reordered or corrupted']),
     ...((found.group?.unread ?? 0) === 0 ? [] : ['some records were never consumed']),
     ...((found.group?.crashed ?? 0) === 0 ? [] : ['group members exited unexpectedly']),
     ...((found.group?.wentBack ?? 0) === 0 ? [] : ['committed offsets moved backwards']),
@@ -368,7 +368,7 @@ async function restart(node: DrillNode): Promise<void> {
   await node.start()
 }
 
-/** Resolves with the milliseconds from the fault until a metadata change can be committed. */
+/** Waits until a metadata change can be committed. Resolves with the time since the fault, in milliseconds. */
 async function nextCommit({ weir, clock, timers }: DrillOptions, faultMs: number): Promise<number> {
   for (;;) {
     try {

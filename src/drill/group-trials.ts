@@ -82,7 +82,7 @@ export class GroupDrill {
     const { topic, weir } = this.#deps
     const found = await weir.admin.offsets(topic, 'end')
     const ends = new Map(found.map(({ offset, partition }) => [partition, offset]))
-    // Records that are still unread after this wait are reported in the verdict.
+    // A timeout here is not an error, because the result reports the number of unread records.
     await this.#pollUntil(() => this.#readers.evaluate(ends).unread === 0)
     await this.#readers.stop()
     return this.#readers.evaluate(ends)

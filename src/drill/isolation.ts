@@ -25,8 +25,8 @@ export interface BrokerNetwork {
 
 export interface IsolationVerdict {
   /**
-   * The number of unstable partitions, summed over all trials. A partition is unstable if its leader or ISR changed
-   * again after recovery. It is also unstable if the isolated broker was still in its ISR.
+   * The number of unstable partitions, summed over all trials. Each partition is checked HOLD_MS after recovery. It is
+   * unstable if its leader or ISR has changed again, or if its ISR still contains the isolated broker.
    */
   readonly unstable: number
 }

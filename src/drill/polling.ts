@@ -5,7 +5,7 @@ import { weirError } from '../base/error-code.ts'
 import type { Clock, Timers } from '../ports.ts'
 
 export const STEADY_MS = 600
-/** The drill fails if the cluster takes longer than this to recover in a trial. */
+/** The maximum time that the cluster may take to recover from an injected fault. */
 export const RECOVERY_MAX_MS = 30_000
 const POLL_MS = 10
 

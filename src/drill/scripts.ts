@@ -87,7 +87,7 @@ export const DRILLS: readonly DrillScript[] = [
     limitMs: 3_000,
     isolatesLeader: true,
     faults: () => [],
-    about: 'drop packets between a partition leader and the other brokers, in both directions or only in one'
+    about: 'drop packets between a partition leader and the other brokers, in one or both directions'
   },
   {
     name: 'kill-all',

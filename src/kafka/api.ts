@@ -124,7 +124,10 @@ export function writeResponse<Res extends Shape>(
   return finishFrame(to)
 }
 
-/** Like `writeResponse`, but yields between slices. The response must not be modified until encoding completes. */
+/**
+ * Like `writeResponse`, but encodes the response in parts and yields after each part. The response must not be modified
+ * until encoding completes.
+ */
 export function* writeLargeResponse(
   definition: Api,
   version: number,

@@ -23,7 +23,10 @@ const CACHED_STRING_BYTES_MAX = 255
  */
 const NAME_FIELD = /^(name|topic|(topic|subscribedTopic|resource|entity)Names?|entityType|key)$/
 const NAME_LENGTH_MAX = 255
-/** A name longer than `NAME_LENGTH_MAX` counts toward `ELEMENTS_MAX`, as one element per this many characters. */
+/**
+ * If a name is longer than `NAME_LENGTH_MAX`, its length is divided by this number, and the result counts toward
+ * `ELEMENTS_MAX`.
+ */
 const NAME_LENGTH_PER_ELEMENT = 8
 const SHORT_TEXT_LENGTH = 16
 const UUID_BYTES = 16
@@ -34,11 +37,11 @@ const encodedString = new Uint8Array(STRING_BYTES_MAX)
 export interface DecodeState {
   readonly reader: ByteReader
   elementsLeft: number
-  /** The extra elements to charge against `ELEMENTS_MAX` for each item of the next list. See `chargeName`. */
+  /** Each entry of the next list counts toward `ELEMENTS_MAX` with this additional amount. See `chargeName`. */
   itemSurcharge: number
   /** The total size of the strings decoded so far. */
   stringBytes: number
-  /** If true, decoding fails with EXCEEDS_ONE_SLICE instead of reading more than one slice. */
+  /** If true, decoding fails with EXCEEDS_ONE_SLICE if the message exceeds `SLICE_ELEMENTS` or `SLICE_BYTES`. */
   readonly isOneSlice: boolean
 }
 
@@ -48,12 +51,12 @@ export interface DecodeState {
  */
 export const SLICE_ELEMENTS = 5_000
 export const SLICE_BYTES = 256 * 1024
-export const EXCEEDS_ONE_SLICE = 'message exceeds one slice'
+export const EXCEEDS_ONE_SLICE = 'message is too large to decode in one event loop iteration'
 
 export interface KafkaCodec {
   /** The encoded size of the smallest possible value. */
   readonly minBytes: number
-  /** The result is meaningless if `reader.fault` is set afterwards. */
+  /** Decodes a value. If decoding fails, it sets `reader.fault` and the result is meaningless. */
   read(from: DecodeState): unknown
   /** Throws RangeError when the value is out of range for its type. */
   write(to: PartsWriter, value: unknown): void
@@ -173,7 +176,8 @@ function fieldCodecOf(name: string, { traits }: AnyField, at: CodecVersion, prec
 
 /**
  * Counts a long name toward the message's element limit, because request handlers spend time hashing and copying names.
- * A topic name is processed once per partition, so it counts again for each item of the list that follows it.
+ * If a list of partitions follows a topic name, the name is counted again for each partition, because handlers process
+ * it that often.
  */
 function chargeName(precedesList: boolean): OnLongString {
   return (from, length) => {

@@ -13,7 +13,10 @@ export type DeletedTopicNames = ReadonlySet<string>
 
 const NAMES_MAX = 10_000
 
-/** A marker that matches every name, used when the deleted names are unknown. It is evicted like any other name. */
+/**
+ * A wildcard entry that matches every topic name. It is used when it is unknown which topics were deleted, and is
+ * evicted like any other entry.
+ */
 export const ANY_NAME = '*'
 
 export function withDeletedNames(names: DeletedTopicNames, deleted: readonly string[]): DeletedTopicNames {

@@ -30,7 +30,7 @@ import type {
 const REQUESTS_MAX = 1_000
 const REQUEST_CHARS_MAX = 1024 * 1024
 
-/** A topic that is being modified. It holds a copy of the partitions and the numbers of the changed partitions. */
+/** A topic that is being modified. `partitions` is a copy, and `touched` holds the indexes of those that changed. */
 interface TopicDraft {
   readonly id: string
   readonly name: string
@@ -424,7 +424,7 @@ function* difference(base: MetadataImage, next: MetadataImage): Generator<Metada
   for (const entity of new Set([...base.quotas.keys(), ...next.quotas.keys()])) {
     yield* quotaDifference(entity, base.quotas.get(entity), next.quotas.get(entity))
   }
-  // Requests that were evicted from `next` need no record, because `apply` evicts them by the same limits.
+  // Evicted requests need no record, because `apply` enforces the size limits and so evicts the same requests.
   for (const [requestId, completed] of next.requests) {
     if (!base.requests.has(requestId)) yield { kind: 'request', requestId, ...completed }
   }

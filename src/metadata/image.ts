@@ -83,7 +83,7 @@ export interface MetadataImage {
   readonly quotas: ReadonlyMap<QuotaEntityKey, ConfigEntries>
   /** The lowest producer id that has not been allocated yet. */
   readonly nextProducerId: number
-  /** The most recent requests that had a request id, keyed by that id, oldest first. Used to deduplicate retries. */
+  /** Recently completed requests, used to deduplicate retries. They are keyed by request id, in order of completion. */
   readonly requests: ReadonlyMap<string, CompletedRequest>
 }
 
@@ -142,8 +142,8 @@ export function isActive(broker: BrokerImage | undefined): broker is BrokerImage
  * images produce equal records.
  */
 export function recordsOf(image: MetadataImage): MetadataRecord[] {
-  // Write the deleted names first, because the image hash does not cover them. A truncated snapshot then always loses
-  // records that the hash covers, so the truncation is detected.
+  // The image hash does not cover the deleted topic names, so it could not detect their loss at the end of a truncated
+  // snapshot. Write them first, so that truncation always removes records that the hash covers.
   const records = [...deletedNameRecords(image.deletedTopicNames)]
   if (image.clusterId !== '') records.push({ kind: 'clusterId', clusterId: image.clusterId })
   if (image.nextProducerId > 0) records.push({ kind: 'producerIds', nextProducerId: image.nextProducerId })

@@ -51,7 +51,7 @@ export function quotaEntityOf(parts: readonly QuotaPart[]): Result<QuotaEntity> 
       return err(
         'INVALID_REQUEST',
         `quota entity type ${JSON.stringify(type.slice(0, 100))} is unknown or repeated: ` +
-          `use each of ${Object.keys(PARTS).join(', ')} at most once`
+          `the valid types are ${Object.keys(PARTS).join(', ')}, and each may appear only once`
       )
     }
     if (name !== null && (name === '' || Buffer.byteLength(name) > NAME_BYTES_MAX)) {

@@ -1,7 +1,8 @@
 // Encodes a metadata image as the data of a Raft snapshot, and decodes it.
 //
 // A snapshot consists of its version (1 byte), the hash of the image (16 hex digits), and the records of the image. The
-// snapshot is rejected if the decoded image has a different hash. Each deleted topic name has its own checksum.
+// snapshot is rejected if the decoded image has a different hash. The hash does not cover the names of deleted topics,
+// so each of those names has its own checksum.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { MetadataCodecError, decodeRecord, encodeRecords, joinRecords, splitRecords } from './codec.ts'

@@ -138,7 +138,7 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
       logger.warn('received a second signal, exiting immediately')
     }
   })
-  // Log "listening" last, because a process that waits for that line may send a signal immediately.
+  // The "listening" line must be logged last, because a process that waits for it may send a signal immediately.
   if (tls?.accept.allowsPlain !== false && !isLoopback(running.address)) {
     logger.warn('node is reachable from the network without mandatory TLS; set tls.mode=required to secure it', {
       address: running.address
@@ -176,8 +176,8 @@ function reportStartupError(kind: string, error: unknown): void {
 }
 
 /**
- * Returns the file in `--config FILE`, which is the only option of broker/main.ts and controller/main.ts, or undefined
- * if there are no arguments. Exits with code 2 for any other arguments.
+ * Parses the arguments of broker/main.ts or controller/main.ts. Returns FILE for `--config FILE`, or undefined if there
+ * are no arguments. Exits with code 2 for any other arguments.
  */
 export function configFileOf(args: readonly string[], program: string): string | undefined {
   if (args.length === 0) return undefined

@@ -36,8 +36,8 @@ export interface EndpointOptions {
   /** The node's TLS configuration. The endpoint uses HTTPS if this configuration requires TLS, and HTTP otherwise. */
   readonly tls?: TlsAcceptance | undefined
   /**
-   * Returns the reason for denying a client access, or undefined to allow it. Called only with HTTPS, and not for the
-   * probes /live and /health.
+   * Returns undefined if the client is authorized, and otherwise the reason why it is not. Called only with HTTPS, and
+   * not for the probes /live and /health.
    */
   readonly authorize?: (client: HttpClient) => Promise<string | undefined>
 }

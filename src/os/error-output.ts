@@ -44,7 +44,7 @@ export function writeError(text: string): void {
   errorOutput().write(printableLines(text))
 }
 
-/** Reports dropped lines to `report` instead of to stderr. */
+/** Sets the function to notify when lines have been dropped. By default, a notice is written to stderr. */
 export function reportLostLines(report: LossReport): void {
   errorOutput().reportTo(report)
 }
@@ -78,10 +78,10 @@ function writeNowTo(logFile: string | undefined): WriteNow {
 }
 
 /**
- * Returns a non-blocking descriptor for stderr, on which writes fail with EAGAIN instead of blocking. Stderr is
- * reopened, so that the non-blocking mode applies only to the new descriptor. A socket cannot be reopened, so in that
- * case the descriptor of `process.stderr` is used. Node.js makes it non-blocking, which also affects other processes
- * that share the socket.
+ * Returns a non-blocking descriptor for stderr, on which writes fail with EAGAIN instead of blocking. This function
+ * reopens stderr to avoid changing the mode of the original descriptor. A socket cannot be reopened, so in that case
+ * the descriptor of `process.stderr` is used. Node.js puts that socket in non-blocking mode, which also affects other
+ * processes that share it.
  */
 function openNonBlocking(): number {
   const { O_WRONLY, O_NONBLOCK, O_NOCTTY } = fs.constants

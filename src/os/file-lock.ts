@@ -1,9 +1,9 @@
 // An exclusive lock on a path, which is released when the holding process exits.
 //
 // Node.js does not expose flock(2). However, the flock(1) command can lock a file descriptor that it inherits from this
-// process, and the lock persists after the command exits. The kernel releases the lock when this process exits, and it
-// works across containers. Where the command is unavailable (macOS, Windows), a lock file records the holder instead,
-// and the lock is taken over if that process is dead.
+// process, and the lock persists after the command exits. Such a lock works across containers, and the kernel releases
+// it when this process exits. Where the command is unavailable (macOS, Windows), a lock file records the holder
+// instead, and the lock is taken over if that process is dead.
 
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -102,8 +102,8 @@ function flock(fd: number): Promise<number | undefined> {
 
 /**
  * The process that holds a lock. `started` distinguishes processes with the same pid, and is normally the result of
- * `startOf`. On systems without /proc, `started` is `@` followed by the time of locking in ms since the Unix epoch. In
- * a lock file from an older release, `started` may be empty.
+ * `startOf`. On systems without /proc, it has the form `@TIME`, where TIME is when the lock was acquired, in ms since
+ * the Unix epoch. In a lock file from an older release, `started` may be empty.
  */
 interface LockHolder {
   readonly pid: number
@@ -197,8 +197,8 @@ function currentHolder(): LockHolder {
 }
 
 /**
- * Returns the boot id and the start time of a process in clock ticks since boot, or '' if unknown. The start time is
- * field 22 of /proc/PID/stat. Field 2 is the command name, which may contain spaces.
+ * Returns `BOOT_ID/START_TIME` for a process, or '' if either is unknown. The start time is measured in clock ticks
+ * since boot, and is field 22 of /proc/PID/stat. Field 2 is the command name, which may contain spaces.
  */
 function startOf(pid: number): string {
   const stat = read(`/proc/${pid}/stat`)

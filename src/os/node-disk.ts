@@ -60,7 +60,7 @@ export function nodeDisk(): Disk {
           fs.closeSync(fd)
         }
       }),
-    space: (dir) => attempt(dir, 'measure the volume', () => measureVolume(dir)),
+    space: (dir) => attempt(dir, 'get the free disk space', () => measureVolume(dir)),
     openFilesMax,
     lock: (path) => lockPath(path)
   }
@@ -85,8 +85,8 @@ async function attempt<T>(path: string, operation: string, call: () => T | Promi
 }
 
 /**
- * Returns the device and inode of `path`, or undefined if it does not exist. A synchronous call is safe, because nodes
- * call this every second for files that they have open, so the metadata is cached in memory.
+ * Returns the device and inode of `path`, or undefined if it does not exist. The synchronous call does not wait for the
+ * disk. It is made every second for files that are open, which keeps their inodes in the kernel's cache.
  */
 export function identityOf(path: string): string | undefined {
   try {

@@ -13,7 +13,7 @@ const fdatasync = promisify(fs.fdatasync)
 const ftruncate = promisify(fs.ftruncate)
 
 /**
- * Reads up to this size are synchronous. Reading this much from an SSD takes no longer than handing the read to the
+ * The maximum size of a synchronous read. Reading this much from an SSD takes no longer than handing the read to the
  * thread pool.
  */
 const SMALL_READ_BYTES = 16 * 1024

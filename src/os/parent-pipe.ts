@@ -1,6 +1,6 @@
 // Lets a node detect that its parent process has exited. The node's stdin is a pipe to which the parent never writes.
-// The kernel closes the pipe regardless of how the parent exits. If the node belongs to a temporary cluster, it then
-// also removes the cluster's directory.
+// The kernel closes the pipe regardless of how the parent exits. A node of a temporary cluster removes the cluster's
+// directory when the pipe closes.
 
 import { rmSync } from 'node:fs'
 
@@ -10,7 +10,10 @@ import { blockFor } from './system.ts'
 /** Set by a parent process that keeps the write end of the node's stdin open. */
 export const PARENT_PIPE_VARIABLE = 'WEIR_PARENT_PIPE'
 
-/** Set by the parent process to the directory of a temporary cluster, which is removed when the parent exits. */
+/**
+ * The parent process passes the directory of a temporary cluster in this variable. The directory is removed when the
+ * parent exits.
+ */
 export const EPHEMERAL_DIR_VARIABLE = 'WEIR_EPHEMERAL_DIR'
 
 const REMOVE_TRIES = 50

@@ -79,7 +79,7 @@ export function verifyProof(
   return isSameKey(hash(mechanism, clientKey), storedKey)
 }
 
-/** Returns the signature that proves to the client that the server has its credential. */
+/** Returns the server signature, which proves that the server has the user's credential. */
 export function serverSignature(mechanism: ScramName, serverKey: Uint8Array, authMessage: string): Buffer {
   return hmac(mechanism, serverKey, authMessage)
 }

@@ -44,7 +44,7 @@ export class SigningKeys {
   /** Returns the keys, refreshing them if necessary. Returns undefined if they have never been loaded. */
   async current(): Promise<JWTVerifyGetKey | undefined> {
     const loading = this.#loadAfter(this.#url.startsWith('file:') ? FILE_AGE_MAX_MS : URL_AGE_MAX_MS)
-    // During an outage, authentication does not wait for reloads, which are likely to time out.
+    // If the last attempt to load the keys failed, this one is likely to time out, so use the old keys without waiting.
     if (!this.#hasFailed || this.#keys === undefined) await loading
     return this.#keys
   }

@@ -63,7 +63,8 @@ function connect(
       }
       // Uncork on the next tick, so that all responses that were waiting for the same fsync are sent in a single write.
       process.nextTick(uncork)
-      // Returning false here is always followed by 'drain', even on TLS sockets, whose high-water mark is lower.
+      // If this returns false, the socket always emits 'drain' later. That also holds for TLS sockets, whose high-water
+      // mark is below HIGH_WATER_BYTES.
       return socket.writableLength < HIGH_WATER_BYTES
     },
     pause: () => {

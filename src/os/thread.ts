@@ -1,6 +1,6 @@
-// Calls functions in a worker thread, so that long-running work does not block the event loop. The caller and the
-// functions are in the same module, which the worker loads again. The main thread uses `WorkerClient`, and the worker
-// uses `serveThread`.
+// Calls functions in a worker thread, so that long-running work does not block the event loop. Both threads load the
+// same module, which contains the functions and their caller. The main thread uses `WorkerClient`, and the worker uses
+// `serveThread`.
 
 import { constants, getPriority, platform, setPriority } from 'node:os'
 import { parentPort, Worker, workerData } from 'node:worker_threads'
@@ -60,7 +60,7 @@ export class WorkerClient {
     this.#worker.on('exit', () => {
       this.#fail(new Error(`the worker thread of ${module} has exited`))
     })
-    // Call `unref` last, because adding a message listener makes the worker keep the process alive again.
+    // Call `unref` last, because adding a message listener would undo it.
     this.#worker.unref()
   }
 
@@ -143,7 +143,8 @@ export function serveThread<Name extends string>(module: string, functions: () =
 
 /**
  * Lowers the priority of the calling thread, so that other threads are preferred on a shared core. Applies only on
- * Linux, because elsewhere priority is per process. An already lower priority is kept, because only root may raise it.
+ * Linux, because elsewhere priority is per process. Does nothing if the priority is already below the target, because
+ * only root may raise a priority.
  */
 export function lowerThreadPriority(): void {
   const niceness = constants.priority.PRIORITY_BELOW_NORMAL

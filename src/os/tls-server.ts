@@ -25,7 +25,8 @@ export interface TlsAcceptance {
   /** Maps the subject of a certificate to a user name. Default: the most specific common name. */
   readonly principalMapping?: PrincipalMapping | undefined
   /**
-   * Called when a new connection is rejected, and also when a connection is accepted but its certificate is rejected.
+   * Called when a new connection or its certificate is rejected. If only the certificate is rejected, the connection
+   * stays open.
    */
   onRejected(peer: string, reason: string): void
 }

@@ -11,8 +11,8 @@ import type { DiskSpace } from '../ports.ts'
 import { commandOutput } from './command-output.ts'
 
 /**
- * Returns a function that measures a volume and rejects like `fs.promises.statfs`. It runs df at most once per
- * directory.
+ * Returns a function that gets the total and usable space of the volume that contains a directory. That function fails
+ * with the same errors as `fs.promises.statfs`, and runs df at most once per directory.
  */
 export function volumeMeter(): (dir: string) => Promise<DiskSpace> {
   const fragmentBytesByDir = new Map<string, number>()

@@ -75,8 +75,8 @@ export function lastOffset(bytes: Uint8Array, at = 0): number {
 }
 
 /**
- * Returns the first offset that the batch adds to a log whose end offset is `end`. The result is `end` if the batch
- * contains that offset, and the batch's base offset otherwise.
+ * Returns the first offset that the batch adds to a log whose end offset is `end`. If `end` falls within the batch, the
+ * result is `end`. Otherwise, it is the batch's base offset.
  */
 export function offsetWithin(bytes: Uint8Array, at: number, end: number): number {
   const first = baseOffset(bytes, at)

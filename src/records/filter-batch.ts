@@ -29,7 +29,7 @@ export interface RecordFilter {
   readonly horizonMs: number
 }
 
-/** The records of a batch that pass the filter. */
+/** The records that remain after a batch has been filtered. */
 interface RetainedRecords {
   /** The byte ranges of the records, as a flat list of start and end positions. */
   readonly ranges: number[]

@@ -13,8 +13,8 @@ const INDEPENDENT_BIT = 0x20
 const DICTIONARY_BIT = 0x01
 const MIN_MATCH = 4
 /**
- * Java's decoder requires this many input bytes after the literals that precede a match: the match offset, a token and
- * five literals.
+ * Java's decoder requires at least this many bytes of input to remain when it reads a match: 2 for the match offset, 1
+ * for the next token, and 5 for literals.
  */
 const INPUT_AFTER_LITERALS = 8
 /** Java's decoder fails if a match starts within this many bytes of the end of a full-size block. */

@@ -1,7 +1,8 @@
 // Loads the packages that contain native code. Bundlers cannot include native code, so these imports are hidden from
 // them. Each package has a JavaScript fallback for bundles that run without node_modules.
 
-// Do not import `createRequire` by name. Applications often declare the same name at the top of ES module bundles.
+// Avoid a named import of `createRequire`. Applications often declare that name at the top of an ES module bundle, and
+// the two declarations would clash.
 import Module from 'node:module'
 
 /** Returns the package's exports, or undefined if the package is not installed. */

@@ -91,7 +91,10 @@ export class RecordWriter {
     this.#at = putHeaders(to, at, headers)
   }
 
-  /** Returns a view of the records, after space for the batch header. Do not use the writer afterwards. */
+  /**
+   * Returns a view that starts with the space reserved for the batch header, followed by the records. Do not use the
+   * writer afterwards.
+   */
   finish(): Uint8Array {
     return new Uint8Array(this.#bytes.buffer, this.#bytes.byteOffset, this.#at)
   }

@@ -44,8 +44,8 @@ const RECORD_FAULTS_MAX = 100
 /**
  * Validates `bytes` as exactly one batch. Returns the error, or undefined if the batch may be appended. Two errors are
  * retriable: CORRUPT_MESSAGE means that the bytes were corrupted in transit, and THROTTLING_QUOTA_EXCEEDED means that
- * the header is valid but the decompression budget is exhausted. If the timestamp type or maximum timestamp in the
- * header does not match the records, it is corrected in place.
+ * the header is valid but the decompression budget is exhausted. This function corrects the header's timestamp type and
+ * maximum timestamp in place if they do not match the records.
  */
 export function validateProduceBatch(bytes: Uint8Array, limits: BatchLimits): Fault | undefined {
   return checkEnvelope(bytes, limits) ?? checkHeader(bytes) ?? checkRecords(bytes, limits)
@@ -54,7 +54,7 @@ export function validateProduceBatch(bytes: Uint8Array, limits: BatchLimits): Fa
 function checkEnvelope(bytes: Uint8Array, limits: BatchLimits): Fault | undefined {
   if (bytes.length < batch.BATCH_HEADER_BYTES) {
     return invalid(
-      `${bytes.length} bytes are too few for a record batch, whose header needs ${batch.BATCH_HEADER_BYTES}`
+      `the record batch has only ${bytes.length} bytes, but its header alone needs ${batch.BATCH_HEADER_BYTES}`
     )
   }
   if (bytes.length > limits.maxMessageBytes) {
@@ -86,8 +86,8 @@ function checkEnvelope(bytes: Uint8Array, limits: BatchLimits): Fault | undefine
 }
 
 /**
- * Returns an error if `bytes` is not exactly one batch. `bytes` must hold a complete header. This function does not
- * report an invalid magic byte or an impossible length, because those may be caused by corruption.
+ * Returns an error if `bytes` is not exactly one batch. `bytes` must hold a complete header. An invalid magic byte or
+ * an impossible length may mean that the data is corrupt, so the caller must check for those separately.
  */
 export function checkSingleBatch(bytes: Uint8Array): Fault | undefined {
   const size = batch.batchBytes(bytes)

@@ -9,8 +9,8 @@ import { BoundedReader, WireReader } from './wire-reader.ts'
 /** A message up to this size is decoded in one step. Such a message is too small to exceed the limit on elements. */
 export const STEP_BYTES = 16 * 1024
 /**
- * A message larger than `STEP_BYTES` is still decoded in one step if it is within these limits on bytes and fields,
- * because the decoder that protobufjs generates is faster than the incremental decoder.
+ * A message within these limits is decoded in one step, even if it is larger than `STEP_BYTES`. This allows the use of
+ * the decoder that protobufjs generates, which cannot pause but is faster than the incremental decoder.
  */
 const GENERATED_BYTES_MAX = 4 * 1024 * 1024
 const GENERATED_FIELDS_MAX = 48_000
@@ -142,8 +142,8 @@ type MessageFields = Readonly<Record<string, unknown>>
 type EnumValidator = (message: MessageFields) => void
 
 /**
- * Returns a function that throws RangeError if a message has an unknown enum value, or undefined if the type has no
- * enums.
+ * Returns a validator that throws RangeError if a message has an unknown enum value. Returns undefined if the type has
+ * no enums.
  */
 function enumCheck(type: protobuf.Type): EnumValidator | undefined {
   const checks = type.fieldsArray.flatMap((field) => fieldCheck(field.resolve()) ?? [])

@@ -32,7 +32,9 @@ export interface DirectConnectionEvents {
    * connection is destroyed.
    */
   oversize?(reason: string): void
-  /** Called last, when the connection has closed. Unread messages are discarded. */
+  /**
+   * Called when the connection has closed. No other handler is called afterwards, and unread messages are discarded.
+   */
   close(reason: string): void
 }
 
@@ -71,7 +73,7 @@ export class DirectConnection {
     else this.send(frameKind.open, [Buffer.from(opening)])
   }
 
-  /** Processes bytes read from the socket. The caller may reuse the buffer on return. */
+  /** Processes bytes read from the socket. The caller may reuse the buffer after this method returns. */
   receive(bytes: Uint8Array): void {
     this.#missed = 0
     if (this.#ignoresInput) return

@@ -1,5 +1,5 @@
-// Lists the streams that use direct connections, which are those that carry records or heartbeats. Weir's nodes and SDK
-// open them as direct connections, while other clients call the same methods over gRPC.
+// Lists the streams that carry records or heartbeats. Weir's nodes and SDK open these streams as direct connections,
+// while other clients call the same methods over gRPC.
 
 import { fetchResponseParts, methods, replicaResponseParts } from './protos.ts'
 

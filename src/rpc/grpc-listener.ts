@@ -38,7 +38,7 @@ const KEEPALIVE_MS = 10_000
  */
 const INFLIGHT_BYTES_MAX = 256 * 1024
 /**
- * The response to a request above this size is encoded incrementally, because the request may contain long names that
+ * If a request is larger than this, its response is encoded incrementally. Such a request may contain long names that
  * are repeated in the response.
  */
 const LARGE_REQUEST_BYTES = 4 * 1024 * 1024

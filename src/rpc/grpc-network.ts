@@ -48,7 +48,7 @@ export interface GrpcNetworkOptions {
 }
 
 export interface NetworkTls {
-  /** The certificates for outgoing connections, or undefined if those are plaintext. */
+  /** The certificates for outgoing connections. If undefined, outgoing connections use plaintext. */
   readonly dial: Certificates | undefined
   /** The TLS configuration for incoming connections. */
   readonly accept?: ServerTls | undefined

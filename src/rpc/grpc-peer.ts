@@ -40,8 +40,8 @@ export class GrpcPeer implements Peer {
   /** True if the last direct connection reached an HTTP/2 proxy or an older server, so the next stream uses gRPC. */
   #needsHttp2 = false
   /**
-   * The methods for which the server rejected a direct connection, because it runs an older release. They use gRPC from
-   * then on, since trying a direct connection first would delay every reconnect.
+   * The methods for which an older server has rejected a direct connection. Later calls to these methods use gRPC,
+   * because trying a direct connection first would delay every reconnect.
    */
   readonly #grpcOnlyPaths = new Set<string>()
 

@@ -82,8 +82,8 @@ export class IncomingCall implements Caller {
   }
 
   /**
-   * Aborts the signal because the caller disconnected or its deadline passed. grpc-js also reports a cancellation after
-   * every completed call, which is ignored.
+   * Aborts the signal because the caller disconnected or its deadline passed. Does nothing if the call has completed,
+   * because grpc-js also reports a cancellation after every completed call.
    */
   abort(): void {
     if (this.#state !== 'running') return

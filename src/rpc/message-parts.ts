@@ -34,8 +34,9 @@ export function bulkCodecOf(codec: Codec, type: protobuf.Type, items: string, bu
 }
 
 /**
- * Returns an encoder for messages of `type`. `items` names a repeated field whose elements have bulk data in the field
- * `bulk`. The concatenated parts equal the output of `codecOf`, except for field order. The bulk data is not copied.
+ * Returns an encoder for messages of `type` that does not copy their bulk data. The `items` argument is the name of a
+ * repeated field. The `bulk` argument is the name of the field that holds the data in each item. The concatenated parts
+ * equal the output of `codecOf`, except for field order.
  */
 export function partsEncoder(
   type: protobuf.Type,

@@ -4,7 +4,7 @@ import { nodeOfCertificate } from '../os/certificates.ts'
 import type { TlsAcceptance } from '../os/tls-server.ts'
 
 export interface ServerTls extends TlsAcceptance {
-  /** The id of this cluster. A node certificate from another cluster does not identify a node. */
+  /** The id of this cluster. A caller is recognized as a node only if its certificate was issued for this cluster. */
   readonly clusterId: string
 }
 

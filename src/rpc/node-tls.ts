@@ -103,8 +103,8 @@ function checkSecuritySettings(config: TlsConfig): void {
     throw weirError(
       'INVALID_CONFIG',
       'sasl.enabled.mechanisms requires tls.mode=required and tls.client.auth=none',
-      'these settings encrypt passwords and admit clients that have no certificate; ' +
-        'to enable SASL on a single Kafka listener instead, use kafka.security'
+      'set both, so that passwords are encrypted and clients can connect without a certificate; ' +
+        'alternatively, use kafka.security to enable SASL on a single Kafka listener'
     )
   }
   if (mechanisms === '' && isRequired && config['tls.client.auth'] === 'none') {

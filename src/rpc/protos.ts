@@ -24,8 +24,8 @@ import { NO_LIMITS, REQUEST_LIMITS } from './stepwise-decoder.ts'
 const PACKAGE = 'weir.v1'
 
 /**
- * Locates the record data in each message type that carries it. Each entry names a repeated field, followed by the
- * field that holds the record data in each element.
+ * The location of the record data in each message type that carries it. For example, the data of a ProduceRequest is in
+ * `partitions[i].batch`.
  */
 const BULK: Readonly<Record<string, readonly [items: string, data: string]>> = {
   ProduceRequest: ['partitions', 'batch'],

@@ -34,7 +34,10 @@ interface ReflectionVersion {
 
 let descriptors: Promise<PackageDefinition> | undefined
 
-/** For each list of services, the versions of the reflection service by method path. */
+/**
+ * A cache of reflection handlers. The outer key is the list of services to describe, and the inner key is the path of
+ * the reflection method.
+ */
 const byServices = new Map<string, Promise<ReadonlyMap<string, ReflectionVersion>>>()
 
 async function handleRequest({ bytes, path, services }: ReflectionRequest): Promise<ReflectionResult> {

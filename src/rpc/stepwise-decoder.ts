@@ -22,7 +22,7 @@ export const NO_LIMITS: DecodeLimits = { elements: Infinity, stringBytes: Infini
 
 /** The number of fields decoded per step, which takes a few milliseconds. */
 const FIELDS_PER_STEP = 16_384
-/** The number of string bytes that cost as much to decode as one field. */
+/** Decoding this many bytes of a string takes about as long as decoding one field. */
 const FIELD_BYTES = 64
 const LENGTH_DELIMITED = 2
 const START_GROUP = 3

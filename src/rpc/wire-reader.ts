@@ -8,7 +8,10 @@ import { clampInt64 } from '../base/int64.ts'
 const TWO_28 = 2 ** 28
 const TWO_56 = 2 ** 56
 
-/** Returns `bytes` fields as views of the input. They are Uint8Array rather than Buffer, so that `slice` copies. */
+/**
+ * A reader that returns `bytes` fields as views of the input. A caller can copy such a view with `slice`, because it is
+ * a Uint8Array. On a Buffer, `slice` would not make a copy.
+ */
 export class WireReader extends protobuf.Reader {
   readonly #clamps: boolean
 

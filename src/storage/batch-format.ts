@@ -67,8 +67,8 @@ export function headerFault(bytes: Uint8Array, at: number, left: number): string
 }
 
 /**
- * Returns the offset at which a batch starts within its segment. This is normally the batch's base offset. If the
- * segment's first batch starts below the segment's base offset, the result is the segment's base offset.
+ * Returns the first log offset of a batch that belongs to its segment. This is normally the batch's base offset.
+ * However, the first batch may start before the segment does, in which case the result is `segmentBase`.
  */
 export function offsetInSegment(
   bytes: Uint8Array,
@@ -85,8 +85,8 @@ export function offsetInSegment(
 }
 
 /**
- * Checks that a batch's offsets are valid for a segment that starts at `segmentBase` and continues at `nextOffset`.
- * Returns an error message if they are not.
+ * Returns an error message if a batch's offsets are invalid for its segment. `segmentBase` is the segment's base
+ * offset, and `nextOffset` is the next offset expected in the segment.
  */
 export function offsetFault(
   bytes: Uint8Array,

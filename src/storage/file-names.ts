@@ -15,7 +15,7 @@ export const PURGED_OFFSETS_FILE = 'purged-offset-checkpoint'
 export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
 /** Stores a summary of every log. It is valid only if the same broker process also wrote the clean-shutdown file. */
 export const LOG_SUMMARIES_FILE = 'log-summaries'
-/** Reserves disk space, which the broker frees by deleting this file when the volume is full. */
+/** A file that reserves disk space. When the volume is full, the broker deletes the file to free that space. */
 export const RESERVE_FILE = '.reserve'
 
 /** The suffixes of files that are named after an offset. */

@@ -61,8 +61,8 @@ export function encodeSummaries(brokerEpoch: number, logs: Iterable<readonly [st
 }
 
 /**
- * Returns the summaries keyed by directory name. Returns the reason instead if the file is invalid or was not written
- * in `brokerEpoch`.
+ * Returns the summaries keyed by directory name. Returns an error message if the file is invalid or its broker epoch
+ * differs from `brokerEpoch`.
  */
 export function decodeSummaries(bytes: Uint8Array, brokerEpoch: number): Map<string, LogSummary> | string {
   const reader = new ByteReader(bytes)

@@ -1,5 +1,6 @@
-// The header of a controller's snapshot file, which precedes the encoded cluster metadata (the image). The header
-// identifies the last log entry that the image includes. It also holds checksums of itself and of the image.
+// A controller's snapshot file consists of a header followed by the encoded cluster metadata (the image). The header
+// identifies the last log entry that the image includes. It also holds one checksum for the header and one for the
+// image.
 
 import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from '../base/int64.ts'
 import { crc32c } from '../records/crc32c.ts'

@@ -44,8 +44,8 @@ export async function writeSmallFile(
 }
 
 /**
- * Creates a file non-atomically, so a crash may leave it incomplete. The content is durable when the promise resolves,
- * and the directory entry is durable after the next `syncDir`.
+ * Creates a file. This is not atomic, and a crash may leave the file incomplete. The content is durable when the
+ * promise resolves, and the directory entry is durable after the next `syncDir`.
  */
 export async function createSmallFile(disk: Disk, path: string, text: string): Promise<void> {
   const file = disk.createNow(path)

@@ -48,7 +48,7 @@ export interface Cluster extends AsyncDisposable {
 
 /**
  * Starts a test cluster. Resolves when every broker is active and every partition of `topics` has a leader. Rejects
- * with a `WeirError` after 60 s, or with the error that prevented a node from starting. In both cases, all nodes are
+ * with a `WeirError` after 60 s, or with the error that prevented a node from starting. If startup fails, all nodes are
  * stopped.
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {

@@ -6,7 +6,7 @@ import { writeError } from '../os/error-output.ts'
 const IDLE_MS = 10_000
 
 /**
- * Prints the warning once no client has used the cluster for `idleMs`. Returns a function that cancels the warning.
+ * Prints a warning when no client has used the cluster for `idleMs`. Returns a function that cancels the warning.
  * `takeUse` must return true if the cluster was used since `takeUse` was last called.
  *
  * Call this function directly from `startCluster`, so that the warning can name the caller of `startCluster`.
@@ -18,7 +18,7 @@ export function warnWhenIdle(takeUse: () => boolean, idleMs = IDLE_MS): () => vo
     if (takeUse()) return
     clearInterval(timer)
     writeError(
-      `weir: a test cluster is idle and keeps this process alive until its close() is called; ` +
+      `weir: a test cluster is idle and keeps this process alive until you call cluster.close(); ` +
         `startCluster was called ${caller}\n`
     )
   }, idleMs)

@@ -68,7 +68,7 @@ export class MemoryDisk implements Disk {
       })
   }
 
-  // ---- the port -----------------------------------------------------------------------------------------
+  // ---- the `Disk` interface -----------------------------------------------------------------------------
 
   open(path: string, options: { readonly create: boolean }): Promise<DiskFile> {
     return promised(() => this.openNow(path, options.create))

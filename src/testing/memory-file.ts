@@ -16,7 +16,10 @@ export class MemoryFile {
   readonly #chunks: Uint8Array[] = []
   #size = 0
   #undo: FileUndoEntry[] = []
-  /** The number of changes that have become durable since the file was created. `mark` counts changes the same way. */
+  /**
+   * The number of changes that have become durable since the file was created. It can be compared with the result of
+   * `mark`.
+   */
   #durableChanges = 0
   #lastMark = 0
 
@@ -88,8 +91,8 @@ export class MemoryFile {
   }
 
   /**
-   * Saves undo information before the range [from, to) is changed. An append needs no undo entry if another change has
-   * been saved since the last call to `mark`, because undoing that change also restores the earlier file size.
+   * Saves an undo entry before the range [from, to) is changed. An append needs no entry if one has already been saved
+   * since the last call to `mark`. Applying that earlier entry restores the file size, which also undoes the append.
    */
   #saveUndo(from: number, to: number): void {
     const kept = Math.max(0, Math.min(to, this.#size) - from)

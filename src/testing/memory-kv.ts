@@ -12,7 +12,7 @@ export interface MemoryStores {
   losePower(path: string): void
   /** Deletes the store. An open handle then fails with EBADF. */
   wipe(path: string): void
-  /** Simulates a kill of the process: an open handle fails with EBADF, and all written data stays. */
+  /** Simulates killing the process. An open handle then fails with EBADF, and all written data is preserved. */
   kill(path: string): void
   /** Returns the value that the key would have after an immediate power loss. */
   durable(path: string, key: Uint8Array): Uint8Array | undefined

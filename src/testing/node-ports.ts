@@ -1,5 +1,6 @@
-// Wraps the ports of one node of an in-process cluster to inject faults. `crash` simulates kill -9: it stops the node's
-// timers, calls, streams and file handles without flushing or responding. `isolate` simulates a network partition.
+// Wraps the `Ports` of one node of an in-process cluster to inject faults. `crash` simulates kill -9: it stops the
+// node's timers, calls, streams and file handles without flushing or responding. `isolate` simulates a network
+// partition.
 
 import { noop } from '../base/async.ts'
 import { weirError } from '../base/error-code.ts'
@@ -34,7 +35,7 @@ export interface NodeControl {
   heal(): void
 }
 
-/** The fault state of one node incarnation, shared by all its port wrappers. */
+/** The simulated faults of one node incarnation. The wrappers of all its system interfaces share this state. */
 class FaultState {
   crashed = false
   isolated = false
@@ -339,8 +340,8 @@ function simulateNoResponse<T>(faults: FaultState, timeoutMs: number): Promise<T
 }
 
 /**
- * Matches the calls that do not count as use of the cluster: calls between nodes, and metadata requests, which even
- * idle clients send.
+ * Matches background calls, which are ignored when deciding whether the cluster is idle. These are calls between nodes
+ * and metadata requests. Clients request metadata even when they are idle.
  */
 const IN_BACKGROUND = /[.](Raft|BrokerLink|Replica)\/|\/GetMetadata$/
 
@@ -361,7 +362,10 @@ function guardedHandler(handler: Handler, faults: FaultState): Handler {
   return { ...handler, run }
 }
 
-/** Drops the response of an isolated node. The caller gets a timeout, or a reset if the isolation ends first. */
+/**
+ * Drops the response of an isolated node. The caller gets a timeout error, or a connection reset if the isolation ends
+ * before the timeout.
+ */
 async function lostResponse(faults: FaultState, caller: Caller): Promise<never> {
   try {
     return await simulateNoResponse<never>(faults, caller.timeoutMs)
@@ -375,7 +379,7 @@ function guardedStream<Out, In>(
   faults: FaultState,
   onMessage: () => void = noop
 ): MessageStream<Out, In> {
-  // A stream that lost a message must not continue after the isolation, so it is reset.
+  // If a stream has lost a message, it must not continue, so it is reset when the isolation ends.
   const reset = () => {
     inner.destroy('the node was isolated from the network')
   }

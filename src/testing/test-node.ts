@@ -1,4 +1,5 @@
-// One controller or broker of a test cluster. Its data survives restarts, and its ports can simulate faults.
+// One controller or broker of a test cluster. Its data survives restarts, and its system interfaces can simulate
+// faults.
 
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'

@@ -118,7 +118,7 @@ async function startBroker(batchBytes: number) {
       partitions: [{ topic: 'out', partition: 0, batch: batchOf(batchBytes) }]
     }),
     connect: () => connectKafka(accept),
-    /** Sends a Produce request for each value of `acks` and disconnects at once. */
+    /** Sends one Produce request for each value of `acks`, then disconnects without waiting for the responses. */
     produceAndDisconnect: (acksOfEach: readonly number[]) => {
       const connection = accept({ ...IDLE_CONNECTION, write: () => true })
       const topicData = [{ name: 'out', partitionData: [{ index: 0, records: batchOf(batchBytes) }] }]
@@ -299,7 +299,7 @@ async function transferred(name: string, batchBytes: number, copies: number): Pr
   return received + broker.written()
 }
 
-/** Test producers that always have a request in flight. They pass the number of acknowledged bytes to `got`. */
+/** Producers that always have a request in flight. They pass the number of acknowledged bytes to `got`. */
 const BUSY_PRODUCERS: typeof CLIENTS = {
   'a Kafka producer': (broker, got) => {
     const send = broker.connect()

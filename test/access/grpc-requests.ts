@@ -43,7 +43,7 @@ const list = (message: unknown): RequestSample => ({ messages: [message], isList
 
 /**
  * The sample requests, keyed by `Service/Method`. If a method needs different permissions for different requests, the
- * key is prefixed with the action to authorize.
+ * key has the form `action Service/Method`, where `action` is the action being authorized.
  */
 export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Data/Produce': of(produce),

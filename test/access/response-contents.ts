@@ -24,7 +24,7 @@ export interface ExpectedContents {
   readonly operator?: readonly PlantedSecret[]
   /**
    * The `PLANTED` values that only a user with all permissions may see. That user's responses must contain these
-   * values, which proves that the test's requests really reach them.
+   * values, which proves that the test's requests are able to reveal them.
    */
   readonly filtered?: readonly PlantedSecret[]
   /**
@@ -42,8 +42,8 @@ const of = (message: unknown, version?: number): RequestSample => ({
 })
 
 /**
- * The ids of two groups and a transaction that the tenant may describe. Each uses both the authorized topic `secret`
- * and the unauthorized `PLANTED.topic`.
+ * The ids of two groups and a transaction that the tenant may describe. Each uses two topics. The tenant may access one
+ * of them (which is named `secret`), but not the other (`PLANTED.topic`).
  */
 export const MIXED = { consumer: 'hidden-consumer', classic: 'hidden-classic', transaction: 'covert-mixed' } as const
 

@@ -1,4 +1,4 @@
-// Tests ByteReader and ByteWriter, also on malformed input. Varints are compared with a BigInt reference
+// Tests ByteReader and ByteWriter, including with malformed input. Varints are compared with a BigInt reference
 // implementation.
 
 import { expect } from 'chai'

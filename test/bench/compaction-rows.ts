@@ -173,7 +173,10 @@ function watchMemory(): { end(): number } {
   }
 }
 
-/** Measures the produce p99 of a steady load on one topic, first alone and then while another topic is compacted. */
+/**
+ * Measures the p99 produce latency of one topic under a steady load, first alone and then while another topic is
+ * compacted.
+ */
 async function measureProduceLatency(
   harness: Harness
 ): Promise<{ readonly baselineMs: number; readonly busyMs: number }> {

@@ -52,7 +52,7 @@ export async function diskLimits(dir: string, mainFile: string): Promise<DiskLim
   }
 }
 
-/** Appends `bytes` bytes and calls fdatasync repeatedly for `forMs`, then deletes the file. */
+/** Runs a loop that writes a block of size `bytes` and calls fdatasync. Stops after `forMs` and deletes the file. */
 function diskLoop(
   file: string,
   bytes: number,
@@ -81,7 +81,7 @@ function diskLoop(
   return { perSecond: took.length / seconds, p50Ms: took.sort((a, b) => a - b)[took.length >> 1] ?? 0 }
 }
 
-/** The subcommand that makes the entry point run one write loop and print its syncs per second. */
+/** The subcommand that runs one write loop and prints its syncs per second. */
 export const DISK_LOOP = 'disk-loop'
 
 export function runDiskLoop(args: readonly string[]): void {
@@ -129,7 +129,7 @@ async function measureThroughput(socket: Socket): Promise<number> {
   return (chunks * CHUNK_BYTES) / MB / ((performance.now() - beganMs) / 1000)
 }
 
-/** The subcommand that makes the entry point listen, print its port, and discard all incoming data. */
+/** The subcommand that starts a TCP server, which prints its port and discards all incoming data. */
 export const TCP_SINK = 'tcp-sink'
 
 export function runTcpSink(): void {

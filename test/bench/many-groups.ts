@@ -16,8 +16,8 @@ const FAILOVER_TIMEOUT_MS = 60_000
 const POLL_MS = 5
 
 /**
- * Creates a group and commits offset 1 for partition 0 of a topic. Returns false if the group's coordinator has
- * changed.
+ * Creates a group and commits offset 1 for partition 0 of a topic. Returns false if `coordinator` is no longer the
+ * coordinator for this group id.
  */
 export type CreateGroup = (coordinator: KafkaClient, groupId: string) => Promise<boolean>
 
@@ -137,7 +137,7 @@ export async function measureFailoverMs(
   of: { readonly groupIds: readonly string[]; readonly topic: string; readonly others: readonly string[] },
   kill: () => void
 ): Promise<number> {
-  // Groups fail over by partition of `__consumer_offsets`, so polling one group per partition is enough.
+  // All groups in the same `__consumer_offsets` partition fail over together, so it is enough to poll one of them.
   let left = [...new Map(of.groupIds.map((groupId) => [partitionOfId(groupId, OFFSETS_PARTITIONS), groupId])).values()]
   const clients = await Promise.all(of.others.map((address) => KafkaClient.connect(address)))
   const beganMs = performance.now()

@@ -9,7 +9,7 @@ export interface Measurement {
   readonly unit: string
   /** The target, as an upper or a lower bound. */
   readonly aim?: { readonly most: number } | { readonly least: number }
-  /** The hardware limit for comparison, in the same unit and measured in the same run. */
+  /** The best value that the hardware allows. It has the same unit as the result and is measured in the same run. */
   readonly limit?: number | undefined
   /** The CPU that other programs used during the measurement, as a percentage of all cores. */
   readonly otherLoad?: number

@@ -66,8 +66,8 @@ describe('weir group', () => {
       ['50', '60', '10', '90 s', 'behind', 'reporter', '10.0.0.3'],
       ['60', '60', '0', '-', 'idle', 'reporter', '10.0.0.3'],
       ['-', '60', '50', '90 s', 'no commit', 'reporter', '10.0.0.3'],
-      ['3', '60', '50', '90 s', 'committed offset is 7 below the log start offset', 'reporter', '10.0.0.3'],
-      ['70', '60', '0', '-', 'committed offset is 10 above the high watermark', 'reporter', '10.0.0.3'],
+      ['3', '60', '50', '90 s', 'committed offset is below the log start offset by 7', 'reporter', '10.0.0.3'],
+      ['70', '60', '0', '-', 'committed offset is above the high watermark by 10', 'reporter', '10.0.0.3'],
       ['50', '-', '-', '-', 'LEADER_NOT_AVAILABLE', 'reporter', '10.0.0.3']
     ])
     expect(out).to.match(/1970-01-01 00:00:00 +joined +42 ms/)

@@ -30,7 +30,7 @@ describe('addresses and ports', () => {
   it('reports refused connections and unknown hosts', async () => {
     expect(await diagnoseUnreachable([CLOSED_ADDRESS])).to.equal(`connection refused by ${CLOSED_ADDRESS}`)
     expect(await diagnoseUnreachable([CLOSED_ADDRESS, 'weir.invalid:7201'])).to.equal(
-      `connection refused by ${CLOSED_ADDRESS}, and host not found for weir.invalid:7201`
+      `connection refused by ${CLOSED_ADDRESS}, and cannot resolve weir.invalid:7201`
     )
   })
 

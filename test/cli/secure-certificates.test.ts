@@ -1,4 +1,4 @@
-// Tests the contents of the CA and certificates from `weir secure`, and which files each command may replace.
+// Tests the CA and the certificates that `weir secure` creates. Also tests which files each command may replace.
 
 import { spawnSync } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'

@@ -1,4 +1,4 @@
-// Tests how the SDK and weir/testing handle arguments that violate their types, as JavaScript callers may pass them.
+// Tests how the SDK and weir/testing handle arguments of the wrong type, which JavaScript callers can pass.
 
 import { expect } from 'chai'
 

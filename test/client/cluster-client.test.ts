@@ -1,4 +1,5 @@
-// Tests the cluster client and its metadata cache: bootstrapping, ignoring stale metadata, and hedging slow nodes.
+// Tests the cluster client and its metadata cache: bootstrapping, ignoring stale metadata, and trying another node when
+// one is slow.
 
 import { expect } from 'chai'
 

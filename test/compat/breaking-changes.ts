@@ -20,7 +20,10 @@ export function breakingChanges(then: readonly string[], now: readonly string[])
   return [...lost, ...demanded.map(([name]) => `${name} is new and required, so existing programs do not provide it`)]
 }
 
-/** Parses a listing. The name on an indented line is qualified with the name on the preceding unindented line. */
+/**
+ * Parses `name = description` lines. The name on an indented line is qualified with the name on the preceding
+ * unindented line.
+ */
 function factsByName(lines: readonly string[]): Map<string, string> {
   let above = ''
   return new Map(

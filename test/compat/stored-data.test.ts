@@ -146,8 +146,8 @@ describe('data stored by earlier releases', () => {
 })
 
 /**
- * Sends a batch to partition 0 of topic `rich`. The batch has the same producer id, epoch, sequence and record count as
- * the batch `like`.
+ * Sends a batch to partition 0 of topic `rich`. The producer id, epoch, sequence and record count are copied from the
+ * `like` argument.
  */
 async function produced(weir: Weir, like: StoredBatch): Promise<{ readonly code: number; readonly offset: number }> {
   const record = { key: null, value: new Uint8Array([1]), headers: [], timestamp: 1 }

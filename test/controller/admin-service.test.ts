@@ -1,4 +1,5 @@
-// Tests Admin requests against complete controllers: topics, configuration, cluster, quorum, and forwarding.
+// Tests how running controllers handle and forward Admin requests about topics, configuration, the cluster and the
+// quorum.
 
 import { expect } from 'chai'
 

@@ -31,7 +31,7 @@ class Quorum {
   leader = 0
   /**
    * For each node, `applied` is the number of entries that it has applied, and `knows` is the latest term that it has
-   * seen. The index is the node id minus 1.
+   * seen. The array index is the node id minus 1.
    */
   readonly applied = [0, 0, 0]
   readonly knows = [0, 0, 0]

@@ -218,8 +218,8 @@ describe('controller maintenance', () => {
 
   describe('a failover between the entries of one command', () => {
     /**
-     * Makes broker 1 the only replica of partitions with very long topic ids, so that fencing the broker takes more
-     * than one Raft entry.
+     * Creates 300 partitions whose only replica is on broker 1. Their topic ids are so long that fencing the broker
+     * takes more than one Raft entry.
      */
     async function largeBroker() {
       const fixture = await new MaintenanceFixture().elect()
@@ -431,8 +431,8 @@ describe('controller maintenance', () => {
       const fixture = await afterRestart()
       await fixture.pass(REBALANCE_MS - HEARTBEAT_MS)
       expect(fixture.leader).to.equal(2)
-      // The rebalancer runs at intervals of a quarter of the delay. It can notice the broker's return one interval
-      // late, and the end of the delay another interval late.
+      // The rebalancer runs every REBALANCE_MS / 4. It can take one such interval to notice that the broker is back,
+      // and another to notice that the delay has expired.
       await fixture.pass(REBALANCE_MS / 2 + HEARTBEAT_MS)
       expect(fixture.leader).to.equal(1)
     })

@@ -50,7 +50,9 @@ export function addBench(program: Command, cli: CommandLine): void {
       )
     )
   withLoad(
-    bench.command('latency').description('measure latency at a fixed rate, from the scheduled send time of each record')
+    bench
+      .command('latency')
+      .description('send records at a fixed rate and measure their latency, starting from the scheduled send time')
   )
     .option('--rate <n>', 'records per second', option(integer(1, 100_000)), 1_000)
     .action(

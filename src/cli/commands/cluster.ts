@@ -77,7 +77,7 @@ async function health(run: CommandRun, { check, wait }: HealthOptions): Promise<
     await run.print(healthDocument(report), () => healthText(report))
     return isChecked && !report.healthy ? EXIT.checkFailed : EXIT.success
   }
-  // A missing quorum is reported as an error, as in every other command that needs a controller. Scripts rely on this.
+  // Like every other command that needs a controller, this command fails if there is no quorum. Scripts rely on this.
   if (!run.json) await run.print(undefined, () => healthText(report))
   return run.fail(
     weirError(

@@ -37,7 +37,7 @@ export function addConsume(program: Command, cli: CommandLine): void {
     .description('print records from topics; runs until interrupted, unless --until or --max is set')
     .option(
       '-r, --regex',
-      'treat each <topic> as a regular expression; it must match the whole name of an existing topic'
+      'treat each <topic> as a regular expression and read the existing topics whose entire name matches'
     )
     .option('-p, --partition <p>', 'read only this partition', option(integer(0, 2 ** 31 - 1)))
     .option(
@@ -96,7 +96,7 @@ async function consume(run: CommandRun, topics: readonly string[], options: Cons
   const stop = new AbortController()
   const removeHandler = run.io.onInterrupt(() => {
     stop.abort()
-    // A group member must commit before it closes, so it is allowed to finish its current poll. Polls are short.
+    // Do not close a group member here, because it must commit first. It stops after its current poll, which is short.
     if (options.group === undefined) void consumer.close()
   })
   const printer = new RecordPrinter(run, options, selection)

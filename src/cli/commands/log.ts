@@ -24,7 +24,7 @@ export function addLog(program: Command, cli: CommandLine): void {
     .action(cli.action(dump))
   log
     .command('verify')
-    .argument('<dir>', 'directory of a partition, a broker or a `weir up --data` cluster')
+    .argument('<dir>', 'a partition directory, a broker data directory, or the directory passed to `weir up --data`')
     .description('verify checksums, offsets and indexes; exit with code 4 if a problem is found')
     .action(cli.action(verify))
 }

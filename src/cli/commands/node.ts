@@ -182,7 +182,7 @@ async function decommission(run: CommandRun, id: number, options: { readonly yes
         throw weirError(
           'REQUEST_TIMED_OUT',
           `broker ${id} still has ${remaining} replicas after ${run.timeoutMs} ms`,
-          'reassignments that have started will continue (see `weir partition moves`); retry with a longer --timeout to move the rest'
+          'reassignments that have started will continue (see `weir partition moves`); retry with a longer --timeout to move the remaining replicas'
         )
       }
       await sleep(POLL_MS)

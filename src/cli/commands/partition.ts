@@ -119,7 +119,10 @@ async function listCompaction(run: CommandRun, admin: Admin, listed: readonly Pa
   )
 }
 
-/** Starts or cancels a reassignment and waits for it to complete. The reassignment continues after a timeout. */
+/**
+ * Starts or cancels a reassignment, and waits until the partition is no longer being reassigned. If the wait times out,
+ * the cluster still continues the operation.
+ */
 async function move(run: CommandRun, target: TopicPartition, { to, cancel }: MoveOptions): Promise<void> {
   if ((to === undefined) === (cancel !== true)) throw new UsageError('specify exactly one of --to and --cancel')
   const { admin } = await run.connect()

@@ -1,4 +1,5 @@
-// `weir produce`: reads lines, JSON records or a whole file from stdin or a file, and writes them to a topic.
+// `weir produce`: writes records from stdin or a file to a topic. Each input line is one record, as text or JSON.
+// Alternatively, the whole input is sent as a single record.
 
 import { statSync } from 'node:fs'
 
@@ -65,7 +66,7 @@ export function addProduce(program: Command, cli: CommandLine): void {
     )
     .option(
       '--encoding <name>',
-      `input encoding, such as windows-1252; the value "${BINARY}" keeps all bytes, including a byte-order mark and ` +
+      `input encoding, such as windows-1252; the value "${BINARY}" leaves bytes unchanged, including a byte-order mark and ` +
         String.raw`\r (default: UTF-8, or UTF-16 if the input has a UTF-16 byte-order mark)`,
       option(parseEncoding)
     )

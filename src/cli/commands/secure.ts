@@ -36,7 +36,11 @@ interface SecureNodeOptions {
 export function addSecure(program: Command, cli: CommandLine): void {
   const secure = program.command('secure').description('create TLS certificates for nodes and clients')
   const days = ['--days <n>', 'certificate validity period in days', option(integer(1, DAYS_MAX)), DAYS] as const
-  const clusterId = ['--cluster-id <id>', 'cluster.id of the nodes', option(parseClusterId)] as const
+  const clusterId = [
+    '--cluster-id <id>',
+    'cluster.id of the cluster that will use the certificates',
+    option(parseClusterId)
+  ] as const
   secure
     .command('init')
     .argument('<dir>', 'output directory for the CA and the certificates', option(parseDirectory))
@@ -102,7 +106,7 @@ async function init(run: CommandRun, dir: string, options: InitOptions): Promise
     { client: file, nodes: Object.fromEntries(settings) },
     () =>
       `${settingsText(settings)}${keyValueTable([['client', file]])}${note}` +
-      'Copy each node certificate only to its own node. Store ca.key offline, and restore it when you issue certificates\n'
+      'Copy each node certificate only to its own node. Store ca.key offline, and copy it back when you need to issue more certificates\n'
   )
 }
 

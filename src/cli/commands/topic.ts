@@ -106,7 +106,7 @@ async function create(run: CommandRun, names: readonly string[], options: Create
   const created = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []))
   const rejected = outcomes.find((outcome) => outcome.status === 'rejected')
   const document = { topics: created, dryRun }
-  const verb = options.ifNotExists === true ? 'created or found' : 'created'
+  const verb = options.ifNotExists === true ? 'created (or kept existing)' : 'created'
   if (rejected === undefined || !run.json) {
     await run.print(names.length > 1 ? document : { ...created[0], dryRun }, () =>
       created

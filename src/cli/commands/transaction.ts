@@ -91,7 +91,7 @@ async function abortById(run: CommandRun, id: string, yes: boolean | undefined):
   const { admin } = await run.connect()
   const { partitions, state } = await admin.describeTransaction(id)
   const what = `the records that ${id} wrote to ${partitions.length} partition${partitions.length === 1 ? '' : 's'}`
-  if (state === 'Ongoing' && !(await run.confirm(`this discards ${what} in its open transaction`, yes))) return
+  if (state === 'Ongoing' && !(await run.confirm(`this aborts the open transaction and discards ${what}`, yes))) return
   await admin.abortTransaction(id)
   await run.print({ transactionalId: id, partitions }, () => `aborted the transaction of ${id}\n`)
 }

@@ -23,7 +23,7 @@ export function addUser(program: Command, cli: CommandLine): void {
   user
     .command('set')
     .argument('<name>', 'user name')
-    .description('create a user or change their password; without --password-file, generates a password and prints it')
+    .description('create a user or change their password; without --password-file, a password is generated and printed')
     .option('--password-file <file>', 'read the password from this file, ignoring a trailing newline')
     .option(
       '--files <dir>',

@@ -193,7 +193,7 @@ class NodeSupervisor {
     this.controllers = ports.controllers.map((one, index) => node('controller', one, index))
     this.brokers = ports.brokers.map((one, index) => node('broker', one, index))
     process.once('exit', this.#onExit)
-    // If this promise rejects during startup, `start` reports the error. A later rejection must not be left unhandled.
+    // Prevent an unhandled rejection if a node fails after startup. During startup, `start` reports the error.
     this.#failed.promise.catch(noop)
   }
 

@@ -17,8 +17,8 @@ export interface BrokerPorts extends NodePorts {
 }
 
 /**
- * The offsets of node 1's ports from the base port. With base port 7100, the ports are 7101, 7201, 7301, 7401 and 9092
- * (Kafka's default).
+ * These numbers are added to the base port to get the ports of node 1. With base port 7100, the ports are 7101, 7201,
+ * 7301, 7401 and 9092 (Kafka's default).
  */
 const CONTROLLER_GRPC = 1
 const BROKER_GRPC = 101
@@ -29,7 +29,7 @@ export const NODES_MAX = 99
 export const BASE_MAX = 65_535 - BROKER_KAFKA - NODES_MAX
 
 const TAKEN_SHOWN = 3
-/** If a port is in use, the error suggests another base port that differs from the current one by this much. */
+/** If a port is in use, the error message suggests moving the base port by this amount. */
 const SHIFT = 10_000
 
 interface NodeCounts {

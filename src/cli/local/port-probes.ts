@@ -27,7 +27,7 @@ export async function diagnoseUnreachable(addresses: readonly string[]): Promise
     const unknown = failing('ENOTFOUND')
     return [
       ...(refused === '' ? [] : [`connection refused by ${refused}`]),
-      ...(unknown === '' ? [] : [`host not found for ${unknown}`])
+      ...(unknown === '' ? [] : [`cannot resolve ${unknown}`])
     ].join(', and ')
   }
 }

@@ -10,8 +10,8 @@ export const STALL_MS = 30_000
 const CHECK_INTERVAL_MS = 1_000
 const MIB = 1024 * 1024
 /**
- * Reading counts as progress only after a node has read this many more bytes. A stalled node reads less than this
- * within STALL_MS, even though it loads code and receives heartbeats and probes.
+ * A node counts as making progress each time it has read this many bytes. A stalled node reads less than this within
+ * STALL_MS, even though it loads code and receives heartbeats and probes.
  */
 const READ_STEP_BYTES = 32 * MIB
 
@@ -68,7 +68,10 @@ export class StartProgress {
   }
 }
 
-/** Returns the progress signals of a process. `logStart` is the size of `logFile` when the process started. */
+/**
+ * Returns functions that show whether a process is making progress. `logStart` is the size of `logFile` when the
+ * process started.
+ */
 export function progressSignalsOf(pid: number, logFile: string, logStart: number): ProgressSignals {
   let from = logStart
   return {

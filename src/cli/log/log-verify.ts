@@ -198,7 +198,8 @@ class PartitionVerifier {
   }
 
   /**
-   * Reports corrupt data as a problem, or only as a warning if it is in the unflushed tail of the log after a crash.
+   * Reports corrupt data, which normally makes the verification fail. Corruption in the unflushed tail of the log after
+   * a crash causes only a warning.
    */
   #reportCorruption(what: string, isLast: boolean, cutShort: boolean): void {
     const unproven = this.#recoveryPoint !== undefined && this.#nextOffset >= this.#recoveryPoint

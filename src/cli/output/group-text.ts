@@ -56,12 +56,15 @@ export function lagState({ error, highWatermark, logStartOffset, offset, records
   return records === 0 ? 'idle' : 'behind'
 }
 
-/** Returns the state of a partition for text output, which explains a committed offset that is outside the log. */
+/**
+ * Returns the state of a partition for text output. If the committed offset is outside the log, the text says by how
+ * much.
+ */
 function lagStateText(lag: GroupLag): string {
   const { error, highWatermark, logStartOffset, offset } = lag
   if (error === undefined && offset >= 0) {
-    if (offset < logStartOffset) return `committed offset is ${logStartOffset - offset} below the log start offset`
-    if (offset > highWatermark) return `committed offset is ${offset - highWatermark} above the high watermark`
+    if (offset < logStartOffset) return `committed offset is below the log start offset by ${logStartOffset - offset}`
+    if (offset > highWatermark) return `committed offset is above the high watermark by ${offset - highWatermark}`
   }
   return lagState(lag)
 }

@@ -6,7 +6,7 @@ import { UsageError } from '../parse.ts'
 const LF = 0x0a
 const CR = 0x0d
 const NEWLINE = Uint8Array.of(LF)
-/** The maximum line length. No broker accepts a record of this size. */
+/** The maximum line length. A broker would reject a record this large anyway. */
 const LINE_BYTES_MAX = 64 * 1024 * 1024
 
 export interface LineOptions {

@@ -41,8 +41,8 @@ export async function reportFailure(run: CommandRun, stop: ProduceFailure): Prom
   const { failures } = sender
   const failedLines = rangesOf(failures.map(({ line }) => line))
   const last = failedLines.at(-1)
-  // If only the last lines failed, the user can resume at the first failed line. Otherwise, lines after a failed line
-  // were already written, so the user must resume after the last line that was sent.
+  // Work out where the user can resume. If nothing was written after the first failure, the user can resume at that
+  // failure. Otherwise, that would write duplicates, so the user must skip every line that was sent.
   const isTail = failedLines.length === 1 && last![1] === sender.lastLine
   const skipLines = isTail ? failedLines[0]![0] - 1 : sender.lastLine
   const [first] = failures

@@ -159,7 +159,7 @@ export class RecordInput {
     )
   }
 
-  /** Warns about line endings that probably did not produce the records that the user intended. */
+  /** Warns if the input was probably not split into records as the user intended. */
   #warnAboutLineEndings(emptyLines: number, hasOnlyCr: boolean): void {
     if (hasOnlyCr) {
       this.#options.warn(

@@ -104,7 +104,7 @@ export function parseRecordLine(line: string): RecordLine {
   }
 }
 
-/** Indicates that the program that wrote the input reported an error. */
+/** Thrown when the input contains an error report from the program that generated it. */
 export class SourceError extends Error {}
 
 function parseJson(line: string): unknown {

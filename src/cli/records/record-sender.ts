@@ -1,6 +1,6 @@
-// Sends records to a topic. Consecutive records for the same partition are collected into a group and passed to the
-// producer together, in order. The sender limits the bytes in flight, counts the acknowledged records of each
-// partition, and remembers the input line of each failed record.
+// Sends records to a topic. Consecutive records for the same partition are collected into a batch (a `RecordGroup`) and
+// passed to the producer together, in order. The sender limits the bytes in flight, counts the acknowledged records of
+// each partition, and remembers the input line of each failed record.
 
 import { deferred, type Deferred } from '../../base/async.ts'
 import { partitionForKey, type PartitionChooser } from '../../client/producer/partitioner.ts'
@@ -12,9 +12,9 @@ import type { RecordLine } from './record-json.ts'
 import type { RecordAdditions, TopicRules } from './topic-rules.ts'
 
 const INFLIGHT_BYTES_MAX = 8 * 1024 * 1024
-/** A group of records is sent when it reaches this size. */
+/** A batch of records is sent when it reaches this size. */
 const GROUP_BYTES = 256 * 1024
-/** The longest time that a record waits for its group to fill up before the group is sent. */
+/** The maximum time to wait for more records before a batch is sent. */
 const GROUP_MS = 100
 
 /** Internal methods of the SDK producer that are not part of its public interface. */
@@ -107,8 +107,8 @@ export class RecordSender implements RecordSink {
     return this.#failures.length > 0
   }
   /**
-   * The failed records in line order. The list is complete after `flush`, and is bounded by the number of records that
-   * were in flight at the first failure.
+   * The failed records, sorted by input line number. The list is complete after `flush`, and is bounded by the number
+   * of records that were in flight at the first failure.
    */
   get failures(): readonly FailedRecord[] {
     return this.#failures.toSorted((a, b) => a.line - b.line)
@@ -148,7 +148,7 @@ export class RecordSender implements RecordSink {
     this.#onAdded(group, line, headersBytes(headers) + (key?.length ?? 0) + (value?.length ?? 0))
   }
 
-  /** Sends the groups that have been open for at least GROUP_MS. */
+  /** Sends the batches that were started at least GROUP_MS ago. */
   sendExpired(): void {
     const openedMs = this.#nowMs() - GROUP_MS
     for (const group of this.#open.values()) if (group.openedMs <= openedMs) this.#send(group)

@@ -22,7 +22,11 @@ const BINARY_SIGNATURES: readonly {
 }[] = [
   { bytes: [0x1f, 0x8b, 8], what: 'compressed with gzip', hint: 'pipe it through `gunzip -c`' },
   { bytes: [0x28, 0xb5, 0x2f, 0xfd], what: 'compressed with zstd', hint: 'pipe it through `zstd -dc`' },
-  { bytes: [0x50, 0x4b, 3, 4], what: 'a ZIP archive or a spreadsheet file', hint: 'extract or export it as text' }
+  {
+    bytes: [0x50, 0x4b, 3, 4],
+    what: 'a ZIP archive or a spreadsheet file',
+    hint: 'extract the archive, or export the spreadsheet as text'
+  }
 ]
 /** The number of bytes inspected to detect UTF-16 without a BOM. */
 const SAMPLE_BYTES = 64

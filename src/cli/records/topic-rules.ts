@@ -56,9 +56,9 @@ async function configsOf({ admin }: Weir, topic: string): Promise<readonly Confi
   }
 }
 
-/** The values that the --key, --header and --partition options apply to each record. */
+/** The values of the --key, --header and --partition options. They are applied to each record. */
 export interface RecordAdditions {
-  /** The key for records that have no key. */
+  /** The default key, which is used if a record has no key of its own. */
   readonly key?: Uint8Array
   readonly headers: RecordLine['headers']
   readonly partition?: number
@@ -72,7 +72,7 @@ export class RecordChecker implements RecordSink {
   readonly #rules: TopicRules
   readonly #additions: RecordAdditions
   readonly #next: RecordSink
-  /** Records whose key and value exceed this size are encoded to determine their exact size. */
+  /** If the combined size of a record's key and value exceeds this, the record is encoded to find its exact size. */
   readonly #largeBytes: number
 
   /** If `compressed` is true, record sizes are not checked, because compression may bring a record under the limit. */

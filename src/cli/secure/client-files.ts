@@ -100,8 +100,8 @@ function keyStore(file: string | undefined): ConfigLines {
 }
 
 /**
- * Throws UsageError if `text` would not survive in a client configuration file, whose lines are trimmed when they are
- * read.
+ * Throws UsageError if `text` could not be read back unchanged from a client configuration file. The lines of such a
+ * file are trimmed when they are read.
  */
 export function checkFitsFiles(what: string, text: string): void {
   if (text.trim() === text && !/\p{Cc}/u.test(text)) return

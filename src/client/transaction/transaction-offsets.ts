@@ -58,8 +58,9 @@ export class MemberTransactions {
   }
 
   /**
-   * Records that a `for await` loop exited early, so its current record will be redelivered. It is unknown whether the
-   * application processed that record, because a `send` in the last iteration may have been for an earlier record.
+   * Called when a `for await` loop exits early. The loop's current record will be redelivered. It is unknown whether
+   * the application processed that record. Even if the last iteration called `send`, it may have sent the result of an
+   * earlier record.
    */
   noteLoopExit(): void {
     this.#hasExitedLoop = true
@@ -70,9 +71,9 @@ export class MemberTransactions {
   }
 
   /**
-   * Records that the member is leaving the group. An open transaction may contain the results of some, all or none of
-   * the records being processed. Committing their offsets could lose records and omitting them could duplicate records,
-   * so the transaction must fail.
+   * Called when the member starts to leave the group. An open transaction must then fail if records are still being
+   * processed, because it is unknown which of their results it contains. Committing their offsets could lose records,
+   * and omitting the offsets could duplicate records.
    */
   noteLeaving(): void {
     this.#isLeaving = true
@@ -105,7 +106,7 @@ export class MemberTransactions {
         if (this.#revoked === undefined) return this.#offsets.commitIn(transaction, positions, deadlineMs)
         throw weirError(
           'STALE_MEMBER_EPOCH',
-          `${this.#revoked.topic}-${this.#revoked.partition} was revoked before its delivered records were committed`,
+          `${this.#revoked.topic}-${this.#revoked.partition} was revoked before the offsets of its consumed records were committed`,
           this.#isLeaving
             ? 'the records will be redelivered to the next owner; to avoid this, commit all records before `close`'
             : 'poll again to get all uncommitted records; to avoid this error, call `commitOffsets` after each poll'

@@ -23,11 +23,12 @@ export interface Transaction {
    */
   send(record: OutgoingRecord): Promise<Delivery>
   /**
-   * Adds the offsets of all records that `consumer` has delivered so far to the transaction. If the transaction fails,
-   * those records are redelivered. The consumer must have `autoCommit: false`.
+   * Adds the consumer's offsets to the transaction. The offsets cover all records that `consumer` has delivered so far.
+   * If the transaction fails, those records are redelivered. The consumer must have `autoCommit: false`.
    *
    * Call this method after each poll. From the first call until the transaction completes, no partition is revoked. If
-   * a partition with uncommitted records was revoked before that, the transaction fails with STALE_MEMBER_EPOCH.
+   * a partition with uncommitted records was revoked before the first call, the transaction fails with
+   * STALE_MEMBER_EPOCH.
    */
   commitOffsets(consumer: GroupConsumer): void
 }

@@ -3,7 +3,7 @@
 import { api } from '../api.ts'
 import { bytes, int16, int32, int64, int8, list, string, struct, uuid } from '../schema.ts'
 
-/** Version 0 must be advertised, or librdkafka 2.11 and earlier disables compression (KAFKA-18659). */
+/** Version 0 must be advertised. Otherwise, librdkafka (up to 2.11) disables compression (KAFKA-18659). */
 export const produce = api({
   name: 'Produce',
   key: 0,

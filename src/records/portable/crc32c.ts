@@ -3,7 +3,7 @@
 /** The Castagnoli polynomial in reversed bit order. */
 const POLYNOMIAL = 0x82f63b78
 
-/** Entry `256 * n + byte` is the remainder of `byte` followed by `n` zero bytes. */
+/** The lookup tables. Entry `256 * n + b` is the CRC remainder for the byte `b` followed by `n` zero bytes. */
 let tables: Int32Array | undefined
 
 export function portableCrc32c(bytes: Uint8Array): number {

@@ -1,5 +1,5 @@
 // Embeds data files into the compiled modules that would otherwise read them at run time. A bundler follows only
-// imports, so without this step neither a node nor an application that uses the SDK could run from a bundle.
+// imports, so it would leave these files out. Bundled brokers, controllers and SDK applications would then fail to run.
 
 import { build } from 'esbuild'
 import { readFileSync } from 'node:fs'

@@ -47,7 +47,8 @@ async function main(): Promise<void> {
       ]
     ] as const) {
       await profiled(cluster.brokers[0]!, what, async () => {
-        // The restart moved the broker's leaderships away, so wait for the ISR and then move them back.
+        // The broker lost its leaderships in the restart. Wait until it has rejoined every ISR, then make it leader
+        // again.
         const partitions = Array.from({ length: PARTITIONS }, (_, partition) => ({ topic: 'profile', partition }))
         const isWhole = async () =>
           (await weir.admin.describeTopic('profile')).partitions.every(({ isr }) => isr.length === 3)

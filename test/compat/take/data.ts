@@ -136,7 +136,9 @@ async function fill(weir: Weir, document: UpDocument): Promise<void> {
   await fillCoordinated(weir)
 }
 
-/** Kills brokers while producing, and returns the lines that `storedLines` must return in every later release. */
+/**
+ * Kills brokers while producing. Returns the expected output of `storedLines`, which every later release must match.
+ */
 async function crash(weir: Weir, document: UpDocument, release: Release): Promise<string[]> {
   const producer = weir.producer({ lingerMs: 0 })
   await send(producer, 'again', 5, 'made again')

@@ -1,4 +1,5 @@
-// Lists the static interfaces of a release. Each item that a program can depend on gets one `name = description` line.
+// Lists the parts of a release's public interface that can be inspected without a running cluster. Each item that a
+// program can depend on gets one `name = description` line.
 
 import { spawnSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'

@@ -15,7 +15,7 @@ interface Manifest {
 }
 
 export interface UpDocument {
-  /** The client file of a secure cluster. */
+  /** The path of the configuration file that clients use to connect to a secure cluster. */
   readonly client?: string
   readonly controllers: readonly NodeProcess[]
   readonly brokers: readonly (NodeProcess & { readonly kafka: string; readonly dir: string })[]

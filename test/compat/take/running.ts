@@ -1,5 +1,5 @@
 // Lists the interfaces of a running cluster as `name = description` lines. The listing covers ports, HTTP routes,
-// metrics, settings and Kafka API versions. It also covers the exit codes and JSON fields of the command line.
+// metrics, settings and Kafka API versions. It also covers the CLI's exit codes and the fields in its JSON output.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

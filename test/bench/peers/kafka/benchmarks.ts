@@ -285,7 +285,8 @@ function commits(
       withTopic(side, { partitions: 1, replicas: 3, durability: 'page cache' }, async (topic) => {
         const commit = (seconds: number) =>
           clients.client('commit', side.bootstrap, topic, String(COMMITTING_GROUPS), String(seconds))
-        // The first run creates `__consumer_offsets` and warms up the group coordinator, which `warmUp` does not use.
+        // `warmUp` commits no offsets, so an extra run is needed to create `__consumer_offsets` and warm up the group
+        // coordinator.
         await commit(warm.has(side) ? 1 : COMMIT_WARM_UP_SECONDS)
         warm.add(side)
         if (side.name === 'Kafka') {
@@ -321,7 +322,8 @@ function transactions(
         async (topic) => {
           const transact = (ms: number, seconds: number) =>
             clients.client('transact', side.bootstrap, topic, String(ms), String(seconds), String(producers))
-          // The first run creates `__transaction_state` and warms up the coordinator, which `warmUp` does not use.
+          // `warmUp` runs no transactions, so an extra run is needed to create `__transaction_state` and warm up the
+          // transaction coordinator.
           if (!warmForTransactions.has(side)) await transact(0, COMMIT_WARM_UP_SECONDS)
           warmForTransactions.add(side)
           if (side.name === 'Kafka') {

@@ -47,7 +47,9 @@ export class KafkaClients {
     return JSON.parse(line) as BenchmarkMetrics
   }
 
-  /** Runs ProducerPerformance unthrottled, and returns the steady-state rates, which exclude the first quarter. */
+  /**
+   * Runs ProducerPerformance unthrottled, and returns the steady-state rates. The first quarter of the run is excluded.
+   */
   async produce(bootstrap: string, topic: string, of: ProduceLoad): Promise<BenchmarkMetrics> {
     const out = await this.#command([
       'produce',

@@ -42,8 +42,8 @@ export interface KafkaOptions {
   /** The JVM heap size. Default: 512, which is half of Kafka's default, because three nodes share this machine. */
   readonly heapMib?: number
   /**
-   * True (the default) if the cluster's performance is measured. If false, each JVM optimizes less so that it starts
-   * faster, and runs with the CPU priority of this process.
+   * True (the default) if the cluster's performance is measured. If false, each JVM is tuned for fast startup instead
+   * of peak performance, and runs with the CPU priority of this process.
    */
   readonly isMeasured?: boolean
   /** Additional server properties. */

@@ -1,4 +1,4 @@
-// Starts a dedicated Kafka or Weir cluster for a benchmark that starts and stops all nodes.
+// Provides a dedicated Kafka or Weir cluster for benchmarks that need to start and stop all nodes.
 //
 // The cluster's files stay in `parent` until the whole comparison has finished. Deleting them earlier would penalize
 // the second cluster, because ext4 without a journal creates files three times more slowly for several minutes after a
