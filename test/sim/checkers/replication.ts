@@ -177,7 +177,9 @@ export class Replication implements GroundTruth {
     if (logEndOffset < seen.logEndOffset) {
       this.#fail(`${name}: a leader truncated its log from ${seen.logEndOffset} to ${logEndOffset}`)
     }
-    if (image.isr.length < minIsr && seen.frozen && highWatermark > seen.highWatermark) {
+    // A broker can apply several metadata changes within one event, so the ISR may have been large enough in between.
+    const missedChange = seen.image !== undefined && image.partitionEpoch > seen.image.partitionEpoch + 1
+    if (image.isr.length < minIsr && seen.frozen && !missedChange && highWatermark > seen.highWatermark) {
       this.#fail(
         `${name}: the high watermark advanced to ${highWatermark} with ISR ${image.isr.join()} and ` +
           `min.insync.replicas ${minIsr}`
