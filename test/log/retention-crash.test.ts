@@ -1,0 +1,46 @@
+// Tests the producer state after a crash that follows the deletion of all segments by retention.
+
+import { expect } from 'chai'
+
+import { buildControlBatch } from '../../src/records/builder.ts'
+import { createDataDirFixture, orders, type DataDirFixture } from './log-fixture.ts'
+import { batch, concat } from './samples.ts'
+
+const PRODUCER = { producerId: 3, producerEpoch: 0, leaderEpoch: 0 }
+/** With this configuration, each batch has its own segment. */
+const LOG = orders({ segmentBytes: 1 })
+
+/** Writes a transaction whose marker is in the last segment, deletes all records, and loses power. */
+async function crashAfterRetention(lostFile?: string): Promise<DataDirFixture> {
+  const fixture = createDataDirFixture()
+  const log = await (await fixture.open()).open(LOG)
+  const record = batch(0, { ...PRODUCER, baseSequence: 0, transactional: true })
+  const marker = buildControlBatch({ ...PRODUCER, type: 'COMMIT', coordinatorEpoch: 7, timestamp: 1, baseOffset: 1 })
+  expect(log.appendReplicated(concat(record, marker)).ok).to.equal(true)
+  await log.flushNow()
+  log.setHighWatermark(2)
+  log.deleteRecordsBefore(2)
+  await log.applyRetention()
+  await log.flushNow()
+  fixture.disk.losePower()
+  const restarted = createDataDirFixture()
+  for (const { path } of fixture.disk.view()) {
+    if (lostFile === undefined || !path.endsWith(lostFile)) restarted.disk.put(path, fixture.disk.copyOf(path))
+  }
+  return restarted
+}
+
+describe('a crash after retention has deleted all segments', () => {
+  it('keeps the producer state of the deleted batches', async () => {
+    const log = await (await (await crashAfterRetention()).open()).open(LOG)
+    expect(log.logStartOffset).to.equal(2)
+    expect(log.producer(3)?.coordinatorEpoch).to.equal(7)
+  })
+
+  it('does not reopen a completed transaction when only an older snapshot exists', async () => {
+    const log = await (await (await crashAfterRetention('02.snapshot')).open()).open(LOG)
+    expect(log.appendReplicated(batch(2)).ok).to.equal(true)
+    log.setHighWatermark(3)
+    expect(log.lastStableOffset).to.equal(3)
+  })
+})
