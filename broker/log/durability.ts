@@ -3,7 +3,7 @@
 
 import { DiskError, type Disk, type Logger } from '../../src/ports.ts'
 import type { LogState } from './log-state.ts'
-import { removeSnapshots, saveProducers } from './producer/producer-snapshots.ts'
+import { removeSnapshots, saveProducers, saveSnapshot } from './producer/producer-snapshots.ts'
 import type { ProducerState } from './producer/producer-state.ts'
 import type { LoadedLog } from './recovery.ts'
 import type { SegmentList } from './segment/segment-list.ts'
@@ -133,6 +133,26 @@ export class Durability {
     const { all, active } = this.#segments
     this.#unsynced = this.#unsynced.filter(({ segment }) => segment !== active && all.includes(segment))
     this.#isDirectoryDirty = true
+  }
+
+  /**
+   * Called after retention has removed the segments before `start`. If the producer snapshot at `start` is still
+   * pending, writes it now, because recovery can no longer derive it from an older snapshot. Rejects with DiskError,
+   * unless the disk is full: the log must stay online so that retention can free space.
+   */
+  async segmentsRetired(start: number): Promise<void> {
+    const snapshot = this.#unsynced.find(({ segment }) => segment.nextOffset === start)?.snapshot
+    this.segmentsRemoved()
+    if (snapshot === undefined) return
+    const { dir, disk, logger, partition, topic } = this.#deps
+    // The removed segments have no transaction index, so they must not reappear next to the snapshot after a crash.
+    await disk.syncDir(dir)
+    try {
+      await saveSnapshot(this.#deps, this.#producers, start, snapshot)
+    } catch (error) {
+      if (!(error instanceof DiskError) || error.code !== 'ENOSPC') throw error
+      logger.warn('not enough disk space for a producer snapshot', { topic, partition, path: error.path })
+    }
   }
 
   /** Records that the log is now empty, starts at `offset`, and is durable. */

@@ -726,17 +726,10 @@ export class PartitionLog {
       segments: count,
       logStartOffset: this.#logStartOffset
     })
-    // Write the pending producer snapshots first. An older snapshot cannot be brought up to date without these segments.
-    if (this.#producers.snapshotOffset < start) {
-      await this.#durability.flush(this.#logEndOffset, () => {
-        this.#flushed()
-      })
-      if (this.#state.isOffline) return
-    }
     await removeOldSnapshots(this.#deps, start)
     await this.#producers.aborted.deleteBefore(this.#deps, start)
     await this.#segments.retire(count, this.#config.fileDeleteDelayMs)
-    this.#durability.segmentsRemoved()
+    await this.#durability.segmentsRetired(start)
   }
 
   // ---- close ----------------------------------------------------------------------------------------------

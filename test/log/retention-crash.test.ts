@@ -30,11 +30,25 @@ async function crashAfterRetention(lostFile?: string): Promise<DataDirFixture> {
   return restarted
 }
 
-describe('a crash after retention has deleted all segments', () => {
-  it('keeps the producer state of the deleted batches', async () => {
+describe('retention that deletes all segments', () => {
+  it('keeps the producer state of the deleted batches across a crash', async () => {
     const log = await (await (await crashAfterRetention()).open()).open(LOG)
     expect(log.logStartOffset).to.equal(2)
     expect(log.producer(3)?.coordinatorEpoch).to.equal(7)
+  })
+
+  it('keeps the log online and frees space when the disk has no room for the snapshot', async () => {
+    const fixture = createDataDirFixture()
+    const log = await (await fixture.open()).open(orders({ fileDeleteDelayMs: 0 }))
+    expect(log.appendReplicated(batch(0, { ...PRODUCER, baseSequence: 0 })).ok).to.equal(true)
+    await log.flushNow()
+    log.deleteRecordsBefore(1)
+    fixture.disk.failNext('write', /snapshot/, 'ENOSPC')
+    await log.applyRetention()
+    await fixture.time.advance(1_000)
+    const files = fixture.disk.view().map(({ path }) => path)
+    expect(log.offline).to.equal(false)
+    expect(files.filter((path) => /0[.]log|[.]snapshot$/.test(path))).to.deep.equal([])
   })
 
   it('does not reopen a completed transaction when only an older snapshot exists', async () => {

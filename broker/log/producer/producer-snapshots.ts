@@ -33,8 +33,18 @@ export async function saveProducers(
   snapshot: Uint8Array
 ): Promise<void> {
   await producers.aborted.save(location, base, end)
-  await writeSmallFile(location.disk, pathOf(location, end), snapshot)
-  producers.snapshotOffset = end
+  await saveSnapshot(location, producers, end, snapshot)
+}
+
+/** Durably writes `snapshot`, the producer state at `offset`. Rejects with DiskError. */
+export async function saveSnapshot(
+  location: SnapshotLocation,
+  producers: ProducerState,
+  offset: number,
+  snapshot: Uint8Array
+): Promise<void> {
+  await writeSmallFile(location.disk, pathOf(location, offset), snapshot)
+  producers.snapshotOffset = offset
 }
 
 /** Returns the offsets of the snapshot files in `names`, in ascending order. */
