@@ -239,7 +239,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     if (timeoutMs <= 0 || timeoutMs > timeoutMaxMs) {
       return err(
         'INVALID_TRANSACTION_TIMEOUT',
-        `invalid transaction timeout of ${timeoutMs} ms: expected 1 to transaction.max.timeout.ms=${timeoutMaxMs}`
+        `invalid transaction timeout of ${timeoutMs} ms: expected 1 to ${timeoutMaxMs} ms (transaction.max.timeout.ms)`
       )
     }
     const transaction = this.#transactions.get(id)

@@ -79,6 +79,7 @@ export type ValueOf<K extends Key> = K extends { type: 'int' | 'double' }
           : string
 export type ConfigOf<T extends KeyTable> = { readonly [Name in keyof T]: ValueOf<T[Name]> }
 
+const PATH_FORMAT = 'a path, with ~ and $HOME written out, because Weir does not expand them'
 const FOREVER = Number.MAX_SAFE_INTEGER
 /** Java's Long.MAX_VALUE, which Kafka's tools use for "no limit". */
 const KAFKA_FOREVER = '9223372036854775807'
@@ -417,28 +418,28 @@ const NODE_KEYS = {
     type: 'text',
     default: '',
     form: PATH_OR_NONE,
-    expected: 'a path, with ~ and $HOME written out',
+    expected: PATH_FORMAT,
     doc: "The PEM file that contains this node's certificate, followed by any intermediate certificates"
   },
   'tls.key.file': {
     type: 'text',
     default: '',
     form: PATH_OR_NONE,
-    expected: 'a path, with ~ and $HOME written out',
+    expected: PATH_FORMAT,
     doc: "The PEM file that contains this node's private key. If empty, the key is read from tls.cert.file"
   },
   'tls.ca.file': {
     type: 'text',
     default: '',
     form: PATH_OR_NONE,
-    expected: 'a path, with ~ and $HOME written out',
+    expected: PATH_FORMAT,
     doc: 'The PEM file that contains the certificate authorities (CAs) trusted to issue node and client certificates'
   },
   'tls.crl.file': {
     type: 'text',
     default: '',
     form: PATH_OR_NONE,
-    expected: 'a path, with ~ and $HOME written out',
+    expected: PATH_FORMAT,
     doc: 'The PEM file that contains certificate revocation lists (CRLs). If empty, revocation is not checked'
   },
   'tls.client.auth': {
@@ -524,7 +525,7 @@ const NODE_KEYS = {
     default: '',
     form: /^(?![~$])[^\0]+$/,
     required: true,
-    expected: 'a path, with ~ and $HOME written out',
+    expected: PATH_FORMAT,
     doc: 'The directory in which this node stores its data. It is locked while the node runs and cannot be shared'
   },
   'log.level': {

@@ -101,14 +101,14 @@ export const DRILLS: readonly DrillScript[] = [
   },
   {
     name: 'disk-full',
-    about: 'fill the disk until writes are rejected; measures the time until writes resume',
+    about: 'fill the disk until writes are rejected, and measure the time until writes resume',
     limitMs: 5_000,
     fillsDisk: true,
     faults: () => []
   },
   {
     name: 'kill-coordinator',
-    about: 'kill -9 the coordinator of a consumer group; measures the time without a commit',
+    about: 'kill -9 the coordinator of a consumer group, and measure the time without a commit',
     limitMs: 1_000,
     groupTarget: 'coordinator',
     faults: () => []
@@ -117,7 +117,7 @@ export const DRILLS: readonly DrillScript[] = [
     name: 'transactions',
     copies: true,
     limitMs: 1_000,
-    about: 'run kill-leader-and-controller while copying records in transactions; checks exactly-once delivery',
+    about: 'run kill-leader-and-controller while copying records in transactions, and check exactly-once delivery',
     faults: ({ leader, controller }) => [
       { kind: 'controller', id: controller, signal: 'SIGKILL' },
       { kind: 'broker', id: leader, signal: 'SIGKILL' }
@@ -125,14 +125,14 @@ export const DRILLS: readonly DrillScript[] = [
   },
   {
     name: 'group-churn',
-    about: 'kill -9 a consumer group member, then add a new one; measures the time without a read',
+    about: 'kill -9 a consumer group member, then add a new one, and measure the time without a read',
     limitMs: 800,
     groupTarget: 'member',
     faults: () => []
   },
   {
     name: 'bit-rot',
-    about: 'flip a bit in a replica that then becomes leader; measures the time from restart to repair',
+    about: 'flip a bit in a replica that then becomes leader, and measure the time from restart to repair',
     limitMs: 30_000,
     flipsBits: true,
     faults: () => []

@@ -44,7 +44,7 @@ export function decodeSnapshot(bytes: Uint8Array, offset: number): MetadataImage
   if ([...image.deletedTopicNames].map(placeholderTopicId).join() !== removedIds.join()) {
     throw new MetadataCodecError(
       'MALFORMED',
-      `metadata snapshot at offset ${offset} contains a corrupt deleted topic name`
+      `metadata snapshot at offset ${offset} is corrupt: the name of a deleted topic is invalid`
     )
   }
   if (imageHash(image) !== hash) {

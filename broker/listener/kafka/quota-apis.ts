@@ -18,7 +18,10 @@ const TIMEOUT_MS = 10_000
 const EXACT = 0
 const DEFAULT = 1
 const ANY = 2
-const REPEATED_ENTITY = fault('INVALID_REQUEST', 'duplicate entity in request: only its first entry was processed')
+const REPEATED_ENTITY = fault(
+  'INVALID_REQUEST',
+  'the entity appears more than once in the request; only the first occurrence was processed'
+)
 
 export function quotaHandlers({ calls, random }: AdminDependencies): readonly ApiHandler[] {
   return [

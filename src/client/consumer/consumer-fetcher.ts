@@ -94,8 +94,8 @@ export class ConsumerFetcher {
   update(partition: FetchedPartition): void {
     // A retry timer may fire after the partition has been reassigned to another member.
     if (this.#lifetime.endError !== undefined || !this.#partitions.has(partition)) return
-    // If the topic was re-created, the metadata may have a different topic id than this partition. Ignore such
-    // metadata. If the metadata describes the newer topic, the consumer will replace this partition.
+    // Use the metadata only if its topic id matches this partition's. The ids differ after a topic was re-created, until
+    // the metadata is refreshed or the consumer replaces the partition.
     const topic = this.#cluster.topic(partition.topic)
     const view = topic?.topicId === partition.topicId ? topic.partitions[partition.partition] : undefined
     const { subscription } = partition
