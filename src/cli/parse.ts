@@ -86,7 +86,7 @@ export function parsePosition(text: string): Position {
   if (text.startsWith('@')) return { timestamp: parseTime(text.slice(1)) }
   throw new UsageError(
     `invalid position ${quoted(text)}`,
-    'expected start, end, an offset, @TIME, or -N for the last N records'
+    'expected "start", "end", an offset, @TIME, or -N for the last N records'
   )
 }
 
@@ -95,14 +95,14 @@ export function parseResetTarget(text: string): ResetTarget {
   if (/^[+-]\d{1,16}$/.test(text)) return { shift: parseInteger(text.replace('+', ''), -MAX, MAX) }
   const position = parsePosition(text)
   if (typeof position !== 'object' || 'timestamp' in position) return position
-  throw new UsageError(`invalid position ${quoted(text)}`, 'expected start, end, an offset, @TIME, +N or -N')
+  throw new UsageError(`invalid position ${quoted(text)}`, 'expected "start", "end", an offset, @TIME, +N or -N')
 }
 
 /** Parses an end position: `end`, an offset or `@TIME`. */
 export function parseEndPosition(text: string): Position {
   const position = parsePosition(text)
   if (position !== 'start' && !(typeof position === 'object' && 'fromEnd' in position)) return position
-  throw new UsageError(`invalid end position ${quoted(text)}`, 'expected end, an offset or @TIME')
+  throw new UsageError(`invalid end position ${quoted(text)}`, 'expected "end", an offset or @TIME')
 }
 
 // ---- times --------------------------------------------------------------------------------------------------

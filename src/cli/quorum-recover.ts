@@ -15,7 +15,7 @@ import { keyValueTable } from './output/table.ts'
 
 const TOPICS_SHOWN = 20
 const MAY_BE_LOST = [
-  'new topics, new partitions and reassignments (if these are lost, brokers keep their records in directories ending in -stray)',
+  'new topics, new partitions and reassignments (if these are lost, brokers keep the affected partition directories and add -stray to the directory names)',
   'changed settings (if these are lost, the old retention and cleanup settings may delete records)',
   'changes to users, passwords, ACLs and quotas (if these are lost, users may regain access that was revoked)',
   'topic deletions (if these are lost, the deleted topics reappear empty)'
@@ -91,7 +91,7 @@ function planText(config: ControllerConfig, { image, lastIndex, lastTerm }: Reco
       ['brokers', [...image.brokers.keys()].join(', ') || 'none'],
       ['topics', names.slice(0, TOPICS_SHOWN).join(', ') + more || 'none']
     ]) +
-    `\nChanges after index ${lastIndex} will be lost. Such changes exist if any broker reports a higher ` +
+    `\nChanges after index ${lastIndex} will be lost. To find out whether there are any, check whether a broker reports a higher ` +
     `metadataOffset at /status. The lost changes can include:\n${MAY_BE_LOST.map((text) => `  - ${text}\n`).join('')}`
   )
 }

@@ -83,7 +83,7 @@ function rootCommand(output: CommanderOutput): Command {
     .addOption(
       new Option(
         '--timeout <duration>',
-        'request timeout, such as 500ms, 5s or 2m; if set, it is also the time to wait for a starting cluster'
+        'request timeout, such as 500ms, 5s or 2m; if set, it is also how long to wait for the cluster to start'
       )
         .argParser(option(parseDuration))
         .default(5_000, '5s')

@@ -164,9 +164,9 @@ function reportText(report: DrillReport): string {
     ...(report.copy === undefined
       ? []
       : [
-          ['not copied', String(report.copy.ackedLost)] as const,
-          ['copied twice', String(report.copy.duplicated)] as const,
-          ['copied out of order', String(report.copy.reordered)] as const
+          ['lost when copied to a second topic', String(report.copy.ackedLost)] as const,
+          ['duplicated when copied to a second topic', String(report.copy.duplicated)] as const,
+          ['reordered when copied to a second topic', String(report.copy.reordered)] as const
         ]),
     ...(report.rot === undefined
       ? []
@@ -174,7 +174,7 @@ function reportText(report: DrillReport): string {
           ['bits flipped', String(report.rot.flipped)] as const,
           ['found and repaired', String(report.rot.repaired)] as const,
           ['trials where a consumer saw corruption', String(report.rot.served)] as const,
-          ['error returned when all replicas were corrupt', report.rot.withoutGoodCopy] as const
+          ['consumer error with all replicas corrupt', report.rot.withoutGoodCopy] as const
         ]),
     ...(report.isolation === undefined ? [] : [['unstable partitions', String(report.isolation.unstable)] as const]),
     [report.rot === undefined ? 'unavailable' : 'time from restart to repair', formatSpread(unavailableMs)],

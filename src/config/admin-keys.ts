@@ -60,7 +60,7 @@ const KAFKA_TOPIC_KEYS: KeyTable = {
     max: 17,
     default: 9,
     dynamic: true,
-    doc: 'Has no effect. The leader always recompresses with the fast mode of LZ4, which Kafka also uses at its default level, 9'
+    doc: 'Has no effect. The leader always recompresses with the fast mode of LZ4. Kafka uses the same mode when this setting has its default value of 9'
   },
   'errors.deadletterqueue.group.enable': flag('Has no effect, because share groups are not supported'),
   'follower.replication.throttled.replicas': THROTTLED_REPLICAS,
@@ -68,7 +68,7 @@ const KAFKA_TOPIC_KEYS: KeyTable = {
   'local.retention.bytes': tieringLimit('bytes', -2, -2),
   'local.retention.ms': tieringLimit('ms', -2, -2),
   preallocate: flag(
-    'Has no effect. Preallocation depends on flush.mode instead. In sync mode, the active segment is preallocated by up to 64 KiB'
+    'Has no effect. Preallocation depends on flush.mode instead. In sync mode, up to 64 KiB is preallocated after the last record of the active segment'
   ),
   'remote.copy.lag.bytes': tieringLimit('bytes', -1, -1),
   'remote.copy.lag.ms': tieringLimit('ms', -1, 0),

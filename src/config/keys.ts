@@ -107,7 +107,7 @@ export const TOPIC_KEYS = {
     dynamic: true,
     doc:
       'The cleanup policy for old log segments. `delete` removes segments that exceed the retention time or ' +
-      'size, and `compact` retains the latest record for each key. Both can be combined. An empty value retains ' +
+      'size, and `compact` retains the latest record for each key. The two can be combined. An empty value retains ' +
       'all records'
   },
   'compression.gzip.level': {
@@ -169,7 +169,7 @@ export const TOPIC_KEYS = {
     default: FOREVER,
     dynamic: true,
     doc:
-      'The number of unflushed records at which an acknowledgment waits for an fsync, even with acks=1 or ' +
+      'When at least this many records are unflushed, the acknowledgment waits for an fsync, even with acks=1 or ' +
       'flush.mode=replicated'
   },
   'flush.mode': {
@@ -178,7 +178,7 @@ export const TOPIC_KEYS = {
     default: 'sync',
     dynamic: true,
     doc:
-      'When records are committed. With `sync`, a replica acknowledges records only after fdatasync. With ' +
+      'Determines when records are committed. With `sync`, a replica acknowledges records only after fdatasync. With ' +
       '`replicated`, it acknowledges them from the page cache and durability relies on replication, as in Kafka'
   },
   'flush.ms': {
@@ -189,7 +189,7 @@ export const TOPIC_KEYS = {
     default: FOREVER,
     dynamic: true,
     doc:
-      'The maximum time between an append and the start of an fsync with flush.mode=replicated. With ' +
+      'When flush.mode=replicated, this is the maximum time between an append and the start of an fsync. When ' +
       'flush.mode=sync, the fsync starts immediately'
   },
   'index.interval.bytes': {
@@ -209,7 +209,7 @@ export const TOPIC_KEYS = {
     default: 0,
     dynamic: true,
     internal: true,
-    doc: 'Overrides segment.bytes if not 0. Tests written for Kafka use this setting to create very small segments'
+    doc: 'A nonzero value overrides segment.bytes. Tests written for Kafka use this setting to create very small segments'
   },
   'max.compaction.lag.ms': {
     type: 'int',
@@ -412,7 +412,7 @@ const NODE_KEYS = {
     default: 'off',
     doc:
       'How this node uses TLS. With `accepted`, it accepts both TLS and plaintext connections. With `used`, it ' +
-      'also uses TLS for outgoing connections. With `required`, it also rejects plaintext connections'
+      'accepts both and uses TLS for outgoing connections. With `required`, it accepts and opens only TLS connections'
   },
   'tls.cert.file': {
     type: 'text',
@@ -471,7 +471,7 @@ const NODE_KEYS = {
     default: '',
     form: /^$|^(https?|file):\/\/\S+$/,
     expected: 'https://… or file:///…',
-    doc: 'The URL of the JSON Web Key Set (JWKS) with which OAuth tokens from the identity provider are verified'
+    doc: 'The URL of the JSON Web Key Set (JWKS) that is used to verify OAuth tokens from the identity provider'
   },
   'sasl.oauthbearer.expected.issuer': {
     type: 'text',
@@ -620,7 +620,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 100_000,
     default: 1_000,
-    doc: 'The maximum number of connections from Kafka clients. It is lowered if necessary to fit the open file limit'
+    doc: 'The maximum number of connections from Kafka clients. The broker lowers this value if the open file limit is too low for it'
   },
   'max.connections.per.ip': {
     type: 'int',
@@ -660,7 +660,7 @@ export const BROKER_KEYS = {
     min: 100,
     max: 600_000,
     default: 10_000,
-    doc: 'A follower that has not caught up with the leader for this long is removed from the ISR'
+    doc: 'How long a follower may lag behind the leader before it is removed from the ISR'
   },
   'replica.fetch.window.bytes': {
     type: 'int',
@@ -775,7 +775,7 @@ export const BROKER_KEYS = {
     max: FOREVER,
     default: -1,
     doc:
-      'The free space on the data.dir volume below which the broker rejects new records. -1 means 5% of the ' +
+      'The broker rejects new records when the data.dir volume has less than this amount of free space. -1 means 5% of the ' +
       'volume, up to 256 MiB'
   },
   'log.retention.check.interval.ms': {
@@ -794,7 +794,7 @@ export const BROKER_KEYS = {
     default: 8 * MIB,
     doc:
       'The maximum number of bytes per second that the scrubber reads to detect corrupt records. 0 disables ' +
-      'scrubbing, so that corruption is detected only when records are read'
+      'scrubbing, in which case corruption is detected only when records are read'
   },
   'log.scrub.interval.ms': {
     type: 'int',
@@ -818,7 +818,7 @@ export const BROKER_KEYS = {
     min: 1000,
     max: FOREVER,
     default: DAY_MS,
-    doc: 'How long a producer may be idle before its id and sequence numbers expire from a partition'
+    doc: 'How long a producer may be idle before a partition discards the producer id and its sequence numbers'
   },
   'group.initial.rebalance.delay.ms': {
     type: 'int',
@@ -870,7 +870,7 @@ export const BROKER_KEYS = {
     default: -1,
     doc:
       "How long a group member may take to reconnect before it is removed from the group. With 0, the member's " +
-      'session timeout applies. With -1, the limit is the session timeout for Kafka clients, and for gRPC clients it is ' +
+      'session timeout applies. With -1, the limit depends on the client. Kafka clients use their session timeout. gRPC clients use ' +
       'group.grpc.connection.loss.grace.ms'
   },
   'group.grpc.connection.loss.grace.ms': {
@@ -881,8 +881,8 @@ export const BROKER_KEYS = {
     default: 200,
     doc:
       'How long a gRPC group member may take to reconnect before it is removed from the group. Applies only if ' +
-      "group.connection.loss.grace.ms is -1. If this setting is 0, the member's session timeout applies. " +
-      'The value is 100 in test clusters and with `weir up`'
+      "group.connection.loss.grace.ms is -1. A grace period of 0 means that the member's session timeout applies. " +
+      'Test clusters and `weir up` use a default of 100 ms'
   },
   'group.consumer.session.timeout.ms': {
     type: 'int',
@@ -919,8 +919,8 @@ export const BROKER_KEYS = {
     max: 1_000,
     default: 50,
     doc:
-      'The number of partitions with which __consumer_offsets is created. Groups are distributed across these ' +
-      'partitions. The value is 6 in test clusters and with `weir up`'
+      'The number of partitions to create for the __consumer_offsets topic. Groups are distributed across these ' +
+      'partitions. Test clusters and `weir up` use a default of 6'
   },
   'offsets.topic.replication.factor': {
     type: 'int',
@@ -975,8 +975,8 @@ export const BROKER_KEYS = {
     max: 1_000,
     default: 50,
     doc:
-      'The number of partitions with which __transaction_state is created. Transactional ids are distributed ' +
-      'across these partitions. The value is 6 in test clusters and with `weir up`'
+      'The number of partitions to create for the __transaction_state topic. Transactional ids are distributed ' +
+      'across these partitions. Test clusters and `weir up` use a default of 6'
   },
   'transaction.state.log.replication.factor': {
     type: 'int',

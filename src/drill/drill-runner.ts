@@ -216,7 +216,7 @@ function buildReport(
     ...(isGreen(found) ? [] : ['records were lost, duplicated, reordered or corrupted']),
     ...(found.copy === undefined || hasNoViolations(found.copy)
       ? []
-      : ['records copied in transactions were lost, duplicated, reordered or corrupted']),
+      : ['records were lost, duplicated, reordered or corrupted while transactions copied them to a second topic']),
     ...((found.group?.unread ?? 0) === 0 ? [] : ['some records were never consumed']),
     ...((found.group?.crashed ?? 0) === 0 ? [] : ['group members exited unexpectedly']),
     ...((found.group?.wentBack ?? 0) === 0 ? [] : ['committed offsets moved backwards']),
@@ -224,7 +224,7 @@ function buildReport(
     ...(found.rot?.withoutGoodCopy === '' ? ['corruption of all replicas was not reported to the consumer'] : []),
     ...((found.isolation?.unstable ?? 0) === 0
       ? []
-      : ['leaders or ISRs did not stabilize without the isolated broker']),
+      : ['leaders or ISRs changed again after recovery, or the isolated broker was still in an ISR']),
     ...(found.failed === 0 ? [] : [`${found.failed} sends failed (${failure})`]),
     ...(unavailableMs.p99 <= script.limitMs ? [] : [`the cluster was unavailable for longer than ${script.limitMs} ms`])
   ]

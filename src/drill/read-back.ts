@@ -95,7 +95,7 @@ export class ReadBack<Sent extends SentRecord> {
       if (location.offset >= 0 && location.offset <= before) {
         this.#report(
           'nonmonotonic-send',
-          `${nameOf(record)} was acknowledged at ${show(location)}, but an earlier record was acknowledged at ${before}`
+          `${nameOf(record)} was acknowledged at ${show(location)}, but a record that was sent earlier got offset ${before}, which is not lower`
         )
       }
       highestAcked.set(sequence, Math.max(before, location.offset))

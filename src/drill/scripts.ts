@@ -108,7 +108,7 @@ export const DRILLS: readonly DrillScript[] = [
   },
   {
     name: 'kill-coordinator',
-    about: 'kill -9 the coordinator of a consumer group, and measure the time without a commit',
+    about: 'kill -9 the coordinator of a consumer group, and measure how long offset commits stall',
     limitMs: 1_000,
     groupTarget: 'coordinator',
     faults: () => []
@@ -125,7 +125,7 @@ export const DRILLS: readonly DrillScript[] = [
   },
   {
     name: 'group-churn',
-    about: 'kill -9 a consumer group member, then add a new one, and measure the time without a read',
+    about: 'kill -9 a consumer group member, then add a new one, and measure how long consumption stalls',
     limitMs: 800,
     groupTarget: 'member',
     faults: () => []

@@ -109,7 +109,9 @@ function nameFault(
 
 function lengthFault(name: string): string | undefined {
   const bytes = Buffer.byteLength(name)
-  return bytes <= NAME_BYTES_MAX ? undefined : `a name in the ACL has ${bytes} bytes, the limit is ${NAME_BYTES_MAX}`
+  return bytes <= NAME_BYTES_MAX
+    ? undefined
+    : `a name in the ACL is ${bytes} bytes long, but the limit is ${NAME_BYTES_MAX}`
 }
 
 export function matchesAcl(filter: AclFilter, acl: Acl): boolean {

@@ -16,8 +16,8 @@ export function checkRepeatedTopics(image: MetadataImage, names: readonly string
   if (partitions <= REPEATED_PARTITIONS_MAX) return
   throw weirError(
     'INVALID_REQUEST',
-    `duplicate topic names in the request would add ${partitions} partitions to the response, ` +
-      `the limit is ${REPEATED_PARTITIONS_MAX}`,
+    `the request contains duplicate topic names, so the response would repeat ${partitions} partitions, ` +
+      `but the limit is ${REPEATED_PARTITIONS_MAX}`,
     'list each topic only once'
   )
 }

@@ -40,7 +40,7 @@ export const METRICS: readonly MetricRow[] = [
     name: 'weir_internal_errors_total',
     kind: 'counter',
     help:
-      'Total number of unexpected errors. Each caused a request to fail, a stream to close or a coordinator to ' +
+      'Total number of unexpected errors. Each error failed a request, closed a stream, or forced a coordinator to ' +
       "reload. Stack traces are in the node's log."
   },
   {
@@ -84,8 +84,8 @@ export const METRICS: readonly MetricRow[] = [
     name: 'weir_disconnected_brokers',
     kind: 'gauge',
     help:
-      'Number of registered brokers with which this broker has not exchanged a ping in the last second, because ' +
-      'they are down or unreachable.'
+      'Number of registered brokers that are down or unreachable from this broker. A broker is counted if no ping ' +
+      'was exchanged with it in the last second.'
   },
   {
     name: 'weir_isr_changes_total',
@@ -160,7 +160,7 @@ export const METRICS: readonly MetricRow[] = [
     name: 'weir_log_damaged_records',
     kind: 'gauge',
     labels: ['topic', 'partition', 'offsets'],
-    help: 'Number of offsets in each unrepaired range of corrupt records on this broker.'
+    help: 'Size of a corrupt offset range on this broker, in offsets. There is one series for each range that is not yet repaired.'
   },
   {
     name: 'weir_log_damage_found_total',
@@ -191,7 +191,7 @@ export const METRICS: readonly MetricRow[] = [
     name: 'weir_log_lost_durable_total',
     kind: 'counter',
     help:
-      'Total number of log recoveries that found fsynced records missing. Any value above 0 indicates a faulty ' +
+      'Total number of log recoveries that detected the loss of fsynced records. Any value above 0 indicates a faulty ' +
       'disk.'
   },
   {

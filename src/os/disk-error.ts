@@ -4,12 +4,12 @@ import { DiskError } from '../ports.ts'
 
 const ADVICE: Readonly<Record<string, string>> = {
   ENOSPC: 'the volume is full: free up space, or decrease retention.ms or retention.bytes',
-  EDQUOT: 'the disk quota is exceeded: increase it, or decrease retention.ms or retention.bytes',
+  EDQUOT: 'the disk quota has been exceeded: increase it, or decrease retention.ms or retention.bytes',
   EACCES: 'grant this process read and write permission on the path',
   EPERM: 'grant this process read and write permission on the path',
   EROFS: 'the volume is mounted read-only: remount it read-write',
   EMFILE: 'this process has too many open files: raise its limit (ulimit -n)',
-  ENFILE: 'the system has too many open files: raise its limit (fs.file-max)',
+  ENFILE: 'the system has too many open files: raise the system-wide limit (fs.file-max)',
   EBADMSG: 'the data is corrupt: check the disk, and let replication restore the data',
   EIO: 'the device failed: check the kernel log, replace the disk, and let replication restore the data'
 }

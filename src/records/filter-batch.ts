@@ -94,7 +94,7 @@ function rebuildBatch(
   return batch
 }
 
-/** Copies the retained records into a new buffer, after space for the batch header. */
+/** Copies the retained records into a new buffer, leaving room at the start for the batch header. */
 function copyRecords(records: Uint8Array, { ranges, recordBytes }: RetainedRecords): Uint8Array {
   // Zero-filling the buffer would cost more than the rest of this function.
   const bytes = Buffer.allocUnsafe(BATCH_HEADER_BYTES + recordBytes)

@@ -54,7 +54,8 @@ export function lz4ContentSize(bytes: Uint8Array, maxBytes: number, forJava = fa
     at = end + blockTrailer
   }
   if ((flags & CONTENT_CHECKSUM_BIT) !== 0) at += 4
-  if (at !== bytes.length) throw new Error(`the LZ4 frame has ${at} bytes, but the data has ${bytes.length}`)
+  if (at !== bytes.length)
+    throw new Error(`the LZ4 frame is ${at} bytes long, but the compressed input is ${bytes.length} bytes long`)
   return total
 }
 

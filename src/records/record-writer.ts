@@ -1,5 +1,5 @@
-// Encodes records into one growing buffer, after space for the batch header. Each record is prefixed with its size,
-// which is computed up front to avoid a temporary buffer per record.
+// Encodes records into one growing buffer, leaving room at the start for the batch header. Each record is prefixed with
+// its size, which is computed up front to avoid a temporary buffer per record.
 
 import { BATCH_HEADER_BYTES } from './batch.ts'
 

@@ -120,7 +120,10 @@ function open(
   const handler = handlers.get(path)
   const encode = direct.get(path)
   if (handler?.kind !== 'stream' || encode === undefined) {
-    reject(connection, { code: status.UNIMPLEMENTED, details: `${path} is not available on direct connections` })
+    reject(connection, {
+      code: status.UNIMPLEMENTED,
+      details: `${path} is not available on direct connections, which bypass gRPC`
+    })
     return undefined
   }
   const caller = new IncomingCall(

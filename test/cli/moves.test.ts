@@ -105,11 +105,11 @@ describe('weir node decommission', () => {
     expect(ran.code).to.equal(1)
     const [first, second, third] = ran.err.split('\n')
     expect(first).to.equal(
-      'cannot move alone:4 off broker 3: no in-sync replica is running; continuing with the other partitions'
+      'cannot move alone:4 off broker 3: all in-sync replicas are offline; continuing with the other partitions'
     )
-    expect(second).to.equal('error: cannot move alone:4 off broker 3: no in-sync replica is running')
+    expect(second).to.equal('error: cannot move alone:4 off broker 3: all in-sync replicas are offline')
     expect(third)
-      .to.contain('start the last in-sync replica (broker 3)')
+      .to.contain('start the brokers that have the in-sync replicas (ids: 3)')
       .and.to.contain('--unclean')
       .and.to.contain('weir topic delete')
   })

@@ -246,7 +246,7 @@ describe('a local cluster @slow', () => {
     await cluster.close()
     expect(cluster.controllers).to.have.length(2)
     expect(notes[0]).to.equal(
-      'warning: use an odd number of controllers: 2 controllers tolerate the same number of failures as 1'
+      'warning: use an odd number of controllers; a quorum of 2 tolerates no more failures than a quorum of 1'
     )
   })
 

@@ -162,7 +162,9 @@ describe('weir produce', () => {
     expect(ran.json()).to.have.nested.property('error.code', 'MESSAGE_TOO_LARGE')
     expect(ran.json()).to.have.nested.property('error.message').that.contains('line 3').and.not.contains('batch')
     expect(ran.json()).to.deep.include({ records: 3, failedLines: [[3, 3]], skipLines: 4 })
-    expect(ran.err).to.contain('up to line 4 were written to t except line 3;').and.contain('--skip-lines 4')
+    expect(ran.err)
+      .to.contain('except for line 3, all records up to line 4 were written to t;')
+      .and.contain('--skip-lines 4')
   })
 
   it('stops at the first malformed line and reports its number', async () => {

@@ -43,7 +43,7 @@ describe('weir topic', () => {
     )
     await run([addTopic], ['topic', 'create', 'c', '--dry-run'], { weir })
     const known = await run([addTopic], ['topic', 'create', 'd', '--if-not-exists'], { weir })
-    expect(known.out).to.equal('created (or kept existing) topic d: 3 partitions, 2 replicas each\n')
+    expect(known.out).to.equal('created (or found existing) topic d: 3 partitions, 2 replicas each\n')
     expect(requests).to.deep.equal([
       { name: 'a', validateOnly: false },
       {

@@ -115,7 +115,7 @@ async function remove(run: CommandRun, name: string, { yes }: GroupDeleteOptions
   const { partitions } = await admin.describeGroup(name)
   const committed = partitions.filter(({ offset }) => offset >= 0).length
   const offsets = `the committed offsets of ${committed} partition${committed === 1 ? '' : 's'}`
-  if (!(await run.confirm(`this deletes group ${name} with ${offsets}`, yes))) return
+  if (!(await run.confirm(`this deletes group ${name} and ${offsets}`, yes))) return
   await admin.deleteGroup(name)
   await run.print({ group: name, partitions: committed }, () => `deleted group ${name}\n`)
 }

@@ -195,11 +195,13 @@ async function decommission(run: CommandRun, id: number, options: { readonly yes
 function leaderlessError(id: number, { leaderless, firstLeaderless }: Decommission): WeirError {
   const holders = [...new Set(firstLeaderless.flatMap(({ isr }) => isr))].sort((a, b) => a - b)
   const start =
-    holders.length === 0 ? '' : `start the last in-sync replica (broker ${holders.join(', ')}) and retry, or `
+    holders.length === 0
+      ? ''
+      : `start the brokers that have the in-sync replicas (ids: ${holders.join(', ')}) and retry, or `
   return weirError(
     'ELIGIBLE_LEADERS_NOT_AVAILABLE',
-    `cannot move ${formatPartitionNames(firstLeaderless, leaderless)} off broker ${id}: no in-sync replica is running`,
-    `${start}accept data loss with \`weir partition elect --unclean TOPIC:PARTITION\` or \`weir topic delete TOPIC\``
+    `cannot move ${formatPartitionNames(firstLeaderless, leaderless)} off broker ${id}: all in-sync replicas are offline`,
+    `${start}accept data loss by running \`weir partition elect --unclean TOPIC:PARTITION\` or \`weir topic delete TOPIC\``
   )
 }
 

@@ -33,7 +33,7 @@ export function addPartition(program: Command, cli: CommandLine): void {
     .description('list partitions with their leader, replicas and in-sync replicas')
     .option('--topic <name>', 'show only this topic (repeatable)', option(collectText))
     .option('--unhealthy', 'show only leaderless or under-replicated partitions')
-    .option('--compaction', 'show the compaction progress of the partitions of compacted topics')
+    .option('--compaction', 'show the compaction progress for each partition in a compacted topic')
     .action(cli.action(list))
   partition
     .command('move')

@@ -46,7 +46,7 @@ export function addProduce(program: Command, cli: CommandLine): void {
     .argument('<topic>')
     .description('write records to a topic; the input can be lines of text, JSON, or a whole file')
     .option('--file <path>', 'read this file instead of stdin; the whole file is validated before any record is sent')
-    .option('-k, --key <text>', 'key for records that have no key')
+    .option('-k, --key <text>', 'default key, used when an input record has no key of its own')
     .option(
       '-K, --key-separator <text>',
       'text that separates the key from the value in each line; lines without this text have no key',

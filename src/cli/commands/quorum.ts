@@ -11,7 +11,7 @@ export function addQuorum(program: Command, cli: CommandLine): void {
   const quorum = program.command('quorum').description('manage the controller quorum')
   quorum
     .command('status')
-    .description('show the Raft leader, the term and the lag of each controller')
+    .description('show the Raft leader, the current term, and how far each controller lags behind')
     .action(cli.action(status))
   quorum
     .command('transfer')
@@ -20,12 +20,14 @@ export function addQuorum(program: Command, cli: CommandLine): void {
     .action(cli.action(transfer))
   quorum
     .command('recover')
-    .description('rebuild the quorum from this stopped controller after a majority of controllers lost their data')
+    .description(
+      'rebuild the quorum when a majority of controllers have lost their data; run it on a surviving controller, which must be stopped'
+    )
     .option(
       '--config <file>',
       'configuration file of this controller (not needed if WEIR_* environment variables provide the settings)'
     )
-    .option('--dry-run', 'show the stored metadata and the possible data loss without changing anything')
+    .option('--dry-run', 'show the stored metadata and what could be lost, but do not change anything')
     .option('--yes', 'skip the confirmation prompt')
     .action(
       cli.action(async (run, options: RecoverOptions) => (await import('../quorum-recover.ts')).recover(run, options))

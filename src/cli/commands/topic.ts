@@ -44,7 +44,7 @@ export function addTopic(program: Command, cli: CommandLine): void {
     )
     .option(
       '--config <k=v>',
-      'set a topic configuration value (repeatable); see `weir config list --node topic`',
+      'set a topic configuration value (repeatable); to list the topic settings, run `weir config list --node topic`',
       option(collectPair)
     )
     .option('--dry-run', 'validate the request without creating the topic')
@@ -91,7 +91,7 @@ export function addTopic(program: Command, cli: CommandLine): void {
     .requiredOption('--partition <p>', 'partition to trim', option(integer(0, 2 ** 31 - 1)))
     .requiredOption(
       '--before <position>',
-      'delete the records before this position: OFFSET, @TIME or end',
+      'delete the records before this position: OFFSET, @TIME or "end"',
       option(parseEndPosition)
     )
     .option('-y, --yes', 'skip the confirmation prompt')
@@ -106,7 +106,7 @@ async function create(run: CommandRun, names: readonly string[], options: Create
   const created = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []))
   const rejected = outcomes.find((outcome) => outcome.status === 'rejected')
   const document = { topics: created, dryRun }
-  const verb = options.ifNotExists === true ? 'created (or kept existing)' : 'created'
+  const verb = options.ifNotExists === true ? 'created (or found existing)' : 'created'
   if (rejected === undefined || !run.json) {
     await run.print(names.length > 1 ? document : { ...created[0], dryRun }, () =>
       created
@@ -254,7 +254,7 @@ async function trim(run: CommandRun, name: string, options: TrimOptions): Promis
   const records = offset - first!.offset
   const what = `${count(records, 'record')} of ${name}:${partition}, offsets ${first!.offset} to ${offset - 1}`
   if (!dryRun && records > 0) {
-    if (!(await run.confirm(`this deletes ${what}, on every replica`, options.yes))) return
+    if (!(await run.confirm(`this deletes records from every replica: ${what}`, options.yes))) return
     await admin.trimPartition({ topic: name, partition }, offset)
   }
   await run.print({ name, partition, logStartOffset: offset, records, dryRun }, () =>

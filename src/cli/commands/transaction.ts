@@ -23,7 +23,7 @@ export function addTransaction(program: Command, cli: CommandLine): void {
     .action(cli.action(describe))
   transaction
     .command('abort')
-    .argument('<id>', 'transactional id, or producer id if --partition is set')
+    .argument('<id>', 'transactional id (with --partition, pass the producer id instead)')
     .description('abort an open transaction on behalf of its producer')
     .option(
       '--partition <topic:p>',

@@ -355,7 +355,7 @@ function loadOrCreateClusterId(data: string, { controllers, brokers, onNote }: L
   if (!existsSync(path)) {
     if (controllers % 2 === 0) {
       onNote?.(
-        `warning: use an odd number of controllers: ${controllers} controllers tolerate the same number of failures as ${controllers - 1}`
+        `warning: use an odd number of controllers; a quorum of ${controllers} tolerates no more failures than a quorum of ${controllers - 1}`
       )
     }
     const clusterId = `local-${randomBytes(6).toString('hex')}`

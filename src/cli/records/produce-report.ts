@@ -61,7 +61,7 @@ export async function reportFailure(run: CommandRun, stop: ProduceFailure): Prom
     )
   } else {
     run.note(
-      `  all records up to ${noun} ${sender.lastLine} were written to ${rules.topic} except ${rangesText(noun, failedLines)}; ` +
+      `  except for ${rangesText(noun, failedLines)}, all records up to ${noun} ${sender.lastLine} were written to ${rules.topic}; ` +
         `use --skip-lines ${skipLines} to send the rest of the input`
     )
   }

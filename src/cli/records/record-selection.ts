@@ -34,7 +34,7 @@ export async function selectRecords(
   if (group !== undefined && partition !== undefined) {
     throw new UsageError(
       '--partition cannot be used with --group',
-      'the group assigns partitions; remove one of these options'
+      'remove one of these options; with --group, partitions are assigned automatically'
     )
   }
   const topics = options.regex === true ? await findMatchingTopics(weir, names) : [...new Set(names)]
@@ -135,5 +135,10 @@ async function checkStart(
     `offset ${from} is beyond the end of ` +
     short.map((end) => `${end.topic}-${end.partition} (${end.offset})`).join(', ')
   if (short.length < ends.length) note(text)
-  else throw weirError('OFFSET_OUT_OF_RANGE', text, 'use --from start, or --from -N for the last N records')
+  else
+    throw weirError(
+      'OFFSET_OUT_OF_RANGE',
+      text,
+      'use --from start to read all records, or --from -N to read the last N records'
+    )
 }
