@@ -263,7 +263,7 @@ async function exitAfterDirectoryLoss(
   const deadlineMs = clock.monotonicMs() + LOST_DIRECTORY_GRACE_MS
   while (lifecycle.state === 'active' && clock.monotonicMs() < deadlineMs) await sleep(timers, POLL_MS)
   die(
-    `${path} was removed or replaced while the broker was running. Restart it with an empty data.dir to ` +
+    `${path} was removed or replaced while the broker was running. Restart the broker with an empty data.dir to ` +
       'restore its replicas from the other brokers'
   )
 }

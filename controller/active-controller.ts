@@ -183,7 +183,7 @@ export class ActiveController {
       return Promise.reject(
         weirError(
           'THROTTLING_QUOTA_EXCEEDED',
-          `${this.#pending.length} commands are waiting to be committed, which is the limit (controller.queue.max)`,
+          `the queue is full: ${this.#pending.length} commands are waiting to be committed (see controller.queue.max)`,
           'retry later'
         )
       )

@@ -348,7 +348,7 @@ export class BrokerSessions {
     // heartbeat would unfence it, so it would flap between fenced and unfenced.
     const silent = this.#isSilent(session)
     if (this.#deps.hints && silent && session.reports.size >= 2 && nowMs >= this.#ignoreHintsUntilMs) {
-      this.#expire(session, 'unreachable from two brokers')
+      this.#expire(session, 'unreachable from at least two brokers')
     }
   }
 

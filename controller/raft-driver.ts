@@ -260,9 +260,10 @@ export class RaftDriver {
       leaderId > 0
         ? 'catching up with the leader'
         : replaced.length > 0
-          ? 'waiting for a leader, because a data.dir was emptied. If this cluster has never had a leader, empty the ' +
-            'data.dir of all controllers. Otherwise start the controllers that still have their data. If they do not ' +
-            'form a majority, run `weir quorum recover` on one of them and empty all other data directories'
+          ? "waiting for a leader, because another controller's data.dir was emptied. If this cluster has never had a " +
+            'leader, start over by emptying the data.dir of every controller. Otherwise, start the controllers that ' +
+            'still have their data. If those controllers are not a majority, run `weir quorum recover` on one of ' +
+            'them and empty the data.dir of every other controller'
           : 'waiting for all controllers: a new cluster needs every controller for its first start, ' +
             'but only a majority for later starts'
     this.#deps.logger.warn('controller is not a voter yet', {

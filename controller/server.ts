@@ -454,7 +454,7 @@ function createDataDirectory(config: ControllerConfig, ports: Ports, store: Raft
     onLost: (path) => {
       ports.die(
         `${path} was removed or replaced while this controller was running. Restart with an empty data.dir, ` +
-          'because a partial data.dir cannot be used. The controller votes again once it has caught up'
+          'because an incomplete data.dir cannot be used. The controller resumes voting once it has caught up'
       )
     }
   })

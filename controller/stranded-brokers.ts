@@ -93,10 +93,13 @@ export class StrandedBrokers {
     if (nowMs - this.#requestedMs < (stranded.length > served ? urgentMs : INTERVAL_MS)) return
     this.#requests++
     this.#requestedMs = nowMs
-    logger.warn('requesting leadership, because brokers cannot reach the active controller', {
-      leaderId,
-      brokers: stranded.join()
-    })
+    logger.warn(
+      'this controller is asking to become the quorum leader, because brokers cannot reach the active controller',
+      {
+        leaderId,
+        brokers: stranded.join()
+      }
+    )
     this.#deps.takeOver(leaderId)
   }
 }

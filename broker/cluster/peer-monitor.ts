@@ -191,7 +191,7 @@ export class PeerMonitor {
       logger.warn('disconnected from another broker', { peer: id, address: peer.connection.address })
     } else {
       this.#disconnected.delete(id)
-      logger.info('cleared the disconnected status of a peer broker', { peer: id })
+      logger.info('another broker is no longer marked as disconnected', { peer: id })
     }
     metrics.gauge('weir_disconnected_brokers', this.#disconnected.size)
     this.#onChange?.()

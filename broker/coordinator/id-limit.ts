@@ -31,7 +31,10 @@ export function createIdLimit(
     // Log the reason, because most Kafka responses carry only the error code.
     if (clock.monotonicMs() - loggedMs >= LOG_INTERVAL_MS) {
       loggedMs = clock.monotonicMs()
-      logger.warn('coordinator limit reached, rejecting new ids', { setting, max, count })
+      logger.warn(
+        'rejecting new group ids or transactional ids, because this broker already coordinates the maximum number',
+        { setting, max, count }
+      )
     }
     return fault(
       error,

@@ -281,7 +281,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     const batch = buildBatch(encoded, producer === undefined ? {} : { ...producer, transactional: true })
     const appended = this.#partition.append(batch)
     if (!appended.ok) return failedWrite(asCoordinatorFault(appended.fault))
-    assert(encoded.length === records.length, 'the partition wrongly accepted a batch larger than batchBytesMax')
+    assert(encoded.length === records.length, 'the partition unexpectedly accepted a batch larger than batchBytesMax')
     for (const [index, record] of records.entries()) {
       const offset = appended.value - records.length + index
       if (producer === undefined) this.#shard.replay(record, offset)

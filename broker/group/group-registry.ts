@@ -200,7 +200,7 @@ export class GroupRegistry {
     // An empty consumer protocol group can be replaced by a classic group.
     if (known instanceof ConsumerGroup && !this.#tryAppend(known.tombstones())) return reject(notWritable(groupId))
     const group = this.getOrCreate(groupId)
-    assert(group instanceof ClassicGroup, 'the consumer protocol group still exists after being deleted')
+    assert(group instanceof ClassicGroup, 'expected a classic group, but found a group that uses the consumer protocol')
     return group.join(request, client)
   }
 

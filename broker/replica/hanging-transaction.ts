@@ -64,7 +64,7 @@ async function abortOnLeader(
     return fault(
       'INVALID_TXN_STATE',
       `the transaction of producer ${producerId} in ${name} is not hanging: its coordinator still tracks it`,
-      'find its transactional id with `weir transaction list`, and abort it by that id'
+      'find the transactional id with `weir transaction list`, then use that id to abort the transaction'
     )
   }
   // The producer may have started a transaction and written to this partition since the coordinators responded.

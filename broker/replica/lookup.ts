@@ -140,7 +140,7 @@ function unknownTopicFault({ topic, topicId = '' }: RequestedTopic): Fault {
   return fault(
     'UNKNOWN_TOPIC_OR_PARTITION',
     `topic ${quote(topic)} does not exist`,
-    'list topics with `weir topic list`, or create it with `weir topic create`'
+    'list topics with `weir topic list`, or create the topic with `weir topic create`'
   )
 }
 

@@ -319,7 +319,7 @@ function checkBatchSize(batch: Uint8Array, maxMessageBytes: number): Fault | und
 function recompressionQueueFullFault({ config, index, topic }: Partition): Fault {
   return fault(
     'THROTTLING_QUOTA_EXCEEDED',
-    `${topic}-${index} has reached the limit of ${RECOMPRESSION_QUEUE_MAX} batches waiting for recompression ` +
+    `the recompression queue of ${topic}-${index} has reached its limit of ${RECOMPRESSION_QUEUE_MAX} batches ` +
       `(compression.type=${config['compression.type']}); nothing was written`,
     'retry later'
   )

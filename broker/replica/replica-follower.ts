@@ -440,13 +440,16 @@ export class ReplicaFollower {
   #rebuild(followed: FollowedPartition, purgedOffset: number, leaderLogStart = -1): void {
     const { index, log, topic } = followed.partition
     if (leaderLogStart === log.logEndOffset) {
-      this.#deps.logger.info('clearing the local log, because the leader has already deleted the same records', {
-        topic,
-        partition: index,
-        leaderLogStart
-      })
+      this.#deps.logger.info(
+        'clearing the local log, because all of its records are below the log start offset of the leader',
+        {
+          topic,
+          partition: index,
+          leaderLogStart
+        }
+      )
     } else if (log.logStartOffset < log.logEndOffset) {
-      this.#deps.logger.warn("replica cannot resume from the leader's compacted log, rebuilding it", {
+      this.#deps.logger.warn("replica cannot resume from the leader's compacted log; rebuilding the replica", {
         topic,
         partition: index,
         logEndOffset: log.logEndOffset,

@@ -131,7 +131,7 @@ export class Progress {
 
   /** Records that the entries from `next` to `last` were sent. For an empty append, `last` is `next` − 1. */
   sent(last: number, bytes: number): void {
-    assert(this.#state !== 'snapshot', `cannot send entries to follower ${this.id} while it receives a snapshot`)
+    assert(this.#state !== 'snapshot', `cannot send entries to follower ${this.id} while it is receiving a snapshot`)
     if (this.#state === 'probe') {
       this.#probing = true
       return

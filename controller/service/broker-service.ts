@@ -94,7 +94,7 @@ function checkCount(partitions: readonly unknown[]): void {
   if (partitions.length <= PARTITIONS_MAX) return
   throw weirError(
     'INVALID_REQUEST',
-    `the request has ${partitions.length} partitions, the limit is ${PARTITIONS_MAX}`,
+    `the request has ${partitions.length} partitions, but the limit is ${PARTITIONS_MAX}`,
     'split it into smaller requests'
   )
 }

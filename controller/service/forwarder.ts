@@ -221,7 +221,7 @@ function isResultUnknown(error: unknown): error is Error {
 function resultUnknownError(error: Error): WeirError {
   return weirError(
     'NETWORK_EXCEPTION',
-    `the active controller was lost during the request: ${error.message}`,
+    `the active controller became unreachable or stepped down during the request: ${error.message}`,
     'check whether the request took effect before retrying it'
   )
 }

@@ -24,7 +24,7 @@ export function checkNestedItems(request: object): void {
   if (count <= NESTED_ITEMS_MAX) return
   throw weirError(
     'INVALID_REQUEST',
-    `the request has ${count} settings, assignments or credentials, the limit is ${NESTED_ITEMS_MAX}`,
+    `the request has ${count} settings, assignments or credentials, but the limit is ${NESTED_ITEMS_MAX}`,
     'split it into smaller requests'
   )
 }

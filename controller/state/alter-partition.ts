@@ -101,8 +101,8 @@ function checkEpochs(old: PartitionImage, proposal: IsrProposal, senderId: numbe
   if (leaderEpoch > old.leaderEpoch || partitionEpoch > old.partitionEpoch) {
     return fault(
       'NOT_CONTROLLER',
-      `the request has leader epoch ${leaderEpoch} and partition epoch ${partitionEpoch}, but this controller has ` +
-        `only reached leader epoch ${old.leaderEpoch} and partition epoch ${old.partitionEpoch}`,
+      `the request has leader epoch ${leaderEpoch} and partition epoch ${partitionEpoch}, but on this controller ` +
+        `the partition has only reached leader epoch ${old.leaderEpoch} and partition epoch ${old.partitionEpoch}`,
       'send the request to the active controller'
     )
   }

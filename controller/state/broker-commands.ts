@@ -92,8 +92,8 @@ function checkRegistration(image: MetadataImage, command: RegisterBroker): Err |
   if (command.topicIds.length > REGISTRATION_TOPIC_IDS_MAX) {
     return err(
       'INVALID_REQUEST',
-      `registration of broker ${brokerId} has ${command.topicIds.length} topic ids, ` +
-        `the limit is ${REGISTRATION_TOPIC_IDS_MAX}`
+      `the registration request of broker ${brokerId} lists ${command.topicIds.length} topic ids, ` +
+        `but the limit is ${REGISTRATION_TOPIC_IDS_MAX}`
     )
   }
   return undefined
@@ -132,8 +132,8 @@ function checkSameHistory(image: MetadataImage, command: RegisterBroker): Err | 
   if (topicIds.some((topicId) => image.topics.has(topicId))) return undefined
   return err(
     'INCONSISTENT_CLUSTER_ID',
-    `broker ${brokerId} has data, but the controllers know neither its data directory nor any of its topics. The ` +
-      `controllers may have lost their disks, or may belong to another cluster with cluster.id ${image.clusterId}. ` +
+    `broker ${brokerId} has data, but the controllers have no record of its data directory or any of its topics. The ` +
+      `controllers may have lost their disks, or may belong to another cluster that also uses cluster.id ${image.clusterId}. ` +
       "The broker's replicas are unchanged. Check the `controllers` setting and start the controllers with their " +
       'original disks, or run `weir quorum recover` on a controller that still has its disk. To discard the data ' +
       'instead, start this broker with an empty data.dir'

@@ -90,7 +90,8 @@ function cancelReassignment(image: MetadataImage, old: PartitionImage): Result<P
   if (isSafe) return ok(withReplicas(image, old, replicas))
   return err(
     'INVALID_REPLICA_ASSIGNMENT',
-    `none of the original replicas ${replicas.join(', ')} is in sync: acknowledged records would be lost`,
+    `none of the original replicas ${replicas.join(', ')} is in sync, ` +
+      `so canceling the reassignment would lose acknowledged records`,
     'let the reassignment finish, or start one of these brokers'
   )
 }

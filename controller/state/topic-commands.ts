@@ -370,7 +370,8 @@ function checkIncrease(batch: CreationBatch, topic: TopicImage, total: number): 
   if (coordinatorTopic(batch.image, topic.name) !== undefined) {
     return fault(
       'INVALID_TOPIC_EXCEPTION',
-      `cannot add partitions to internal topic ${topic.name}: its coordinators would no longer find their state`
+      `cannot add partitions to internal topic ${topic.name}: ` +
+        `the coordinators would look for existing state in the wrong partitions`
     )
   }
   const now = topic.partitions.length

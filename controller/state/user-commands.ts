@@ -100,7 +100,7 @@ function alterationFault(image: MetadataImage, { remove, set, user }: UserAltera
   if (longest > SECRET_BYTES_MAX) {
     return fault(
       'UNACCEPTABLE_CREDENTIAL',
-      `a salt or key of user ${user} has ${longest} bytes, the limit is ${SECRET_BYTES_MAX}`
+      `a salt or key of user ${user} is ${longest} bytes long, but the limit is ${SECRET_BYTES_MAX}`
     )
   }
   return set.some(({ salt, serverKey, storedKey }) => salt === '' || serverKey === '' || storedKey === '')

@@ -115,7 +115,7 @@ function mismatch(path: string, name: string, found: string | undefined, configu
   const reason = `${path} contains ${name}=${found ?? '(nothing)'}, but this controller expects ${name}=${configured}`
   switch (name) {
     case 'cluster.id':
-      return weirError('INCONSISTENT_CLUSTER_ID', reason, 'correct cluster.id or data.dir')
+      return weirError('INCONSISTENT_CLUSTER_ID', reason, 'set cluster.id or data.dir to the correct value')
     case 'voters.hash':
       return weirError(
         'KAFKA_STORAGE_ERROR',

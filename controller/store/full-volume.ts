@@ -97,7 +97,7 @@ export class FullVolume {
     const { disk, logger, timers } = this.#deps
     if (!this.#isFull) {
       this.#isFull = true
-      logger.error('disk of data.dir is full, metadata changes are blocked until space is available', {
+      logger.error('the disk that contains data.dir is full; metadata changes are blocked until space is available', {
         code: error.code,
         path: error.path,
         reason: error.message

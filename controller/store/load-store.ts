@@ -67,7 +67,10 @@ function guardFault(found: GuardRecord, guard: GuardRecord): string | undefined 
     found.lastIndex !== guard.lastIndex ||
     found.lastTerm !== guard.lastTerm
   if (found.sequence === guard.sequence && differs)
-    return `the file named "witness", which tracks the latest write, belongs to another LevelDB database: ${both}`
+    return (
+      `the file named "witness" belongs to another LevelDB database, ` +
+      `because the two disagree about the last write: ${both}`
+    )
   return undefined
 }
 
@@ -137,7 +140,8 @@ export async function loadSnapshot(
   const termAt = (index: number): number | undefined => entries[index - state.firstIndex]?.term
   if ((termAt(expected.index) ?? expected.term) !== expected.term) {
     return corruptionError(
-      `entry ${expected.index} has term ${termAt(expected.index)}, but its snapshot has term ${expected.term}`
+      `entry ${expected.index} has term ${termAt(expected.index)}, ` +
+        `but the snapshot taken at that index has term ${expected.term}`
     )
   }
   const newest = await files.read(expected)

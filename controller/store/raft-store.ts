@@ -189,7 +189,7 @@ export class RaftStore {
         fault(
           'KAFKA_STORAGE_ERROR',
           `an earlier write to the Raft store in ${this.#dir} failed, so its state is unknown`,
-          'check the log for the first failure, fix the disk, and restart this controller'
+          'find the first failure in the log output, fix the disk, and restart this controller'
         ),
         this.#failure
       )
@@ -329,7 +329,7 @@ export class RaftStore {
     assert(next.canVote || !canVote, 'a voter must not become non-voting')
     assert(
       next.canVote || initialVoters.length === 0 || next.initialVoters === initialVoters,
-      'the voter set must not change once it is frozen'
+      'a non-voting node must not change the initial voter set after storing it'
     )
   }
 

@@ -95,7 +95,7 @@ export class RollbackGuard {
   async write(next: GuardRecord): Promise<void> {
     assert(
       next.sequence > this.#current.sequence,
-      () => `witness sequence ${next.sequence} must be greater than ${this.#current.sequence}`
+      () => `the new sequence number ${next.sequence} must be greater than the current one (${this.#current.sequence})`
     )
     const at = this.#at === 0 ? 1 : 0
     await this.#put(next, at)

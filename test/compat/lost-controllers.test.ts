@@ -31,7 +31,9 @@ describe('data stored by earlier releases, after the loss of all controllers', (
           const contents = () => ({ ...contentsOf(node.directory), '.lock': '', '.reserve': '' })
           const before = contents()
           await node.start()
-          await until(async () => (node.detail.includes('know neither its data directory') ? undefined : node.detail))
+          await until(async () =>
+            node.detail.includes('have no record of its data directory') ? undefined : node.detail
+          )
           expect(contents()).to.deep.equal(before)
         }
       } finally {

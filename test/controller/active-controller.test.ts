@@ -235,7 +235,7 @@ describe('active controller', () => {
       const { length } = fixture.log
       expect(await failureOf(fixture.controller.submit(create('d')))).to.include({
         name: 'THROTTLING_QUOTA_EXCEEDED',
-        message: '3 commands are waiting to be committed, which is the limit (controller.queue.max)'
+        message: 'the queue is full: 3 commands are waiting to be committed (see controller.queue.max)'
       })
       expect(fixture.log.length).to.equal(length)
       expect(fixture.controller.pendingCommands).to.equal(3)

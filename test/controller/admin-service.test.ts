@@ -146,7 +146,7 @@ describe('admin service', () => {
       expect((await alter(65_000)).resources).to.have.length(1)
       expect(await failureOf(alter(65_001))).to.include({
         name: 'INVALID_REQUEST',
-        message: 'the request has 65001 settings, assignments or credentials, the limit is 65000'
+        message: 'the request has 65001 settings, assignments or credentials, but the limit is 65000'
       })
     })
 

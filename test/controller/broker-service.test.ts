@@ -398,7 +398,7 @@ describe('broker service', () => {
       expect(await ask(broker.epoch - 1, 1)).to.include({ name: 'STALE_BROKER_EPOCH' })
       expect(await ask(broker.epoch, 10_001)).to.include({
         name: 'INVALID_REQUEST',
-        message: 'the request has 10001 partitions, the limit is 10000'
+        message: 'the request has 10001 partitions, but the limit is 10000'
       })
     })
 

@@ -208,7 +208,7 @@ describe('broker sessions', () => {
       await time.advance(200)
       expect(expired).to.deep.equal([])
       await time.advance(100)
-      expect(expired).to.deep.equal(['1/10 unreachable from two brokers'])
+      expect(expired).to.deep.equal(['1/10 unreachable from at least two brokers'])
     })
 
     it('ignores two reports while the broker sends heartbeats', async () => {

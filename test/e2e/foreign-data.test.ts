@@ -13,7 +13,7 @@ import { failureOf } from '../support/failures.ts'
 import { until } from '../support/ledger.ts'
 import { scratch } from '../support/scratch.ts'
 
-const LOST = 'the controllers know neither its data directory nor any of its topics'
+const LOST = 'the controllers have no record of its data directory or any of its topics'
 
 describe('data from another cluster', () => {
   const newDir = scratch('foreign-data')

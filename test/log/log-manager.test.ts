@@ -399,7 +399,7 @@ describe('log manager, partitions', () => {
       const found = await (await fixture.open()).open(orders())
       expect([outline(await readAll(found)), found.highWatermark]).to.deep.equal(['0-0@0 1-1@0 2-2@0 3-3@0 4-4@0', 4])
       expect(fixture.logger.texts('error')).to.deep.equal([
-        'partition.metadata is missing or corrupt, assuming that the log belongs to this topic'
+        'partition.metadata is missing or corrupt; the broker assumes that the log belongs to this topic'
       ])
       expect(text(fixture, path)).to.equal(`version: 0\ntopic_id: ${TOPIC_ID_TEXT}\n`)
     }

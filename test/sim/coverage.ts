@@ -26,7 +26,7 @@ const LOGGED = [
   'found corrupt records on disk',
   'repaired corrupt records',
   'brokers cannot reach each other',
-  "replica cannot resume from the leader's compacted log, rebuilding it"
+  "replica cannot resume from the leader's compacted log; rebuilding the replica"
 ] as const
 
 /** The rare states that the checkers and clients detect. */

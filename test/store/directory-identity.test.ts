@@ -33,7 +33,7 @@ for (const [backend, make] of STORE_FIXTURES) {
         'INCONSISTENT_CLUSTER_ID',
         'contains cluster.id=c-1, ',
         'cluster.id=c-2',
-        /correct cluster\.id or data\.dir/
+        /set cluster\.id or data\.dir to the correct value/
       ],
       [
         'set of voters',

@@ -50,7 +50,7 @@ export function checkClassicJoin(
   if (bytes > METADATA_BYTES_MAX) {
     return fault(
       'GROUP_MAX_SIZE_REACHED',
-      `the members of group ${id} would have ${bytes} bytes of metadata, the limit is ${METADATA_BYTES_MAX}`
+      `the members of group ${id} would have ${bytes} bytes of metadata, but the limit is ${METADATA_BYTES_MAX}`
     )
   }
   if (members.size === 0) return undefined
@@ -64,7 +64,7 @@ export function checkClassicJoin(
   if (protocols.some(({ name }) => common.includes(name))) return undefined
   return fault(
     'INCONSISTENT_GROUP_PROTOCOL',
-    `the joining member supports none of the protocols of group ${id}: ${common.join(', ')}`,
+    `the joining member supports none of the protocols of group ${id} (the group supports ${common.join(', ')})`,
     'use the same partition assignment strategy in all members'
   )
 }

@@ -120,7 +120,7 @@ function readSubscription(
   if (read?.ok === true && sharesProtocol(group, protocols)) return read
   return err(
     'INCONSISTENT_GROUP_PROTOCOL',
-    `group ${group.id} uses the consumer protocol, so a classic member can join only if it is a consumer ` +
+    `group ${group.id} uses the consumer protocol, so a classic member can join only if it has protocol type "consumer" ` +
       'and supports an assignor that all other classic members support'
   )
 }

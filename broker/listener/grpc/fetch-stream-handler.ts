@@ -101,7 +101,7 @@ function open(
     openRequest.creditBytes > CREDIT_BYTES_MAX
   ) {
     incoming.destroy(
-      `the first message must be an open request with credit_bytes between ${CREDIT_BYTES_MIN} and ${CREDIT_BYTES_MAX}`
+      `the first message must be a FetchStreamOpen with credit_bytes between ${CREDIT_BYTES_MIN} and ${CREDIT_BYTES_MAX}`
     )
     return undefined
   }

@@ -105,7 +105,7 @@ export function groupService(deps: GroupServiceDependencies): readonly Handler[]
 
 function checkCount(noun: string, items: readonly unknown[], max: number): void {
   if (items.length > max)
-    throw weirError('INVALID_REQUEST', `too many ${noun} in one request: ${items.length}, the limit is ${max}`)
+    throw weirError('INVALID_REQUEST', `too many ${noun} in one request: ${items.length} (limit ${max})`)
 }
 
 /**

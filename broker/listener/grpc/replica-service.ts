@@ -138,7 +138,9 @@ function subscribeAll(
     partitions.add(deps.partition(requested.topicId, requested.partition))
     const max = Math.min(SUBSCRIPTIONS_MAX, partitions.count + REPEATED_SUBSCRIPTIONS_MAX)
     if (follower.size >= max) {
-      incoming.destroy(`too many subscriptions on one stream: the limit is ${max} for ${partitions.count} partitions`)
+      incoming.destroy(
+        `too many subscriptions on one stream: a stream for ${partitions.count} partitions can have at most ${max}`
+      )
       return false
     }
     const rejection = subscribe(requested, follower, deps)

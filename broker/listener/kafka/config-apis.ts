@@ -270,7 +270,7 @@ function alterationFault(
   // An empty name is valid only for brokers, where it means all brokers. For topics, Kafka returns INVALID_REQUEST.
   const invalid =
     resource.resourceName === ''
-      ? fault('INVALID_REQUEST', 'default configuration for all topics is not supported', 'specify a topic name')
+      ? fault('INVALID_REQUEST', 'changing the cluster-wide topic defaults is not supported', 'specify a topic name')
       : topicNameFault(resource.resourceName)
   const error =
     nonList === undefined

@@ -426,7 +426,10 @@ class ClientConnection implements ConnectionHandlers, ConnectionContext {
     if (isValid) {
       // Wait for the request in progress, which may complete authentication and lift the limit.
       if (this.#inFlight.length > 0) return undefined
-      this.abort('request exceeds sasl.server.max.receive.size before authentication', { length, limit: saslBytes })
+      this.abort('request from an unauthenticated client exceeds sasl.server.max.receive.size', {
+        length,
+        limit: saslBytes
+      })
       return undefined
     }
     const protocol = detectProtocol(length)

@@ -72,7 +72,10 @@ export function consumerGroupHandlers(deps: ConsumerGroupApiDependencies): reado
 }
 
 const EMPTY_GROUP = { groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] }
-const HIDDEN_TOPICS = fault('TOPIC_AUTHORIZATION_FAILED', 'not authorized to describe all topics assigned to the group')
+const HIDDEN_TOPICS = fault(
+  'TOPIC_AUTHORIZATION_FAILED',
+  'not authorized to describe one or more of the topics assigned to the group'
+)
 
 function describe(found: Result<VisibleDescription>, groupId: string, image: MetadataImage) {
   if (!found.ok) return { ...errorFields(found.fault), ...EMPTY_GROUP }

@@ -114,7 +114,7 @@ function filterFault({ components }: WireQuotaFilter): Fault | undefined {
     }
   }
   return types.has('ip') && types.size > 1
-    ? fault('INVALID_REQUEST', 'a filter cannot combine ip with another entity type')
+    ? fault('INVALID_REQUEST', 'a filter cannot combine the entity type "ip" with another entity type')
     : undefined
 }
 

@@ -113,7 +113,7 @@ export class FreeSpace {
       this.#isReserved = false
       if (!(await disk.exists(path))) return
       await disk.remove(path)
-      logger.warn('disk full, released the reserve file', { bytes })
+      logger.warn('disk is full; deleted the file that reserves emergency disk space', { bytes })
     } else if (this.#isReserved === undefined) {
       this.#isReserved = false
     } else if (!this.#isReserved && !this.isFull) {

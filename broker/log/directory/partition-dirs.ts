@@ -116,7 +116,7 @@ export class PartitionDirs {
     if (owner === undefined && files.some((file) => parseOffsetFileName(file)?.suffix === LOG_SUFFIX)) {
       // The directory has log files but no valid partition.metadata. That file is always written before the first
       // batch, so it was lost later. Starting with an empty log would discard a replica that the cluster relies on.
-      logger.error('partition.metadata is missing or corrupt, assuming that the log belongs to this topic', {
+      logger.error('partition.metadata is missing or corrupt; the broker assumes that the log belongs to this topic', {
         dir,
         topicId
       })

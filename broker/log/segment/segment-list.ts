@@ -91,7 +91,7 @@ export class SegmentList {
 
   /** Removes the first `count` segments, which must exclude the active one. Files are deleted after `deleteDelayMs`. */
   async retire(count: number, deleteDelayMs: number): Promise<void> {
-    assert(count < this.#segments.length, 'the active segment must not be retired')
+    assert(count < this.#segments.length, 'the active segment must not be removed')
     await this.#retire(this.#segments.splice(0, count), deleteDelayMs)
   }
 
@@ -157,7 +157,11 @@ export class SegmentList {
     for (const name of names) {
       const file = parseOffsetFileName(name)
       if (file?.suffix !== LOG_SUFFIX || bases.has(file.offset)) continue
-      throw new DiskError(STALE, this.#deps.dir, `${this.#deps.dir}/${name} did not exist at the last shutdown`)
+      throw new DiskError(
+        STALE,
+        this.#deps.dir,
+        `found ${this.#deps.dir}/${name}, which did not exist at the last shutdown`
+      )
     }
     for (const segment of this.#segments) segment.confirmFiles()
     this.#isUnconfirmed = false

@@ -373,7 +373,7 @@ export class Segment {
       this.corruptRanges.includes(range) &&
         position >= range.from.position &&
         position + bytes.length <= range.to.position,
-      'an overwrite must stay within a known corrupt range'
+      'cannot overwrite bytes outside a range that is marked as corrupt'
     )
     this.#content.file.writeNow([bytes], position)
   }

@@ -52,7 +52,7 @@ export function addBench(program: Command, cli: CommandLine): void {
   withLoad(
     bench
       .command('latency')
-      .description('send records at a fixed rate and measure their latency, starting from the scheduled send time')
+      .description('send records at a fixed rate and measure the latency of each record from its scheduled send time')
   )
     .option('--rate <n>', 'records per second', option(integer(1, 100_000)), 1_000)
     .action(

@@ -37,7 +37,7 @@ export function addConsume(program: Command, cli: CommandLine): void {
     .description('print records from topics; runs until interrupted, unless --until or --max is set')
     .option(
       '-r, --regex',
-      'treat each <topic> as a regular expression and read the existing topics whose entire name matches'
+      'treat each <topic> as a regular expression and read every existing topic whose full name matches it'
     )
     .option('-p, --partition <p>', 'read only this partition', option(integer(0, 2 ** 31 - 1)))
     .option(

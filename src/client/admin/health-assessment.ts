@@ -70,7 +70,9 @@ function controllerProblems(cluster: ClusterDescription, quorum: QuorumDescripti
       ]
     }
     if (nonVoting !== true && matchIndex >= Math.min(cluster.metadataOffset, quorum.commitIndex)) return []
-    return [{ code: 'controller-behind', message: `${name} is catching up and does not provide fault tolerance yet` }]
+    return [
+      { code: 'controller-behind', message: `${name} is catching up and cannot help commit metadata changes yet` }
+    ]
   })
 }
 
@@ -126,7 +128,7 @@ function stallProblems({ id, node }: NodeProbe): HealthProblem[] {
       code: 'partitions-stalled',
       message:
         `broker ${id} leads ${pluralize(node.stalledPartitions, 'stalled partition', 'stalled partitions')}` +
-        ' whose high watermark is not advancing: check the disks and connections of the replicas'
+        ' whose high watermark is not advancing: check the disks and the network on the brokers that host the replicas'
     })
   }
   if (node !== undefined && node.unavailableCoordinators > 0) {

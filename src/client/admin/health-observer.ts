@@ -88,7 +88,7 @@ export class HealthObserver {
           throw weirError(
             'REQUEST_TIMED_OUT',
             `no node responded within ${client.timeoutMs} ms (${reasons})`,
-            'check the bootstrap addresses, that the nodes are running, and the TLS settings of this client'
+            'check that the nodes are running, and check the bootstrap addresses and TLS settings of this client'
           )
         })
       }

@@ -91,7 +91,7 @@ class UnknownKeys {
     if (this.#mustReject(object, key, alias)) {
       const keys =
         this.#rules.size === 0
-          ? 'this method does not accept such an argument'
+          ? 'this method does not accept any keys in this argument'
           : `the valid keys are ${[...this.#rules.keys()].join(', ')}`
       throw weirError(
         'INVALID_REQUEST',

@@ -162,7 +162,7 @@ export class ClusterClient {
       let failure = weirError(
         'UNKNOWN_TOPIC_OR_PARTITION',
         `topic ${JSON.stringify(name)} does not exist`,
-        'list topics with `weir topic list`, or create it with `weir topic create`'
+        'list topics with `weir topic list`, or create the topic with `weir topic create`'
       )
       try {
         await this.#lookUpBefore(deadlineMs, 'the metadata request', failure)

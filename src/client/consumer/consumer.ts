@@ -280,7 +280,7 @@ export class WeirConsumer implements Consumer {
         'OFFSET_OUT_OF_RANGE',
         `topic ${topic} was deleted and re-created, so offset ` +
           `${deleted.position} of partition ${partition} no longer exists`,
-        'seek to a position in the new topic'
+        'seek to a position in the re-created topic'
       )
     }
     this.#reader.assign(replacement)

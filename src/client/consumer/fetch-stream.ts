@@ -116,7 +116,7 @@ export class FetchStream {
     if (grant === undefined) return
     const unusedBytes = grant.outstandingBytes + grant.owedBytes
     if (this.#subscriptions.size === 0 || unusedBytes > this.#pool.shareBytes) {
-      this.#endStream('releasing credit for other streams')
+      this.#endStream('closing this stream so that other streams can use its flow control credit')
       return this.#openIfNeeded()
     }
     const addedBytes = this.#pool.takeMore(this.#pool.shareBytes - unusedBytes - grant.bufferedBytes)

@@ -280,7 +280,7 @@ export class WeirGroupConsumer implements GroupConsumer {
       throw weirError(
         'INVALID_REQUEST',
         'a consumer that commits automatically cannot be used in a transaction',
-        'create the consumer with autoCommit: false and without at-most-once delivery'
+        'create the consumer with `autoCommit: false`, and use at-least-once delivery'
       )
     }
     if (this.#reader.failure !== undefined) throw this.#reader.failure

@@ -129,7 +129,7 @@ export class GroupOffsets {
       throw weirError(
         'STALE_MEMBER_EPOCH',
         `${partition.topic}-${partition.partition} was revoked before its offset was committed`,
-        'its uncommitted records are redelivered to its next owner'
+        'the uncommitted records will be redelivered to the next owner of the partition'
       )
     }
   }

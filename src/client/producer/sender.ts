@@ -425,7 +425,10 @@ export class Sender {
   }
 
   #deliveryTimeout(queue: PartitionQueue, batch: ProducerBatch): WeirError {
-    const state = batch.state === 'sent' || batch.maybeWritten ? 'they may be in the log' : 'they were not written'
+    const state =
+      batch.state === 'sent' || batch.maybeWritten
+        ? 'the records may have been written'
+        : 'the records were not written'
     const last = batch.lastFault ?? this.#discovery.failure ?? this.#producerIds?.failure
     const reason = last === undefined ? '' : `; last error: ${(last as { readonly message: string }).message}`
     return weirError(

@@ -108,7 +108,8 @@ export class MemberTransactions {
           'STALE_MEMBER_EPOCH',
           `${this.#revoked.topic}-${this.#revoked.partition} was revoked before the offsets of its consumed records were committed`,
           this.#isLeaving
-            ? 'the records will be redelivered to the next owner; to avoid this, commit all records before `close`'
+            ? 'the records will be redelivered to the next owner of the partition; ' +
+                'to avoid this, commit the offsets of all consumed records before `close`'
             : 'poll again to get all uncommitted records; to avoid this error, call `commitOffsets` after each poll'
         )
       },

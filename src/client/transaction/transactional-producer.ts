@@ -116,8 +116,8 @@ class OpenTransaction implements Transaction {
     this.fail(
       weirError(
         'TRANSACTION_ABORTABLE',
-        'an earlier transaction failed before calling `commitOffsets`, ' +
-          'so committing these offsets would skip the records that the failed transaction consumed',
+        'an earlier transaction consumed records but failed before `commitOffsets` was called, ' +
+          'so committing these offsets would skip those records',
         'poll again: all uncommitted records will be redelivered'
       )
     )
@@ -217,7 +217,7 @@ export class WeirTransactionalProducer implements TransactionalProducer {
       return weirError(
         'INVALID_TXN_STATE',
         `producer ${this.#options.transactionalId} already has an open transaction`,
-        'await the open transaction, or use a separate producer for each concurrent transaction'
+        'wait for the open transaction to finish, or use a separate producer for each concurrent transaction'
       )
     }
     return this.#lifetime.endError ?? this.#fenced

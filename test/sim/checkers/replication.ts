@@ -28,7 +28,7 @@ interface LastReplicaState {
 
 const LOST = 'data loss detected: flushed records are missing from this disk'
 const TRUNCATED = 'truncating committed records from this replica'
-const REBUILT = "replica cannot resume from the leader's compacted log, rebuilding it"
+const REBUILT = "replica cannot resume from the leader's compacted log; rebuilding the replica"
 
 export class Replication implements GroundTruth {
   /** The names (`topic-partition`) of the partitions that may have lost acknowledged records. */
