@@ -196,7 +196,7 @@ export class BrokerSessions {
     if (session !== undefined) session.disconnectedPeers = [...new Set(peers.filter((id) => this.#sessions.has(id)))]
   }
 
-  /** Records that broker `reporterId` cannot reach broker `brokerId`. */
+  /** Notes that broker `reporterId` cannot reach broker `brokerId`. */
   unreachable(brokerId: number, reporterId: number): void {
     const session = this.#sessions.get(brokerId)
     if (session === undefined || brokerId === reporterId) return

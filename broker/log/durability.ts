@@ -155,7 +155,7 @@ export class Durability {
     }
   }
 
-  /** Records that the log is now empty, starts at `offset`, and is durable. */
+  /** Notes that the log is now empty, starts at `offset`, and is durable. */
   restartedAt(offset: number): void {
     this.#flushedOffset = offset
     this.#savedLogStart = offset

@@ -306,7 +306,7 @@ export class PartitionLog {
   }
 
   /**
-   * Records that `batch` was rejected with a retriable error, so that later batches of the same producer are not
+   * Notes that `batch` was rejected with a retriable error, so that later batches of the same producer are not
    * accepted before its retry.
    */
   expectRetry(batch: Uint8Array): void {

@@ -129,7 +129,7 @@ export class Progress {
     return isDue ? this.#storeId : 0
   }
 
-  /** Records that the entries from `next` to `last` were sent. For an empty append, `last` is `next` − 1. */
+  /** Notes that the entries from `next` to `last` were sent. For an empty append, `last` is `next` − 1. */
   sent(last: number, bytes: number): void {
     assert(this.#state !== 'snapshot', `cannot send entries to follower ${this.id} while it is receiving a snapshot`)
     if (this.#state === 'probe') {
@@ -142,7 +142,7 @@ export class Progress {
     this.#windowBytes += bytes
   }
 
-  /** Records that the follower has all entries up to `index`. Returns false if that was already known. */
+  /** Notes that the follower has all entries up to `index`. Returns false if that was already known. */
   acknowledge(index: number): boolean {
     const advanced = index > this.#match
     if (advanced) {
@@ -180,7 +180,7 @@ export class Progress {
     this.#enter('probe', Math.max(this.#match, this.#snapshotIndex) + 1)
   }
 
-  /** Records that the snapshot was not delivered. Replication is paused until the follower's next reply. */
+  /** Notes that the snapshot was not delivered. Replication is paused until the follower's next reply. */
   snapshotFailed(): void {
     this.#enter('probe', this.#match + 1)
     this.#probing = true

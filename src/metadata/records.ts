@@ -105,7 +105,7 @@ export interface UnregisterBrokerRecord {
   readonly brokerEpoch: number
 }
 
-/** Records that all producer ids below `nextProducerId` have been allocated. */
+/** Notes that all producer ids below `nextProducerId` have been allocated. */
 export interface ProducerIdsRecord {
   readonly kind: 'producerIds'
   readonly nextProducerId: number

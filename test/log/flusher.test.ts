@@ -7,7 +7,7 @@ import { Flusher, type Flushable } from '../../broker/log/flusher.ts'
 import { deferred, type Deferred } from '../../src/base/async.ts'
 import { seeded } from '../support/numbers.ts'
 
-/** Records which logs are flushed. Each flush completes only when the test releases it. */
+/** Tracks which logs are flushed. Each flush completes only when the test releases it. */
 class FakeLogs {
   readonly started: string[] = []
   readonly running = new Map<string, Deferred<void>>()

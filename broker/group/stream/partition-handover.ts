@@ -85,7 +85,7 @@ export class PartitionHandover {
     }
   }
 
-  /** Records that the client has released the partitions revoked by all steps up to and including `number`. */
+  /** Notes that the client has released the partitions revoked by all steps up to and including `number`. */
   confirm(number: number): void {
     for (const partitions of [this.#owned, this.#lost]) {
       for (const [key, { revokedIn }] of partitions) {

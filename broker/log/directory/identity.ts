@@ -1,4 +1,4 @@
-// Records which node owns a data directory (`meta.properties` and the lock file), and whether the previous process shut
+// Tracks which node owns a data directory (`meta.properties` and the lock file), and whether the previous process shut
 // down cleanly.
 
 import { weirError } from '../../../src/base/error-code.ts'

@@ -122,7 +122,7 @@ export class ProducerState {
     return oldest?.lastSeenMs ?? Infinity
   }
 
-  /** Records that a replay skipped corrupt batches starting at `offset`. */
+  /** Notes that a replay skipped corrupt batches starting at `offset`. */
   markIncomplete(offset: number): void {
     this.#unknownFrom ??= Math.min(offset, this.transactions.firstOffset)
   }

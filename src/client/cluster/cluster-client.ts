@@ -99,7 +99,7 @@ export class ClusterClient {
     if (this.#view.applyLeaderHint(topic, partition, leader)) this.#notify([topic])
   }
 
-  /** Records that a node timed out or dropped its connection. Other nodes are preferred until it responds again. */
+  /** Notes that a node timed out or dropped its connection. Other nodes are preferred until it responds again. */
   markSuspect(address: string): void {
     this.#failedMs.set(address, this.nowMs)
   }

@@ -25,7 +25,7 @@ export class CoordinatorTimeout {
     this.lost('no response')
   }
 
-  /** Records that the coordinator was lost or that another attempt to reach it failed. */
+  /** Notes that the coordinator was lost or that another attempt to reach it failed. */
   lost(reason: string): void {
     this.#reason = reason
     this.#cancel ??= this.#lifetime.after(this.#timeoutMs, () => {

@@ -157,7 +157,7 @@ export class GroupOffsets {
     return pending.length > 0
   }
 
-  /** Records that a transaction has committed these offsets. */
+  /** Notes that a transaction has committed these offsets. */
   markCommitted(positions: PartitionPositions): void {
     for (const [partition, offset] of positions) this.#progressOf(partition).committed = offset
   }

@@ -84,7 +84,7 @@ export class GroupHistory {
     }
   }
 
-  /** Records that the member has left the group or has learned that it was removed. */
+  /** Notes that the member has left the group or has learned that it was removed. */
   left(member: string): void {
     this.#holdings.delete(member)
   }

@@ -256,7 +256,7 @@ export class Replication implements GroundTruth {
   }
 
   /**
-   * Records that the partition may have lost acknowledged records. Followers then truncate the records that the leader
+   * Notes that the partition may have lost acknowledged records. Followers then truncate the records that the leader
    * lacks.
    */
   #markLossy({ topicId, topic, index }: Pick<ObservedReplica, 'topicId' | 'topic' | 'index'>): void {
