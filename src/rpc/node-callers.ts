@@ -6,7 +6,7 @@ import { weirError } from '../base/error-code.ts'
 import type { Caller, Handler, MessageStream } from '../ports.ts'
 
 type NodeKind = 'broker' | 'controller'
-/** Returns the node id that a request claims as its sender, or undefined if the request has none. */
+/** Returns the id of the node that claims to have sent the request, or undefined if the request has no node id. */
 type SenderOf<Req> = (request: Req) => number | undefined
 
 /** Wraps `handlers` so that only nodes of the given `kind` can call them. */

@@ -19,7 +19,10 @@ export const PROTO_FILES = [
   'raft.proto'
 ]
 
-/** proto/ is in the package root, which is two levels above the sources and three or four above the compiled files. */
+/**
+ * The proto/ directory is in the package root. The root is two levels above the source files, and three or four levels
+ * above the compiled files.
+ */
 const found = ['../../proto', '../../../proto', '../../../../proto']
   .map((path) => fileURLToPath(new URL(path, import.meta.url)))
   .find((path) => existsSync(join(path, PROTO_FILES[0]!)))

@@ -24,8 +24,8 @@ import { NO_LIMITS, REQUEST_LIMITS } from './stepwise-decoder.ts'
 const PACKAGE = 'weir.v1'
 
 /**
- * The location of the record data in each message type that carries it. For example, the data of a ProduceRequest is in
- * `partitions[i].batch`.
+ * The location of the record data in each message type that contains records. For example, the data of a ProduceRequest
+ * is in `partitions[i].batch`.
  */
 const BULK: Readonly<Record<string, readonly [items: string, data: string]>> = {
   ProduceRequest: ['partitions', 'batch'],
@@ -35,8 +35,8 @@ const BULK: Readonly<Record<string, readonly [items: string, data: string]>> = {
 
 /**
  * The requests in which clients may send any int64 as an offset or timestamp. A value outside ±(2^53−1) is clamped to
- * that range, and is then treated like any other offset or time outside the log. In all other messages, such a value is
- * an error.
+ * that range, and is then treated like any other value that is outside the log's range of offsets or timestamps. In all
+ * other messages, such a value is an error.
  */
 const CLAMPED: ReadonlySet<string> = new Set([
   'ProduceRequest',

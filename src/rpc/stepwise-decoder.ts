@@ -20,7 +20,7 @@ export interface DecodeLimits {
 export const REQUEST_LIMITS: DecodeLimits = { elements: ELEMENTS_MAX, stringBytes: 4 * 1024 * 1024 }
 export const NO_LIMITS: DecodeLimits = { elements: Infinity, stringBytes: Infinity }
 
-/** The number of fields decoded per step, which takes a few milliseconds. */
+/** The number of fields decoded per step. A step takes a few milliseconds. */
 const FIELDS_PER_STEP = 16_384
 /** Decoding this many bytes of a string takes about as long as decoding one field. */
 const FIELD_BYTES = 64

@@ -67,7 +67,7 @@ export function headerFault(bytes: Uint8Array, at: number, left: number): string
 }
 
 /**
- * Returns the first log offset of a batch that belongs to its segment. This is normally the batch's base offset.
+ * Returns the first log offset that is in both the batch and its segment. This is normally the batch's base offset.
  * However, the first batch may start before the segment does, in which case the result is `segmentBase`.
  */
 export function offsetInSegment(
@@ -105,9 +105,9 @@ export function offsetFault(
 }
 
 /**
- * Returns an error message if `epoch` is lower than `before`, the largest leader epoch of the preceding batches. The
- * checksum does not cover the epoch, so it cannot detect a stale epoch left by a torn write. An epoch of -1 (none) is
- * always valid.
+ * Returns an error message if the leader epoch has decreased. The parameter `before` is the largest leader epoch of the
+ * preceding batches. A torn write can leave a stale epoch, and the checksum cannot detect this because it does not
+ * cover the epoch. An epoch of -1 (none) is always valid.
  */
 export function epochFault(epoch: number, before: number): string | undefined {
   return epoch < 0 || epoch >= before

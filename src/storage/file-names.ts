@@ -136,7 +136,10 @@ export function suffixedDirName(topic: string, partition: number, id: string, su
 const PARTITION_DIR = /^([A-Za-z0-9._-]+)-(0|[1-9]\d{0,9})$/
 const SUFFIXED_DIR = /^(.+)\.[0-9a-f]{32}-(delete|stray)$/
 
-/** Parses a partition directory name, whose topic may contain dashes and dots. Returns undefined for other names. */
+/**
+ * Parses the name of a partition directory. The topic name may contain dashes and dots. Returns undefined if `name` is
+ * not a partition directory name.
+ */
 export function parsePartitionDir(name: string): PartitionDir | undefined {
   const suffixed = SUFFIXED_DIR.exec(name)
   const inUse = PARTITION_DIR.exec(suffixed?.[1] ?? name)

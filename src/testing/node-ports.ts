@@ -27,7 +27,7 @@ import {
 
 export interface NodeControl {
   readonly ports: Ports
-  /** Crashes the node. Resolves when its network ports and file handles are free for a restart. */
+  /** Crashes the node. Resolves once its network ports and file handles are released, so that it can be restarted. */
   crash(): Promise<void>
   /** Drops all messages to and from the node. Connections stay open but carry no traffic. */
   isolate(): void
@@ -315,7 +315,8 @@ function guardedPeer(peer: Peer, faults: FaultState): Peer {
 }
 
 /**
- * Simulates a call during isolation. Rejects with a timeout, or with a connection reset if the isolation ends first.
+ * Simulates a call while the node is cut off from the network. Rejects with a timeout, or with a connection reset if
+ * the network is restored first.
  */
 function simulateNoResponse<T>(faults: FaultState, timeoutMs: number): Promise<T> {
   return new Promise((_resolve, reject) => {
@@ -340,8 +341,8 @@ function simulateNoResponse<T>(faults: FaultState, timeoutMs: number): Promise<T
 }
 
 /**
- * Matches background calls, which are ignored when deciding whether the cluster is idle. These are calls between nodes
- * and metadata requests. Clients request metadata even when they are idle.
+ * Matches background calls, which are ignored when deciding whether the cluster is idle. These are metadata requests
+ * and node-to-node calls. Clients request metadata even when they are idle.
  */
 const IN_BACKGROUND = /[.](Raft|BrokerLink|Replica)\/|\/GetMetadata$/
 

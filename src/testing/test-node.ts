@@ -1,5 +1,4 @@
-// One controller or broker of a test cluster. Its data survives restarts, and its system interfaces can simulate
-// faults.
+// One controller or broker of a test cluster. Its data survives restarts, and tests can inject faults into it.
 
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'

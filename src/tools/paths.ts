@@ -13,7 +13,10 @@ export function repoPath(...parts: readonly string[]): string {
   return join(repoRoot, ...parts)
 }
 
-/** Returns the compiled file of a source file: `builtPath('src/cli/main.ts')` is …/dist/src/cli/main.js. */
+/**
+ * Returns the path of the compiled output for a source file. For example, `builtPath('src/cli/main.ts')` is
+ * …/dist/src/cli/main.js.
+ */
 export function builtPath(source: string): string {
   return join(builtRoot, source.replace(/\.ts$/, '.js'))
 }

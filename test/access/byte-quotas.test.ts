@@ -378,8 +378,8 @@ describe('a quota of 100 kB/s', () => {
     await using broker = await startBroker(1.5e6)
     const send = broker.connect()
     const served = new Set<number>()
-    // Because of the quota, every second response is empty. The partition order also alternates, so every non-empty
-    // response lists the same partition first.
+    // Because of the quota, the responses alternate between empty and non-empty. The partition order also alternates,
+    // so every non-empty response lists the same partition first.
     for (let count = 0; count < 40; count++) {
       const order = count % 2 === 0 ? [0, 1] : [1, 0]
       const results = await broker.time.result(fetchPartitions(send, order))

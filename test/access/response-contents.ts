@@ -11,7 +11,7 @@ export const PLANTED = {
   group: 'classified-group',
   transaction: 'classified-transaction',
   user: 'classified-user',
-  /** A recognizable value, used as `retention.ms` of the topic `secret` and as a quota. */
+  /** A recognizable value. It is used as a quota, and as the `retention.ms` setting of the topic named `secret`. */
   setting: '987654321'
 } as const
 
@@ -42,8 +42,8 @@ const of = (message: unknown, version?: number): RequestSample => ({
 })
 
 /**
- * The ids of two groups and a transaction that the tenant may describe. Each uses two topics. The tenant may access one
- * of them (which is named `secret`), but not the other (`PLANTED.topic`).
+ * The ids of two groups and a transaction that the tenant may describe. All three use both a topic that the tenant may
+ * access and a topic that it may not access (`PLANTED.topic`).
  */
 export const MIXED = { consumer: 'hidden-consumer', classic: 'hidden-classic', transaction: 'covert-mixed' } as const
 
@@ -83,7 +83,7 @@ const KAFKA_APIS_WITHOUT_SECRETS = [
   'AlterClientQuotas'
 ]
 
-/** Returns the expected contents for each Kafka API. `topicId` is the id of the unauthorized topic. */
+/** Returns the expected response contents for each Kafka API. `topicId` is the id of the unauthorized topic. */
 export function kafkaContents(topicId: string): Readonly<Record<string, ExpectedContents>> {
   const byId = { name: null, topicId }
   return {

@@ -104,7 +104,7 @@ export class ManyGroups {
   }
 }
 
-/** Commits offset 1 in the first `partitions` partitions of `topic`. Use epoch -1 for a group without members. */
+/** Commits offset 1 for partitions 0 to `partitions - 1` of `topic`. Use epoch -1 for a group without members. */
 export async function commitFirst(
   coordinator: KafkaClient,
   of: {

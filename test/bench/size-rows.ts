@@ -69,7 +69,8 @@ export function growthRow({ options }: Harness): Promise<Measurement[]> {
     let created = 0
     for (const count of PARTITIONS) {
       const added = Array.from({ length: count / TOPIC_PARTITIONS }, (_, at) => `many-${at}`).slice(topics.length)
-      // Create all topics before producing, so that checkpoints of the writes are not counted as creation time.
+      // Create all topics before producing any records. Otherwise, the measured creation time would include the time
+      // that the broker spends writing checkpoints for those records.
       created += await seconds(async () => {
         for (const topic of added) {
           await weir.admin.createTopic({ name: topic, partitions: TOPIC_PARTITIONS, replicationFactor: 1 })

@@ -111,7 +111,7 @@ describe('weir log', () => {
     await writeBroker(whole)
   })
 
-  /** Returns a copy of the data directory that a test may corrupt. */
+  /** Copies the data directory, so that a test can safely corrupt the copy. */
   function copy(): { readonly broker: string; readonly partition: string; readonly logs: () => string[] } {
     const broker = dir()
     cpSync(whole, broker, { recursive: true })

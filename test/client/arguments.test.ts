@@ -1,4 +1,4 @@
-// Tests how the SDK and weir/testing handle arguments of the wrong type, which JavaScript callers can pass.
+// Tests passing arguments of the wrong type to the SDK and to the `weir/testing` module, as JavaScript callers can.
 
 import { expect } from 'chai'
 

@@ -1,5 +1,5 @@
-// Tests that a throwing callback fails its group consumer but never crashes the process. Mocha reports an uncaught
-// exception or an unhandled rejection as a test failure.
+// Tests that an exception in a callback causes the group consumer to fail, but never crashes the process. Mocha reports
+// an uncaught exception or an unhandled rejection as a test failure.
 
 import { expect } from 'chai'
 import { setTimeout as wait } from 'node:timers/promises'

@@ -243,7 +243,10 @@ export class FakeCluster {
     }
   }
 
-  /** Returns the error that broker `id` would return for the partition, or undefined if it can serve it. */
+  /**
+   * Returns the error that broker `id` would return for the partition, or undefined if the broker can serve the
+   * partition.
+   */
   leaderError(id: number, topic: string, partition: number, leaderEpoch: number): Status | undefined {
     const found = this.topics.get(topic)?.[partition]
     if (found === undefined) return statusOf('UNKNOWN_TOPIC_OR_PARTITION')
@@ -371,7 +374,10 @@ export class FakeFetchStream {
   }
 }
 
-/** Adds a controller to the cluster and returns its address. It lists the brokers but serves no topic metadata. */
+/**
+ * Adds a controller to the cluster and returns its address. The controller lists the brokers but serves no topic
+ * metadata.
+ */
 export function addController(cluster: FakeCluster): string {
   const address = 'controller-1:7101'
   cluster.listen('controller-1', address, [

@@ -1,4 +1,4 @@
-// Tests the partitioner against Kafka's own test vectors, and the distribution of records without a key.
+// Tests that the partitioner matches Kafka's own test vectors. Also tests how it distributes records without a key.
 
 import { expect } from 'chai'
 

@@ -1,7 +1,7 @@
 // Lists the deliberate changes to the recorded interfaces of earlier releases. Each change fixed incorrect behavior.
 
 export interface Correction {
-  /** The original line, which an earlier release recorded in `interface/`. The field `is` holds the corrected line. */
+  /** The original line, which an earlier release recorded in `interface/`. The corrected line is in the `is` field. */
   readonly was: string
   readonly is: string
   readonly reason: string

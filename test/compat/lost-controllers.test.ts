@@ -1,4 +1,4 @@
-// Tests that brokers leave the data of earlier releases unchanged after all controllers restart with empty disks.
+// Tests that brokers do not modify data written by earlier releases after all controllers restart with empty disks.
 
 import { expect } from 'chai'
 import { execFileSync } from 'node:child_process'

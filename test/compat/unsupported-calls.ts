@@ -1,4 +1,5 @@
-// Lists the calls that a release rejected only because they were not implemented yet. Later releases may accept them.
+// Lists the calls that failed in an earlier release only because they were not implemented yet. Later releases may
+// accept them.
 
 export interface UnsupportedCalls {
   /** A line of commands.txt. */

@@ -121,7 +121,7 @@ describe('controllers with an emptied data directory', () => {
     await emptied!.powerLoss()
     await emptied!.start()
     await fixture.time.advance(5_000)
-    // The emptied controller still cannot vote, so the leader has lost its majority and must step down.
+    // The controller whose disk was wiped still cannot vote, so the leader has lost its majority and must step down.
     expect(canVote()).to.deep.equal([1, 2, 3].filter((id) => id !== other!.id).map((id) => id !== emptied!.id))
     expect(fixture.leader).to.equal(undefined)
     await other!.start()

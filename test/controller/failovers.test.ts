@@ -30,8 +30,8 @@ class Quorum {
   term = 0
   leader = 0
   /**
-   * For each node, `applied` is the number of entries that it has applied, and `knows` is the latest term that it has
-   * seen. The array index is the node id minus 1.
+   * The `applied` array holds the number of entries that each node has applied. The `knows` array holds the latest term
+   * that each node has seen. Both are indexed by the node id minus 1.
    */
   readonly applied = [0, 0, 0]
   readonly knows = [0, 0, 0]

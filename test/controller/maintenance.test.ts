@@ -218,8 +218,8 @@ describe('controller maintenance', () => {
 
   describe('a failover between the entries of one command', () => {
     /**
-     * Creates 300 partitions whose only replica is on broker 1. Their topic ids are so long that fencing the broker
-     * takes more than one Raft entry.
+     * Creates 300 partitions whose only replica is on broker 1. The topic ids are very large, so the records that fence
+     * the broker do not fit in one Raft entry.
      */
     async function largeBroker() {
       const fixture = await new MaintenanceFixture().elect()

@@ -22,7 +22,7 @@ export interface Difference extends Mismatch {
   readonly version: number
   readonly user: string
   readonly request: Struct
-  /** The earlier steps of the conversation, with Kafka's responses. */
+  /** The earlier steps of the test case, with Kafka's responses. */
   readonly history: readonly Exchange[]
 }
 

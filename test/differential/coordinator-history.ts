@@ -136,7 +136,10 @@ export function isAfterDowngrade({ history }: Difference): boolean {
   return isAfter
 }
 
-/** True if the brokers chose different leaders after the previous leader left or the group changed its protocol. */
+/**
+ * True if Kafka and Weir chose different members as the group leader after the previous leader left or the group
+ * changed its protocol.
+ */
 export function isSuccessorOfLeader({ history, kafka, weir }: Difference): boolean {
   const last = history.findLastIndex(({ outcome }) => isStruct(outcome) && Boolean(outcome['leader']))
   const since = history.slice(last + 1)
@@ -160,8 +163,8 @@ export function followsStaleJoin({ history }: Difference): boolean {
   for (const { api, request, response } of callsOf(history, 'ConsumerGroupHeartbeat', 'DescribeGroups', 'JoinGroup')) {
     const { errorCode, memberEpoch, memberId } = response
     if (api === 'DescribeGroups') {
-      // DescribeGroups shows only classic groups, including a group that was downgraded when its last consumer protocol
-      // member left.
+      // DescribeGroups shows only classic groups. This includes groups that were downgraded to the classic protocol
+      // when their last consumer protocol member left.
       if (structsIn(response).some(({ groupState }) => Boolean(groupState) && groupState !== 'Dead')) isEmpty = false
     } else if (api === 'JoinGroup' && errorAt([response]) === 'UNKNOWN_MEMBER_ID') {
       isForgotten ||= isEmpty && request['memberId'] !== ''
@@ -231,7 +234,8 @@ export function followsOversizedCommit({ history }: Difference): boolean {
 }
 
 /**
- * True if a static member that replaced an earlier instance commits offsets with an epoch from before the replacement.
+ * True if a static member has replaced an earlier instance, and now commits offsets with an epoch from before the
+ * replacement.
  */
 export function isEpochOfPredecessor({ history, request }: Difference): boolean {
   const joins = callsOf(history, 'JoinGroup', 'ConsumerGroupHeartbeat')
@@ -301,7 +305,7 @@ export function followsRejectedEpoch(one: Difference): boolean {
   )
 }
 
-/** True if the batch has the next sequence number, and the last successful request resent an earlier batch. */
+/** True if the batch has the next sequence number, and the last successful request was a retry of an earlier batch. */
 export function followsDuplicate(one: Difference): boolean {
   const sequences = acceptedSequences(one)
   return (
@@ -335,7 +339,7 @@ export function followsFencedInit({ history }: Difference): boolean {
   return callsOf(history.slice(-1), 'InitProducerId').some(({ response }) => errorAt([response]) === 'PRODUCER_FENCED')
 }
 
-/** True if Weir's topic list equals Kafka's list after removing the topics for which the test created no ACL. */
+/** True if Weir lists the same topics as Kafka, except that Weir omits those for which the test created no ACL. */
 export function listsGrantedTopics({ history, kafka, weir }: Difference): boolean {
   const granted = new Set(
     callsOf(history, 'CreateAcls')

@@ -1,4 +1,5 @@
-// Conversations with Kafka that are kept in the repository, so that Weir can be compared with them without Java.
+// Recorded requests and Kafka's responses to them. The recordings are kept in the repository, so that Weir's responses
+// can be compared with Kafka's without running Java.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib'

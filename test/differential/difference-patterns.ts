@@ -30,8 +30,8 @@ export function structsIn(value: unknown): Struct[] {
 }
 
 /**
- * Takes the response item on which Weir and Kafka disagree, and looks up its name in the request. Returns the matching
- * request entries and all of their nested structs.
+ * Finds the response item on which Weir and Kafka disagree. Returns the request entries that have the same name as that
+ * item, together with all structs nested in those entries.
  */
 export function sentFor({ request, kafkaParents }: Difference): Struct[] {
   const item = kafkaParents.find((parent) => 'errorCode' in parent) ?? {}

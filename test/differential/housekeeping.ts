@@ -1,4 +1,4 @@
-// Sends the auxiliary requests that are not part of a test script. This module uses them to wait for metadata changes
+// Sends the auxiliary requests that are not part of a test script. These requests are used to wait for metadata changes
 // to reach the broker, and to delete the resources that the script created.
 
 import { ErrorCode } from '../../src/base/error-code.ts'
@@ -74,14 +74,14 @@ export class Housekeeping {
   }
 
   /**
-   * Waits until the broker has applied all earlier metadata changes, by creating a marker ACL and waiting for it to
-   * take effect. This works because brokers apply metadata in order, and Kafka applies ACLs last. DescribeAcls cannot
-   * detect the marker's arrival, because Weir forwards that request to the controller.
+   * Waits until the broker has applied all earlier metadata changes. To do so, this method creates a marker ACL and
+   * waits for the ACL to take effect. This works because brokers apply metadata in order, and Kafka applies ACLs last.
+   * DescribeAcls cannot detect the marker's arrival, because Weir forwards that request to the controller.
    */
   async #awaitMetadata(): Promise<void> {
     const [admin, witness] = [await this.#admin(), await this.#clientOf(WITNESS)]
-    // Create a dummy ACL to detect when the broker has caught up. Its resource name appears to belong to another test
-    // case, so the normalizer removes the ACL from all responses.
+    // Create a dummy ACL to detect when the broker has caught up. The resource is deliberately named as if it belonged
+    // to another test case, so that the normalizer removes the ACL from all responses.
     const key = `qzmarker-${this.#normalizer.prefix}${this.#markers.length}`
     this.#markers.push(key)
     await admin.send(createAcls, 3, {

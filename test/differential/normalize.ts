@@ -78,8 +78,8 @@ export class Normalizer {
     const scope = scopeOf(request)
     const comparable = api === 'Fetch' ? withMergedTopics(response) : masked(response, MASKED_IN[api])
     const own = this.#own(comparable, '', toJson(request))
-    // Sort the lists first, ignoring broker-generated values that have no symbol (placeholder) yet. Symbols are
-    // numbered in order of appearance, which means that both brokers must produce the same order.
+    // Broker-generated values are replaced with symbols (placeholders) that are numbered in order of appearance. Sort
+    // the lists first, so that Kafka and Weir get the same numbering. The sort ignores values that have no symbol yet.
     const known: LeafMapper = (value, field, within) => {
       const kind = KINDS.get(field)
       return kind?.isGenerated(value) === true ? (this.#find(kind, within, 'actual', value)?.symbol ?? '?') : value

@@ -1,4 +1,5 @@
-// Runs the steps of a script against one broker, using a unique name prefix, and returns their normalized outcomes.
+// Runs a script against one broker and returns the normalized outcome of each step. Each run uses a unique prefix for
+// resource names.
 
 import { deferred } from '../../src/base/async.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'

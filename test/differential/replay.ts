@@ -8,7 +8,7 @@ import { errorText } from './print.ts'
 import { requestOf, toJson, type Exchange, type StepOutcome, type ScriptStep, type Struct } from './script.ts'
 
 export interface Replay {
-  /** The number of steps that were compared and had no unlisted difference. */
+  /** The number of compared steps in which Weir matched Kafka, apart from the known, intended differences. */
   readonly compared: number
   readonly intended: ReadonlySet<IntendedDifference>
   readonly divergence: Divergence | undefined

@@ -16,8 +16,8 @@ export interface SeedResult extends Replay {
 }
 
 /**
- * The errors that Weir may return when it is overloaded. Its internal calls time out after about 2 s, which can happen
- * when many conversations run on a busy machine.
+ * The errors that Weir may return when it is overloaded. Its internal calls have a timeout of about 2 s, which they can
+ * exceed when many test cases run on a busy machine.
  */
 const DEADLINE_ERRORS: ReadonlySet<unknown> = new Set([
   'BROKER_NOT_AVAILABLE',

@@ -12,8 +12,8 @@ import { RequestSender, codesIn, METHODS, PASSWORD, SETTINGS } from '../access/c
 import { scratch } from '../support/scratch.ts'
 
 /**
- * A request that the user alice sends, followed by the audit lines that it must produce. Each line has the form
- * `outcome method-or-operation resource error`.
+ * A request sent by the user `alice`, followed by the audit lines that it must produce. Each line has the form `outcome
+ * method-or-operation resource error`.
  */
 type Step = readonly [request: string, message: unknown, ...lines: readonly string[]]
 

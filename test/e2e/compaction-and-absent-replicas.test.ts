@@ -21,9 +21,9 @@ describe('compaction and an absent replica', () => {
   const fixture = useCluster({ controllers: 1, brokerConfig: { ...FAST_CLEANER, 'log.tail.cache.bytes': '0' } })
 
   /**
-   * Stops a replica so that it misses a tombstone and two transaction markers. The replica receives three records
-   * before it stops. While it is down, one record is deleted, the transaction of another record is aborted, and the
-   * remaining record is committed and then overwritten.
+   * Stops a replica so that it misses a tombstone and two transaction markers. Before it stops, the replica receives
+   * one plain record and two transactional records. While it is down, the plain record is deleted, one transaction is
+   * aborted, and the other is committed. The committed record is then overwritten.
    */
   async function missDeletions(topic: string): Promise<void> {
     const { cluster, weir } = fixture

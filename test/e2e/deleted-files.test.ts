@@ -10,7 +10,7 @@ import { connect } from '../../src/client/index.ts'
 import type { Weir } from '../../src/client/types.ts'
 import { until } from '../support/ledger.ts'
 
-/** The time in which a node must notice the deletion. A Kafka broker shuts down within the same time. */
+/** The time limit for a node to notice that its files were deleted. A Kafka broker shuts down within this limit. */
 const DETECTION_TIMEOUT_MS = 6_000
 const TOPIC = 'kept'
 

@@ -146,7 +146,7 @@ describe('quotas of a new cluster', () => {
     })
     const weir = await cluster.connect()
     await weir.admin.setQuota({ user: null }, { consumer_byte_rate: 1 })
-    // Creating a topic waits until the brokers have applied all earlier metadata, including the quota.
+    // `createTopic` resolves only after the brokers have applied all earlier metadata, including the quota.
     await weir.admin.createTopic({ name: 'other', partitions: 1, replicationFactor: 1 })
     const producer = weir.producer()
     for (let count = 0; count < 10; count++) await producer.send({ topic: TOPIC, value: VALUE })

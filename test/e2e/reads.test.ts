@@ -162,7 +162,7 @@ describe('reads and weaker acks settings', () => {
     const topic = await createIdleTopic('poll')
     const leader = await leaderPeer(topic)
     let hasResponded = false
-    // The call times out before maxWaitMs expires, so only a new record can complete it.
+    // The call would time out before maxWaitMs expires, so it can succeed only if a new record arrives.
     const poll = leader
       .call(
         methods.data.fetch,

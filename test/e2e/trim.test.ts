@@ -79,7 +79,8 @@ describe('trimming a partition', () => {
     await fixture.cluster.broker(down!).start()
     await allInSync(fixture.weir, topic)
     await Promise.all([leader, other!].map((id) => fixture.cluster.broker(id).kill()))
-    // Wait for the surviving broker to lead. A killed broker that is not fenced yet may be elected briefly first.
+    // Wait for the surviving broker to become the leader. Until then, a killed broker that is not fenced yet may
+    // briefly be the leader.
     await until(async () => ((await fixture.cluster.leaderOf(topic, 0)) === down ? undefined : 'not the leader yet'))
     expect(await start(topic)).to.equal(logStartOffset)
     ledger.start()

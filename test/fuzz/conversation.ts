@@ -88,7 +88,7 @@ function integers(bits: number): fc.Arbitrary<string> {
   ).map(String)
 }
 
-/** Generates the changes that apply to each kind of field. */
+/** Generates the fuzzing mutations for each kind of field. */
 class FieldChanges {
   readonly #lengths: fc.Arbitrary<number>
   readonly #counts: fc.Arbitrary<number>

@@ -19,7 +19,7 @@ const POLL_MS = 10
 /** The nodes are considered idle if they use less CPU time than this between two polls. */
 const IDLE_CPU_MS = 4
 /**
- * How many times the fuzzer may find the nodes idle before it stops waiting for a response. The limit is higher for
+ * The fuzzer stops waiting for a response after it has found the nodes idle this many times. The limit is higher for
  * setup requests (`opening`) than for ordinary steps, because later steps depend on the setup.
  */
 const IDLE_POLLS = { sending: 50, large: 50, opening: 12, step: 4 }
@@ -198,8 +198,8 @@ export class Fuzzer {
 }
 
 /**
- * Waits for the response. Then waits until the nodes have finished any background work that the request started. Stops
- * waiting once the nodes are idle.
+ * Waits for the response and for any background work that the request started. Gives up on the response if the nodes
+ * stay idle without sending one.
  */
 async function awaitReply(
   cluster: TargetCluster,

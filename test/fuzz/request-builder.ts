@@ -51,7 +51,7 @@ class RequestBuilder {
     )
   }
 
-  /** Returns a random index below `count` with a probability of 1 in `oneIn`, and 0 otherwise. */
+  /** Usually returns 0. With a probability of 1 in `oneIn`, returns a random index below `count` instead. */
   #choose(count: number, oneIn: number): number {
     return this.#step.variant === 0 || count === 0 || this.#random.below(oneIn) > 0 ? 0 : this.#random.below(count)
   }

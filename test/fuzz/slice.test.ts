@@ -1,5 +1,5 @@
-// Runs a short, seeded subset of `make fuzz`. It excludes the largest requests, which still block the event loop in
-// some APIs.
+// Runs a short, seeded subset of `make fuzz`. The subset excludes the largest requests, which still block the event
+// loop in some APIs.
 
 import { expect } from 'chai'
 import * as fc from 'fast-check'

@@ -1,4 +1,4 @@
-// Checks the fuzzer's properties on one node: the node does not exit, log an internal error, exceed its memory limits
+// Monitors one node during fuzzing. Checks that the node does not exit, log an internal error, exceed its memory limits
 // or block its event loop.
 
 import { once } from 'node:events'

@@ -1,4 +1,5 @@
-// Classic protocol members for tests on virtual time, each with its own client.
+// Test group members that use the classic protocol. They run with a simulated clock, and each member has its own
+// client.
 
 import { ErrorCode, type Fault, type Result } from '../../src/base/error-code.ts'
 import type {
@@ -101,7 +102,7 @@ export class ClassicTestMember {
   }
 }
 
-/** Joins `members` one at a time and syncs them. Each member's assignment is its own name. */
+/** Adds `members` to the group one at a time, and then syncs them. Each member receives its name as its assignment. */
 export async function formGroup({ time }: CoordinatorFixture, members: readonly ClassicTestMember[]): Promise<void> {
   for (const [index, member] of members.entries()) {
     const joining = member.join()

@@ -69,7 +69,7 @@ describe('a consumer group whose heartbeat responses are lost', () => {
     fixture.close()
   })
 
-  /** Expects the group to converge without advancing time, so that no timeout can help. */
+  /** Expects the group to converge through heartbeats alone. The clock is not advanced, so no timeout fires. */
   async function expectConvergence(members: readonly TerseMember[], partitions = 6): Promise<void> {
     for (let round = 0; round < 12; round++) for (const member of members) await member.heartbeat()
     const counts = members.map(({ owned }) => countOf(owned))

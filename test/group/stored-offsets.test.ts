@@ -25,7 +25,7 @@ const RECREATE = [DELETE, ...topic(NEW_ID, 't', [1])]
 const PRODUCER = { producerId: 7, producerEpoch: 0 }
 const PARTITION = { topic: 't', partition: 0 }
 
-/** The coordinator of group `g`, which consumes `t-0`, with an in-memory log. */
+/** A coordinator with an in-memory log. It manages group `g`, which consumes `t-0`. */
 class Coordinator {
   readonly time = new FakeTime()
   rejectsWrites = false

@@ -1,6 +1,6 @@
 // Scripted request sequences for transactional producers. Every sequence checks one rule. The oldest API versions use
 // transaction protocol version 1, and the newest use KIP-890. Committing an aborted transaction under KIP-890 is not
-// covered, because Weir's response is a documented difference from Kafka.
+// covered, because Weir responds differently from Kafka in that case, as documented.
 
 import { errorName } from '../../src/base/error-code.ts'
 import {

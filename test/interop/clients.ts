@@ -170,7 +170,9 @@ const kcat: Client = {
     )
 }
 
-/** A gRPC client generated from proto/. It reads records written by Kafka clients, and vice versa. */
+/**
+ * A gRPC client generated from proto/. It reads records written by Kafka clients, and writes records for them to read.
+ */
 const grpc: Client = {
   name: 'weir-grpc',
   protocol: 'grpc',

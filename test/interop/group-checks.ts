@@ -1,5 +1,5 @@
-// The consumer group checks that every client must pass. A check is skipped if the client lacks a capability that it
-// requires.
+// Defines the consumer group tests that every client must pass. A test is skipped if it requires a capability that the
+// client lacks.
 
 import { expect } from 'chai'
 import { setTimeout as sleep } from 'node:timers/promises'

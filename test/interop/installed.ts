@@ -29,7 +29,7 @@ export interface Installation {
   readonly inputs: readonly string[]
   /** Extra text for the cache key, such as the version of a tool that affects the installation. */
   readonly salt?: string
-  /** Installs into the directory. A nonzero exit code indicates failure. */
+  /** Installs the software into `directory`. A nonzero exit code indicates failure. */
   readonly fill: (directory: string) => Promise<ProgramResult>
 }
 

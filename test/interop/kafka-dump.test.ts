@@ -183,8 +183,8 @@ describe("interop: Kafka's DumpLogSegments", function () {
       const lines = dumped.get(path)!.lines
       expect(new Set(lines.map((line) => /^producerId: (\d+) /.exec(line)?.[1])).size).to.equal(CODECS.length)
       expect(lines.filter((line) => !/^producerId: \d+ producerEpoch: 0 /.test(line))).to.deep.equal([])
-      // The snapshot lists each producer's latest batches oldest first, because Kafka keeps the last entry for a
-      // producer id.
+      // Kafka keeps only the last entry for each producer id, so the snapshot lists each producer's recent batches from
+      // oldest to newest.
       expect(lines.at(-1)).to.include(` lastSequence: ${PER_CODEC - 1} lastOffset: ${end - 1} `)
     }
   })

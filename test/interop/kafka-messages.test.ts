@@ -45,7 +45,7 @@ function describeMismatch(message: GoldenMessage, line: string): string | undefi
   // Kafka's JSON omits tagged fields that have their default value.
   const expected = fieldsAsJson(shape, version, sample)
   try {
-    // Weir's record keys always call the group id `group`, whereas some of Kafka's call it `groupId`.
+    // The group id field is named `group` in all of Weir's record keys, but `groupId` in some of Kafka's record keys.
     expect(group === undefined ? json : { ['groupId' in shape ? 'groupId' : 'group']: group, ...json }).to.deep.equal(
       expected
     )

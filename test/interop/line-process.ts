@@ -28,7 +28,7 @@ export class LineProcess {
     this.#responses = createInterface({ input: this.#child.stdout! })[Symbol.asyncIterator]()
   }
 
-  /** Sends a line and returns the response. Kills the process and throws if it does not respond within `timeoutMs`. */
+  /** Sends a line and returns the response. If no response arrives within `timeoutMs`, kills the process and throws. */
   async request(line: string, timeoutMs: number): Promise<string> {
     this.#child.stdin!.write(`${line}\n`)
     const timer = setTimeout(() => {

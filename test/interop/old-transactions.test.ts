@@ -1,5 +1,4 @@
-// Tests how clients that use the transaction protocol from before KIP-890 interact with consumer groups and
-// compression.type.
+// Tests the older transaction protocol (before KIP-890) in combination with consumer groups and compression.type.
 
 import { expect } from 'chai'
 import { Kafka, logLevel, Partitioners, type Producer } from 'kafkajs'

@@ -101,7 +101,7 @@ describe('interop: quick starts with `weir up`', function () {
     // -u disables output buffering, which kcat otherwise uses when writing to a pipe.
     const reader = new Application('kcat', [...addresses, '-u', '-G', 'greeters', 'greetings'])
     try {
-      // kcat starts at the log end offset by default, so wait until it is there before producing.
+      // By default, kcat starts reading at the end of the log. Wait until kcat has reached the end before producing.
       await reader.waitForOutput('Reached end of topic greetings [0]', RUN_MS)
     } catch (error) {
       await reader.kill()

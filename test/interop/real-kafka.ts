@@ -28,8 +28,8 @@ export async function startRealKafka(
 }
 
 /**
- * Finds a free port. The search starts at a random port number, because Kafka does not bind its ports until many
- * seconds later. With a fixed starting point, concurrent tests would pick the same port.
+ * Finds a free port. Kafka does not bind the port until many seconds later, so concurrent tests could pick the same
+ * one. To make that unlikely, the search starts at a random port number.
  */
 async function freePort(): Promise<number> {
   const count = LAST_PORT - FIRST_PORT + 1

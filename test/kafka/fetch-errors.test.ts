@@ -15,7 +15,7 @@ const VERSIONS = Array.from({ length: fetch.last - fetch.first + 1 }, (_, index)
 const IDS_FROM = 13
 const EPOCHS_FROM = 9
 
-/** Each row has Weir's internal error, the code sent up to Fetch v5, and the code sent in later versions. */
+/** Each row has Weir's internal error, the error code for Fetch v5 and earlier, and the code for later versions. */
 const BY_VERSION: readonly (readonly [ErrorName, ErrorName, ErrorName])[] = [
   ['OFFSET_OUT_OF_RANGE', 'OFFSET_OUT_OF_RANGE', 'OFFSET_OUT_OF_RANGE'],
   ['UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_OR_PARTITION'],

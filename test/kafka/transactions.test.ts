@@ -165,7 +165,8 @@ describe('transactions of Kafka clients', () => {
     const producer = await begin()
     expect([await add(producer), await send(producer, 0, 'wrong')]).to.deep.equal(['NONE', 'NONE'])
     expect(await end(producer, false)).to.include({ error: 'NONE' })
-    // After an abort, librdkafka and Java clients without KIP-890 may either continue or restart the sequence.
+    // If a client (librdkafka or Java) does not use KIP-890, its sequence numbers after an abort may either keep
+    // increasing or start over.
     expect([await add(producer), await send(producer, 0, 'right')]).to.deep.equal(['NONE', 'NONE'])
     expect(await send(producer, 0, 'right'), 'a retry').to.equal('NONE')
     expect(await end(producer, true)).to.include({ error: 'NONE' })

@@ -1,4 +1,5 @@
-// Tests corrupt batches. They must never be served or affect other records, and they are repaired from a valid replica.
+// Tests corrupt batches. A corrupt batch must never be served, must not affect other records, and is repaired from a
+// valid replica.
 
 import { expect } from 'chai'
 

@@ -359,7 +359,7 @@ async function check(
     log.logEndOffset
   ])
   expect(log.logStartOffset, `${why}: durably deleted records stay deleted`).to.be.at.least(savedLogStart)
-  // A truncation that was not yet durable may be undone completely.
+  // A crash may completely undo a truncation that was not yet durable.
   const isPart = histories.slice(0, step + 2).some((history) => isPartOf(found, history))
   expect(isPart, `${why}: ${outline(bytes)} was once part of the log`).to.equal(true)
   if (step !== NEW_START || log.logStartOffset === 100) {

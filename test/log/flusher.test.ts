@@ -11,7 +11,7 @@ import { seeded } from '../support/numbers.ts'
 class FakeLogs {
   readonly started: string[] = []
   readonly running = new Map<string, Deferred<void>>()
-  /** For each log, the number of appends, and the number of appends that completed flushes have covered. */
+  /** For each log, the total number of appends and the number of appends that have been flushed. */
   readonly appended = new Map<string, number>()
   readonly flushed = new Map<string, number>()
   mostAtOnce = 0

@@ -50,7 +50,7 @@ async function content(log: PartitionLog): Promise<string> {
   return [...recordsIn(await readAll(log))].map(({ key, value }) => text(key) + text(value)).join(' ')
 }
 
-/** A record that fills the active segment, so that all earlier records are in sealed segments. */
+/** Five records that fill the active segment, so that all earlier records are in sealed segments. */
 const FILLER = 'z1 z2 z3 z4 z5'
 
 describe('log cleaner', () => {

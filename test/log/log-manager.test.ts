@@ -158,7 +158,7 @@ describe('log manager, clean shutdown', () => {
     await whole.open(orders())
     await whole.close(43)
     const clean = await fixture.open()
-    // The log is not opened during this run, so it still counts as cleanly closed at the next shutdown.
+    // The log manager does not open the log before it shuts down again, so the log still counts as cleanly closed.
     await clean.close(44)
     expect((await fixture.open()).previousBrokerEpoch).to.equal(44)
   })

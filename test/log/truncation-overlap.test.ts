@@ -1,4 +1,5 @@
-// Tests compaction and reads that run while a truncation is rebuilding the transaction state in several steps.
+// Tests what happens if compaction or a read runs while a truncation is rebuilding the transaction state in several
+// steps.
 
 import { expect } from 'chai'
 

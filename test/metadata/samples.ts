@@ -10,7 +10,7 @@ type Body<K extends RecordKind> = Omit<Extract<MetadataRecord, { kind: K }>, 'ki
 
 const TEXTS = ['', 'a', '__proto__', 'constructor', 'ünïcode ✓', '\u{feff}x', 'x'.repeat(300)]
 
-/** Returns generators of field values, which favor edge cases. */
+/** Returns generators of field values. The generators favor edge cases. */
 export function samplesFor(random: () => number) {
   const below = (bound: number) => Math.floor(random() * bound)
   const text = () => TEXTS[below(TEXTS.length)]!

@@ -85,7 +85,10 @@ describe('nodes in a network namespace, configured by the environment', function
     return log
   }
 
-  /** Returns the addresses advertised to the SDK over loopback, and to kafkajs over `kafkaHost`. */
+  /**
+   * Connects the SDK over loopback and connects kafkajs to `kafkaHost`. Returns the addresses advertised to each
+   * client.
+   */
   function advertised(kafkaHost: string): unknown {
     const script = `import { Kafka } from 'kafkajs'
       import { connect } from '${new URL('../../src/client/index.js', import.meta.url).href}'

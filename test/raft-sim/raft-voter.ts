@@ -37,8 +37,9 @@ const TICK_MS = 1
 /** The maximum number of ticks for which the driver sleeps. */
 const SLEEP_TICKS_MAX = 4
 /**
- * The read timeout of the Raft driver. The simulator identifies timers by their delay. The shortest delays are Raft
- * ticks. Any other delay below this timeout belongs to the timer that retries a write when the disk is full.
+ * The read timeout of the Raft driver. The simulator uses this value to tell the driver's timers apart. A timer with a
+ * shorter delay is either a Raft tick timer (the shortest delays) or the timer that retries a write when the disk is
+ * full.
  */
 const READ_TIMEOUT_MS = 2_000
 const NO_VOTER_STATE: VoterState = { storeId: 0, canVote: false, initialVoters: [] }
@@ -267,7 +268,7 @@ export class SimVoter implements ObservedVoter {
 
   /**
    * Copies the LevelDB store, and returns a function that restores the copy. The file that the node uses to detect a
-   * rollback is not restored. Both copying and restoring require that the node is down after a power loss.
+   * rollback is not restored. Cut the node's power before copying or restoring.
    */
   copyLevelDb(): () => void {
     const then = this.#sequence()
@@ -338,7 +339,8 @@ export class SimVoter implements ObservedVoter {
   #timers(): Timers {
     return {
       after: (delayMs, fire) => {
-        // A timer for a read timeout never fires. A timer that retries a write on a full disk fires without delay.
+        // The simulator never fires read timeout timers. When the disk is full, it fires the write retry timer without
+        // delay.
         if (delayMs <= SLEEP_TICKS_MAX * TICK_MS) {
           this.#tick = fire
           this.#ticksLeft = Math.ceil(delayMs / TICK_MS)

@@ -21,7 +21,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
   })
 
   /**
-   * Calls `provoke`, which must cause a follower to write to its store, and blocks that write. In the result, `before`
+   * Blocks a follower's write to its store. The `provoke` callback must trigger that write. In the result, `before`
    * holds the messages that the follower sent before the write.
    */
   async function heldWrite(provoke: (fixture: RaftFixture, id: number) => void) {
@@ -119,7 +119,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     start(5, 3, log(1, 3))
     away.add(5)
     node(1).campaign()
-    // Stop when x is on a majority, but the first entry of term 4 is not.
+    // Stop when entry `x` is stored on a majority of the nodes, but the first entry of term 4 is not.
     for (let turn = 0; turn < 40; turn++) {
       for (const member of members) member.work()
       const copies = members.filter(({ disk }) => disk.entries[1]?.term === 2).length
@@ -216,7 +216,8 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     const node = single({ hardState: hard(2, 0, 1), entries: log(1, 1, 2, 2), applied: 1 })
     node.step(plainMessage('append', 2, 1, 3, { index: 2, logTerm: 1, commit: 4 }))
     expect(node.status()).to.include({ commit: 2, last: 4 })
-    // The append has one entry and a higher commit index. The follower's later entries are from a former leader.
+    // The append message carries one entry and a commit index that is higher than the follower's. The follower's later
+    // entries are from a former leader.
     const other = single({ hardState: hard(2, 0, 0), entries: log(1, 2, 2, 2) })
     other.step(plainMessage('append', 2, 1, 3, { index: 1, logTerm: 1, commit: 4, entries: log(1, 2).slice(1) }))
     expect(other.status()).to.include({ commit: 2, last: 4 })

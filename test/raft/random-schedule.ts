@@ -20,7 +20,7 @@ export class RandomSchedule {
   readonly #coverage: Coverage
   readonly #members: readonly Member[]
   readonly #wire: Message[] = []
-  /** The network partition of each node. Messages between different partitions are dropped. */
+  /** For each node, the side of the network partition that it is on. Messages between different sides are dropped. */
   #groups: number[] = []
   #proposals = 0
   #reads = 0
@@ -117,7 +117,10 @@ export class RandomSchedule {
     }
   }
 
-  /** Either takes a Ready, or persists and finishes the Ready taken earlier. The node can crash between these steps. */
+  /**
+   * Performs half of the processing of a Ready. One call takes the Ready from the node, and the next call persists it
+   * and marks it as finished. The node can crash between these steps.
+   */
   #processHalfReady(member: Member): void {
     if (member.node === undefined) return
     if (member.taken === undefined) {

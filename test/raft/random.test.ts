@@ -1,4 +1,5 @@
-// Tests Raft under random faults, with many short histories from fixed seeds that are checked at every step.
+// Tests Raft under random faults. Generates many short histories from fixed seeds, and checks each history at every
+// step.
 
 import { expect } from 'chai'
 

@@ -194,7 +194,9 @@ class Trace {
     if (!cut) this.#wire.push(message)
   }
 
-  /** Delivers the messages sent so far, but not the replies to them. Returns false if there were none. */
+  /**
+   * Delivers the messages sent so far, but not the replies to them. Returns false if there were no messages to deliver.
+   */
   #deliver(to: number | undefined): boolean {
     const arriving = this.#wire.filter((message) => to === undefined || message.to === to)
     this.#wire = this.#wire.filter((message) => !arriving.includes(message))

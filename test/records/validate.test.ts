@@ -1,4 +1,5 @@
-// Tests that produce validation rejects corrupt or inconsistent batches, invalid timestamps and decompression bombs.
+// Tests the validation of produced batches. It must reject corrupt or inconsistent batches, invalid timestamps and
+// decompression bombs.
 
 import { expect } from 'chai'
 

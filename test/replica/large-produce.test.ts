@@ -199,7 +199,7 @@ describe('a large gRPC Produce', () => {
   it('is charged to the quota exactly once, during conversion', async () => {
     await using service = await startDataService(31_500)
     const calls = ['a', 'a', 'b', 'c'].map((peer) => service.run(methods.data.produce, peer, MANY_HEADERS))
-    // The quota allows a burst of one second, and each request uses two seconds' worth.
+    // The quota allows a burst of one second's worth of bytes, and each request uses two seconds' worth.
     await service.time.advance(500)
     expect(service.written()).to.equal(1)
     await service.time.advance(6_000)

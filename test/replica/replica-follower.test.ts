@@ -255,8 +255,8 @@ describe('replica follower', () => {
       const pair = await new ReplicaPair().start()
       pair.replica(1).leader!.append(batch(0, { producerId: 7, producerEpoch: 0, baseSequence: 0 }))
       await pair.agree(1)
-      // If broker 1 is about to become a follower outside the ISR, delete the record there too. A follower outside the
-      // ISR can assume that its log matched the leader's only if both have deleted the same records.
+      // If broker 1 is about to become a follower outside the ISR, delete the record there too. Such a follower can
+      // assume that its log matches the leader's log only if both brokers have deleted the same records.
       if (isr.length === 1) pair.replica(1).leader!.deleteRecordsBefore(1, noop)
       await pair.time.advance(500)
       pair.network.cut('b1', 'b2')

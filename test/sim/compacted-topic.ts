@@ -54,8 +54,8 @@ export class CompactedTopic {
           const value = written.isDeletion ? null : '.'.repeat(random.below(80))
           const { offset } = await producer.send({ topic: COMPACTED_TOPIC, partition: 0, key: written.key, value })
           this.history.acknowledged(written, offset)
-          // Sometimes stop using a deleted key. If a replica missed the tombstone, a later write to the key would hide
-          // the bug.
+          // Half of the deleted keys are never written again. If a replica missed the tombstone, a later write to the
+          // key would hide the missed deletion.
           if (written.isDeletion && random.below(2) === 0) this.history.retire(written)
         } catch (error) {
           note(error)

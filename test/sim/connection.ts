@@ -7,10 +7,7 @@ import type { ProcessLifetime } from './process-lifetime.ts'
 import { unit, type Links } from './links.ts'
 import type { World } from './world.ts'
 
-/**
- * The keepalive timeout. An endpoint that receives nothing closes the connection after at least this long, and at most
- * twice this long.
- */
+/** The keepalive timeout. An endpoint that receives nothing closes the connection after one to two timeout periods. */
 const KEEPALIVE_MS = 10_000
 
 /** The part of the network that a connection uses. */
@@ -94,7 +91,10 @@ export class Connection {
     if (from.lifetime.alive) this.#push(from, { kind, detail, deliver, sum })
   }
 
-  /** Handles a kill of the process at `end`. Data that it already wrote is still delivered, followed by a reset. */
+  /**
+   * Called when the process that owns the endpoint `end` is killed. Data that the process already wrote is still
+   * delivered, followed by a reset.
+   */
   onKilled(end: ConnectionEnd): void {
     if (!end.open) return
     end.open = false
@@ -112,7 +112,9 @@ export class Connection {
     this.#armKeepalive(this.other(end), () => true)
   }
 
-  /** Sends `end` a reset, because the remote machine has rebooted and no longer knows this connection. */
+  /**
+   * Delivers a TCP reset to the endpoint `end`. The remote machine has rebooted and no longer knows this connection.
+   */
   onPeerRebooted(end: ConnectionEnd): void {
     const { world, links } = this.#network
     world.after(links.retransmitMs(), end.lifetime, 'rst', () => {

@@ -1,5 +1,6 @@
-// Counts how often the simulation reaches each of a set of rare states. Every state must be reached at least once in a
-// large number of runs. A count of zero means that the simulator no longer exercises that state.
+// Counts how often the simulation reaches each of a set of rare states. When the counts of many runs are added up,
+// every state must have been reached at least once. A count of zero means that the simulator no longer exercises that
+// state.
 
 /** The production log messages that indicate a rare state. Each must match the logged text exactly. */
 const LOGGED = [

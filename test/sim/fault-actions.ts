@@ -243,7 +243,7 @@ export class FaultActions {
     }
   }
 
-  /** Cuts power to a machine during disk operations, up to five times. */
+  /** Cuts power to a machine while a disk operation is in progress. Causes up to five power cuts in total. */
   #crashAtDisk(target: SimNode): void {
     const { world } = this.#cluster
     const [op, path] = this.#pick(DISK_WORK)
@@ -300,7 +300,7 @@ export class FaultActions {
 
   /**
    * Wipes the disks of one controller. This happens at most once per run and only while all controllers are serving, so
-   * that the other controllers still have its entries.
+   * that the other controllers still have the Raft entries that were wiped.
    */
   #emptyController(): void {
     const { controllers } = this.#cluster

@@ -43,7 +43,10 @@ export class GroupMember {
   #rounds = 0
   /** The next offset to commit for each assigned partition. */
   readonly #offsets = new Map<string, number>()
-  /** The time of the last successful commit of all assigned partitions, or undefined if the member never started. */
+  /**
+   * The time of the last successful offset commit for all assigned partitions, or undefined if the member never
+   * started.
+   */
   servedAtMs: number | undefined
 
   constructor(name: string, deps: GroupDependencies) {

@@ -6,7 +6,7 @@ import { Readers } from '../support/readers.ts'
 import type { World } from './world.ts'
 
 export interface TrackedSend extends SentRecord {
-  /** The first word of the record's value, which is unique within a run. */
+  /** The first word of the record's value. This word is unique within a run. */
   readonly value: string
   /** The partition name, formatted as `topic-partition`. */
   readonly log: string

@@ -26,7 +26,7 @@ export class KafkaClient implements ConnectionHandlers {
     this.#process = process
   }
 
-  /** Connects to a broker. Rejects with `NetworkError`. */
+  /** Connects to a broker. Rejects with `NetworkError` if the connection fails. */
   static async connect(network: SimNetwork, process: ClientProcess, address: string): Promise<KafkaClient> {
     const client = new KafkaClient(network, process)
     client.#socket = await dialTcp(network, process, address, client)

@@ -34,8 +34,8 @@ export const FAULTS = [
 /** The faults that can lose acknowledged records. Brokers must report any such loss. */
 export const BEYOND_GUARANTEES = ['lostWrites'] as const
 /**
- * The name of a fault. `movePartitions`, `bitRot` and `cutBrokerFromBrokers` are enabled by random choices that are
- * separate from those for the other faults. For example, `movePartitions` is enabled in half of all runs.
+ * The name of a fault. `movePartitions`, `bitRot` and `cutBrokerFromBrokers` are not in the fault lists, because each
+ * run decides separately whether to enable them.
  */
 export type FaultName =
   (typeof FAULTS)[number] | (typeof BEYOND_GUARANTEES)[number] | 'movePartitions' | 'bitRot' | 'cutBrokerFromBrokers'

@@ -1,5 +1,6 @@
-// Tracks the steps of a simulation run. A step is a fault, a client or a client operation. Each step has a name and its
-// own random stream, so omitting a step changes neither the time nor the kind of the other steps.
+// Tracks the parts of a simulation run that can be omitted individually: faults, clients and client operations. These
+// parts are called steps. Each step has a name and its own random stream, so omitting a step changes neither the time
+// nor the kind of the other steps.
 
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import type { Random } from '../../src/ports.ts'
@@ -51,7 +52,7 @@ export function stepsText(steps: readonly string[]): string {
   return [...kinds].map(([kind, all]) => [kind, ...all].join(' ')).join(', ')
 }
 
-/** Parses the output of `stepsText`. Steps whose names start with the same word are adjacent in the result. */
+/** Parses the output of `stepsText`. The returned steps are grouped by the first word of their names. */
 export function parseSteps(text: string): readonly string[] {
   return text.split(',').flatMap((group) => {
     const [kind, ...all] = group.trim().split(/\s+/)

@@ -14,8 +14,8 @@ export interface ShrinkOptions {
 /** The initial estimate of how many steps are needed to reproduce the failure. */
 const NEEDED = 4
 /**
- * If a run still fails after a step is removed, the estimated probability that the step is needed is multiplied by this
- * factor.
+ * The shrinker estimates the probability that each step is needed for the failure. If a run still fails without a step,
+ * the shrinker multiplies that step's estimate by this factor.
  */
 const DOUBT = 0.1
 

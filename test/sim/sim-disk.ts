@@ -56,7 +56,7 @@ export class SimDisk {
   readonly #pending = new Set<PendingOperation>()
   /** The typical duration of a sync. */
   syncMs = 0.8
-  /** True if a fault was injected that may crash the running process. */
+  /** True if an injected fault may crash the running process. */
   isFaulty = false
   /** True if durable bytes were discarded, so the offsets that the broker reports may be wrong. */
   hasLostWrites = false
@@ -155,7 +155,10 @@ export class SimDisk {
     this.#root = new SimDirectory()
   }
 
-  /** Makes the next `op` on a matching path fail with `code`. If `once` is false, all fail until `heal` is called. */
+  /**
+   * Makes the next `op` on a matching path fail with `code`. If `once` is false, every matching operation fails until
+   * `heal` is called.
+   */
   failNext(op: DiskOperation, path: RegExp, code: string, once = true): void {
     this.isFaulty = true
     this.#faults.push({ op, path, code, once })

@@ -16,7 +16,7 @@ interface Stage {
   sizeBefore: number
   /** The smallest size to which the file was truncated between the two syncs, or undefined if it was not truncated. */
   cutTo: number | undefined
-  /** True if the sync of this stage failed. The kernel then marks the pages clean, so no later sync writes them. */
+  /** True if syncing these changes failed. The kernel then marks the pages clean, so no later sync writes them. */
   lost: boolean
 }
 
@@ -109,10 +109,7 @@ export class SimFile {
     if (this.#stages.length === 0) this.#open = false
   }
 
-  /**
-   * Handles sectors that were written again after a failed sync. If `stage` includes such a sector, marks it as
-   * durable.
-   */
+  /** Marks sectors as durable if their earlier sync failed but `stage` has written them again. */
   #cover(stage: Stage): void {
     const at = this.#stages.indexOf(stage)
     const size = this.#stages[at + 1]?.sizeBefore ?? this.#size
@@ -152,7 +149,7 @@ export class SimFile {
   #undo(stage: Stage, random: Random): void {
     const { before, sizeBefore, cutTo } = stage
     const sizeAfter = this.#size
-    // A truncation reaches the disk atomically. If it is lost, the writes that were to be synced with it are lost too.
+    // A truncation reaches the disk atomically. If it is lost, all writes since the preceding sync are lost too.
     const all = cutTo !== undefined && random.below(2) === 0
     const fate = stage.lost || all ? 0 : random.below(4)
     const kept: number =

@@ -50,11 +50,14 @@ export class SimNode {
   #server: RunningBroker | RunningController | undefined
   broker: BrokerInternals | undefined
   controller: ControllerInternals | undefined
-  /** The reason why the last process crashed or failed to start. */
+  /** The reason why this node's most recent process crashed or failed to start. */
   failure: string | undefined
   /** The messages of all warnings and errors that the node has logged, without their fields. */
   readonly loggedProblems = new Set<string>()
-  /** True if the node's disks were ever wiped. Its earlier acknowledgments may still count toward a quorum. */
+  /**
+   * True if the node's disks were ever wiped. Acknowledgments that the node sent before the wipe may still count toward
+   * a quorum.
+   */
   wasWiped = false
   #stopping = false
 

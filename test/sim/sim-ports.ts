@@ -33,8 +33,8 @@ export class SimClock {
   }
 
   /**
-   * Returns a `Clock` implementation. Its monotonic time never falls below `floor`, the time for which the most
-   * recently fired timer was scheduled.
+   * Returns a `Clock` implementation. Its monotonic time never falls below `floor`, which is the deadline of the most
+   * recently fired timer.
    */
   port(floor: { ms: number }): Clock {
     return {

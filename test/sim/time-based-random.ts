@@ -18,7 +18,8 @@ export class TimeBasedRandom implements Random {
   constructor(base: Random, time: { readonly nowMs: number }) {
     this.#base = base
     this.#time = time
-    // Draw from a fork, so that other forks of `base` are not affected by these draws.
+    // Use a separate random generator derived from `base`, so that these draws do not affect other generators derived
+    // from `base`.
     const own = base.fork('moments')
     this.#left = own.uint32()
     this.#right = own.uint32()

@@ -18,7 +18,10 @@ const TRANSACTION_MS = 4_000
 const SEND_TIMEOUT_MS = 15_000
 /** The time allowed for copying the remaining records after the workload stops. */
 const COPIED_WITHIN_MS = 30_000
-/** The timeout of a deliberately abandoned transaction. It must be aborted within `ENDED_WITHIN_MS` of expiring. */
+/**
+ * The timeout of a deliberately abandoned transaction. The transaction must be aborted within `ENDED_WITHIN_MS` after
+ * the timeout expires.
+ */
 const ABANDONED_MS = 500
 const ENDED_WITHIN_MS = 2_000
 /** The logs that this workload depends on. If any of them loses records, violations are not reported. */

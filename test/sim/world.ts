@@ -117,7 +117,7 @@ export class World {
     return true
   }
 
-  /** Adds a line to the diagram and to the trace hash. */
+  /** Records an event in the simulation's printable trace, and includes the event in the trace hash. */
   note(node: string, kind: string, detail = ''): void {
     this.trace.add(this.#nowMs, node, kind, detail, 0)
     this.trace.keep(this.#nowMs, node, kind, detail)

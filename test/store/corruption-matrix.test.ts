@@ -179,7 +179,8 @@ describe("corruption of any file in a controller's data directory", function () 
 
   it('a first start recovers from a power loss while LevelDB was creating its files', async () => {
     // LevelDB writes the name of its first MANIFEST to CURRENT before either file is durable, and does not sync the
-    // directory after its last rename. A power loss during the very first start can leave files that it cannot open.
+    // directory after its last rename. A power loss during the very first start can leave files that LevelDB cannot
+    // open.
     const level = { 'meta/CURRENT': 'MANIFEST-000001\n', 'meta/MANIFEST-000001': '' }
     const begun = new Map<string, Uint8Array>()
     for (const [name, text] of Object.entries(level)) begun.set(name, new TextEncoder().encode(text))

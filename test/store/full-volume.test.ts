@@ -1,5 +1,5 @@
 // Tests the Raft store on a full disk. The store must keep all durable data, and complete pending writes once there is
-// space. It must also be able to open by using the space of its reserve file.
+// space. Opening the store must also succeed, using the space set aside in its reserve file.
 
 import { spawnSync } from 'node:child_process'
 import { closeSync, existsSync, openSync, rmSync, statfsSync, statSync, writeSync } from 'node:fs'

@@ -19,7 +19,8 @@ export const EAGER_COMPACTION = {
 export const FILLER = 'filler'
 
 /**
- * Waits for `passes` full compaction passes of partition 0 on every running replica. Appends a record for each pass.
+ * Waits until every running replica has fully compacted partition 0. Repeats this `passes` times, and appends a record
+ * each time.
  */
 export async function compact(cluster: Cluster, weir: Weir, topic: string, passes = 1): Promise<void> {
   await using producer = weir.producer()

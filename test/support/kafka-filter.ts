@@ -40,7 +40,8 @@ export function decodeRequest<Req extends Shape>(api: Api<Req>, frame: Buffer): 
 
 /**
  * Replaces a broker's address in a response, so that the client keeps connecting through the proxy. This works because
- * every response encodes an address as a host name and then an int32 port. Both host names must have the same length.
+ * every response encodes an address as a host name and then an int32 port. The host names in `from` and `to` must have
+ * the same length.
  */
 export function replaceAddress(frame: Buffer, from: string, to: string): void {
   const [old, replacement] = [encodeAddress(from), encodeAddress(to)]
@@ -54,7 +55,10 @@ function encodeAddress(address: string): Buffer {
   return bytes
 }
 
-/** Returns a function that takes a stream chunk by chunk, and returns the complete frames that `keeps` accepts. */
+/**
+ * Creates a filter for a byte stream. Each call to the filter takes the next chunk of the stream, and returns the
+ * complete frames for which `keeps` is true.
+ */
 function frameFilter(keeps: (frame: Buffer) => boolean): (bytes: Buffer) => Buffer {
   let rest = Buffer.alloc(0)
   return (bytes) => {

@@ -234,7 +234,8 @@ export function pause(ms: number): Promise<void> {
 
 /**
  * Calls `reason` every 10 ms until it returns undefined, and throws with the last reason after `timeoutMs`. Each
- * attempt counts as at most 20 ms, so that a busy machine does not cause a timeout.
+ * attempt uses up no more than 20 ms of the timeout, even if it takes longer, so that a busy machine does not cause a
+ * timeout.
  */
 export async function until(reason: () => Promise<string | undefined>, timeoutMs = 10_000): Promise<void> {
   const clock = systemClock()

@@ -32,7 +32,7 @@ export class TcpProxy {
   latencyMs = 0
   /** While true, new connections are reset. */
   isDown = false
-  /** Creates the filter of each new connection. */
+  /** Creates the filter for each new connection. */
   newFilter: (() => ConnectionFilter) | undefined
   /** The number of connections that were closed because they were idle. */
   idleCloses = 0

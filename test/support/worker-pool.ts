@@ -40,7 +40,9 @@ export class WorkerPool<Task, Result> {
   readonly #idle: Worker[] = []
   readonly #waiting: ((worker: Worker) => void)[] = []
 
-  /** `program` must call `serve`. A task that runs for more than `limitMs` of real time is reported as lost. */
+  /**
+   * `program` must call `serve`. A task that runs for more than `limitMs` of real time is killed and reported as hung.
+   */
   constructor(program: URL, limitMs: number, size = Number(process.env['JOBS'] ?? availableParallelism())) {
     this.size = size
     this.#program = fileURLToPath(program)

@@ -17,7 +17,7 @@ const PROBE = 'probe'
 const TIMEOUT_MS = 10_000
 /** A long timeout, so that a busy machine does not change an exit code. */
 const LONG_TIMEOUT = ['--timeout', '30s']
-/** Metrics whose labels appear only after the first garbage collections. */
+/** Metrics whose labels appear only after the garbage collector has run. */
 const LATE_LABELS = /_gc_/
 
 /** A ready cluster that was started with `weir up --port BASE`. */

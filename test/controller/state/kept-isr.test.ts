@@ -1,5 +1,5 @@
-// Tests that fenced brokers stay in an ISR while all members of that ISR are unresponsive. As an exception, a broker is
-// removed if its log may have changed.
+// Tests that fenced brokers stay in an ISR as long as all members of that ISR are unresponsive. As an exception, a
+// broker is removed if its log may have changed.
 
 import { expect } from 'chai'
 

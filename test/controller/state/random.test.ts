@@ -1,5 +1,5 @@
-// Runs random command sequences. Invariants must hold after each command, and every snapshot must equal the replayed
-// log.
+// Runs random command sequences. Invariants must hold after each command, and every snapshot must match the state
+// obtained by replaying the log.
 
 import { expect } from 'chai'
 

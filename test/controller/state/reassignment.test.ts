@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import type { CommandOf } from '../../../controller/state/commands.ts'
 import { nameOf, StateCluster } from './cluster.ts'
 
-/** Creates five brokers and partition t-0 on brokers 1, 2 and 3, led by broker 1. */
+/** Creates a cluster of five brokers. Partition t-0 has replicas on brokers 1, 2 and 3, and broker 1 is its leader. */
 function start(isr: readonly number[] = [1, 2, 3]): StateCluster {
   return new StateCluster().brokers(1, 2, 3, 4, 5).topic([1, 2, 3], isr)
 }

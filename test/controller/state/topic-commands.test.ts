@@ -1,4 +1,5 @@
-// Tests the records and errors of creating topics, adding partitions and deleting topics.
+// Tests the commands that create topics, add partitions and delete topics. Checks the metadata records that they
+// generate and the errors that they return.
 
 import { expect } from 'chai'
 

@@ -1,4 +1,4 @@
-// Conversations that change and list ACLs, passwords and quotas, and check that ACLs are enforced.
+// Generates request sequences that change and list ACLs, passwords and quotas, and check that ACLs are enforced.
 
 import {
   alterClientQuotas,
@@ -107,7 +107,7 @@ export const CREDENTIALS: Generator = {
             users: dice.times(0, 3, () => ({ name: name() }))
           })
       ],
-      // Send this request as the super user, because Kafka does not respond to it if the caller is unauthorized.
+      // Kafka does not respond to this request if the caller is unauthorized, so send it as the super user.
       [0.2, () => c.admin.send(describeUserScramCredentials, { users: null })]
     ])
   }

@@ -1,5 +1,5 @@
-// Conversations that read and change topic configuration. Broker configuration changes are only validated, because all
-// conversations share the broker.
+// Generates request sequences that read and change topic configuration. Changes to the broker configuration are
+// validated but not applied, because all sequences share the same broker.
 
 import { alterConfigs, describeConfigs, incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
 import { createTopics } from '../../../src/kafka/messages/topic-messages.ts'

@@ -65,7 +65,8 @@ export const COORDINATORS: readonly Generator[] = [
     async run(conversation) {
       const { dice } = conversation
       const fixture = await GroupFixture.create(conversation)
-      // The range assignor sorts members by id, so at most one member may have a random, broker-generated id.
+      // The range assignor sorts members by id, and random ids could sort differently in Kafka and Weir. Therefore, at
+      // most one member may have a random, broker-generated id.
       const classic = new ClassicMembers(fixture, dice.some([null, 'classic-1', 'classic-2'], 1, 2))
       const consumers = new ConsumerMembers(fixture, dice.some([null, 'consumer-1']), false)
       await classic.rebalance()

@@ -1,5 +1,6 @@
 // The fixture for coordinator tests. It provides topics, a group, a transactional id, and a user who may lack some
-// permissions. It also sends the requests that both group protocols share, which manage offsets and administer groups.
+// permissions. It also sends the offset management and group administration requests, which are the same for both group
+// protocols.
 
 import {
   consumerGroupDescribe,

@@ -23,7 +23,10 @@ export function validBatch(dice: Dice, records: readonly NewRecord[], options: B
   return buildBatch(records, { codec: dice.mostly(CODECS[0], CODECS, 0.4), ...options })
 }
 
-/** Returns a batch with a random defect. Never returns null, because Kafka does not respond to null records. */
+/**
+ * Returns a batch with a random defect. Never returns null, because Kafka does not respond if the `records` field is
+ * null.
+ */
 export function defectiveBatch(dice: Dice): Uint8Array {
   const batch = validBatch(dice, someRecords(dice))
   const header = headerOf(batch, 0)

@@ -165,7 +165,10 @@ function produceRequest(name: string, index: number, records: Uint8Array, acks =
   return { acks, timeoutMs: TIMEOUT_MS, topicData: [{ name, partitionData: [{ index, records }] }] }
 }
 
-/** Produces with acks=0. On an error the broker closes the connection, which the next request detects. */
+/**
+ * Produces with acks=0. On an error, the broker closes the connection, so a second request checks whether the
+ * connection is still open.
+ */
 async function writeUnacknowledged(fixture: TopicFixture): Promise<void> {
   const { c } = fixture
   const writer = c.connect('admin')

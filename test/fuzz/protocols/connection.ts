@@ -29,7 +29,8 @@ export function dial({ port, secureContext }: FuzzEndpoint, alpn?: string): Sock
 }
 
 /**
- * Write counters for all connections. The fuzzer uses them to distinguish a slow transfer from an unresponsive node.
+ * Counts the writes on all connections. The fuzzer uses these counts to distinguish a slow transfer from an
+ * unresponsive node.
  */
 export const outgoing = { chunks: 0, pending: 0 }
 const closings = new WeakMap<Writable, Promise<void>>()

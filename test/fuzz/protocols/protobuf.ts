@@ -175,7 +175,7 @@ const OPENINGS = [
   ['grpc.health.v1.Health/Watch']
 ]
 
-/** Returns the sequences of setup requests that call only the methods in `rpcs`. */
+/** Returns the setup sequences in which every request calls one of the methods in `rpcs`. */
 export function openingsOf(rpcs: readonly Rpc[]): string[][] {
   return OPENINGS.filter((opening) => opening.every((name) => rpcs.some((rpc) => rpc.name === name)))
 }

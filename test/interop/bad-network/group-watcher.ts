@@ -12,7 +12,7 @@ export class GroupWatcher {
   readonly #members = new Map<string, number>()
   readonly #generations = new Set<number>()
 
-  /** The number of distinct generations (member epochs in the consumer protocol) that any member has reached. */
+  /** The number of distinct generations (member epochs in the consumer protocol) seen across all members. */
   get generations(): number {
     return this.#generations.size
   }

@@ -50,8 +50,8 @@ export interface FaultStep {
   readonly partition: number
   readonly fault?: NetworkFault
   /**
-   * An event that occurs before the step's records are produced. `idle` closes idle connections for a while, and `join`
-   * adds a second member.
+   * An event that occurs before the step's records are produced. `idle` starts a short period during which the proxy
+   * closes idle connections. `join` adds a second group member.
    */
   readonly event?: 'idle' | 'join'
 }

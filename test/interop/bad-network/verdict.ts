@@ -15,7 +15,8 @@ export const MAX_RUNS = 5
 /**
  * Returns the names of the counters, such as `lost` or `duplicates`, on which Weir did worse than Kafka. Normally, Weir
  * did worse if the count of its best run exceeds that of Kafka's worst run. Two rules are stricter:
- * - A single lost record is a failure, even if Kafka lost records too. A hung client loses records on both brokers.
+ * - A single lost record is a failure, even if Kafka lost records too. Otherwise, a client that hangs with both Weir
+ *   and Kafka would pass.
  * - With transactions, a single duplicate is a failure, unless a Kafka run also had duplicates.
  */
 export function worseCounts(

@@ -1,4 +1,4 @@
-// Tests the client history checker. It must report each anomaly by name, and nothing for 1,000 valid histories.
+// Tests that the client history checker reports each anomaly by name and accepts 1,000 valid histories.
 
 import { expect } from 'chai'
 
@@ -87,7 +87,7 @@ const GOLDEN: Readonly<Record<string, (history: History) => void>> = {
 
 describe('client history checker', () => {
   for (const [name, record] of Object.entries(GOLDEN)) {
-    // Decreasing acknowledged offsets are also inconsistent with the log.
+    // If the acknowledged offsets decrease, they are also inconsistent with the log.
     const also = name === 'nonmonotonic-send' ? ['inconsistent-offsets'] : []
     it(`reports ${name}`, () => {
       expect(violations(record)).to.have.members([name, ...also])

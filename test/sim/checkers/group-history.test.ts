@@ -1,4 +1,4 @@
-// Tests the consumer group checker. It must report each anomaly by name, and nothing for a valid history.
+// Tests that the consumer group checker reports each anomaly by name and accepts a valid history.
 
 import { expect } from 'chai'
 

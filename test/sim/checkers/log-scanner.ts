@@ -7,7 +7,10 @@ import { allocate } from '../slab.ts'
 import type { DiskView, FileView } from './observed-cluster.ts'
 
 const HEADER_BYTES = 61
-/** A scratch buffer shared by all scanners. This is safe because no scanner reads it after invoking a callback. */
+/**
+ * A scratch buffer shared by all scanners. A callback may run another scanner, which overwrites the buffer. This is
+ * safe because a scanner finishes reading the buffer before it invokes a callback.
+ */
 const header = allocate(HEADER_BYTES)
 
 export interface BatchView {

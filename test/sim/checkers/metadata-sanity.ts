@@ -110,7 +110,7 @@ export class MetadataSanity {
     if (now.leader === -1) this.#reached('a partition has no leader')
     else if (now.isr.includes(before.leader)) this.#reached('leadership moves although the old leader is in sync')
     else if (before.isr.length === 2) this.#reached('a leader is elected from an ISR of two')
-    // The last change of a reassignment adds the new replica to the ISR and removes the old ones.
+    // The final step of a reassignment adds the new replica to the ISR and removes the old ones.
     if (now.leader !== -1 && !left && !now.leaderRecovering && !before.isr.includes(now.leader)) {
       this.#fail(`${name}: broker ${now.leader} was elected leader from outside ISR ${before.isr.join(',')}`)
     }

@@ -17,7 +17,10 @@ export interface PartitionHistory {
   readonly knownBatches: KnownBatches
   /** The scanners that read the durable part of each replica's log, keyed by broker id. */
   readonly durable: Map<number, LogScanner>
-  /** The maximum high watermark that any broker reached while it was the leader according to the committed metadata. */
+  /**
+   * The maximum high watermark of any confirmed leader. A leader is confirmed while the committed metadata lists it as
+   * the leader.
+   */
   committedHighWatermark: number
   /** The maximum high watermark of any leader, including deposed leaders. Consumers may have read up to it. */
   visibleHighWatermark: number

@@ -93,7 +93,7 @@ export class RaftSafety {
     )
   }
 
-  /** Checks that the entries that a leader commits are durable on a majority. */
+  /** Checks that every entry committed by a leader is durable on a majority of the controllers. */
   #checkCommit(node: ControllerNode, commit: number): void {
     const having = this.#cluster.controllers.filter((one) => one.wasWiped || this.#durable(one).lastIndex >= commit)
     if (having.length * 2 > this.#cluster.controllers.length) return

@@ -31,7 +31,8 @@ export class ReaderChecker {
 
   see(read: ReadRecord): void {
     const { id, key, offset, partition, topic, value } = read
-    // A retry may have written the record at the same offset to both a deleted topic and the re-created topic.
+    // If a topic was deleted and re-created, a retry may have written the same record to the new topic at the same
+    // offset as in the old one.
     const candidates = this.#logs.filter(({ identity, records }) => {
       const record = identity.topic === topic && identity.partition === partition ? records.get(offset) : undefined
       return record?.id === id && record.key === key && record.value === value

@@ -1,4 +1,4 @@
-// Tests the replication and metadata checkers. They must report each violation, and nothing for 1,000 valid histories.
+// Tests that the replication and metadata checkers report each violation and accept 1,000 valid histories.
 
 import { expect } from 'chai'
 
@@ -12,7 +12,7 @@ import { Replication } from './replication.ts'
 interface ReplicationFixture {
   readonly partition: ModelPartition
   readonly brokers: readonly [ModelBroker, ModelBroker, ModelBroker]
-  /** Runs the checkers as the simulator does after an event on these brokers. */
+  /** Runs the checkers in the same way as the simulator would if an event had just occurred on `brokers`. */
   readonly check: (...brokers: readonly ModelBroker[]) => void
 }
 

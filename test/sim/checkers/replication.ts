@@ -160,7 +160,8 @@ export class Replication implements GroundTruth {
     if (logStartOffset > highWatermark) {
       this.#fail(`${name}: log start offset ${logStartOffset} is beyond the high watermark ${highWatermark}`)
     }
-    // A follower may discard a compacted log to rebuild it. `#checkCandidate` checks that the follower left the ISR.
+    // A follower may clear its copy of a compacted log and replicate it again. `#checkCandidate` verifies that such a
+    // follower is no longer in the ISR.
     const isCleared = role === 'follower' && mayBeCompacted(partition.topic) && logEndOffset === logStartOffset
     if (isCleared && node.loggedProblems.has(REBUILT)) return
     if (logEndOffset < seen.highWatermark && !(isLossy && node.loggedProblems.has(TRUNCATED))) {
@@ -295,8 +296,8 @@ export class Replication implements GroundTruth {
   // ---- members --------------------------------------------------------------------------------------------
 
   /**
-   * Checks that each new ISR member has every record up to the start offset of the leader epoch (P8). Call it after
-   * each change of the committed metadata.
+   * Checks that each new ISR member has every record up to the start offset of the leader epoch. This is invariant P8
+   * in test/sim/INVARIANTS.md. Call this method after each change of the committed metadata.
    */
   checkIsrMembers(): void {
     const { image } = this.#cluster

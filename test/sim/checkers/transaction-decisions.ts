@@ -42,7 +42,7 @@ export class TransactionDecisions {
     }
   }
 
-  /** Records a batch in the log of any leader, whether or not it is replicated. */
+  /** Tracks a batch that a leader has appended to its log, even if the batch has not been replicated. */
   appended(log: string, batch: ProducerBatch): void {
     if (batch.kind !== 'idempotent') this.#batches.push({ log, batch })
   }

@@ -54,8 +54,8 @@ export class TransactionHistory {
   }
 
   /**
-   * Maps each transaction to its dependencies, which are the transactions whose writes it read and the previous
-   * transaction of the same client.
+   * Maps each transaction to its dependencies. A transaction depends on the previous transaction of the same client. It
+   * also depends on every transaction that wrote a value that it read.
    */
   #dependencies(writers: ReadonlyMap<string, ObservedTransaction>): Graph {
     const latest = new Map<string, ObservedTransaction>()

@@ -3,7 +3,10 @@
 
 import { isCommitted, type CommittedLog, type LoggedRecord } from './committed-log.ts'
 
-/** The producer's view of a transaction. The state is `committing` from the commit request until it succeeds. */
+/**
+ * The producer's view of a transaction. The state is `committing` if the commit request has been sent but has not
+ * succeeded.
+ */
 export interface TransactionAttempt {
   state: 'uncommitted' | 'committing' | 'committed'
 }

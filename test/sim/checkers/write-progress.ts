@@ -1,7 +1,7 @@
 // Checks the availability of one partition during a fault. Writes must resume if enough nodes can reach each other, and
-// the cluster must not report healthy while writes to the partition fail.
+// the cluster must not report itself as healthy while writes to the partition fail.
 
-/** The time without a successful write after which the cluster must report a problem. */
+/** The cluster must report a problem if no write has succeeded for this long. */
 export const HEALTH_WITHIN_MS = 5_000
 
 export interface Topology {
@@ -29,7 +29,10 @@ export class WriteProgress {
    * ISR would hide a bug that shrinks the ISR to the wrong side of a network partition.
    */
   #eligible: readonly string[] | undefined
-  /** The brokers in `#eligible` that lost their replica in a reassignment and have not rejoined the ISR yet. */
+  /**
+   * The brokers in `#eligible` that a reassignment removed from the replica set. A broker stays in this set until it
+   * rejoins the ISR.
+   */
   readonly #deleted = new Set<string>()
   /** The start time of the first write in the current series of failures. */
   #failingSinceMs: number | undefined

@@ -1,5 +1,5 @@
-// Lists the features that swarm simulations combine, and counts how often each pair of features was used on the same
-// topic.
+// Lists the features that can be combined in a swarm simulation, and counts how often each pair of features was used on
+// the same topic.
 
 export const FEATURES = [
   'compaction',
@@ -27,8 +27,8 @@ export const FEATURES = [
 export type Feature = (typeof FEATURES)[number]
 
 /**
- * The features that had an effect on each topic during one simulation run. A feature that was enabled but had no effect
- * is not listed.
+ * One list per topic, containing the features that affected the topic during one simulation run. A feature that was
+ * enabled but had no effect is not listed.
  */
 export type FeatureUse = readonly (readonly string[])[]
 

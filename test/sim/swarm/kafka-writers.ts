@@ -66,8 +66,8 @@ export async function produceBatch(swarm: Swarm, connections: KafkaConnections, 
 }
 
 /**
- * A transactional producer that randomly commits, aborts, aborts with batches in flight, or exceeds its transaction
- * timeout. It requests a new epoch after any error.
+ * A transactional producer that ends each transaction in a random way. It either commits, aborts normally, aborts with
+ * batches in flight, or exceeds its transaction timeout. It requests a new epoch after any error.
  */
 export class KafkaTransactions {
   readonly #swarm: Swarm

@@ -48,7 +48,7 @@ export class LogRecorder {
     return this.logs.filter(({ isDeleted }) => !isDeleted)
   }
 
-  /** Records the changes on a node. Must be called after every event on that node. */
+  /** Records the changes that have occurred on `node`. Must be called after every event on that node. */
   observe(node: SimNode): void {
     if (node.kind === 'controller') return this.#followMetadata()
     for (const replica of node.broker?.replicas.partitions() ?? []) {

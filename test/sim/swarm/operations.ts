@@ -149,7 +149,10 @@ export class Operations {
     await this.#undo(() => this.#admin.removeAcls(acl))
   }
 
-  /** Applies extreme settings only briefly, because some, such as max.message.bytes=0, reject every record. */
+  /**
+   * Applies extreme settings for a short time only. Some settings, such as max.message.bytes=0, cause the broker to
+   * reject every record.
+   */
   async #setExtremeBriefly({ random, trace, topic: { configs, name } }: OperationStep): Promise<void> {
     const settings = Object.fromEntries([1, 2, 3].map(() => drawExtremeSetting(this.#swarm.plan.features, random)))
     const keys = Object.keys(settings)

@@ -46,7 +46,10 @@ export async function runOutage(swarm: Swarm, prober: Prober, random: Random): P
   for (const end of undo) end()
 }
 
-/** Keeps a broker down for longer than delete.retention.ms, unless healing another fault restarts it earlier. */
+/**
+ * Keeps a broker down for longer than delete.retention.ms. The broker may be restarted earlier when another fault is
+ * healed.
+ */
 export async function keepReplicaAway(swarm: Swarm, random: Random): Promise<void> {
   const { cluster, recorder, world } = swarm
   const node = pick(

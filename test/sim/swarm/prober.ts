@@ -32,7 +32,7 @@ const INTENDED_REJECTIONS: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_TIMESTAMP,
   ErrorCode.TOPIC_AUTHORIZATION_FAILED
 ])
-/** The health problems that do not explain failing writes. */
+/** The health problems that are too minor to cause write failures. */
 const MINOR_PROBLEMS: ReadonlySet<string> = new Set(['under-replicated', 'controller-behind', 'controller-down'])
 
 export class Prober {

@@ -7,9 +7,12 @@ import type { ReadRecord } from '../checkers/reader-checker.ts'
 
 /** The name of the client that probes each partition. It never compresses its batches. */
 export const UNCOMPRESSED_WRITER = 'prober'
-/** The host that is denied both reads and writes in seeds with ACLs. */
+/** The host that is denied both reads and writes in simulation runs that use ACLs. */
 export const OUTSIDER = 'outsider'
-/** How long a key keeps being written. Afterwards, readers must still see the key's last value or its deletion. */
+/**
+ * The length of the period during which producers write to a key. Afterwards, readers must still see the key's last
+ * value or its deletion.
+ */
 const KEY_LIFE_MS = 5_000
 
 export interface NewContent {

@@ -18,8 +18,8 @@ export interface SdkProcess {
   /** True once the process has started closing. */
   readonly isClosing: boolean
   /**
-   * Registers `resource` and returns it. On a simulated shutdown signal, the process closes either its client or one of
-   * the registered resources, chosen at random.
+   * Registers `resource` and returns it. On a simulated shutdown signal, the process closes one item, which it picks at
+   * random from among its client and the registered resources.
    */
   own<T extends { close(): Promise<void> }>(resource: T): T
   /** Simulates record processing. It usually returns at once, but sometimes it waits or blocks the event loop. */

@@ -1,4 +1,5 @@
-// The SDK programs of a swarm simulation. Each process randomly picks one of the usage patterns that the API allows.
+// The programs that use the SDK in a swarm simulation. Each time a program runs, it randomly picks one of the usage
+// patterns that the API allows.
 
 import type {
   ConsumedRecord,
@@ -119,8 +120,8 @@ export async function consumeInGroup(swarm: Swarm): Promise<void> {
 }
 
 /**
- * Consumes by iterating or polling, and sometimes pauses a partition. If the process is shutting down, it drops its
- * unhandled records. `afterHandling` is called with the first record of each handled batch.
+ * Consumes by iterating or polling, and sometimes pauses a partition. If the process is shutting down, any records that
+ * have not been handled yet are dropped. `afterHandling` is called with the first record of each handled batch.
  */
 async function consume(
   swarm: Swarm,

@@ -1,6 +1,6 @@
-// Runs one swarm simulation. The seed selects a random subset of features. The clients and admin operations that test
-// those features all use the same two topics. The simulation starts with a long outage, and then injects the random
-// faults of a regular simulation.
+// Runs one swarm simulation. The seed selects a random subset of features. Clients and admin operations then exercise
+// those features on two shared topics. The simulation starts with a long outage, and then injects the random faults of
+// a regular simulation.
 
 import { codecByName } from '../../../src/records/compression.ts'
 import { ClusterCheckers } from '../checkers/cluster-checkers.ts'

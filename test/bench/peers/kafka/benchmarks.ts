@@ -219,7 +219,10 @@ function produce(
   }
 }
 
-/** Measures consuming with manual assignment. The first pass over the records is a warm-up. */
+/**
+ * Measures consumer throughput and broker CPU use with manual partition assignment. The first pass over the records is
+ * a warm-up.
+ */
 function consume(clients: KafkaClients): Benchmark {
   return {
     title: 'Consume 1 KiB records from the page cache, RF 3, manual assignment',

@@ -1,7 +1,7 @@
 // `make bench-kafka`: runs the same clients against a real Kafka and against Weir on this machine, prints the ratios
 // and saves them in test/bench/results.json. A full run takes more than an hour. Run `make docs` afterwards.
 //
-// ONLY=name,name selects benchmarks; the others keep their results. ROUNDS=n repeats each n times (default 3).
+// ONLY=name,name selects benchmarks; the others keep their results. ROUNDS=n runs each benchmark n times (default 3).
 
 import { mkdirSync, rmSync } from 'node:fs'
 import { cpus } from 'node:os'

@@ -34,7 +34,7 @@ export function start(clients: KafkaClients): Benchmark {
   }
 }
 
-/** Calls `act`, and returns the seconds from that call until the leader of every partition responds. */
+/** Measures the time in seconds from the start of `act` until the leader of every partition responds. */
 async function untilServed(clients: KafkaClients, { bootstrap }: OwnCluster, act: () => Promise<void>) {
   const beganMs = performance.now()
   await act()
