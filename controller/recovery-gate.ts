@@ -45,9 +45,10 @@ export class RecoveryGate {
       return undefined
     }
     const reason = `this data.dir predates the quorum recovery (controller ${from} has recovery epoch ${recoveryEpoch})`
-    // If the peer is a voter, the recovered quorum has replaced this controller's store. This controller must then
-    // exit, or two stale controllers could elect a second leader. A non-voting peer is no reason to exit, because an
-    // operator may have run `weir quorum recover` on it by mistake while the old quorum still works.
+    // If the peer is a voter, this controller's store is obsolete, because the quorum was recovered without it. This
+    // controller must then exit, or two stale controllers could elect a second leader. A non-voting peer is no reason
+    // to exit, because an operator may have run `weir quorum recover` on it by mistake while the old quorum still
+    // works.
     if (canVote === true) this.#deps.die(`${reason}; start this controller with an empty data.dir`)
     return reason
   }

@@ -143,7 +143,7 @@ export async function startController(
 
 type ControllerComponents = ReturnType<typeof connect>
 
-/** Reports whether a Raft leader is known, which is when the controller is ready to serve. */
+/** Reports whether the controller is ready to serve. The controller is ready when it knows the Raft leader. */
 interface Readiness {
   onChange(ready: boolean): void
 }
@@ -249,7 +249,10 @@ function createMaintenance(config: ControllerConfig, ports: Ports, controller: (
   })
 }
 
-/** Adapts the controller to Raft. It also flushes the metadata feed after each commit and reports readiness. */
+/**
+ * Creates the Raft state machine for the controller. The state machine also flushes the metadata feed after each commit
+ * and reports readiness.
+ */
 function createStateMachine(controller: ActiveController, feed: MetadataFeed, readiness: Readiness): StateMachine {
   return {
     leadershipChanged: (leadership) => {

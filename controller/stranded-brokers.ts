@@ -13,17 +13,17 @@ import type { Clock, Logger } from '../src/ports.ts'
  */
 const REDIRECTS_MIN = 3
 const STRANDED_AFTER_MS = 2_000
-/** A broker's redirect count is reset if this standby has not redirected the broker for this long. */
+/** A standby controller resets a broker's redirect count after this much time without a redirect of that broker. */
 const FORGET_AFTER_MS = 5_000
 /**
- * This standby asks the active controller to hand over leadership at most once per this interval. The interval applies
- * if a majority of the brokers cannot reach the active controller.
+ * The minimum time between a standby controller's requests to take over leadership, when a majority of the brokers
+ * cannot reach the active controller.
  */
 const URGENT_INTERVAL_MS = 3_000
 /**
- * This standby asks the active controller to hand over leadership at most once per this interval. The interval applies
- * if at least half of the brokers can still reach the active controller. It is long to keep leadership from flapping,
- * because those brokers may be unable to reach this standby.
+ * The minimum time between a standby controller's requests to take over leadership, when at least half of the brokers
+ * can still reach the active controller. Those brokers may be unable to reach the standby, so a shorter interval could
+ * make leadership flap.
  */
 const INTERVAL_MS = 300_000
 /**
@@ -39,7 +39,7 @@ export interface StrandedBrokersDependencies {
     readonly image: MetadataImage
     readonly leadership: { readonly leaderId: number; readonly term: number }
   }
-  /** Requests a leadership transfer from the active controller to this controller. */
+  /** Asks the active controller to transfer leadership to this controller. */
   takeOver(leaderId: number): void
 }
 

@@ -21,7 +21,10 @@ export class ErrorBoundary implements Timers {
   readonly #context: LogFields
   readonly #onFailure: (() => void) | undefined
 
-  /** Reports each error with the log fields in `context`, then calls `onFailure` to close or restart the owner. */
+  /**
+   * Reports each error with the log fields in `context`, then calls `onFailure` to close or restart whatever owns this
+   * boundary, such as a connection or a background task.
+   */
   constructor(deps: BoundaryDependencies, context: LogFields, onFailure?: () => void) {
     this.#deps = deps
     this.#context = context

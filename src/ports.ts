@@ -108,8 +108,9 @@ export interface DiskFile {
   /** Returns the file's length in bytes, as tracked through the writes and truncations on this handle. */
   size(): number
   /**
-   * Reads into `into`, starting at `position`. Resolves with the number of bytes read, which is less than the length of
-   * `into` only at the end of the file. The caller must not use `into` until the promise settles.
+   * Fills the buffer `into` with data from the file, starting at `position`. Resolves with the number of bytes read,
+   * which is less than the length of `into` only at the end of the file. The caller must not use `into` until the
+   * promise settles.
    */
   read(into: Uint8Array, position: number): Promise<number>
   /** The synchronous version of `read`, for small reads from the page cache (a few microseconds). */
@@ -272,9 +273,9 @@ export interface StreamHandlers<In> {
 
 interface HandlerAuthentication {
   /**
-   * Rejects with WeirError if the caller may not call this method. A listener calls this function before it reads a
-   * request, and closes connections that do not authenticate in time. Calling it is optional, because `run` performs
-   * the same check.
+   * Rejects with WeirError if the caller may not use the handler's RPC method. A listener calls `authenticate` before
+   * it reads a request, and closes connections that do not authenticate in time. Calling `authenticate` is optional,
+   * because `run` performs the same check.
    */
   readonly authenticate?: (caller: Caller) => Promise<unknown>
 }
@@ -319,7 +320,7 @@ export interface Listener {
 export interface Network {
   /** Serves `handlers` on host:port. Rejects with a NetworkError such as EADDRINUSE. */
   listen(address: string, handlers: readonly Handler[]): Promise<Listener>
-  /** Returns a client for `address`. Never fails, because the peer connects on first use and reconnects as needed. */
+  /** Returns a client for `address`. Never fails, because the client connects on first use and reconnects as needed. */
   dial(address: string): Peer
 }
 

@@ -44,7 +44,7 @@ function exists(acl: Acl, { acls }: MetadataImage): boolean {
   return parsed.ok && acls.has(aclKey(parsed.value))
 }
 
-/** The split function of each mutating Admin method, keyed by method path. */
+/** Maps the path of each mutating Admin method to a function that lists the changes that a request makes. */
 export const ADMIN_CHANGES: ReadonlyMap<string, SplitChanges<unknown, unknown>> = new Map([
   row(admin.createTopics, ({ topics }, response) =>
     topics.map(({ name, ...request }, index) => ({

@@ -271,8 +271,8 @@ export class BrokerStream {
   }
 
   /**
-   * Sends an empty batch, which tells the broker that this controller is alive and whether the broker is fenced. It is
-   * skipped while the stream is under backpressure from earlier batches.
+   * Sends an empty batch as a heartbeat. The heartbeat shows that this controller is alive, and tells the broker
+   * whether it is fenced. No heartbeat is sent while the stream is under backpressure from earlier batches.
    */
   #sendHeartbeat(): void {
     if (this.#reader!.blocked) return

@@ -41,9 +41,9 @@ export async function electLeaders(
 }
 
 /**
- * True if the caller should yield to the event loop at item `index` of a list. For a long list, the result is also true
- * at the first and last items. The reason is that two steps process the entire list without yielding: writing the audit
- * log and running the command.
+ * True if the caller should yield to the event loop at item `index` of a list. Writing the audit log and running the
+ * command each process the entire list without yielding. For a long list, the caller therefore also yields at the first
+ * and last items, which separates its loop from that work.
  */
 function shouldYield(index: number, { length }: readonly unknown[]): boolean {
   return length > PARTITIONS_PER_TICK && (index % PARTITIONS_PER_TICK === 0 || index === length - 1)

@@ -42,7 +42,7 @@ export interface ForwardDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly access: Access
-  /** Closed before the listener, so that no request keeps waiting for an election during shutdown. */
+  /** Shutdown cancels these delays before it closes the listener, so that no request keeps waiting for an election. */
   readonly delays: CancellableDelays
 }
 
@@ -132,7 +132,7 @@ export class Forwarder {
   #withScopedId<Req>(request: Req, principal: Principal): Req {
     const { access, controller } = this.#deps
     const { requestId = '' } = request as Partial<WithRequestId>
-    // If the plain request id is already stored, do not append the principal to it. Plain ids were stored by an earlier
+    // Do not append the principal if the request id is already stored without one. Such ids were stored by an earlier
     // release, or before ACLs were enforced.
     if (!access.isEnforced || requestId === '' || controller.latestImage.requests.has(requestId)) return request
     return { ...request, requestId: `${requestId} ${principalText(principal).slice(0, PRINCIPAL_CHARS_MAX)}` }

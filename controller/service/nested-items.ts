@@ -11,8 +11,8 @@ const NESTED_ITEMS_MAX = 65_000
 /** Throws INVALID_REQUEST if there are too many nested items. Broker ids are cheap to check and are not counted. */
 export function checkNestedItems(request: object): void {
   const items = Object.values(request).find((value) => Array.isArray(value)) as readonly unknown[] | undefined
-  // An oversized top-level list needs no check here. Request handlers reject such a list if its items can contain
-  // nested lists.
+  // Skip an oversized top-level list. Either its items cannot contain nested lists, or the request handler will reject
+  // it.
   if (items === undefined || items.length > NESTED_ITEMS_MAX) return
   let count = 0
   for (const item of items) {

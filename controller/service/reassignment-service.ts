@@ -12,7 +12,10 @@ import type { ActiveController } from '../active-controller.ts'
 import type { Forwarder } from './forwarder.ts'
 import { resolveTopics } from './resolve-topics.ts'
 
-/** The maximum number of partitions in one request. It allows a cluster-wide plan and still fits in one Raft entry. */
+/**
+ * The maximum number of partitions in one request. A request of this size can hold a cluster-wide plan and still fits
+ * in one Raft entry.
+ */
 const MOVES_MAX = 10_000
 
 export interface ReassignmentServiceDependencies {

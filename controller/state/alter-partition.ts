@@ -159,7 +159,8 @@ function ineligibilityReason(
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) return 'is not registered'
   if (broker.fenced) return 'is fenced'
-  // A draining broker may stay in the ISR, because it can hand over leadership only once other replicas are in sync.
+  // A draining broker may not join the ISR. If it is already a member, it may stay, because it may have to remain the
+  // leader until other replicas are in sync.
   if (broker.draining && !isr.includes(brokerId)) return 'is draining'
   // A restarted follower has a new broker epoch, and the progress of its previous process no longer applies.
   if (broker.epoch !== brokerEpoch) return `has broker epoch ${broker.epoch}, not ${brokerEpoch}`

@@ -1,9 +1,10 @@
 // The commands that register, fence, drain and unregister brokers. When a broker is taken out of service, its state and
 // all resulting leader and ISR changes are written in one Raft entry (invariant M8), unless they do not fit.
 //
-// If they need several entries, record order matters: a broker is fenced first and unfenced last. A failover between
-// two entries therefore leaves the broker fenced. The new controller then finishes removing the broker from its
-// partitions, and the broker's next heartbeat unfences it.
+// If the changes need several entries, the order of the records is important. A record that fences a broker is written
+// before the partition changes, and a record that unfences a broker is written after them. A failover between two
+// entries therefore leaves the broker fenced. The new controller then finishes removing the broker from its partitions,
+// and the broker's next heartbeat unfences it.
 
 import { err, errFrom, type Err } from '../../src/base/error-code.ts'
 import { REGISTRATION_TOPIC_IDS_MAX } from '../../src/base/size-limits.ts'

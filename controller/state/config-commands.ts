@@ -1,8 +1,9 @@
-// The command that changes the configuration of topics and brokers. A broker applies a topic setting as soon as it has
-// replayed the record.
+// The command that changes the configuration of topics. A broker applies a topic setting as soon as it has replayed the
+// record.
 //
-// Per-broker and cluster-wide settings cannot really be changed. Some of these Kafka settings have a fixed value in
-// Weir. The command accepts and stores that value, which has no effect, and rejects everything else.
+// The command also handles requests to change per-broker and cluster-wide settings, but these requests have no effect.
+// Some Kafka broker settings have a fixed value in Weir. A request that sets one of them to its fixed value is accepted
+// and stored. Any other broker setting or value is rejected.
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import { ADMIN_KEYS, checkTopicConfigs, normalizeTopicValue } from '../../src/config/admin-keys.ts'

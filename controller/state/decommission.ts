@@ -124,8 +124,8 @@ function moveOff(
 }
 
 /**
- * Removes `brokerId` from a partition's replica list and returns the remaining replicas. Returns undefined if the topic
- * is not internal or no replica would remain. When another broker joins, the partition gets a new replica there.
+ * Returns a partition's replica list without `brokerId`. The removed replica is replaced later, when another broker
+ * joins. Returns undefined if the topic is not internal or no replica would remain.
  */
 function withoutReplacement(
   { name }: TopicImage,

@@ -1,5 +1,4 @@
-// Keeps partitions writable during a partial network partition, in which some brokers cannot reach each other but all
-// of them can reach the controller.
+// Keeps partitions writable when some brokers cannot reach each other but all of them can reach the controller.
 //
 // Leadership moves to an ISR member that can reach more replicas, and members that the leader cannot reach are removed
 // from the ISR. These are clean elections, because every ISR member has all committed records. A leader never adds an
@@ -55,18 +54,18 @@ function decide(
   const remaining = reachedBy(old.leader, old.isr).filter(unfencedIn(image))
   const canCommit = remaining.length >= minIsr
   // If the current leader can still commit, consider only the ISR members that it cannot reach. Electing any other
-  // member would leave the current leader in the ISR. It could then be re-elected if its successor had a full disk or a
-  // corrupt replica.
+  // member would leave the current leader in the ISR. The current leader could then be re-elected if the new leader had
+  // a full disk or a corrupt replica.
   const best = old.replicas
     .filter((id) => old.isr.includes(id) && activeIn(image)(id))
     .filter((id) => !canCommit || (reach(id) >= minIsr && !remaining.includes(id)))
     .sort(betterFirst)[0]
   if (best !== undefined && betterFirst(best, old.leader) < 0) {
-    // Elect the best-connected ISR member, even if it cannot commit because too many replicas are unreachable. A
-    // replica that is added later can then catch up with this leader.
+    // Elect the best-connected ISR member. Do so even if that member reaches too few replicas to commit. A replica that
+    // is added later can then catch up with this leader.
     return { leader: best, isr: reach(best) >= minIsr ? reachedBy(best, old.isr) : old.isr }
   }
-  // Do not shrink the ISR below min.insync.replicas. Such a small ISR would not let the partition commit either, and
-  // the removed members would no longer be eligible to lead.
+  // Do not shrink the ISR below min.insync.replicas. The partition would still be unable to commit, and the removed
+  // members would no longer be eligible to lead.
   return canCommit ? { isr: remaining } : undefined
 }

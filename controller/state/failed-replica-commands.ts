@@ -50,8 +50,8 @@ export function failReplicas(image: MetadataImage, command: FailReplicas): Comma
  *
  * If the replica is the last ISR member, it stays in the ISR and remains the leader, because no other replica has all
  * acknowledged records. If its files were deleted, however, the partition has no leader until an unclean election. If
- * there are other ISR members, a failed leader steps down even if they are fenced, because its log may be shorter than
- * theirs after recovery.
+ * the ISR has other members, a failed leader always steps down, even when all of those members are fenced. The reason
+ * is that the failed leader may have lost records by the time it recovers.
  */
 function removeFailedReplica(
   image: MetadataImage,

@@ -14,7 +14,7 @@ import type { Placement } from './placement.ts'
 import { startReassignment } from './reassignment-commands.ts'
 import type { ReplicaCapacity } from './replica-capacity.ts'
 
-/** Returns the ordinary topic that a client created under an internal name, if any. The internal topic replaces it. */
+/** If a client created an ordinary topic under an internal name, returns that topic. The internal topic replaces it. */
 export function replacedTopic(image: MetadataImage, name: string): TopicImage | undefined {
   return isInternalTopic(name) && coordinatorTopic(image, name) === undefined ? topicByName(image, name) : undefined
 }
@@ -40,8 +40,8 @@ export function compactionFault(name: string, configs: ConfigEntries): Fault | u
 }
 
 /**
- * Adds replicas to an internal topic that was created before `replicationFactor` brokers had joined. The number of
- * replicas is limited by the brokers that are currently active.
+ * Adds replicas to an internal topic that was created before `replicationFactor` brokers had joined. A partition gets
+ * at most one replica per active broker.
  */
 export function addReplicas(
   image: MetadataImage,

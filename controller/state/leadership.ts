@@ -103,8 +103,8 @@ function canResumeAlone(image: MetadataImage, topic: TopicImage, old: PartitionI
 }
 
 /**
- * Removes fenced brokers from every ISR that contains `brokerId`. That broker must have a working connection to the
- * controller; see `RemovalOptions`.
+ * Removes fenced brokers from every ISR that contains `brokerId`. The broker `brokerId` must have a working connection
+ * to the controller; see `RemovalOptions`.
  */
 export interface RemoveFencedPeers {
   readonly kind: 'removeFencedPeers'

@@ -95,8 +95,8 @@ export class Placement {
   }
 
   /**
-   * Returns the broker ids, leader first. The second position goes to the follower that holds it in the fewest
-   * partitions with the same leader.
+   * Returns the broker ids, leader first. The second broker is the preferred next leader. To spread the load after a
+   * failover, this method picks the follower that has least often been placed second after this leader.
    */
   #withSuccessor([leader, ...followers]: readonly BrokerLoad[]): number[] {
     const ids = [leader!.id]

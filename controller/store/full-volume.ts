@@ -6,8 +6,8 @@ import { DiskError, type Disk, type DiskSpace, type Logger, type Timer, type Tim
 
 const RETRY_MS = 500
 /**
- * The size of the reserve file. LevelDB needs about 4 MiB to copy its log each time it opens. The remaining space is
- * enough for thousands of metadata changes.
+ * The size of the reserve file. Each time the database is opened, LevelDB needs about 4 MiB to copy its log. The
+ * remaining space is enough for thousands of metadata changes.
  */
 const RESERVE_BYTES = 8 * 1024 * 1024
 /** The reserve file is created only if the free space is at least this many times RESERVE_BYTES. */

@@ -64,7 +64,7 @@ function nextBlock(table: Uint8Array, handle: ByteReader): TableBlock | undefine
     : undefined
 }
 
-/** LevelDB stores checksums rotated and with a constant added. */
+/** Converts a checksum to the form in which LevelDB stores it, by rotating the bits and adding a constant. */
 function masked(crc: number): number {
   return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0
 }

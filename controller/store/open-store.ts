@@ -65,7 +65,10 @@ type CheckedStore = Pick<OpenedStore, 'state'> & { readonly loaded: Omit<LoadedS
 
 /** The batch size for deleting compacted entries that were left behind by a crash. */
 const DELETE_BATCH = 64
-/** The number of hex digits of the directory id that form the store id. 48 bits fit exactly in a JavaScript number. */
+/**
+ * The number of hex digits of the directory id that form the store id. A JavaScript number can hold these 48 bits
+ * without losing precision.
+ */
 const STORE_ID_DIGITS = 12
 /**
  * The error codes which show that an ancestor directory is read-only. Such a directory needs no sync, because this
@@ -136,8 +139,8 @@ async function syncParents(disk: Disk, dir: string): Promise<void> {
 }
 
 /**
- * Opens the rollback guard, or creates it in a new directory. The guard file is created before the identity file, so a
- * directory that has an identity must also have a guard file.
+ * Opens the rollback guard, or creates it if the data directory is new. The guard file is created before the identity
+ * file, so a directory that has an identity must also have a guard file.
  */
 async function openGuard({ disk, dir }: RaftStoreOptions, isNew: boolean): Promise<RollbackGuard> {
   const found = await RollbackGuard.open(disk, dir)

@@ -219,8 +219,8 @@ export class RaftStore {
       await this.#write(ops, hardState, voterState, meta)
       ops = []
     }
-    // Update the rollback guard file only after the LevelDB write has finished. If a crash left that file with a newer
-    // write than LevelDB, the next start would fail.
+    // Update the rollback guard file only after the LevelDB write has finished. Otherwise, a crash could leave the
+    // guard file ahead of LevelDB, and the next start would fail.
     await this.#parts.guard.write(guardRecordOf(this.#state))
     if (snapshot === undefined) return
     await this.#deleteCompacted(from, Math.min(this.#log.firstIndex, lastBefore + 1), (task) => task())
@@ -243,8 +243,8 @@ export class RaftStore {
   }
 
   /**
-   * Writes the snapshot file. Returns false if the disk is full. The reserved disk space is not used, because it is
-   * kept for the log and the snapshot is optional.
+   * Writes the snapshot file. Returns false if the disk is full. The snapshot is optional, so it does not use the disk
+   * space that is reserved for the log.
    */
   async #tryWriteSnapshot(snapshot: Snapshot): Promise<boolean> {
     try {

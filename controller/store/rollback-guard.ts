@@ -64,8 +64,8 @@ export class RollbackGuard {
         )
       }
       const guard = new RollbackGuard(file, current, at)
-      // Rewrite and sync the slot that was just read, because it may exist only in the page cache. The next record
-      // overwrites the other slot, so this one must be durable first.
+      // Rewrite and sync the slot that was just read, because it may exist only in the page cache. This slot must be
+      // durable before the next write replaces the contents of the other slot.
       await guard.#put(current, at)
       return guard
     } catch (error) {

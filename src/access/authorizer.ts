@@ -177,9 +177,7 @@ export class Authorizer implements Access {
       : { isAllowed: false, by: 'no ACL allows it' }
   }
 
-  /**
-   * Returns true if `principal` is authorized to write to at least one topic name, even if that topic does not exist.
-   */
+  /** Returns true if `principal` is authorized to write to at least one topic. The topic does not have to exist. */
   #canWriteAnyTopic(principal: Principal): boolean {
     if (this.#deps.allowsIfNoAclFound) return true
     const principalName = principalText(principal)

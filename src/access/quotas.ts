@@ -18,8 +18,8 @@ export type QuotaName = (typeof QUOTA_KEYS)[number] | typeof IP_QUOTA_KEY
 /** The longest pause before a quota is checked again, since the quota may have been raised or removed. */
 const PAUSE_MS_MAX = 1_000
 /**
- * The fraction of its waiting time by which a throttled request may start early. For example, after waiting 10 s it may
- * start 200 ms early. `HEAD_START_MS_MAX` caps this head start.
+ * A throttled request may start early by this fraction of the time that it has waited. For example, a request that has
+ * waited 10 s may start 200 ms early. `HEAD_START_MS_MAX` caps this head start.
  */
 const HEAD_START_RATIO = 0.02
 const HEAD_START_MS_MAX = 1_000

@@ -1,4 +1,4 @@
-// Topic listing and lookup that hide the topics a principal is not authorized to describe. Used by all listeners.
+// Lists and looks up topics for all listeners. A principal sees only the topics that it is authorized to describe.
 
 import { err, errFrom, fault, type Fault, type Result } from '../base/error-code.ts'
 import type { Principal } from '../base/principal.ts'
@@ -13,7 +13,7 @@ export function visibleTopics(access: Access, principal: Principal, image: Metad
   return access.isEnforced ? topics.filter(({ name }) => access.isAuthorized(principal, 'describeTopic', name)) : topics
 }
 
-/** Returns the authorization error for a topic that was requested by id. The message must not reveal its name. */
+/** Returns the authorization error for a topic that was requested by id. The message must not reveal the topic name. */
 export function hiddenTopicIdFault(topicId: string): Fault {
   return fault('TOPIC_AUTHORIZATION_FAILED', `not authorized to describe the topic with id ${topicId}`)
 }

@@ -143,13 +143,16 @@ export interface RecordFault {
   readonly message: string
 }
 
-/** An expected error as a value. `message` names the value, the limit and the setting. `hint` says what to do next. */
+/**
+ * An expected error, represented as a plain object. `message` says what is wrong, including any relevant value, limit
+ * and setting. `hint` says what to do next.
+ */
 export interface Fault {
   readonly code: number
   readonly message: string
   readonly hint?: string
   readonly leader?: LeaderHint
-  /** The invalid records that caused a batch to be rejected, if known. A long list is truncated. */
+  /** The invalid records that caused a batch to be rejected, if known. If there are many, only some are listed. */
   readonly records?: readonly RecordFault[]
 }
 

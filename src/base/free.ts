@@ -15,7 +15,10 @@ export function isFreeable(bytes: Uint8Array): boolean {
   return bytes.length >= FREED_BYTES_MIN && bytes.length === bytes.buffer.byteLength
 }
 
-/** Frees the buffer of `bytes` if `isFreeable`. The caller must own the buffer, because all its views become empty. */
+/**
+ * Frees the ArrayBuffer that backs `bytes`, if `isFreeable(bytes)` is true. The caller must own the ArrayBuffer,
+ * because all its views become empty.
+ */
 export function free(bytes: Uint8Array): void {
   if (!isFreeable(bytes)) return
   if (closedPort === undefined) {

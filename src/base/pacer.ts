@@ -5,8 +5,8 @@ import { yieldToEventLoop, noop } from './async.ts'
 
 const ITEMS_PER_TICK = 1_000
 /**
- * The maximum number of items of one list that may be in progress at the same time. Such items use memory, and they may
- * all resume in the same event loop iteration.
+ * The maximum number of items that may be processed concurrently for one list. Each pending item uses memory, and the
+ * asynchronous work for all of them may complete in the same event loop iteration.
  */
 const WAITING_MAX = 2_000
 /** For pacing, a long string counts as several items. This is the number of characters per item. */

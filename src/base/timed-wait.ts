@@ -56,7 +56,10 @@ export interface WaitResults<T> {
   queueFull(): T
 }
 
-/** Parks a single request, and resolves when it is woken, times out or cannot be parked. */
+/**
+ * Parks a single request. The promise resolves when the request is woken, when the timeout expires, or immediately if
+ * the request cannot be parked.
+ */
 export function awaitParked<T, Timer>(
   timers: CancelableTimers<Timer>,
   timeoutMs: number,

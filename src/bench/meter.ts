@@ -13,7 +13,7 @@ export interface Rates {
   readonly ms: number
   /** The throughput over the whole run, including the warm-up. */
   readonly wholeRecordsPerSecond: number
-  /** The throughput without the warm-up period, in which code is JIT-compiled and buffers fill up. */
+  /** The throughput, excluding the warm-up period. During warm-up, code is JIT-compiled and buffers fill up. */
   readonly recordsPerSecond: number
   readonly mbPerSecond: number
 }

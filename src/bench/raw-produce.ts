@@ -93,8 +93,8 @@ class RawProduceRun {
   }
 
   /**
-   * Adds the records in the given number of batches to the count of sent records. If the benchmark should stop sending,
-   * adds nothing and returns false.
+   * Increases the count of sent records by `batches` times the number of records per batch. If the benchmark should
+   * stop sending, adds nothing and returns false.
    */
   tryReserve(batches: number): boolean {
     if (

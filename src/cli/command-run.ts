@@ -232,7 +232,7 @@ export class CommandRun {
     return this.io.out(this.json ? `${JSON.stringify(document)}\n` : text())
   }
 
-  /** Writes one line of progress or a warning to stderr, regardless of the output format. */
+  /** Writes a one-line progress message or warning to stderr, regardless of the output format. */
   note(text: string): void {
     this.io.note(`${printable(text)}\n`)
   }
@@ -305,7 +305,10 @@ export function toCommandFailure(error: unknown): CommandFailure {
   throw error
 }
 
-/** Adapts a parser for commander, which adds the name of the option to a usage error. */
+/**
+ * Adapts an option parser for the Commander library. Commander then adds the name of the option to any usage error from
+ * the parser.
+ */
 export function option<T>(parse: (text: string, previous: T | undefined) => T): (text: string, previous?: T) => T {
   return (text, previous) => {
     try {

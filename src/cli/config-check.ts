@@ -39,8 +39,8 @@ function valueText(value: string, unit: string | null): string {
 }
 
 /**
- * Guesses whether `file` configures a broker or a controller. If the settings fit both, the node counts as a controller
- * when an entry in `controllers` has the same node id and port as this node.
+ * Guesses whether `file` configures a broker or a controller. If the settings fit both, the result is 'controller' only
+ * if `controllers` lists the node id and port that the file configures.
  */
 function detectNodeKind(file: string): NodeKind {
   const entries = new Map(readConfigFile(file).map(({ name, text }) => [name, text]))

@@ -60,7 +60,10 @@ async function out(text: string | Uint8Array): Promise<void> {
   }
 }
 
-/** Returns stdin's read position if stdin is a regular file. Only Linux exposes the position of an inherited file. */
+/**
+ * Returns stdin's read position if stdin is a regular file. Only Linux exposes the position of an inherited file
+ * descriptor.
+ */
 function inputFile(): ReturnType<ProcessIo['inputFile']> {
   const position = '/proc/self/fdinfo/0'
   if (!existsSync(position) || !fstatSync(0).isFile()) return undefined

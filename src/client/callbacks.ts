@@ -1,4 +1,5 @@
-// Invokes synchronous callbacks supplied by the application, so that a failing callback cannot crash the process.
+// Invokes synchronous callbacks supplied by the application and catches their errors, so that a failing callback cannot
+// crash the process.
 
 import { noop } from '../base/async.ts'
 import { fault, WeirError } from '../base/error-code.ts'

@@ -111,7 +111,10 @@ export interface NewTopic {
 export interface CreateTopicOptions {
   /** If true, the cluster validates the request without creating the topic. Default: false. */
   readonly validateOnly?: boolean
-  /** If true and the topic already exists, resolves with that topic even if its settings differ. Default: false. */
+  /**
+   * If true, creating a topic that already exists succeeds and returns the existing topic, even if its settings differ.
+   * Default: false.
+   */
   readonly ifNotExists?: boolean
 }
 
@@ -334,9 +337,9 @@ export interface Admin extends AccessAdmin {
   /** Makes a drained broker eligible for partition leadership again. */
   resumeBroker(id: number): Promise<void>
   /**
-   * Reassigns all replicas of a broker to other brokers. Call it repeatedly until `remaining` is 0. Once a stopped
-   * broker has no replicas left, the call also unregisters it and returns `forgotten: true`. Leaderless partitions are
-   * not reassigned.
+   * Reassigns all replicas of a broker to other brokers. Call this method repeatedly until `remaining` is 0. Once a
+   * stopped broker has no replicas left, the call also unregisters the broker and returns `forgotten: true`. Leaderless
+   * partitions are not reassigned.
    */
   decommissionBroker(id: number): Promise<Decommission>
   /**

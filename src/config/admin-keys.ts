@@ -105,7 +105,7 @@ const NUMBER_CHARS_MAX = 100
 /**
  * Returns the normalized form in which a topic setting is stored, or `text` if it is already normalized or is invalid.
  * Kafka accepts more notations than `parseValue` does: surrounding spaces, `+5`, `True`, `1.0E-4` and 64-bit integers.
- * They are normalized so that clients and earlier releases see only values that they can parse.
+ * Normalizing these notations ensures that clients and earlier releases can parse every stored value.
  */
 export function normalizeTopicValue(name: string, text: string): string {
   const key = lookup(ADMIN_KEYS.topic, name)
@@ -180,7 +180,10 @@ export interface DescribedValue {
   readonly readOnly: boolean
 }
 
-/** Returns every setting with its effective value and source. The first layer that sets a value overrides the rest. */
+/**
+ * Returns every setting with its effective value and source. If a setting appears in several layers, the first layer
+ * takes precedence.
+ */
 export function describeValues(
   table: KeyTable,
   layers: readonly (readonly [string, ReadonlyMap<string, string>])[]

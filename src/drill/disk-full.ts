@@ -12,8 +12,8 @@ import { until } from './polling.ts'
 const CHUNK = new Uint8Array(4 * 1024 * 1024)
 const FILLER = 'filler'
 /**
- * If no record is acknowledged for this long, the drill assumes that all brokers are rejecting writes. Any leader
- * change caused by the full disk would have happened by then.
+ * If no record is acknowledged for this long, the drill assumes that all brokers are rejecting writes. This time is
+ * also long enough for any leader change that the full disk might cause.
  */
 const SILENT_MS = 3_000
 const TOPIC = 'trimmed'
@@ -30,7 +30,10 @@ export interface Volume {
   readonly limitBytes: number
 }
 
-/** Returns the first candidate volume that is writable and has enough space. Rejects with WeirError if none does. */
+/**
+ * Returns the first candidate volume that is writable and has enough space. Rejects with WeirError if there is no such
+ * volume.
+ */
 export async function chooseVolume(
   disk: Disk,
   candidates: readonly Pick<Volume, 'dir' | 'marginBytes'>[]
@@ -69,9 +72,9 @@ export interface DiskFullDependencies {
 }
 
 /**
- * Runs one trial. Resolves with the recovery time in milliseconds, which starts when the file is deleted and ends when
- * every partition accepts records. Rejects with WeirError if an operation that needs no disk space fails, or if a
- * leader changes.
+ * Runs one trial. Resolves with the recovery time in milliseconds, measured from the deletion of the file until every
+ * partition accepts records. Rejects with WeirError if an operation that needs no disk space fails, or if a leader
+ * changes.
  */
 export async function fillAndFree(deps: DiskFullDependencies): Promise<number> {
   const {

@@ -42,7 +42,9 @@ export class GroupDrill {
     )
   }
 
-  /** Runs one trial, and resolves with the longest time in milliseconds that any partition made no progress. */
+  /**
+   * Runs one trial, and resolves with the longest period, in milliseconds, during which a partition made no progress.
+   */
   async runTrial(target: NonNullable<DrillScript['groupTarget']>, random: Random): Promise<number> {
     const { clock, partitions, weir } = this.#deps
     const gaps = target === 'member' ? this.#readers.reads : this.#readers.commits

@@ -7,7 +7,7 @@
 export interface ClusterRoles {
   /** The id of the broker that leads the partition chosen for this trial. */
   readonly leader: number
-  /** The id of a broker that follows the chosen partition. */
+  /** The id of a broker that hosts a follower replica of the chosen partition. */
   readonly follower: number
   /** The id of the active controller. */
   readonly controller: number
@@ -41,7 +41,7 @@ export interface DrillScript {
   readonly groupTarget?: 'member' | 'coordinator'
   /** Copies the records to another topic in transactions, and checks that each record is copied exactly once. */
   readonly copies?: true
-  /** Flips bits in the brokers' segment files, and measures the time until they are repaired. */
+  /** Flips bits in the brokers' segment files, and measures the time until the files are repaired. */
   readonly flipsBits?: true
   /** Disconnects a partition leader from the other brokers without killing any process. */
   readonly isolatesLeader?: true

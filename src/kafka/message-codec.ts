@@ -24,8 +24,8 @@ const CACHED_STRING_BYTES_MAX = 255
 const NAME_FIELD = /^(name|topic|(topic|subscribedTopic|resource|entity)Names?|entityType|key)$/
 const NAME_LENGTH_MAX = 255
 /**
- * If a name is longer than `NAME_LENGTH_MAX`, its length is divided by this number, and the result counts toward
- * `ELEMENTS_MAX`.
+ * A name that is longer than `NAME_LENGTH_MAX` counts toward `ELEMENTS_MAX` as `length / NAME_LENGTH_PER_ELEMENT`
+ * elements.
  */
 const NAME_LENGTH_PER_ELEMENT = 8
 const SHORT_TEXT_LENGTH = 16
@@ -37,7 +37,7 @@ const encodedString = new Uint8Array(STRING_BYTES_MAX)
 export interface DecodeState {
   readonly reader: ByteReader
   elementsLeft: number
-  /** Each entry of the next list counts toward `ELEMENTS_MAX` with this additional amount. See `chargeName`. */
+  /** The number of extra elements to count toward `ELEMENTS_MAX` for each entry of the next list. See `chargeName`. */
   itemSurcharge: number
   /** The total size of the strings decoded so far. */
   stringBytes: number
@@ -177,7 +177,7 @@ function fieldCodecOf(name: string, { traits }: AnyField, at: CodecVersion, prec
 /**
  * Counts a long name toward the message's element limit, because request handlers spend time hashing and copying names.
  * If a list of partitions follows a topic name, the name is counted again for each partition, because handlers process
- * it that often.
+ * the name once per partition.
  */
 function chargeName(precedesList: boolean): OnLongString {
   return (from, length) => {

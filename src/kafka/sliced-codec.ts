@@ -10,7 +10,10 @@ class SliceCounter {
   #elements = 0
   #startBytes = 0
 
-  /** Counts one element that ends at byte position `bytes`. Returns true if the element completes a slice. */
+  /**
+   * Called after each element of a message, with the byte position at which the element ends. Returns true if enough
+   * elements or bytes have been processed that the caller should yield.
+   */
   completesSlice(bytes: number): boolean {
     if (++this.#elements < SLICE_ELEMENTS && bytes - this.#startBytes < SLICE_BYTES) return false
     this.#elements = 0

@@ -7,9 +7,9 @@ import { isInternalTopic } from './topic-name.ts'
 export const COORDINATOR_POLICY = { key: 'cleanup.policy', value: 'compact' } as const
 
 /**
- * Returns the internal topic `name` if a coordinator can store its state there. Returns undefined if the topic does not
- * exist, or if it is not compacted and retention would delete the state. Early releases allowed clients to create an
- * uncompacted topic with an internal name.
+ * Returns the internal topic with the given name, if a coordinator can store its state in that topic. Returns undefined
+ * if the topic does not exist, or if it is not compacted and retention would delete the state. Early releases allowed
+ * clients to create an uncompacted topic with an internal name.
  */
 export function coordinatorTopic(image: MetadataImage, name: string): TopicImage | undefined {
   const topic = isInternalTopic(name) ? topicByName(image, name) : undefined

@@ -424,7 +424,8 @@ function* difference(base: MetadataImage, next: MetadataImage): Generator<Metada
   for (const entity of new Set([...base.quotas.keys(), ...next.quotas.keys()])) {
     yield* quotaDifference(entity, base.quotas.get(entity), next.quotas.get(entity))
   }
-  // Evicted requests need no record, because `apply` enforces the size limits and so evicts the same requests.
+  // Evicted requests need no record. `apply` enforces the size limits itself, so it evicts exactly the requests that
+  // are missing from `next`.
   for (const [requestId, completed] of next.requests) {
     if (!base.requests.has(requestId)) yield { kind: 'request', requestId, ...completed }
   }
@@ -436,7 +437,7 @@ function* topicDifference(old: TopicImage | undefined, next: TopicImage): Genera
     return
   }
   for (const [partition, image] of next.partitions.entries()) {
-    // Every change increments the partition epoch, so partitions with the same epoch are equal.
+    // Every change increments the partition epoch, so a partition is unchanged if its epoch is unchanged.
     if (old.partitions[partition]?.partitionEpoch !== image.partitionEpoch) {
       yield { kind: 'partition', topicId: next.id, partition, ...image }
     }

@@ -197,8 +197,8 @@ function configRecords(scope: 'topic' | 'broker', name: string, entries: ConfigE
 }
 
 /**
- * Returns a hash of the metadata as 16 hex digits. The hash excludes the offset. It also excludes the deleted topic
- * names, because releases that do not track them must compute the same hash for a snapshot.
+ * Returns a hash of the metadata as 16 hex digits. The hash excludes the offset. It also excludes the names of deleted
+ * topics. Older releases do not track these names, and every release must compute the same hash for a snapshot.
  */
 export function imageHash(image: MetadataImage): string {
   return hashOf(encodeRecords(recordsOf({ ...image, deletedTopicNames: new Set() })))

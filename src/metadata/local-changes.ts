@@ -1,4 +1,4 @@
-// Determines which of its replicas a broker must delete, stop, lead, follow or update after a metadata change.
+// Determines which local replicas a broker must delete, stop, lead, follow or update after a metadata change.
 
 import type { MetadataDelta } from './delta.ts'
 import type { MetadataImage, TopicImage } from './image.ts'

@@ -51,7 +51,8 @@ export interface PartitionChangeRecord {
   readonly topicId: string
   readonly partition: number
   /**
-   * The partition epoch after this change. It must be the previous epoch + 1, which exposes a lost or repeated record.
+   * The partition epoch after this change. It must be the previous epoch + 1. This rule makes it possible to detect a
+   * lost or repeated record.
    */
   readonly partitionEpoch: number
   readonly isr?: readonly number[]

@@ -33,7 +33,7 @@ export function checkRepeatedIds(ids: readonly string[]): void {
   )
 }
 
-/** Returns every occurrence of a name except the first. */
+/** Returns the entries of `names` that repeat an earlier entry. */
 function repetitions(names: readonly string[]): readonly string[] {
   const seen = new Set<string>()
   return names.filter((name) => seen.size === seen.add(name).size)

@@ -1,4 +1,5 @@
-// Reports the remaining validity of the node's TLS certificate as a metric, and logs a warning before it expires.
+// Reports the remaining validity of the node's TLS certificate as a metric, and logs a warning before the certificate
+// expires.
 
 import { ErrorBoundary, type BoundaryDependencies } from '../error-boundary.ts'
 import type { Certificates } from '../os/certificates.ts'

@@ -14,7 +14,7 @@ export interface MetricRow {
   readonly labels?: readonly string[]
 }
 
-/** Latency buckets in milliseconds, ranging from a cached read to a stalled disk. */
+/** Latency buckets in milliseconds. The smallest suits a cached read, and the largest suits a stalled disk. */
 const LATENCY_MS: readonly number[] = [
   0.25, 0.5, 1, 2, 3, 5, 7.5, 10, 15, 20, 30, 50, 75, 100, 250, 500, 1000, 5000, 30_000
 ]

@@ -142,7 +142,10 @@ export function nodeUri(clusterId: string, kind: 'broker' | 'controller', id: nu
   return `weir://${clusterId}/${kind}/${id}`
 }
 
-/** Returns the node name, such as `broker-3`, in a certificate of this cluster, or '' for any other certificate. */
+/**
+ * Extracts the node name, such as `broker-3`, from a certificate's alternative names. Returns '' if the certificate
+ * does not belong to a node of this cluster.
+ */
 export function nodeOfCertificate(alternativeNames: string, clusterId: string): string {
   for (const name of splitNames(alternativeNames)) {
     const [, cluster, kind, id] = NODE_URI.exec(name) ?? []

@@ -27,7 +27,8 @@ export interface ClientFile {
 }
 
 /**
- * Reads a client file and resolves its paths relative to it. Throws WeirError INVALID_CONFIG if the file is invalid.
+ * Reads a client file. Relative paths in the file are resolved against the file's directory. Throws WeirError
+ * INVALID_CONFIG if the file is invalid.
  */
 export function readClientFile(file: string): ClientFile {
   const found = readJson(file)

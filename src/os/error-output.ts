@@ -12,9 +12,11 @@ const STDERR = 2
 const EXIT_WAIT_MS = 1_000
 
 /**
- * The environment variable in which a parent process passes the path of the file that stderr is redirected to. No other
- * process may write to the file. The file is rotated when it reaches LOG_FILE_BYTES. LOG_FILES_KEPT rotated files are
- * kept, and the newest has the suffix `.1`.
+ * The name of an environment variable. A parent process that redirects stderr to a file sets this variable to the
+ * file's path. No other process may write to the file.
+ *
+ * The file is rotated when its size reaches LOG_FILE_BYTES. The number of rotated files is limited to LOG_FILES_KEPT,
+ * and the newest has the suffix `.1`.
  */
 export const LOG_FILE_VARIABLE = 'WEIR_LOG_FILE'
 export const LOG_FILE_BYTES = 4 * 1024 * 1024

@@ -1,4 +1,4 @@
-// Writes lines without blocking to a destination that may be full, slow or closed. Lines that cannot be written
+// Writes lines to a destination that may be full, slow or closed, and never blocks. Lines that cannot be written
 // immediately are buffered and retried. When the buffer is full, further lines are dropped and counted.
 
 import { errnoOf } from './disk-error.ts'

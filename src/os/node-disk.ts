@@ -85,8 +85,8 @@ async function attempt<T>(path: string, operation: string, call: () => T | Promi
 }
 
 /**
- * Returns the device and inode of `path`, or undefined if it does not exist. The synchronous call does not wait for the
- * disk. It is made every second for files that are open, which keeps their inodes in the kernel's cache.
+ * Returns the device and inode of `path`, or undefined if it does not exist. This function is synchronous but does not
+ * wait for the disk. It is called every second, but only for open files, whose inodes stay in the kernel's cache.
  */
 export function identityOf(path: string): string | undefined {
   try {

@@ -24,7 +24,9 @@ export function setExitCode(code: NodeExitCode): void {
   process.exitCode = code
 }
 
-/** The signals sent by Ctrl-C, by a supervisor, and when the terminal closes. */
+/**
+ * The signals that stop the process: SIGINT from Ctrl-C, SIGTERM from a supervisor, and SIGHUP from a closed terminal.
+ */
 const TERMINATION_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 /**

@@ -44,7 +44,8 @@ export class SigningKeys {
   /** Returns the keys, refreshing them if necessary. Returns undefined if they have never been loaded. */
   async current(): Promise<JWTVerifyGetKey | undefined> {
     const loading = this.#loadAfter(this.#url.startsWith('file:') ? FILE_AGE_MAX_MS : URL_AGE_MAX_MS)
-    // If the last attempt to load the keys failed, this one is likely to time out, so use the old keys without waiting.
+    // If the previous load failed, the current load is likely to time out. In that case, use the old keys without
+    // waiting.
     if (!this.#hasFailed || this.#keys === undefined) await loading
     return this.#keys
   }

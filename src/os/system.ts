@@ -9,8 +9,8 @@ import type { Clock, Random, Timer, Timers } from '../ports.ts'
 /** The maximum delay of setTimeout. With a longer delay, Node.js fires the timer immediately. */
 const LONGEST_TIMEOUT_MS = 2 ** 31 - 1
 /**
- * Timers with at least this delay are set 1 ms later. A Node.js timer that fires too early has to be set again, which
- * wakes the process a second time.
+ * If a timer's delay is at least this long, 1 ms is added to the delay. A Node.js timer that fires too early has to be
+ * set again, which wakes the process a second time.
  */
 const PADDED_MS_MIN = 20
 
@@ -72,7 +72,10 @@ class SystemTimer implements Timer {
   }
 }
 
-/** Numbers come from a pseudorandom generator with a secure seed. Ids come directly from the secure random source. */
+/**
+ * Returns the system's `Random` implementation. It generates ids with `crypto.randomBytes`, and numbers with a
+ * pseudorandom generator that is seeded from `crypto.randomBytes`.
+ */
 export function systemRandom(): Random {
   const seed = randomBytes(16)
   const word = (index: number) => seed.readUInt32LE(index * 4)

@@ -1,4 +1,4 @@
-// Calls functions in a worker thread, so that long-running work does not block the event loop. Both threads load the
+// Runs functions on a worker thread, so that long-running work does not block the event loop. Both threads load the
 // same module, which contains the functions and their caller. The main thread uses `WorkerClient`, and the worker uses
 // `serveThread`.
 
@@ -70,7 +70,8 @@ export class WorkerClient {
   }
 
   /**
-   * Calls a function in the worker with a copy of `request`. Rejects with its error, or with the reason of `signal`.
+   * Runs a function on the worker thread with a copy of `request`. Rejects with the error that the function throws, or
+   * with `signal.reason` if the call is aborted.
    */
   async call(name: string, request: unknown, signal?: AbortSignal): Promise<unknown> {
     signal?.throwIfAborted()
@@ -142,7 +143,7 @@ export function serveThread<Name extends string>(module: string, functions: () =
 }
 
 /**
- * Lowers the priority of the calling thread, so that other threads are preferred on a shared core. Applies only on
+ * Lowers the priority of the calling thread, so that other threads on the same core get more CPU time. Applies only on
  * Linux, because elsewhere priority is per process. Does nothing if the priority is already below the target, because
  * only root may raise a priority.
  */

@@ -11,8 +11,8 @@ import type { DiskSpace } from '../ports.ts'
 import { commandOutput } from './command-output.ts'
 
 /**
- * Returns a function that gets the total and usable space of the volume that contains a directory. That function fails
- * with the same errors as `fs.promises.statfs`, and runs df at most once per directory.
+ * Returns a function for measuring the total and usable space on a directory's volume. The function runs df at most
+ * once per directory. If a measurement fails, the error is the same as that of `fs.promises.statfs`.
  */
 export function volumeMeter(): (dir: string) => Promise<DiskSpace> {
   const fragmentBytesByDir = new Map<string, number>()

@@ -75,8 +75,8 @@ export function lastOffset(bytes: Uint8Array, at = 0): number {
 }
 
 /**
- * Returns the first offset that the batch adds to a log whose end offset is `end`. If `end` falls within the batch, the
- * result is `end`. Otherwise, it is the batch's base offset.
+ * Returns `end` if that offset falls within the batch, and otherwise the batch's base offset. If the batch is appended
+ * to a log that ends at `end`, the result is the first new offset.
  */
 export function offsetWithin(bytes: Uint8Array, at: number, end: number): number {
   const first = baseOffset(bytes, at)
@@ -140,12 +140,12 @@ export function sequenceAfter(sequence: number, count: number): number {
 
 // ---- patching -------------------------------------------------------------------------------------------
 
-/** Sets the base offset. The checksum does not cover this field, so it stays valid. */
+/** Sets the base offset. The checksum stays valid, because it does not cover this field. */
 export function setBaseOffset(bytes: Uint8Array, at: number, offset: number): void {
   writeInt64(bytes, offset, at)
 }
 
-/** Sets the partition leader epoch. The checksum does not cover this field, so it stays valid. */
+/** Sets the partition leader epoch. The checksum stays valid, because it does not cover this field. */
 export function setLeaderEpoch(bytes: Uint8Array, at: number, leaderEpoch: number): void {
   writeInt32(bytes, leaderEpoch, at + LEADER_EPOCH_AT)
 }
@@ -228,7 +228,7 @@ export function checkBatch(bytes: Uint8Array, at: number, end: number): string |
   return checkFrame(bytes, at, end) ?? checkNumbers(bytes, at)
 }
 
-/** The first step of `checkBatch`. Validates the magic byte, length and checksum, which detects corrupt bytes. */
+/** The first step of `checkBatch`. Detects corruption by validating the magic byte, length and checksum. */
 export function checkFrame(bytes: Uint8Array, at: number, end: number): string | undefined {
   if (end - at < BATCH_HEADER_BYTES) {
     return `only ${end - at} bytes remain, but a batch header needs ${BATCH_HEADER_BYTES}`

@@ -12,9 +12,9 @@ export const PREALLOCATION_BYTES_MAX = AHEAD_MAX_BYTES + BLOCK_BYTES
 const zeros = new Uint8Array(PREALLOCATION_BYTES_MAX)
 
 /**
- * Returns the zeros to write after appending `length` bytes at position `end` of a file of `fileBytes` bytes. The
- * preallocation is as large as the file, at most 64 KiB, and is rounded up to end at a block boundary. The returned
- * buffer is shared and must not be modified.
+ * Returns the zeros to write after an append of `length` bytes at offset `end`. `fileBytes` is the current file size.
+ * The number of zeros equals the size of the data in the file, but is capped at 64 KiB. It is then rounded up so that
+ * the file ends at a block boundary. The returned buffer is shared and must not be modified.
  *
  * Returns undefined if the append does not grow the file. Also returns undefined for a large append, where writing
  * zeros would cost more than the file system journal commit that they avoid.

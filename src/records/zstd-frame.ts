@@ -1,4 +1,5 @@
-// Splits zstd data into frames and bounds the decompressed size of each, using only the frame and block headers.
+// Splits zstd data into frames. Also computes an upper bound on the decompressed size of each frame, using only the
+// frame and block headers.
 
 const MAGIC = 0xfd2fb528
 const SKIPPABLE_MAGIC = 0x184d2a50

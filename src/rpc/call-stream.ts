@@ -1,5 +1,5 @@
-// Implements `MessageStream` (ordering, backpressure and lifecycle) on top of a transport, which is either side of a
-// gRPC call or of a direct connection.
+// Implements `MessageStream` (ordering, backpressure and lifecycle) on top of a transport. The transport is one end of
+// a gRPC call or one end of a direct connection.
 
 import { status } from '@grpc/grpc-js'
 

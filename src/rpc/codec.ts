@@ -35,7 +35,8 @@ export interface Codec {
   readonly encode: (message: unknown) => Uint8Array
   /**
    * Decodes a message, skipping unknown fields. Fields of type `bytes` are views of the input. Throws RangeError for
-   * malformed input, an unknown enum value, or an int64 outside ±(2^53−1) unless the codec clamps.
+   * malformed input or an unknown enum value. Also throws RangeError for an int64 outside ±(2^53−1), unless the
+   * `clamps` option is set.
    */
   readonly decode: (bytes: Uint8Array) => unknown
   /** Encodes incrementally. Returns undefined unless the message has a long top-level list or a list of large items. */

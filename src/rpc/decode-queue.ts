@@ -29,8 +29,8 @@ export class DecodeQueue {
   readonly #clients = new Lane()
 
   /**
-   * Decodes a request and reports the result to `events`. Returns `noop` if it completed synchronously, which is the
-   * usual case, and otherwise a function that cancels the queued request.
+   * Decodes a request and reports the result to `events`. Returns a function that cancels the decoding if the request
+   * had to be queued. Usually, the request is decoded synchronously and the returned function does nothing.
    */
   decode(peer: string, method: Method<unknown, unknown>, bytes: Uint8Array, events: DecodeEvents): () => void {
     const lane = NODE_SERVICES.some((service) => method.path.startsWith(service)) ? this.#nodes : this.#clients

@@ -61,7 +61,7 @@ export class DirectConnection {
     this.#stopHeartbeat = every(KEEPALIVE_MS, () => {
       this.#heartbeat()
     })
-    // An error is always followed by 'close', which handles it.
+    // An 'error' event is always followed by a 'close' event, so the 'close' listener reports the failure.
     socket.on('error', (error) => {
       this.#closeReason = error.message
     })

@@ -52,7 +52,8 @@ export class IncomingCall implements Caller {
     this.#identity = identity
     if (metadata !== undefined) this.readAuthorization(metadata)
     this.#metadata = metadata
-    // grpc-js appends the port to an IPv6 address without adding brackets, which makes it ambiguous.
+    // grpc-js appends the port to an IPv6 address without adding brackets, so it is unclear where the address ends. Add
+    // the brackets.
     this.peer = call.getPeer().replace(/^([^[]*:.*):(\d+)$/, '[$1]:$2')
     this.dialled = call.getHost()
     const leftMs = timeLeft(call.getDeadline())

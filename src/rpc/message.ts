@@ -28,5 +28,8 @@ interface EmptyMessage {
   readonly [field: string]: never
 }
 
-/** Detects the discriminator field that the generated types have for each oneof. Weir's codec does not produce it. */
+/**
+ * Detects the discriminator field of a oneof. The generated types declare such fields, but Weir's codec never sets
+ * them.
+ */
 type IsOneofName<Value> = Value extends string ? (string extends Value ? false : true) : false

@@ -128,7 +128,10 @@ async function pollAndPrint(consumer: Consumer, printer: RecordPrinter): Promise
   return records.length
 }
 
-/** Seeks each partition back to its first record in `records`, so that unprinted records are not committed. */
+/**
+ * Rewinds the consumer to the earliest of `records` in each partition. These records were not printed, so their offsets
+ * must not be committed.
+ */
 async function rewindTo(consumer: Consumer, records: readonly ConsumedRecord[]): Promise<void> {
   const seen = new Set<string>()
   for (const { offset, partition, topic } of records) {

@@ -200,8 +200,8 @@ function producerOptions(run: CommandRun, options: ProduceOptions): ProducerOpti
 
 interface InputSource {
   /**
-   * Returns up to `bytes` bytes of the input. A file is not opened until the first read, so that a failure to open it
-   * is thrown to the code that reads.
+   * Returns up to `bytes` bytes of the input. A file is not opened until the first read, so that the reader receives
+   * any error from opening the file.
    */
   readonly read: (bytes?: number) => AsyncIterable<Uint8Array>
   readonly isRereadable: boolean

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import type { DrillMember, MemberReport } from '../../drill/group-readers.ts'
 
 const ENTRY = fileURLToPath(new URL('./main.js', import.meta.url))
-/** How long a stopping member has to leave the consumer group before its process is killed. */
+/** The time allowed for a stopping member to leave the consumer group. After this time, its process is killed. */
 const LEAVE_TIMEOUT_MS = 10_000
 
 export function startDrillMember(

@@ -97,9 +97,9 @@ export class LocalCluster {
   }
 
   /**
-   * Starts the cluster and resolves when every broker is active. Rejects with UsageError if a port or `data` is in use,
-   * or if `data` belongs to a cluster with a different number of controllers. Rejects with WeirError if a node fails or
-   * makes no progress for 30 s. No process is left running after a rejection.
+   * Starts the cluster and resolves when every broker is active. Rejects with UsageError if a port or the `data`
+   * directory is in use, or if `data` belongs to a cluster with a different number of controllers. Rejects with
+   * WeirError if a node fails or makes no progress for 30 s. No process is left running after a rejection.
    */
   static async start(options: LocalClusterOptions): Promise<LocalCluster> {
     const startedMs = performance.now()

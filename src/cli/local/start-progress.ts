@@ -10,8 +10,8 @@ export const STALL_MS = 30_000
 const CHECK_INTERVAL_MS = 1_000
 const MIB = 1024 * 1024
 /**
- * A node counts as making progress each time it has read this many bytes. A stalled node reads less than this within
- * STALL_MS, even though it loads code and receives heartbeats and probes.
+ * The number of bytes that a node must read for its reading to count as progress. Loading code and receiving heartbeats
+ * and probes add up to less than this within STALL_MS, so they cannot hide a stall.
  */
 const READ_STEP_BYTES = 32 * MIB
 

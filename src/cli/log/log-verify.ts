@@ -252,7 +252,10 @@ class IndexCheck {
   readonly #offsets: DecodedEntries<IndexedPosition>
   readonly #times: DecodedEntries<IndexedTimestamp>
   readonly #faults: string[] = []
-  /** True if the segment is empty. Its index files may be missing because they are created with the first batch. */
+  /**
+   * True if the segment is empty. An empty segment may have no index files, because they are created only when the
+   * first batch is written.
+   */
   readonly #isEmpty: boolean
   #offsetAt = 0
   #timeAt = 0

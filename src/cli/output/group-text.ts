@@ -3,7 +3,7 @@
 import type { GroupDescription, GroupLag, Rebalance } from '../../client/types.ts'
 import { keyValueTable, table } from './table.ts'
 
-/** The number of most recent rebalances in text output. JSON output includes all of them. */
+/** Text output shows only this many of the latest rebalances. JSON output is not limited. */
 const REBALANCES_SHOWN = 8
 
 export function groupText(group: GroupDescription): string {

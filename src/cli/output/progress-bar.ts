@@ -17,7 +17,7 @@ export interface ProgressOptions {
   /** The total number of units. If undefined, progress is printed as lines instead of a bar. */
   readonly total: number | undefined
   readonly what: string
-  /** Formats a number of units for display. */
+  /** Formats an amount of work for display. */
   readonly show: (done: number) => string
   readonly terminal: boolean
   readonly nowMs: () => number

@@ -42,7 +42,8 @@ export async function reportFailure(run: CommandRun, stop: ProduceFailure): Prom
   const failedLines = rangesOf(failures.map(({ line }) => line))
   const last = failedLines.at(-1)
   // Work out where the user can resume. If nothing was written after the first failure, the user can resume at that
-  // failure. Otherwise, that would write duplicates, so the user must skip every line that was sent.
+  // failure. If later lines were written, resuming at the failure would duplicate them, so the user must skip every
+  // line that was sent.
   const isTail = failedLines.length === 1 && last![1] === sender.lastLine
   const skipLines = isTail ? failedLines[0]![0] - 1 : sender.lastLine
   const [first] = failures

@@ -104,7 +104,7 @@ export function parseRecordLine(line: string): RecordLine {
   }
 }
 
-/** Thrown when the input contains an error report from the program that generated it. */
+/** Thrown when the program that generates the input has written an error report instead of a record. */
 export class SourceError extends Error {}
 
 function parseJson(line: string): unknown {

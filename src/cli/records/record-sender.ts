@@ -17,7 +17,7 @@ const GROUP_BYTES = 256 * 1024
 /** The maximum time to wait for more records before a batch is sent. */
 const GROUP_MS = 100
 
-/** Internal methods of the SDK producer that are not part of its public interface. */
+/** The SDK producer's internal methods, which are not part of its public interface. */
 export interface GroupProducer extends Pick<Producer, 'flush'> {
   sendGroup(to: TopicPartition, group: RecordGroup): void
   partitionsOf(topic: string): Promise<PartitionChooser>

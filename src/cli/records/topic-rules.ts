@@ -85,7 +85,7 @@ export class RecordChecker implements RecordSink {
       : rules.maxMessageBytes - BATCH_HEADER_BYTES - recordSizeUpperBound(null, null, additions.headers)
   }
 
-  /** The size in bytes up to which an input line is certain to be a valid record, so validation can be skipped. */
+  /** An input line of at most this many bytes is always a valid record, so it needs no validation. */
   get alwaysValidBytes(): number {
     const { isCompacted, maxMessageBytes } = this.#rules
     return isCompacted && this.#additions.key === undefined ? 0 : Math.min(this.#largeBytes, maxMessageBytes)

@@ -28,8 +28,8 @@ export type NodeSettings = Readonly<Record<string, string>>
 
 /**
  * Issues a certificate for each node, creating the CA if necessary. Returns the TLS settings of each node, keyed by
- * node name, such as `broker-1`. If a key identifier is added to the CA certificate, calls `onUpgraded` with the path
- * of that certificate.
+ * node name, such as `broker-1`. If an existing CA certificate lacks the key identifier that strict verifiers require,
+ * this function adds one and calls `onUpgraded` with the path of the certificate.
  */
 export async function secureNodes(
   dir: string,

@@ -58,7 +58,9 @@ export interface QuotaEntity {
 
 export interface Quota {
   readonly entity: QuotaEntity
-  /** The limits by Kafka quota name, such as `producer_byte_rate`, `consumer_byte_rate` or `request_percentage`. */
+  /**
+   * The limits, keyed by Kafka quota name, such as `producer_byte_rate`, `consumer_byte_rate` or `request_percentage`.
+   */
   readonly limits: Readonly<Record<string, number>>
 }
 

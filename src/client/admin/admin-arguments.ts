@@ -33,7 +33,10 @@ const NAME = required(STRING)
 const ID = required(INTEGER)
 const SETTINGS = dictionaryOf(required(STRING))
 
-/** Rejects dry-run options for methods that have no dry run. Ignoring such an option would apply the change. */
+/**
+ * Rejects dry-run options for methods that have no dry run. If a method ignored such an option, it would make a change
+ * that the caller only wanted to validate.
+ */
 const NO_DRY_RUN = { validateOnly: { harmless: [false] }, dryRun: { harmless: [false] } } as const
 const DRY_RUN = { dryRun: { key: 'validateOnly', harmless: [false] } } as const
 

@@ -1,4 +1,4 @@
-// The admin operations for consumer groups. Any broker forwards them to the group coordinator.
+// The admin operations for consumer groups. A request can go to any broker, which forwards it to the group coordinator.
 
 import { weirError, type WeirError } from '../../base/error-code.ts'
 import type { Method } from '../../ports.ts'

@@ -149,8 +149,8 @@ function stallProblems({ id, node }: NodeProbe): HealthProblem[] {
 }
 
 /**
- * Reports pairs of brokers that list each other as disconnected. A broker that is down lists no peers, so it is not
- * part of any pair and is reported separately.
+ * Reports pairs of brokers that list each other as disconnected. If a broker is down, its list is empty, so it is not
+ * part of any pair. Such a broker is reported separately.
  */
 function disconnectedPairs(probes: readonly NodeProbe[]): HealthProblem[] {
   const lost = new Map(

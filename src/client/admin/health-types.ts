@@ -34,7 +34,10 @@ export interface NodeStatus {
   readonly stalledPartitions: number
   /** True if the broker has been applying a single metadata change for at least 3 s. */
   readonly metadataStalled: boolean
-  /** The number of group and transaction coordinators on this broker that have failed or have been loading for 3 s. */
+  /**
+   * The number of group and transaction coordinators on this broker that have failed or have been loading for at least
+   * 3 s.
+   */
   readonly unavailableCoordinators: number
 }
 
@@ -43,7 +46,7 @@ export interface ClusterObservation {
   /** The cluster state according to the active controller. Absent if no active controller responded. */
   readonly metadata?: {
     readonly cluster: ClusterDescription
-    /** The quorum state. The caller must read `cluster` first and the quorum state second. */
+    /** The quorum state. The caller must fetch it after fetching `cluster`. */
     readonly quorum: QuorumDescription
     /** Present while `__consumer_offsets` has fewer replicas than `offsets.topic.replication.factor`. */
     readonly offsetsReplicas?: { readonly now: number; readonly wanted: number }

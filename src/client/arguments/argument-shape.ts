@@ -34,8 +34,8 @@ export interface ShapeOptions<T> {
   readonly ignored?: readonly string[]
   /**
    * How to handle an unknown key that does not look like a typo of a valid key. Use 'reject' for objects such as
-   * filters, where ignoring a key would make the call affect more resources. If all valid keys are present too,
-   * 'reject' only warns. Default: 'warn'.
+   * filters, where ignoring a key would make the call affect more resources. If the object already sets every valid
+   * key, 'reject' only warns about the unknown key. Default: 'warn'.
    */
   readonly unknownKeys?: 'ignore' | 'warn' | 'reject'
   /**

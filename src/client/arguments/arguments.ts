@@ -157,8 +157,8 @@ const RECORD_OPTIONS = {
     val: 'value',
     msg: 'value',
     topicName: 'topic',
-    // An object that was built by copying a topic definition has a `partitions` property. Warn about the property, but
-    // accept the record.
+    // If the application built the record by copying a topic definition, the record has a `partitions` property. Warn
+    // about the property, but accept the record.
     partitions: { key: 'partition', isRedundant: () => true }
   }
 } as const satisfies ShapeOptions<OutgoingRecord>
@@ -214,8 +214,8 @@ const PARTITION_FIELDS: FieldRules<AssignedPartition> = {
   from: POSITION
 }
 /**
- * Warns about an invalid `offset`. For example, an application may pass -1 when it has no saved offset. The offset is
- * not rejected, because the application may call `seek` before reading.
+ * Warns about an invalid `offset`, such as the -1 that an application might use when it has no saved offset. The offset
+ * is not rejected, because the application may call `seek` before reading.
  */
 const UNUSABLE_OFFSET = shape<Pick<AssignedPartition, 'from'>>({ from: TUNING }, { aliases: { offset: 'from' } })
 

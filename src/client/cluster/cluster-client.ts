@@ -206,7 +206,9 @@ export class ClusterClient {
     return topic
   }
 
-  /** Waits a short time for a refresh. Never rejects, because the cached metadata remains usable. */
+  /**
+   * Waits a short time for a refresh. Never rejects, because the cached metadata is still usable if the refresh fails.
+   */
   #refreshBriefly(deadlineMs: number): Promise<void> {
     const atMs = Math.min(deadlineMs, this.nowMs + UPDATE_WAIT_MS)
     return this.lifetime

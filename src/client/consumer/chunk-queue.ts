@@ -47,7 +47,7 @@ export class ChunkQueue {
     this.#chunks.push(chunk)
   }
 
-  /** Takes the next record and advances the position of its partition past it. */
+  /** Takes the next record and advances the partition's position to the offset after that record. */
   take(): DequeuedRecord | undefined {
     for (let chunk = this.#chunks[this.#head]; chunk !== undefined; chunk = this.#chunks[this.#head]) {
       const { partition } = chunk

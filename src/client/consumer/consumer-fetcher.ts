@@ -21,7 +21,7 @@ const SILENT_REFRESH_MS = 1_000
 const REFRESH_MS = 5_000
 const RETRY_FIRST_MS = 10
 const RETRY_MAX_MS = 1_000
-/** A partition that brokers report as unknown for this long is assumed to be deleted. */
+/** If a partition is reported as unknown for this long, the consumer assumes that it has been deleted. */
 const UNKNOWN_GRACE_MS = 10_000
 
 export interface ConsumerFetcherEvents {

@@ -68,14 +68,14 @@ export interface GroupConsumerOptions {
   /** The exclusive end position. Iteration finishes when every partition assigned to this member has reached it. */
   readonly until?: Position
   /**
-   * The delivery guarantee. With `'at-most-once'`, the consumer commits up to 500 records before delivering them. No
-   * record is delivered twice, but a crash loses the committed records that were not yet processed. `close` and
-   * rebalances lose no records. Default: `'at-least-once'`.
+   * The delivery guarantee. With `'at-most-once'`, the consumer commits the offsets of up to 500 records before
+   * delivering them. No record is delivered twice, but a crash loses any of those records that were not yet processed.
+   * No records are lost on `close` or during a rebalance. Default: `'at-least-once'`.
    */
   readonly delivery?: 'at-least-once' | 'at-most-once'
   /**
-   * If false, offsets are committed only when the application calls `commit`, which is useful for processing records in
-   * batches. Default: true.
+   * If false, offsets are committed only when the application calls `commit`. Manual commits are useful for processing
+   * records in batches. Default: true.
    */
   readonly autoCommit?: boolean
   /** The interval between automatic commits, in milliseconds. Range: 10 to 3600000. Default: 1000. */
@@ -110,8 +110,8 @@ export interface GroupConsumerOptions {
   readonly rebalanceTimeoutMs?: number
   /**
    * The time without heartbeats after which this member loses its partitions, in milliseconds. Heartbeats stop when the
-   * event loop is blocked or the network is down. If the process exits while its heartbeats are still arriving, its
-   * partitions are reassigned immediately. Range: 6000 to 1800000. Default: 60000.
+   * event loop is blocked or the network is down. If a process exits after sending heartbeats normally, this timeout
+   * does not apply and its partitions are reassigned immediately. Range: 6000 to 1800000. Default: 60000.
    */
   readonly sessionTimeoutMs?: number
   /** Enables static membership. A member that restarts with the same instance id keeps its partitions. */
@@ -174,8 +174,8 @@ export interface Consumer extends AsyncIterable<ConsumedRecord>, AsyncDisposable
 export interface GroupConsumer extends Consumer {
   /**
    * Commits the offsets of all records delivered so far, and resolves once the commit is replicated and will survive a
-   * broker failover. Rejects with STALE_MEMBER_EPOCH if a partition has been reassigned in the meantime. Its
-   * uncommitted records are then redelivered to the new owner.
+   * broker failover. Rejects with STALE_MEMBER_EPOCH if a partition has been reassigned in the meantime. The new owner
+   * of that partition then resumes from the last committed offset.
    */
   commit(): Promise<void>
   /** The partitions currently assigned to this member. */

@@ -181,7 +181,8 @@ export class WeirConsumer implements Consumer {
     const views = await lifetime.within(Promise.all(topics.map((topic) => this.#cluster.trackTopic(topic, deadlineMs))))
     this.#lookUp([...explicit, ...this.#assignmentsOf(views)], deadlineMs)
     // Refresh the cached metadata, which may lack new partitions. Do this after starting the offset lookup above. If
-    // the lookup were delayed, a consumer that starts at 'end' could miss a record sent just after its creation.
+    // the lookup were delayed, a consumer that starts at 'end' could miss a record sent just after the consumer was
+    // created.
     const latest = await lifetime.within(
       Promise.all(cached.map((topic) => this.#cluster.refreshTopic(topic, deadlineMs)))
     )

@@ -29,8 +29,8 @@ export class CreditPool {
   }
 
   /**
-   * Reserves and returns the initial credit of a stream. If there is not enough free credit, returns 0 and calls
-   * `retry` when more becomes available.
+   * Reserves the initial credit of a stream, and returns the number of bytes reserved. If there is not enough free
+   * credit, returns 0 and calls `retry` when more becomes available.
    */
   take(retry: () => void): number {
     const bytes = Math.min(this.shareBytes, this.#freeBytes)
@@ -50,8 +50,8 @@ export class CreditPool {
   }
 
   /**
-   * Returns credit to the pool. `bytes` may be negative, because a broker sends a whole batch even if it exceeds the
-   * credit.
+   * Releases credit back to the pool. `bytes` may be negative, because a broker sends a whole batch even if it exceeds
+   * the credit.
    */
   release(bytes: number): void {
     this.#freeBytes += bytes

@@ -27,7 +27,10 @@ export interface CreditGrant {
 }
 
 export interface FetchStreamEvents {
-  /** Called for each fetch result, including errors. Its bytes are charged to `grant` until `release` is called. */
+  /**
+   * Called for each fetch result, including errors. The bytes of the result are charged to `grant` until `release` is
+   * called.
+   */
   fetched(partition: FetchedPartition, result: FetchResult, grant: CreditGrant): void
   /** Called for each subscribed partition when the stream is lost. */
   ended(partition: FetchedPartition, error: WeirError): void
@@ -95,7 +98,10 @@ export class FetchStream {
     else this.#endStream('no partitions are subscribed')
   }
 
-  /** Releases `bytes` of consumed data. They become new credit for this stream or are returned to the pool. */
+  /**
+   * Releases the credit for data that has been consumed. The credit is either granted to this stream again or given
+   * back to the pool.
+   */
   release(grant: CreditGrant, bytes: number): void {
     grant.bufferedBytes -= bytes
     const held = grant.outstandingBytes + grant.owedBytes + grant.bufferedBytes + bytes

@@ -15,7 +15,7 @@ const START = -2
 const CALL_TIMEOUT_MS = 2_000
 
 export interface PositionQuery extends TopicPartition {
-  /** If set, the lookup fails with UNKNOWN_TOPIC_ID when the topic of this name has a different id. */
+  /** The expected id of the topic. If it is set and the actual id differs, the lookup fails with UNKNOWN_TOPIC_ID. */
   readonly topicId?: string | undefined
   readonly position: Position
   /** The isolation level, which must be the same for all queries of one lookup. Default: read uncommitted. */
@@ -43,9 +43,10 @@ export async function resolvePositions(
     requests.map((request) => ({ ...request, timestamp: firstTimestampOf(request.position) })),
     deadlineMs
   )
-  // Some positions need a second lookup. For `fromEnd`, it returns the log start offset, which is the lower bound of
-  // the result. For a timestamp, it returns the first matching record. If no record matches, the result is the end
-  // offset from the first lookup. This order ensures that a record written between the lookups is not skipped.
+  // For `fromEnd` and timestamp positions, the lookup above fetched the end offset, and a second lookup is needed. For
+  // `fromEnd`, the second lookup finds the log start offset, which is the lower bound of the result. For a timestamp,
+  // it finds the first matching record, and the end offset is used if no record matches. The end offset is fetched
+  // first so that a record written between the two lookups is not skipped.
   const second = await listOffsets(
     cluster,
     requests.map((request) => ({ ...request, timestamp: secondTimestampOf(request.position) })),

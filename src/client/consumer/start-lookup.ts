@@ -101,8 +101,8 @@ export class StartLookup<R extends StartRequest> {
   }
 
   /**
-   * Queries all leaders in parallel. Resolves with the requests that must be retried, and with the error of one failed
-   * lookup.
+   * Queries all leaders in parallel. In the result, `failed` lists the requests to retry, and `failure` is the error of
+   * one failed lookup.
    */
   async #attempt(
     requests: readonly R[],
@@ -136,8 +136,8 @@ export class StartLookup<R extends StartRequest> {
   }
 
   /**
-   * Splits the requests into one group per leader. Partitions that are missing from the metadata get a separate group
-   * per topic, because one unknown partition causes the lookup to fail for its whole group.
+   * Splits the requests into one list per leader. Partitions that are missing from the metadata get a separate list per
+   * topic, because one unknown partition makes the lookup fail for every request in the same list.
    */
   #groupByLeader(requests: readonly R[]): readonly (readonly R[])[] {
     const groups = new Map<string, R[]>()
@@ -172,8 +172,8 @@ export class StartLookup<R extends StartRequest> {
         })),
         attemptDeadlineMs()
       )
-    // A numeric offset normally needs no query. But if the topic id came from cached metadata, it may be outdated, so
-    // query the leader anyway.
+    // A numeric offset normally needs no query. Query the leader anyway to check the topic id, because an id from
+    // cached metadata may be outdated.
     await resolve(({ from, topicId }) => (topicId === undefined && typeof from === 'number' ? 'start' : 0))
     // Resolve the end offsets first, so that records written during the lookup can affect only the start offsets.
     const ends = until === undefined ? undefined : await resolve(() => until)

@@ -32,7 +32,10 @@ export class AutoCommit {
     this.#scheduleCommit()
   }
 
-  /** Commits the processed records of the given partitions (default: all), unless commits are manual. Never rejects. */
+  /**
+   * Commits the offsets of the processed records, unless commits are manual. `only` restricts the commit to the given
+   * partitions. Never rejects.
+   */
   async commit(only?: readonly FetchedPartition[]): Promise<void> {
     if (!this.#settings.autoCommit && !this.#settings.atMostOnce) return
     try {

@@ -11,7 +11,7 @@ export class CoordinatorTimeout {
   readonly #settings: GroupConsumerSettings
   readonly #timeoutMs: number
   readonly #fail: (error: unknown) => void
-  /** Cancels the timeout. Undefined while the member has a coordinator. */
+  /** The function that cancels the timeout, or undefined while the member has a coordinator. */
   #cancel: (() => void) | undefined
   #reason = ''
   #hasJoined = false

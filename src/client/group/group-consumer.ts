@@ -149,7 +149,10 @@ export class WeirGroupConsumer implements GroupConsumer {
     return records
   }
 
-  /** Renews the session and commits offsets after the event loop was blocked, before the next record is delivered. */
+  /**
+   * Renews the session and commits offsets. This runs when the event loop has been blocked. No records are delivered
+   * until it finishes.
+   */
   async #catchUp(): Promise<void> {
     this.#isCatchingUp = true
     await this.#membership.heartbeats.catchUp().then(() => this.#autoCommit.commit(), noop)
@@ -162,7 +165,10 @@ export class WeirGroupConsumer implements GroupConsumer {
     this.#checkIdle()
   }
 
-  /** Starts a pending revocation, or leaves the group after a fatal error, once the application is idle. */
+  /**
+   * Does nothing until the application is idle. Once it is, starts any pending revocation, and leaves the group if a
+   * fatal error has occurred.
+   */
   #checkIdle(): void {
     if (this.#offsets.isProcessing) return
     if (!this.#transactions.isOpen || this.#revocation?.isOverdue === true) this.#revocation?.start()
@@ -364,7 +370,7 @@ export class WeirGroupConsumer implements GroupConsumer {
       if (this.#isCatchingUp || heartbeats.hasStalled) await heartbeats.catchUp().catch(noop)
       await this.#membership.leave()
     } catch (error) {
-      // With at-most-once delivery, the committed offsets may be past records that were never delivered. Move the
+      // With at-most-once delivery, offsets may have been committed for records that were never delivered. Move the
       // committed offsets back, so that these records are not lost.
       if (this.#settings.atMostOnce) await this.#autoCommit.commit()
       throw error

@@ -10,7 +10,7 @@ import type { Lifetime } from '../lifetime.ts'
 const INTERVAL_MS = 1_000
 /** A gap between two heartbeats that exceeds this time is considered a stall. */
 const STALL_MS = 2_000
-/** The maximum time to wait for the coordinator after a stall. */
+/** The maximum time to wait for the coordinator after the event loop was blocked. */
 const CATCH_UP_TIMEOUT_MS = 5_000
 
 export class GroupHeartbeats {
@@ -47,7 +47,8 @@ export class GroupHeartbeats {
   }
 
   /**
-   * Called when the coordinator acknowledges heartbeat `number`. Omit `number` when the coordinator accepts a stream.
+   * Called when the coordinator acknowledges heartbeat `number`. Also called, without `number`, when the coordinator
+   * accepts a stream.
    */
   acknowledge(number = Infinity): void {
     if (this.#awaited === undefined || number < this.#awaited.number) return

@@ -78,7 +78,7 @@ export class GroupMembership {
   readonly #left = deferred<void>()
   #memberId: string
   #stream: JoinStream | undefined
-  /** The coordinator's address, or an empty string until it has accepted this member. */
+  /** The coordinator's address, or an empty string until a coordinator has accepted this member. */
   #coordinator = ''
   /** Resolved when a coordinator accepts this member, and replaced when the coordinator is lost. */
   #accepted = deferred<void>()
@@ -261,7 +261,7 @@ export class GroupMembership {
 
   /**
    * Like `commit`, but as part of a transaction. Rejects if `memberId` is outdated, because another member may have
-   * consumed the partitions since.
+   * consumed the partitions after that member id was replaced.
    */
   commitIn(
     transaction: Transaction,
@@ -333,7 +333,10 @@ export class GroupMembership {
   }
 }
 
-/** Returns true if the error means that the coordinator has changed and this client has not yet rejoined the group. */
+/**
+ * Returns true for UNKNOWN_MEMBER_ID. A new coordinator responds with this error until this client has rejoined the
+ * group.
+ */
 function isRejoinPending(error: unknown): boolean {
   return (error as Partial<WeirError>).code === ErrorCode.UNKNOWN_MEMBER_ID
 }

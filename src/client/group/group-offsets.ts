@@ -27,7 +27,7 @@ export class GroupOffsets {
   readonly #reader: RecordReader
   readonly #membership: GroupMembership
   readonly #progress = new WeakMap<FetchedPartition, PartitionProgress>()
-  /** For each partition, the offset of the first record that was delivered and is still being processed. */
+  /** For each partition, the lowest offset among the records that the application is still processing. */
   readonly #processing = new Map<FetchedPartition, number>()
 
   constructor(cluster: ClusterClient, group: string, reader: RecordReader, membership: GroupMembership) {
@@ -106,8 +106,8 @@ export class GroupOffsets {
               ])
             )
           )
-          // Check the member id on the client. If this client has rejoined and received the same partitions again, the
-          // coordinator would accept the stale offsets.
+          // Check the member id before sending the commit. Otherwise, the coordinator would accept stale offsets if
+          // this client had rejoined and received the same partitions again.
           for (const partition of sent.keys()) this.#membership.checkIsMember(this.#progressOf(partition).memberId)
           for (const partition of sent.keys()) this.#progressOf(partition).committed = undefined
           return [...sent].map(offsetToCommit)

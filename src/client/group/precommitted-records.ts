@@ -1,13 +1,13 @@
-// Implements at-most-once delivery by committing the offsets of a batch of records before delivering the records. If
-// some records are not delivered, their partition is rewound. The next commit then moves the committed offset back to
-// the first undelivered record.
+// Implements at-most-once delivery. Offsets are committed first, and the records are delivered afterward. If some
+// records are not delivered, their partition is rewound. The next commit then moves the committed offset back to the
+// first undelivered record.
 
 import type { ConsumedRecord } from '../consumer/consumer-types.ts'
 import type { FetchedPartition } from '../consumer/fetched-partition.ts'
 import type { GroupOffsets } from './group-offsets.ts'
 import type { DeliveredRecord, RecordReader } from '../consumer/record-reader.ts'
 
-/** The maximum number of records that are committed ahead of delivery. */
+/** The maximum number of records whose offsets are committed ahead of delivery. */
 const RECORDS_MAX = 500
 
 export class PrecommittedRecords {

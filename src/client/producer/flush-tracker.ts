@@ -3,7 +3,10 @@
 
 export class FlushTracker {
   #current = 0
-  /** The number of unsettled records per flush round. Rounds without unsettled records are removed. */
+  /**
+   * Counts the records that have not yet been acknowledged or failed. The key is the number of flushes that had started
+   * when the record was sent. An entry is removed when its count reaches 0.
+   */
   readonly #open = new Map<number, number>()
   readonly #waiting: { readonly upTo: number; readonly done: () => void }[] = []
 

@@ -42,7 +42,7 @@ const NOT_WRITTEN: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_PRODUCER_ID_MAPPING,
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
 ])
-/** The errors that mean that the leader rejected the sequence number or the producer id. */
+/** The errors with which the leader rejects the sequence number or the producer id. */
 const SEQUENCE_MISMATCH: ReadonlySet<number> = new Set([
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   ErrorCode.UNKNOWN_PRODUCER_ID,

@@ -59,7 +59,7 @@ export class ProducerBatch {
   state: 'open' | 'waiting' | 'sent' = 'open'
   /** True if the linger time has elapsed, so the batch may be sent even though it is not full. */
   due = false
-  /** The number of the latest attempt. A response to an earlier attempt is stale. */
+  /** Identifies the latest attempt to send the batch. A response to an earlier attempt is stale. */
   attempt = 0
   /** True if the outcome of an attempt is unknown, so the records may be in the log. */
   maybeWritten = false
@@ -70,8 +70,8 @@ export class ProducerBatch {
   cancelLinger: (() => void) | undefined
 
   /**
-   * The record counts as [round, count] tuples, oldest first. A round covers the records sent between two calls to
-   * `flush`; see `FlushTracker`.
+   * The number of records in each flush round, stored as [round, count] tuples, oldest first. A round covers the
+   * records sent between two calls to `flush`; see `FlushTracker`.
    */
   readonly flushRounds: [number, number][] = []
   /** One waiter per record. Empty if the records belong to a `RecordGroup`. */
@@ -93,8 +93,8 @@ export class ProducerBatch {
   }
 
   /**
-   * Creates a closed batch that holds all records of a `RecordGroup`. `bytes` is the amount of `maxBufferedBytes` that
-   * the batch uses.
+   * Creates a closed batch that holds all records of a `RecordGroup`. The batch counts `bytes` toward the
+   * `maxBufferedBytes` limit.
    */
   static ofGroup(
     target: TopicPartition & { readonly deadlineMs: number },

@@ -17,7 +17,7 @@ const NO_TRANSACTIONS = { transactionalId: '', timeoutMs: 0 }
 export interface ProducerIdSource {
   /** The error of the latest request for an id, or undefined if it succeeded. */
   readonly failure: Error | undefined
-  /** The transaction to which all sent records belong, or undefined if the producer is not transactional. */
+  /** The transaction that the producer writes its records to, or undefined if the producer is not transactional. */
   readonly transaction: Transaction | undefined
   /** Returns an id that `queue` has not used before, or undefined if none is available yet. */
   take(queue: PartitionQueue): ProducerIdAndEpoch | undefined

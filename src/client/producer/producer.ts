@@ -125,7 +125,10 @@ export class WeirProducer implements Producer {
     })
   }
 
-  /** Sends all further records in the transaction that `ids` belongs to. Flush the producer before calling this. */
+  /**
+   * Switches the producer to the transaction that `ids` belongs to. Records sent after this call are part of that
+   * transaction. Flush the producer before calling this.
+   */
   beginTransaction(ids: ProducerIdSource): void {
     for (const { queues } of this.#topics.values()) for (const queue of queues) queue.clearProducerId()
     this.#sender.setProducerIdSource(ids)
@@ -183,7 +186,7 @@ export class WeirProducer implements Producer {
     if (this.#lifetime.endError !== undefined) return
     this.#stopWatching()
     this.#lifetime.end('producer')
-    // Reject the records that are waiting for buffer space first. Otherwise they would be accepted when the code below
+    // First, reject the records that are waiting for buffer space. Otherwise they would be accepted when the code below
     // frees that space.
     for (let entry = this.#blocked.shift(); entry !== undefined; entry = this.#blocked.shift()) {
       this.#reject(entry, error)
@@ -336,15 +339,16 @@ export class WeirProducer implements Producer {
       const { deadlineMs } = waiting[0]!
       try {
         const { partitions } = await this.#cluster.refreshTopic(name, deadlineMs, highest)
-        // A record added during the refresh may target a higher partition, which needs another refresh.
+        // A record added during the refresh may target a partition number above `highest`. Such a record may need
+        // another refresh.
         const next = waiting.findIndex(({ partition = -1 }) => partition > highest && partition >= partitions.length)
         for (const entry of waiting.splice(0, next < 0 ? waiting.length : next)) this.#route(topic, entry)
       } catch (error) {
         const failure = error instanceof WeirError ? error : weirError('UNKNOWN_SERVER_ERROR', String(error))
         this.#rejectUnroutable(topic, failure, Math.max(deadlineMs, this.#cluster.nowMs))
       }
-      // Check for an empty list before calling `#unblock`. If `#unblock` adds a record to an empty list, it calls this
-      // method again. The current call must then return, or two calls would process the same list.
+      // Check whether the list is empty before calling `#unblock`. If `#unblock` adds a record to an empty list, it
+      // starts a second `#routeWaiting` loop. This loop must then stop, or both loops would process the same list.
       const isDone = waiting.length === 0
       this.#unblock()
       if (isDone) return

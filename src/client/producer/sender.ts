@@ -23,7 +23,8 @@ import type { ClusterClient } from '../cluster/cluster-client.ts'
 const TICK_MS = 100
 const SILENT_MS = 300
 /**
- * A stream that is unresponsive for this long is destroyed, unless a partition is still waiting for a response on it.
+ * A stream is reset after this much time without a response, if no partition still needs the responses to its
+ * outstanding requests.
  */
 const ABANDON_MS = 1_000
 const RETRY_MAX_MS = 1_000
@@ -307,8 +308,9 @@ export class Sender {
     for (const { queue, batch, attempt } of sentBatches) {
       if (batch.settled || batch.attempt !== attempt || batch.state !== 'sent') continue
       queues.add(queue)
-      // A MESSAGE_TOO_LARGE error applies only to the largest batch, and only if that batch exceeds REQUEST_BYTES,
-      // which means that it was sent in a request of its own. The other batches may have been written.
+      // Several requests may have been in flight on the lost stream. Blame a MESSAGE_TOO_LARGE error only on the
+      // largest batch, and only if it exceeds REQUEST_BYTES, because such a batch is sent alone. The batches in the
+      // other requests may have been written.
       const isLargest = batch.sizeBytes === largestBytes && largestBytes > REQUEST_BYTES
       if (reason.code === ErrorCode.MESSAGE_TOO_LARGE && isLargest) {
         if (!queue.split(batch)) this.#fail(queue, batch, new WeirError(reason))

@@ -11,7 +11,7 @@ import type { GroupOffsets } from '../group/group-offsets.ts'
 
 /** The offsets of one consumer in one transaction. */
 export interface TransactionOffsets {
-  /** True if the offsets also cover records from earlier polls whose offsets have not been committed yet. */
+  /** True if committing these offsets would also mark records from earlier polls as consumed. */
   readonly includesEarlierPolls: boolean
   /**
    * Adds the offsets to the transaction. Rejects if the offsets are stale. Resolves with false if there are no offsets
@@ -59,8 +59,8 @@ export class MemberTransactions {
 
   /**
    * Called when a `for await` loop exits early. The loop's current record will be redelivered. It is unknown whether
-   * the application processed that record. Even if the last iteration called `send`, it may have sent the result of an
-   * earlier record.
+   * the application processed that record. A call to `send` in the last iteration is no proof, because that call may
+   * have sent output for an earlier record.
    */
   noteLoopExit(): void {
     this.#hasExitedLoop = true
@@ -71,9 +71,9 @@ export class MemberTransactions {
   }
 
   /**
-   * Called when the member starts to leave the group. An open transaction must then fail if records are still being
-   * processed, because it is unknown which of their results it contains. Committing their offsets could lose records,
-   * and omitting the offsets could duplicate records.
+   * Called when the member starts to leave the group. If records are still being processed, an open transaction must
+   * fail, because it may contain only part of the output for those records. Committing the offsets of those records
+   * could lose output, and omitting the offsets could duplicate output.
    */
   noteLeaving(): void {
     this.#isLeaving = true

@@ -82,8 +82,8 @@ class OpenTransaction implements Transaction {
   #hasEnded = false
 
   /**
-   * `isInDoubt` returns true if an earlier transaction failed before calling `commitOffsets` for the consumer. That
-   * transaction may have processed some of the consumer's records.
+   * `isInDoubt` returns true if an earlier transaction failed without adding the consumer's offsets through
+   * `commitOffsets`. That transaction may have processed some of the consumer's records.
    */
   constructor(producer: WeirProducer, isInDoubt: (consumer: WeirGroupConsumer) => boolean) {
     this.#isInDoubt = isInDoubt

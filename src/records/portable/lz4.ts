@@ -10,7 +10,7 @@ const BLOCK_BYTES = 64 * 1024
 const STORED_BIT = 0x80000000
 /** The format requires that no match starts in the last 12 bytes of a block. */
 const TAIL_BYTES = 12
-/** A length field with this value in a token is continued in the following bytes. */
+/** If a length field in a token has this value, the length continues in the following bytes. */
 const LONG_LENGTH = 15
 
 export function compressLz4(bytes: Uint8Array): Uint8Array {
