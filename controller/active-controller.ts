@@ -207,7 +207,7 @@ export class ActiveController {
         if (result.ok) resolve(result.value.reply)
         else reject(new WeirError(result.fault))
       }
-      // Errors are deferred too, because they may be based on proposed entries that could still be lost.
+      // Error replies are deferred too, because they may depend on proposed entries that could still be lost.
       if (role.speculative.offset === this.#image.offset) reply()
       else this.#pending.push({ offset: role.speculative.offset, proposal, reply, fail: reject })
     })
@@ -416,8 +416,8 @@ function replayedReply<K extends Command['kind']>(
 }
 
 /**
- * Returns the metadata records that a command produced. Appends a record that stores the command's reply, so that a
- * retry of the request gets the same reply.
+ * Returns the metadata records that a command produced, followed by one extra record that stores the command's reply.
+ * The extra record lets a retry of the request get the same reply.
  */
 function withReplyRecord(
   { records, reply }: Decision<unknown>,

@@ -120,8 +120,8 @@ export class BrokerSessions {
   // ---- events -------------------------------------------------------------------------------------------
 
   /**
-   * Creates a session for a registered broker, even a fenced broker, unless a session exists for this broker epoch.
-   * Does nothing while this controller is not active, because the session would be stale when it becomes active.
+   * Creates a session for a registered broker, even a fenced broker, unless a session exists for this broker epoch. An
+   * inactive controller creates no sessions, because they would be stale by the time the controller becomes active.
    */
   ensureSession(brokerId: number, brokerEpoch: number): void {
     if (!this.#running || this.#sessions.get(brokerId)?.brokerEpoch === brokerEpoch) return

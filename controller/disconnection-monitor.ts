@@ -8,9 +8,9 @@ import type { Disconnections } from './state/disconnected-brokers.ts'
 
 const CHECK_MS = 200
 /**
- * The number of consecutive checks that must find the same brokers disconnected before the controller acts. Brokers
- * notice a failure up to one ping interval apart, so acting on the first report could leave the isolated broker as the
- * leader.
+ * The number of consecutive checks that must find the same brokers disconnected before the controller acts. One broker
+ * may notice a failure up to one ping interval later than another. Acting on the first report could therefore leave the
+ * isolated broker as the leader.
  */
 const CHECKS_MIN = 3
 

@@ -7,11 +7,11 @@ import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Clock } from '../src/ports.ts'
 
 /**
- * The delay of the ISR cleanup after a fenced broker comes back online, as a number of session timeouts. The cleanup
- * removes brokers that are still fenced from the ISRs that contain this broker.
+ * The delay between a fenced broker's return and its ISR cleanup, as a number of session timeouts. The cleanup removes
+ * all fenced brokers from the ISRs that contain the returning broker.
  *
- * The first broker to come back may be faulty, so the delay lets the other brokers come back too. A broker may wait
- * five heartbeat intervals for an unresponsive controller before it reconnects.
+ * The returning broker may be faulty, so the delay gives the other ISR members time to return as well. They can be slow
+ * to do so, because a broker may wait five heartbeat intervals for an unresponsive controller before reconnecting.
  */
 const RETURN_WAIT_SESSIONS = 3
 
@@ -27,8 +27,8 @@ export interface IsrCleanupDependencies {
 export class IsrCleanup {
   readonly #deps: IsrCleanupDependencies
   /**
-   * The time (in monotonic ms) at which each broker's ISR cleanup is due, keyed by broker id. The cleanup removes
-   * fenced brokers from the ISRs that contain this broker. A broker that needs no cleanup has no entry.
+   * Maps a broker id to the monotonic time (in ms) at which that broker's ISR cleanup is due. The cleanup for broker B
+   * removes all fenced brokers from the ISRs that contain B. A broker that needs no cleanup has no entry.
    */
   readonly #dueMs = new Map<number, number>()
 

@@ -18,7 +18,10 @@ export interface MaintenanceDependencies extends BoundaryDependencies {
   readonly logger: Logger
   readonly metrics: Metrics
   readonly sessionTimeoutMs: number
-  /** If true, a lost stream and reports from other brokers are treated as evidence that a broker has failed. */
+  /**
+   * If true, two more signals count as evidence that a broker has failed: the loss of its stream, and failure reports
+   * from other brokers.
+   */
   readonly fenceOnHints: boolean
   readonly graceMs: number
   readonly rebalanceDelayMs: number
@@ -106,8 +109,8 @@ export class Maintenance {
     for (const { id, epoch, fenced } of image.brokers.values()) {
       this.sessions.ensureSession(id, epoch)
       if (!fenced) continue
-      // Fence the broker again, because the previous controller may have committed only part of the command that fenced
-      // or unfenced it.
+      // The broker is marked as fenced, but the previous controller may have committed only part of a fence or unfence
+      // command. Submit a fence command to make the state consistent.
       this.#boundary.spawn(this.#submit({ kind: 'fenceBroker', brokerId: id, brokerEpoch: epoch, responsive: [] }))
     }
     if (image.clusterId !== '') return

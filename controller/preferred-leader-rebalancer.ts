@@ -9,9 +9,9 @@ import type { CorruptReplica } from './state/corrupt-replicas.ts'
 const MOVES_MAX = 500
 const FULL_CHECK_MS = 500
 /**
- * A broker gives up its leaderships only after its disk has been full for FULL_MS. The new leader must have had free
- * space for SPACE_MS. Without these delays, brokers that share a disk would pass leadership back and forth, because
- * they notice changes in free space at different times.
+ * A broker gives up its leaderships only after its disk has been full for `FULL_MS` milliseconds. The new leader's disk
+ * must not have been full in the last `SPACE_MS` milliseconds. Without these delays, brokers that share a disk would
+ * pass leadership back and forth, because they notice changes in free space at different times.
  */
 const FULL_MS = 2_000
 const SPACE_MS = 3_000
@@ -26,7 +26,7 @@ export interface RebalancerDependencies {
   fullFor(ms: number): readonly number[]
   /** Returns the brokers whose disk was full at any time in the last `ms` milliseconds. */
   fullWithin(ms: number): readonly number[]
-  /** Returns the brokers that cannot reach at least one other broker. */
+  /** Returns the brokers that have lost contact with one or more other brokers. */
   disconnected(): Iterable<number>
   rebalance(brokers: readonly number[], max: number): void
   /** Moves leadership away from the brokers in `full`, to brokers that are not in `excluded`. */

@@ -1,11 +1,11 @@
-// Recovers the quorum after a majority of controllers have lost their disks. The Raft store of one stopped controller
-// becomes the seed (the initial state) of a new quorum.
+// Recovers the quorum after a majority of controllers have lost their disks. The Raft store of one stopped controller,
+// called the seed store, provides the initial state of a new quorum.
 //
 // Each recovery has a RECOVERY EPOCH, which is a number above every term and index of the old quorum. It is 0 in a
-// quorum that has never been recovered. The seed's log is replaced by a snapshot with the epoch as its term and index.
-// The other controllers restart with empty stores. The seed loses its right to vote, so all controllers bootstrap
-// together as they do in a new cluster (see raft/bootstrap.ts). recovery-gate.ts prevents communication between
-// controllers with different recovery epochs.
+// quorum that has never been recovered. The log in the seed store is replaced by a snapshot with the epoch as its term
+// and index. The other controllers restart with empty stores. The seed store is marked as non-voting, so all
+// controllers bootstrap together as they do in a new cluster (see raft/bootstrap.ts). recovery-gate.ts prevents
+// communication between controllers with different recovery epochs.
 
 import { weirError } from '../src/base/error-code.ts'
 import { decodeRecord, splitRecords } from '../src/metadata/codec.ts'
@@ -24,8 +24,9 @@ export { votersHash } from './raft-transport.ts'
 /** The start of 2025, in seconds since the Unix epoch. */
 const CLOCK_ZERO = 1_735_689_600
 /**
- * Upper limits for the clock value and for the recovery epoch. The recovery epoch becomes a leader epoch, which has
- * only 31 bits. These limits prevent an overflow even if the clock is wrong or the quorum is recovered many times.
+ * The recovery epoch is derived in part from the clock. `CLOCK_MAX` limits the value taken from the clock, and
+ * `EPOCH_MAX` limits the epoch itself. The recovery epoch becomes a leader epoch, which has only 31 bits. These limits
+ * prevent an overflow even if the clock is wrong or the quorum is recovered many times.
  */
 const CLOCK_MAX = 1_000_000_000
 const EPOCH_MAX = 2_000_000_000

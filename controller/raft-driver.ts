@@ -171,8 +171,8 @@ export class RaftDriver {
       })
     }
     const fromLeader = messages.some(({ kind, term }) => isFromLeader(kind) && term === node.term)
-    // If this node still reports itself as the leader although another node now leads, do not postpone its ticks. While
-    // a disk write is blocked, only a tick can update the reported leadership.
+    // Do not postpone the next tick if this node still reports itself as the leader after being replaced. While a disk
+    // write is blocked, only a tick can update the reported leadership.
     this.#ticker.changed(fromLeader && this.#leadership.leaderId !== this.#deps.nodeId)
     this.#schedule()
   }

@@ -38,8 +38,9 @@ export class RaftTicker {
   /**
    * Adjusts the timer. Must be called whenever the node has processed messages or has lost a connection.
    *
-   * A follower's timer fires at most one tick after the next heartbeat is due. A stall of this process therefore counts
-   * as only a few ticks and does not trigger an election.
+   * A follower's timer is set to fire at most one tick after the next heartbeat is due. Even if this process stalls and
+   * the timer fires late, the node advances only by the few ticks that were scheduled. A stall therefore does not
+   * trigger an election.
    */
   changed(fromLeader: boolean): void {
     if (this.#timer === undefined) return

@@ -71,8 +71,8 @@ export class RaftTransport {
   /** Maps each incoming stream to the id of its sender, or to undefined until its hello has been accepted. */
   readonly #accepted = new Map<MessageStream<RaftReceipt, RaftEnvelope>, number | undefined>()
   /**
-   * The newest incoming stream of each controller. A stream is added once it has delivered a message of a kind listed
-   * in `REPLICATION_REPLIES`.
+   * The newest incoming stream from each controller. A stream is added once it has delivered a replication reply (see
+   * `REPLICATION_REPLIES`).
    */
   readonly #following = new Map<number, MessageStream<RaftReceipt, RaftEnvelope>>()
   #lastRejection = { last: '', atMs: 0 }
@@ -102,8 +102,9 @@ export class RaftTransport {
   }
 
   /**
-   * True if controller `nodeId` has replied to a replication message on a stream that is still open. Until then, the
-   * leader's progress for that controller may describe an earlier process whose data directory has since been emptied.
+   * True if controller `nodeId` has replied to a replication message on a stream that is still open. While this is
+   * false, the leader cannot trust the replication progress that it has recorded for that controller. The controller
+   * may have restarted with an empty data directory.
    */
   isFollowing(nodeId: number): boolean {
     return this.#following.has(nodeId)

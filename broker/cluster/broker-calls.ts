@@ -15,7 +15,7 @@ export interface BrokerCallsDependencies extends BrokerIdentity {
   image(): MetadataImage
 }
 
-/** The principal on whose behalf a call is made, and its timeout. */
+/** The timeout of a call, and the principal on whose behalf the call is made. */
 export type BrokerCaller = Pick<Caller, 'principal' | 'timeoutMs'>
 
 export class BrokerCalls {

@@ -1,10 +1,10 @@
-// Detects which other brokers this broker is disconnected from. Replication streams cannot detect this, because they
-// are idle when there are no writes, and a network that drops packets does not reset connections.
+// Detects when this broker loses contact with another broker. Replication streams cannot detect this, because they are
+// idle when there are no writes, and a network that drops packets does not reset connections.
 //
 // Every broker pings every other broker over a dedicated connection. A peer is disconnected if it has not responded, or
-// has not sent a ping of its own, for several rounds. Both sides therefore detect a failure, even one that affects only
-// one direction or only the connections opened by one side. The monitor counts rounds rather than elapsed time, so that
-// a blocked event loop is not mistaken for a failed peer.
+// has not sent a ping of its own, for several rounds. When the link between two brokers fails, both brokers therefore
+// notice, even if the failure affects only one direction or only the connections that one broker opened. The monitor
+// counts rounds rather than elapsed time, so that a blocked event loop is not mistaken for a failed peer.
 
 import { ErrorCode, WeirError } from '../../src/base/error-code.ts'
 import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
@@ -115,7 +115,8 @@ export class PeerMonitor {
     if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
     for (const { connection } of this.#peers.values()) connection.close()
     this.#peers.clear()
-    // Close the incoming ping streams. Other brokers never close them, so they would delay the listener's shutdown.
+    // Close the incoming ping streams, because other brokers never do. Open streams would delay the listener's
+    // shutdown.
     for (const incoming of [...this.#incoming]) incoming.destroy('the broker is shutting down')
   }
 

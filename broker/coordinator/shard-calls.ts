@@ -6,7 +6,10 @@ import type { Fault, Result } from '../../src/base/error-code.ts'
 /** Guarded access to a shard. In both methods, `onError` converts an error into the result of the request. */
 export interface ShardHandle<S> {
   call<T>(use: (shard: S) => T, onError: (reason: Fault) => T): T
-  /** Calls `use` synchronously. If the shard fails in the meantime, resolves with the result of `onError`. */
+  /**
+   * Calls `use` synchronously and awaits its promise. If the shard fails before that promise settles, this method
+   * resolves with the result of `onError`.
+   */
   callAsync<T>(use: (shard: S) => Promise<T>, onError: (reason: Fault) => T): Promise<T>
 }
 

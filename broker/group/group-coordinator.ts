@@ -112,7 +112,10 @@ export class GroupCoordinator {
     return this.#runtime.find(groupId)
   }
 
-  /** Calls `use` synchronously with the group's shard, or after a short wait if the shard is still loading. */
+  /**
+   * Calls `use` with the group's shard. The call is synchronous unless the shard is still loading, in which case this
+   * method first waits briefly for the shard to load.
+   */
   #whenLoaded<T>(
     principal: Principal,
     action: ActionName,

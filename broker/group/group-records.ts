@@ -20,8 +20,8 @@ export interface CommittedOffset {
   /** The expiration time if an old client specified its own retention time, otherwise -1. */
   readonly expireTimestamp: number
   /**
-   * Empty if the record has no topic id. Kafka's format has none before version 4, and earlier Weir releases omitted
-   * the id from records that have a retention time.
+   * The topic id, or an empty string if the record has none. Kafka's record format has no topic id before version 4,
+   * and earlier Weir releases omitted the id from records that have a retention time.
    */
   readonly topicId: string
 }

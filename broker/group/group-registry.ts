@@ -266,7 +266,10 @@ export class GroupRegistry {
     return response
   }
 
-  /** Returns a function that stops watching, or undefined if there is no consumer protocol group with this id. */
+  /**
+   * Registers `onChange` as a listener for changes that affect a group member. Returns a function that removes the
+   * listener, or undefined if `groupId` is not a consumer protocol group.
+   */
   watchMember(groupId: string, memberId: string, onChange: () => void): (() => void) | undefined {
     const group = this.#groups.get(groupId)
     return group instanceof ConsumerGroup ? group.watch(memberId, onChange) : undefined

@@ -12,9 +12,11 @@ export interface GroupCoordinatorSettings {
   /** group.max.size */
   readonly membersMax: number
   /**
-   * How long a member may take to reconnect after losing its connection, for each client protocol. With 0, lost
-   * connections are ignored. With -1, a lost connection never removes a member, but a disconnected static member can be
-   * replaced by a new member with the same instance id.
+   * How long a member may take to reconnect after losing its connection, for each client protocol. Two values are
+   * special:
+   * - 0: Connections are not tracked at all.
+   * - -1: Connections are tracked only so that a new member can replace a disconnected static member with the same
+   *   instance id. No member is removed for losing its connection.
    */
   readonly connectionLossGraceMs: { readonly kafka: number; readonly grpc: number }
   /** offsets.retention.minutes, in ms */

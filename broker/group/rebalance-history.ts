@@ -16,7 +16,7 @@ export class RebalanceHistory {
     this.#metrics = metrics
   }
 
-  /** Records the start of a rebalance. A further cause during a rebalance does not start a new entry. */
+  /** Records the start of a rebalance. Does nothing if a rebalance is already in progress. */
   begin(cause: RebalanceCause, memberId: string): void {
     this.#current ??= { startedMs: this.#clock.wallMs(), startMs: this.#clock.monotonicMs(), cause, memberId }
   }

@@ -137,15 +137,18 @@ export class Durability {
 
   /**
    * Called after retention has removed the segments before `start`. If the producer snapshot at `start` is still
-   * pending, writes it now, because recovery can no longer derive it from an older snapshot. Rejects with DiskError,
-   * unless the disk is full: the log must stay online so that retention can free space.
+   * pending, writes it now, because recovery can no longer derive it from an older snapshot.
+   *
+   * Rejects with DiskError on an I/O failure. If the disk is too full for the snapshot, only a warning is logged,
+   * because the log must stay online so that retention can free space.
    */
   async segmentsRetired(start: number): Promise<void> {
     const snapshot = this.#unsynced.find(({ segment }) => segment.nextOffset === start)?.snapshot
     this.segmentsRemoved()
     if (snapshot === undefined) return
     const { dir, disk, logger, partition, topic } = this.#deps
-    // The removed segments have no transaction index, so they must not reappear next to the snapshot after a crash.
+    // Make the removal durable before writing the snapshot. Otherwise a crash could leave both the snapshot and the
+    // removed segments on disk, and those segments have no transaction index.
     await disk.syncDir(dir)
     try {
       await saveSnapshot(this.#deps, this.#producers, start, snapshot)

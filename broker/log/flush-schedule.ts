@@ -16,7 +16,7 @@ export class FlushSchedule {
   readonly #log: FlushOffsets
   readonly #requestFlush: () => void
   #config: FlushConfig
-  /** The log end offset as of the last time that the number of unflushed records was below `flush.messages`. */
+  /** The most recent log end offset at which fewer than `flush.messages` records were unflushed. */
   #endWithinLimit = 0
   #timer: Timer | undefined
 

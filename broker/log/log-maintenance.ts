@@ -5,7 +5,7 @@ import { forEachYielding } from '../../src/base/async.ts'
 import type { Clock, Timers } from '../../src/ports.ts'
 import type { HostedLog } from './hosted-log.ts'
 
-/** Each call to `checkFiles` checks the files of at most this many recently changed logs. */
+/** The maximum number of recently changed logs that one call to `checkFiles` checks. */
 const CHANGED_CHECKS = 32
 /** Each call to `checkFiles` also checks this many logs in round-robin order, whether or not they have changed. */
 const ROUTINE_CHECKS = 8

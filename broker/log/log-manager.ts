@@ -139,9 +139,9 @@ export class LogManager {
   }
 
   /**
-   * Locks the data directory for this node. Existing data is not modified until the first log is opened or set aside,
-   * because the controller may still reject this broker. Rejects with WeirError if the directory is in use, was written
-   * by Kafka, or belongs to another node or cluster. Rejects with DiskError on an I/O failure.
+   * Locks the data directory for this node. The controller may still reject this broker, so existing data is not
+   * modified until a log is opened or a stray directory is renamed. Rejects with WeirError if the directory is in use,
+   * was written by Kafka, or belongs to another node or cluster. Rejects with DiskError on an I/O failure.
    */
   static async open(options: LogManagerOptions): Promise<LogManager> {
     const { disk, dir } = options
@@ -362,7 +362,10 @@ export class LogManager {
 
   // ---- checkpoints ----------------------------------------------------------------------------------------
 
-  /** Writes the recovery points, log start offsets and high watermarks if they have changed. Rejects with DiskError. */
+  /**
+   * Writes the recovery points, log start offsets and high watermarks if they have changed. Rejects with DiskError on
+   * an I/O failure.
+   */
   async checkpoint(): Promise<void> {
     if (!this.#dirs.hasBegunChanges) return
     const unprepared = [...this.#unsaved].filter(({ log }) => log.needsPreparation)
@@ -468,7 +471,7 @@ export class LogManager {
     await this.#opened.lock.release()
   }
 
-  /** Returns true if every log that this process did not open is still in the state left by a clean shutdown. */
+  /** Checks the logs that this process never opened. Returns true if all of them were last shut down cleanly. */
   async #areUnopenedLogsClean(): Promise<boolean> {
     if (this.#failedDirs.size > 0) return false
     if (this.#opened.previousBrokerEpoch >= 0) return true

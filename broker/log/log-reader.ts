@@ -79,7 +79,10 @@ export class LogReader {
     else if (!(error instanceof DiskError)) throw error
   }
 
-  /** Finds the first record with a timestamp at or after `timestamp`. Rejects with CorruptRangeError or DiskError. */
+  /**
+   * Finds the first record with a timestamp at or after `timestamp`. Rejects with CorruptRangeError if the search
+   * reaches corrupt batches, and with DiskError on an I/O failure or if the log is offline.
+   */
   async offsetForTimestamp(timestamp: number): Promise<TimestampOffset | undefined> {
     const { dir } = this.#deps
     if (this.#state.isOffline) throw new DiskError('EIO', dir, `${dir}: the log is offline`)

@@ -443,8 +443,8 @@ export class PartitionLog {
   // ---- leader epochs --------------------------------------------------------------------------------------
 
   /**
-   * Starts a leader epoch at the log end offset. The entry does not need to be durable, because a restarted broker can
-   * only become leader in a later epoch.
+   * Starts a leader epoch at the log end offset. The new epoch does not need to be written to disk yet, because a
+   * restarted broker can only become leader in a later epoch.
    */
   beginEpoch(epoch: number): void {
     if (this.#state.isOpen) this.#epochs.assign(epoch, this.#logEndOffset)
@@ -470,8 +470,7 @@ export class PartitionLog {
   truncateTo(offset: number): Promise<void> {
     return this.#runExclusive(async () => {
       if (offset < this.#logEndOffset) await this.#truncate(offset)
-      // The latest leader epoch may have no batches. Remove such an epoch, because it may conflict with the leader's
-      // epochs.
+      // If the latest leader epoch has no batches, remove it, because it could conflict with the leader's epochs.
       else this.#epochs.truncateFromEnd(this.#logEndOffset)
       await this.#saveEpochs()
     })
@@ -546,8 +545,8 @@ export class PartitionLog {
     this.#epochs.clear()
     this.#epochFile.changed()
     await this.#saveEpochs()
-    // Delete snapshots before segments. A snapshot that survived a crash could contain an open transaction whose marker
-    // never arrives.
+    // Delete the snapshots first and the segments afterwards. Otherwise a crash could leave a snapshot with an open
+    // transaction whose marker never arrives.
     await removeSnapshots(this.#deps, () => true)
     this.#tail.clear()
     const { active } = this.#segments
@@ -692,7 +691,10 @@ export class PartitionLog {
     })
   }
 
-  /** The wall clock time at which `applyRetention` next has work if the log does not change, or Infinity for never. */
+  /**
+   * The wall clock time at which the next segment or producer id expires, assuming that the log does not change.
+   * `applyRetention` should be called at that time. The value is Infinity if nothing will expire.
+   */
   get expiryMs(): number {
     if (this.#segments.hasRetired) return 0
     const { producerIdExpirationMs, retentionMs } = this.#config

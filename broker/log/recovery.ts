@@ -77,7 +77,7 @@ export async function loadLog(deps: LoadDependencies, config: LogConfig, hints: 
   }
 }
 
-/** Durably creates an empty log in the new directory `deps.dir`. Rejects with DiskError. */
+/** Durably creates an empty log in the new directory `deps.dir`. Rejects with DiskError on an I/O failure. */
 export async function createLog(deps: LoadDependencies, config: LogConfig): Promise<LoadedLog> {
   const segment = Segment.createFirst(segmentOptions(deps, config, 0))
   try {

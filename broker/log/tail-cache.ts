@@ -1,8 +1,8 @@
 // Caches the newest batches of each partition log, so that replication and tailing consumers do not read from files.
 // All logs of a broker share one memory budget, and the oldest chunk across all logs is evicted first.
 //
-// A log without consumers caches only the batches that its followers still need. It then reuses the same few buffers,
-// which stay in the CPU cache.
+// A log without consumers caches only the batches that its followers still need. As a result, such a log keeps reusing
+// the same few buffers, which stay in the CPU cache.
 
 import { assert } from '../../src/base/assert.ts'
 import { borrowBuffer, borrowedBytes, releaseBuffer, retainBuffer } from './buffer-pool.ts'
@@ -11,8 +11,8 @@ import { borrowBuffer, borrowedBytes, releaseBuffer, retainBuffer } from './buff
 const CHUNK_BYTES_MIN = 1024
 const CHUNK_BYTES_MAX = 256 * 1024
 /**
- * A log is assumed to have no consumers if too many bytes have been appended since a consumer last read from it. This
- * is the threshold, as a fraction of the cache budget.
+ * The threshold for assuming that a log has no consumers, as a fraction of the cache budget. It is compared with the
+ * number of bytes appended since a consumer last read from the log.
  */
 const UNREAD_FRACTION_MAX = 1 / 16
 const NO_BYTES = new Uint8Array(0)

@@ -1,4 +1,4 @@
-// Limits how long highly compressed batches from producers can block the broker's event loop. Without a limit, a
+// Limits the time that the broker's event loop spends on decompressing batches from producers. Without a limit, a
 // request of a few hundred kilobytes could make the broker decompress gigabytes and miss its heartbeats. Each event
 // loop iteration has a decompression budget, and batches that exceed it wait in this queue for a later iteration.
 

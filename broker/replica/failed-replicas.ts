@@ -44,9 +44,7 @@ export interface FailedReplicasDependencies {
 
 interface ReplicaFailure {
   readonly replica: FailedReplica
-  /**
-   * The failures that were reported while the replica was being restored. This happens if the reopened log fails again.
-   */
+  /** If the reopened log fails again while the replica is being restored, the new failures are collected here. */
   readonly laterFailures: FailedReplica[]
   backoffMs: number
   /** The monotonic time at which the replica came back online, or undefined if it is still offline. */
@@ -142,8 +140,8 @@ export class FailedReplicas {
   }
 
   /**
-   * Reopens the log, retrying with backoff. This runs only after the controller has processed the report, because the
-   * replica may have lost records that it acknowledged.
+   * Reopens the log, retrying with backoff. The replica may have lost records that it acknowledged, so this runs only
+   * after the controller has confirmed that it knows about the failure.
    */
   async #restore(failed: ReplicaFailure, leaderEpoch: number): Promise<void> {
     const { topic, partition } = failed.replica

@@ -141,7 +141,10 @@ export async function fetch(
   }
 }
 
-/** Returns the maximum size of one response or push under the consumer's quota, or Infinity if it has no quota. */
+/**
+ * Returns the maximum number of bytes that the consumer's quota allows in one fetch response or stream message. Returns
+ * Infinity if the consumer has no quota.
+ */
 export function quotaBytesMax({ quotas }: FetchDependencies, caller: QuotaClient): number {
   return Math.ceil(quotas.perSecond(caller, 'consumer_byte_rate'))
 }
@@ -164,9 +167,9 @@ export function release(outcomes: readonly FetchOutcome[]): void {
 }
 
 /**
- * Returns how long, in ms, the request may wait for records when some partitions fail on the first read. A new error
- * allows no wait. An error that the client also got in its previous fetch allows a wait of `FAULT_REPEAT_MS`. As in
- * Kafka, unknown topics are ignored here if another partition can be read.
+ * Returns how long, in ms, the request may wait for records when some partitions fail on the first read. If any error
+ * is new, the request does not wait. If the client got the same errors in its previous fetch, the request may wait for
+ * `FAULT_REPEAT_MS`. As in Kafka, unknown topics are ignored here if another partition can be read.
  */
 function maxWaitWithErrors(faults: readonly number[], { partitions }: FetchParams): number {
   const someCanBeRead = faults.includes(0)
@@ -183,8 +186,8 @@ function hasNewFault(before: readonly number[], now: readonly number[]): boolean
 }
 
 /**
- * Returns true if enough bytes are available to respond. If a partition has more data than its size limit allows, the
- * full limit counts toward `minBytes`, because batches rarely end exactly at the limit.
+ * Returns true if enough bytes are available to satisfy `minBytes`. A partition with more data than its size limit
+ * allows is treated as if it had filled that limit exactly, because batches rarely end right at the limit.
  */
 function isEnough(
   { maxBytes, minBytes, partitions }: FetchParams,

@@ -107,8 +107,8 @@ export function mustRebuild(partition: Partition, replicaId: number, request: Fo
   const { purgedOffset } = partition.log.compaction
   const leader = partition.leader!
   if (request.purgedOffset === undefined) return ok(false)
-  // ISR members are exempt, because their logs never diverge below the high watermark. The log start offset is at most
-  // the high watermark, so they cannot diverge before it either.
+  // ISR members are exempt. Their logs never diverge below the high watermark, so they cannot diverge below the log
+  // start offset, which is at most the high watermark.
   if (mayDivergeBeforeStart(partition, request) && !leader.otherMembers.includes(replicaId)) {
     leader.forgetProgress(replicaId)
     return ok(true)
@@ -180,7 +180,7 @@ export class FollowerStream {
   }
 
   /**
-   * Starts pushing records. The request must have passed `checkPosition`. The offsets that it reports count as an
+   * Starts pushing records. The request must have passed `checkPosition`. The offsets in the request count as an
    * acknowledgement.
    */
   subscribe(partition: Partition, request: FollowRequest): void {

@@ -160,8 +160,8 @@ export class IsrUpdates {
   }
 
   /**
-   * Returns the broker epoch in which a follower sent its acknowledgements. The controller uses it to reject a follower
-   * that has restarted since.
+   * Returns the broker epoch in which a follower sent its acknowledgements. The controller uses this epoch to reject a
+   * follower that restarted after sending them.
    */
   #brokerEpochFor(partition: Partition, brokerId: number): number {
     if (brokerId === this.#deps.brokerId) return this.#deps.brokerEpoch()

@@ -10,13 +10,13 @@ export interface FollowerSyncState {
   ackOffset: number
   /** The follower's durable log start offset, or -1 if it has not subscribed in this leader epoch. */
   logStartOffset: number
-  /** The follower's broker epoch when it sent its acknowledgements, or -1 if the follower has not subscribed. */
+  /** The broker epoch in which the follower sent its acknowledgements, or -1 if the follower has not subscribed. */
   brokerEpoch: number
   /** The last time at which the follower is known to have had all of the leader's records, on the monotonic clock. */
   lastCaughtUpMs: number
   /**
-   * A sample of the leader's log end offset, taken at `sampleMs`. Once the follower acknowledges this offset, it counts
-   * as having been caught up at `sampleMs`.
+   * A sample of the leader's log end offset, taken at `sampleMs`. When the follower acknowledges this offset,
+   * `lastCaughtUpMs` advances to `sampleMs`.
    */
   sampleEnd: number
   sampleMs: number
@@ -175,8 +175,8 @@ export function canJoinIsr(
 /** The maximum lag at which a follower counts as nearly caught up, as a fraction of replica.lag.time.max.ms. */
 const CLOSE_FRACTION = 1 / 2
 /**
- * How long a follower must be nearly caught up before the high watermark waits for it, as a fraction of
- * replica.lag.time.max.ms. Most followers join the ISR sooner than that.
+ * Once a follower is nearly caught up, the high watermark starts to wait for it after this delay. The delay is a
+ * fraction of replica.lag.time.max.ms. Most followers join the ISR before the delay has passed.
  */
 const WAIT_DELAY_FRACTION = 1 / 20
 

@@ -13,7 +13,10 @@ export interface PartitionLag {
   readonly timestamp: number
 }
 
-/** Computes the lag on the leader. `offset` is the next offset that the consumer will read, or -1 for the log start. */
+/**
+ * Computes a consumer's lag in a partition that this broker leads. `offset` is the next offset that the consumer will
+ * read, or -1 for the log start.
+ */
 export async function computeLag(partition: Partition, offset: number): Promise<Result<PartitionLag>> {
   const name = `${partition.topic}-${partition.index}`
   if (partition.leader?.knowsCommittedEnd !== true) {

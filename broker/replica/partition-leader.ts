@@ -256,7 +256,10 @@ export class PartitionLeader {
     watchers.highWatermarkMoved()
   }
 
-  /** Returns the followers outside the ISR that the high watermark waits for, so that they can catch up and join. */
+  /**
+   * Returns the followers that are not in the ISR but currently hold back the high watermark. Holding it back lets
+   * these followers catch up and join the ISR.
+   */
   #awaitedFollowers(): readonly number[] {
     const { isr, replicas } = this.#partition.image
     if (isr.length === replicas.length) return NO_REPLICAS
@@ -283,8 +286,8 @@ export class PartitionLeader {
   }
 
   /**
-   * Returns true if this follower's subscription has kept compaction from purging tombstones and markers at or after
-   * `offset`. See `purgeLimit`.
+   * Returns true if the follower has acknowledged an offset of at most `offset`. In that case, compaction has preserved
+   * the tombstones and markers from `offset` onward for this follower. See `purgeLimit`.
    */
   hasKeptFor(replicaId: number, offset: number): boolean {
     const ackOffset = this.#followers.get(replicaId)?.ackOffset ?? -1
@@ -361,8 +364,8 @@ export class PartitionLeader {
       minIsr
     })
     // Keep disconnected followers if the ISR would shrink below min.insync.replicas, because removing them would not
-    // allow any writes to commit. Also, this leader may be the broker that is cut off. A follower that stays in the ISR
-    // can then take over once another replica is available.
+    // allow any writes to commit. Also, this leader may be the broker that is cut off. If so, a follower that is still
+    // in the ISR can become the leader as soon as it has a second replica to work with.
     const isBelowMinIsr = isr.length - outOfSync.length < minIsr
     this.#retained = isBelowMinIsr ? outOfSync.filter((id) => this.#deps.isDisconnected(id)) : NO_REPLICAS
     const lagging = outOfSync.filter((id) => !this.#retained.includes(id))
@@ -381,7 +384,10 @@ export class PartitionLeader {
     this.#propose(isr.filter((id) => !lagging.includes(id)))
   }
 
-  /** Counts retained followers as in sync again once they reconnect, and restarts their lag time so they can catch up. */
+  /**
+   * Handles followers that were kept in the ISR while disconnected. Each one that has reconnected is treated as caught
+   * up at the current time, which gives it time to fetch the missing records.
+   */
   #releaseReconnected(): void {
     if (this.#retained.length === 0) return
     const { clock } = this.#deps

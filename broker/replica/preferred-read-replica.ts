@@ -4,8 +4,9 @@ import { isActive, type MetadataImage } from '../../src/metadata/image.ts'
 import type { Partition } from './partition.ts'
 
 /**
- * Returns the broker that the consumer should read from instead of this leader: an in-sync replica in its rack that has
- * acknowledged all records before `offset`. Returns undefined if the consumer should read from the leader.
+ * Returns the broker that the consumer should read from instead of this leader. That broker is an in-sync replica in
+ * the consumer's rack, and has acknowledged all records before `offset`. Returns undefined if the consumer should read
+ * from the leader.
  */
 export function findPreferredReadReplica(
   image: MetadataImage,

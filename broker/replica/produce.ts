@@ -56,7 +56,7 @@ export interface ProduceOutcome {
   fault: Fault | undefined
   /** The offset of the first appended record, or -1 on error. */
   baseOffset: number
-  /** The timestamp assigned by the broker, or -1 unless message.timestamp.type=LogAppendTime. */
+  /** The timestamp assigned by the broker if message.timestamp.type is LogAppendTime, and -1 otherwise. */
   logAppendTimeMs: number
   logStartOffset: number
 }
@@ -64,8 +64,8 @@ export interface ProduceOutcome {
 /**
  * Appends the batches synchronously, unless a batch has to wait for decompression, transaction verification or
  * recompression. Calls `done` exactly once, possibly synchronously, with one outcome per partition in request order.
- * `done` must not throw. After an error that follows the append, such as a timeout or loss of leadership, the batch may
- * still be committed.
+ * `done` must not throw. A batch that was appended may still be committed even if its outcome is an error, such as a
+ * timeout or loss of leadership.
  */
 export function produce(
   deps: ProduceDependencies,
@@ -393,8 +393,8 @@ class PendingProduce {
   }
 
   /**
-   * Rejects a valid batch. If the error is retriable, the log is told to expect the batch again, so that the producer's
-   * later batches cannot be appended before it.
+   * Rejects a batch with `error` after the batch has already passed validation. If `error` is retriable, the log is
+   * told to expect the batch again, so that the producer's later batches cannot be appended before it.
    */
   rejectBatch(index: number, { batch, partition }: Pick<ValidBatch, 'batch' | 'partition'>, error: Fault): void {
     if (isRetriable(error.code)) partition.log.expectRetry(batch)
@@ -440,7 +440,7 @@ class PendingProduce {
       })
     )
     if (this.#wait.add(unpark)) return
-    // The limit on waiting requests was reached during the append.
+    // The number of waiting requests reached its limit during the append.
     outcome.fault = fault(
       'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
       `${leader.describeParkedLimit()}; the batch was written but may not be replicated`,

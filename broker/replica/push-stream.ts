@@ -57,9 +57,9 @@ export interface PushPolicy {
   /** True when the reader sees records before they are committed. */
   readonly followsAppends: boolean
   /**
-   * Decodes the batches of a read. This function is set only if the reader receives decoded records. Because the
-   * decoded size is not known in advance, only one read runs at a time, and a compressed batch is always the last data
-   * added to a message. The decoded result may be discarded without being sent.
+   * Decodes batches that were read from the log. This function is set only if the reader receives decoded records. The
+   * decoded size is not known in advance. The stream therefore never reads concurrently, and adds nothing more to a
+   * message after a compressed batch. The decoded result may be discarded without being sent.
    */
   readonly decode?:
     | ((subscription: PushSubscription, read: BatchRead) => DecodedRecords | Promise<DecodedRecords>)
@@ -80,7 +80,7 @@ export interface PushPolicy {
    */
   readonly highWatermarkDelayMs: number | undefined
   /**
-   * Sends one message, like `MessageStream.send`. After it returns false, no more records are read until `drained` is
+   * Sends one message, like `MessageStream.send`. If `emit` returns false, no more records are read until `drained` is
    * called.
    */
   emit(pushes: readonly Push[], whenSent: () => void): boolean
@@ -262,8 +262,9 @@ export class PushStream {
   }
 
   /**
-   * Returns an empty push for each subscription whose high watermark or log start offset has changed. A subscription is
-   * skipped if the `beside` array already has a push for it, because that push carries both offsets.
+   * Returns a `Push` without records for each subscription whose high watermark or log start offset has changed.
+   * `beside` lists the other updates in the same message. Their subscriptions are skipped, because every update carries
+   * both offsets.
    */
   #offsetPushes(beside: readonly Push[] = []): Push[] {
     const pushes: Push[] = []

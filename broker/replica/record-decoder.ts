@@ -128,7 +128,7 @@ export class RecordDecoder {
   }
 
   *#walkerFromThread(part: Uint8Array, at: number): Decoding<RecordWalker> {
-    // Wait for earlier decodings to finish before allocating the memory.
+    // Wait until earlier reads have been decoded before allocating memory for the decompressed batch.
     yield
     let plain: Uint8Array | undefined
     const batch = part.subarray(at, at + batchBytes(part, at))
@@ -181,7 +181,7 @@ function inlineWalker(part: Uint8Array, at: number): RecordWalker | undefined {
 }
 
 /**
- * Returns a copy of a header key in which invalid UTF-8 is replaced with U+FFFD, as in `RecordWalker.headers`. Returns
+ * Copies a header key and replaces invalid UTF-8 in the copy with U+FFFD, as `RecordWalker.headers` does. Returns
  * undefined if the key is already valid UTF-8.
  */
 function repairedKey(key: Uint8Array): Uint8Array | undefined {

@@ -50,7 +50,7 @@ const FIRST_BACKOFF_MS = 4
 /** The maximum number of concurrent truncations. Each one holds a few files open. */
 const TRUNCATIONS_MAX = 16
 /**
- * The maximum number of partitions that the follower resubscribes to after losing the replication stream. The other
+ * After losing the replication stream, the follower at first resubscribes to at most this many partitions. The other
  * partitions wait until the leader responds. This keeps retries cheap while the leader is down.
  */
 const PROBES_MAX = 16
@@ -313,8 +313,8 @@ export class ReplicaFollower {
   }
 
   /**
-   * Returns false if the replica's role or leader epoch has changed, or if its log is offline. Records that still
-   * arrive from the leader must then not modify the log.
+   * Returns false if the replica's role or leader epoch has changed, or if its log is offline. In that case, any
+   * further records from the leader must not be written to the log.
    */
   #isCurrent(followed: FollowedPartition): boolean {
     const { partition } = followed
@@ -428,8 +428,8 @@ export class ReplicaFollower {
       highWatermark: log.highWatermark
     })
     if (offset < log.highWatermark) this.#deps.onTruncatedBelowHighWatermark(followed.partition, offset)
-    // The records that are being truncated may have caused compaction to remove older records with the same keys. In
-    // that case the log must be rebuilt. This can happen only after data loss.
+    // If the records to be truncated were already compacted, older records with the same keys may be gone, so the log
+    // must be rebuilt. Compacted records are truncated only after data loss.
     const lacksRecords =
       offset < log.compaction.cleanedOffset && !followed.partition.image.isr.includes(this.#deps.brokerId)
     if (lacksRecords) this.#rebuild(followed, 0)

@@ -376,8 +376,9 @@ export class ReplicaManager {
       this.#hostedList = undefined
       if (byIndex?.size === 0) this.#hosted.delete(change.topicId)
     }
-    // A real internal topic is never deleted. So if this deleted topic has an internal name, it was a client's topic
-    // that the controller replaced with the real internal topic. Keep the records that the client wrote.
+    // Internal topics are never deleted. If the deleted topic has the name of an internal topic, a client must have
+    // created it, and the controller has now replaced it with the internal topic. Keep the records that the client
+    // wrote.
     const mayHoldRecords = isInternalTopic(change.topic) && !image.topics.has(change.topicId)
     await this.#guard(change, () => this.#deps.logs.delete(change, mayHoldRecords))
   }
@@ -392,7 +393,7 @@ export class ReplicaManager {
     }
   }
 
-  /** Runs `act`, and reports the replica as failed if it throws a disk error. Other replicas are not affected. */
+  /** Runs `act`. If `act` throws a disk error, the replica is reported as failed. Other replicas are not affected. */
   async #guard<T>(change: LocalChange, act: () => Promise<T>): Promise<T | undefined> {
     try {
       return await act()

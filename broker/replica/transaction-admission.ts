@@ -113,8 +113,9 @@ export class TransactionAdmission {
   }
 
   /**
-   * Called after a marker is appended. A marker that does not bump the producer epoch may have overtaken a waiting
-   * batch, which must then be rejected.
+   * Called after a marker is appended. A batch of the completed transaction may still be waiting to be appended, for
+   * example during verification. Such a batch must be rejected. If the marker bumped the producer epoch, the log
+   * rejects the batch. Otherwise this method marks the batch for rejection.
    */
   onMarkerAppended({ producerEpoch, producerId }: ProducerIdAndEpoch, raisesEpoch: boolean): void {
     // If the marker bumped the epoch, the waiting batches can be left alone. The log rejects batches of earlier epochs,

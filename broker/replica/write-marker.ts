@@ -1,4 +1,5 @@
-// Appends a commit or abort marker to a partition that this broker leads, which completes the transaction there.
+// Appends a commit or abort marker to a partition that this broker leads. The marker completes the transaction in that
+// partition.
 
 import { assert } from '../../src/base/assert.ts'
 import { fault, type Fault } from '../../src/base/error-code.ts'

@@ -69,9 +69,9 @@ export function createMarkerWriter(
     return queues.get(leader)!
   }
   /**
-   * The attempts in progress, keyed by producer id and coordinator epoch. A reloaded coordinator keeps its epoch, so it
-   * must wait for any attempt from before the reload. Otherwise a late marker could complete the producer's next
-   * transaction.
+   * The marker writes in progress, keyed by producer id and coordinator epoch. A coordinator keeps its epoch when it
+   * reloads its state, so it must wait for any write that it started before the reload. Otherwise a late marker could
+   * complete the producer's next transaction.
    */
   const attempts = new Map<string, Promise<unknown>>()
   /** Resolves with the partitions that still need the marker. */

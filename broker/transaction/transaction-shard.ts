@@ -123,8 +123,8 @@ export class TransactionShard implements Shard<TransactionRecord> {
   }
 
   /**
-   * Waits until the previous transaction's markers are written. This usually takes a few ms, which is faster than
-   * making the client retry.
+   * Waits until the previous transaction's markers are written. The wait usually lasts only a few ms, whereas a retry
+   * by the client would take longer.
    */
   #awaitCompletion(transaction: TransactionEntry): Promise<void> {
     if (checkNotCompleting(transaction.state) === undefined) return Promise.resolve()

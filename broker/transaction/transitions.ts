@@ -58,7 +58,7 @@ export function isEpochExhausted({ producerEpoch }: TransactionState): boolean {
   return producerEpoch >= EPOCH_MAX
 }
 
-/** Returns false if the epoch is above `EPOCH_MAX`, which only markers may use. */
+/** Returns true if the epoch is at most `EPOCH_MAX`. Higher epochs are reserved for transaction markers. */
 export function hasUsableEpoch({ producerEpoch }: TransactionState): boolean {
   return producerEpoch <= EPOCH_MAX
 }

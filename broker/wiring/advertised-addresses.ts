@@ -1,5 +1,6 @@
-// Determines the addresses that a broker advertises. Clients cannot connect to a wildcard such as 0.0.0.0, so it is
-// replaced, either here or, for Kafka listeners, in each response (see listener/kafka/endpoints.ts).
+// Determines the addresses that a broker advertises. Clients cannot connect to a wildcard such as 0.0.0.0, so this
+// module replaces wildcards with real addresses. The wildcard of a Kafka listener is usually replaced later instead, in
+// each response (see listener/kafka/endpoints.ts).
 
 import { isLoopback, isWildcard, parseAddress } from '../../src/base/address.ts'
 import { weirError } from '../../src/base/error-code.ts'
@@ -24,7 +25,10 @@ export interface AdvertisingOptions {
   readonly logger: Logger
 }
 
-/** Replaces wildcard addresses. Rejects with INVALID_CONFIG if no address is found that other nodes can reach. */
+/**
+ * Replaces wildcard hosts with a network address of this machine. Rejects with INVALID_CONFIG if no address is found
+ * that other nodes can reach.
+ */
 export async function advertisedAddresses(
   given: BrokerAddresses,
   options: AdvertisingOptions

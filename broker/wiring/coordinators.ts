@@ -112,7 +112,10 @@ function attachCoordinators(
   })
 }
 
-/** A transactional offset commit is verified like a transactional batch for the group's offsets partition. */
+/**
+ * A transactional offset commit writes to the group's offsets partition. It is therefore verified in the same way as
+ * any other transactional write to that partition.
+ */
 function createGroupAdmission(
   { image }: ClusterMembership,
   replicas: ReplicaManager,

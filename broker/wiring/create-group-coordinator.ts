@@ -54,8 +54,8 @@ export function createGroupRuntime(
 
 /**
  * Returns the definition of `__consumer_offsets`. The topic keeps the default min.insync.replicas, so that groups stay
- * available with only one broker left. A committed offset is still on the disk of every in-sync replica before it is
- * acknowledged.
+ * available with only one broker left. Even so, an offset commit is acknowledged only after every in-sync replica has
+ * written it to disk.
  */
 export function offsetsTopic(config: BrokerConfig): MissingTopic {
   return {

@@ -9,7 +9,10 @@ import type { GroupCoordinator } from '../group/group-coordinator.ts'
 
 const INTERVAL_MS = 10_000
 const CALL_TIMEOUT_MS = 5_000
-/** Limits the number of time series. The lag of any further groups is available from `weir group describe`. */
+/**
+ * The maximum number of groups whose lag is exported as metrics. This limits the number of time series. The lag of the
+ * other groups is available from `weir group describe`.
+ */
 const GROUPS_MAX = 1_000
 /** The maximum number of partitions whose lag is requested in one measurement. */
 const PARTITIONS_MAX = 10_000

@@ -1,5 +1,5 @@
-// Estimates the cost of compiling a regular expression from its source text. The engine reports the program size only
-// after compiling, which takes a second for some expressions of 1,000 characters.
+// Inspects the source text of a regular expression to estimate how expensive it is to compile. The engine reports the
+// program size only after compiling, which takes a second for some expressions of 1,000 characters.
 
 export interface RegexCost {
   /** The number of characters and character classes after expanding all counted repetitions. */

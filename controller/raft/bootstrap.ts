@@ -23,31 +23,34 @@
 //
 // (2) Promotion by the leader of an existing cluster
 //
-// When leader L of term t receives a reply from non-voting store b, it appends an empty entry e. Once e is committed
-// (by q voters, which excludes b) and b has durably acknowledged e, L sends an append that carries the id of b. From
-// then on b is a voter in term t, and it records L as its vote for t.
+// When leader L of term t receives a reply from non-voting store b, it appends an empty entry e. Committing e takes q
+// voters, and b does not count as one. Once e is committed and b has durably acknowledged e, L sends an append that
+// carries the id of b. From then on b is a voter in term t, and it records L as its vote for t.
 //
 // To see why this is safe, let w be the store that was lost. Messages from w may still arrive, but w cast all its votes
 // and sent all its acknowledgments before e existed.
 // - The vote of w cannot elect a leader in a term T > t. A candidate C that has this vote requested it before e
-//   existed, so the log of C ends before e. C needs q - 1 more votes from the n - 1 other nodes, q of which hold e.
-//   Because 2q - 1 > n - 1, some node m both holds e and votes for C. If m voted after storing e, it rejected C,
-//   because e is newer than the log of C. If m voted before, it was in term T > t and would not have accepted e from L.
-//   (If m is emptied in the meantime, it cannot vote until it holds e again.) So w and b never both count in the same
-//   term: the votes of w count only up to term t, and b votes only in later terms.
+//   existed, so the log of C ends before e. To win, C needs q - 1 more votes from the n - 1 other nodes, q of which
+//   hold e. Because 2q - 1 > n - 1, C needs the vote of some node m that holds e. But m cannot have voted for C after
+//   storing e, because e is newer than the log of C. Nor can m have voted for C before storing e, because m would then
+//   have been in term T > t and would not have accepted e from L. (If m is emptied in the meantime, it cannot vote
+//   until it holds e again.) So w and b never both count in the same term: the votes of w count only up to term t, and
+//   b votes only in later terms.
 // - An acknowledgment from w can help to commit an entry in term t or earlier, even if it arrives late. Every such
 //   entry precedes e in the log of L. This is Raft's own argument, with w as a voter that has stopped. Store b holds
 //   the entire log of L up to e, so it has all of these entries.
-// - Store w acknowledged nothing in a term above t. If it had, the leader of that term was elected before e existed.
-//   One of its voters must also hold e, which is impossible as shown above.
-// - Store b was non-voting when it acknowledged entries to leaders of terms below t, so no leader counted those.
+// - Store w acknowledged nothing in a term above t. Such an acknowledgment would require a leader of that term that was
+//   elected before e existed. One of the nodes that elected that leader would also have to hold e, which is impossible
+//   as shown above.
+// - Leaders of terms below t did not count any acknowledgments from b, because b was non-voting when it sent them.
 //
 // A late acknowledgment from w carries the id of w. When the store id of a follower changes, L resets the progress of
 // that follower, so each store is credited only with its own acknowledgments. A store that was lost before it became a
 // voter never counted toward a majority.
 //
 // Limitations
-// - A majority of voting stores must remain. With two voters neither can be replaced; with three, one at a time.
+// - A majority of voting stores must remain. In a cluster of two voters, neither store can be replaced. In a cluster of
+//   three, only one store can be replaced at a time.
 // - A directory restored from a backup keeps its old id and may vote, and this cannot be detected. Never restore one.
 // - If a store is emptied after all stores have exchanged ids but before all have frozen the voter set (a window of
 //   milliseconds during the very first start), the lists differ permanently and no store becomes a voter. The status

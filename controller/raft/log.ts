@@ -21,7 +21,7 @@ export class RaftLog {
   #committed: number
   #applied: number
   #stable: number
-  /** The latest snapshot, which is sent to followers that need compacted entries. */
+  /** The latest snapshot. It is sent to a follower that needs entries which are no longer in the log. */
   #snapshot: Snapshot | undefined
   /** A snapshot received from the leader that has not been persisted and restored yet. */
   #pendingSnapshot: Snapshot | undefined

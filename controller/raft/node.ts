@@ -75,7 +75,7 @@ export class RaftNode {
   readonly #voters: ReadonlySet<number>
   /** The voter state at the time of the last Ready. */
   #savedVoterState: VoterState
-  /** The Ready that `ready` returned and that has not been passed to `advance` yet. */
+  /** The most recent result of `ready()`. It is cleared when the caller passes it to `advance()`. */
   #outstanding: Ready | undefined
   /** The hard state at the time of the last Ready. */
   #saved: HardState
@@ -187,7 +187,7 @@ export class RaftNode {
     const state = this.#state
     const { settings } = state
     if (state.role !== 'follower' || state.leaderId !== id) return
-    // If the lease has already expired, an election is scheduled. Losing the leader must not postpone that election.
+    // If the lease has already expired, an election is already pending. Losing the leader must not postpone it.
     const latest = state.electionElapsed < settings.electionTicks ? Infinity : state.electionTimeout
     state.electionElapsed = Math.max(state.electionElapsed, settings.electionTicks)
     const campaignTick = state.electionElapsed + 1 + campaignOrder(id, settings) * Math.ceil(settings.electionTicks / 3)
@@ -362,8 +362,8 @@ function checkTerm(state: RaftState, message: Message): boolean {
 }
 
 /**
- * Returns how many voters campaign before this node after leader `id` is lost. Voters campaign in id order, starting
- * after `id` and wrapping around.
+ * When leader `id` is lost, the voters campaign in id order, starting after `id` and wrapping around. Returns the
+ * number of voters that come before this node in that order.
  */
 function campaignOrder(id: number, { id: own, voters }: RaftSettings): number {
   const before = (one: number) => (id < own ? id < one && one < own : one > id || one < own)

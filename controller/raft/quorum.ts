@@ -9,7 +9,10 @@ export function majorityOf(voters: number): number {
   return Math.floor(voters / 2) + 1
 }
 
-/** Returns the highest value that a majority has reached. `reached` holds one value per voter. */
+/**
+ * Takes one number per voter, such as its match index. Returns the highest number that a majority of the voters have
+ * reached or exceeded.
+ */
 export function majorityReached(reached: readonly number[]): number {
   assert(reached.length > 0, 'a quorum must have at least one voter')
   return [...reached].sort((left, right) => right - left)[majorityOf(reached.length) - 1]!

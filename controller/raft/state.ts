@@ -48,7 +48,10 @@ export interface LeaderState {
   transferee: number
   transferElapsed: number
   heartbeatElapsed: number
-  /** True if the next Ready must send appends, because there are new entries or the commit index has advanced. */
+  /**
+   * True if the next Ready must include append messages, because there are new entries or the commit index has
+   * advanced.
+   */
   appendPending: boolean
   /** Unconfirmed ReadIndex requests, oldest first. */
   reads: PendingRead[]

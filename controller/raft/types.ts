@@ -106,8 +106,8 @@ export interface RaftMessageFields {
    */
   readonly entries: readonly LogEntry[]
   /**
-   * A bootstrap-probe or a reply to the leader carries the sender's store id here. An append carries the store id of
-   * the follower if that follower is being promoted to voter, and 0 otherwise.
+   * In a bootstrap-probe message or a reply to the leader, this is the sender's store id. In an append message, it is
+   * the recipient's store id if the recipient is being promoted to voter, and 0 otherwise.
    */
   readonly storeId: number
   /** True if the sender is not a voter. This field is used in bootstrap-probe messages and in replies to the leader. */

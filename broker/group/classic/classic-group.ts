@@ -381,7 +381,10 @@ export class ClassicGroup implements Group, ClassicGroupView {
     this.#deadline = undefined
   }
 
-  /** Removes the members that joined but never sent SyncGroup, which would block the group forever (KAFKA-12890). */
+  /**
+   * Removes the members that joined but never sent SyncGroup. Such members would otherwise block the group forever
+   * (KAFKA-12890).
+   */
   #removeUnsyncedMembers(): void {
     const late = this.members.all.filter(({ id }) => this.#unsynced.has(id))
     for (const member of late)

@@ -1,5 +1,5 @@
-// The members of a classic group, indexed by member id and by instance id. Also tracks pending member ids, which were
-// issued to new members that have not joined with them yet.
+// The members of a classic group, indexed by member id and by instance id. Also tracks pending member ids. An id is
+// pending if it was issued to a new member but has not yet been used to join the group.
 
 import { err, ok, type Result } from '../../../src/base/error-code.ts'
 import { StringMap } from '../../../src/base/string-map.ts'

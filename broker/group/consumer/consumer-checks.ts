@@ -48,7 +48,10 @@ export function checkHeartbeat(request: ConsumerHeartbeat, clientId: string): Fa
   return memberEpoch === JOIN_EPOCH ? checkJoin(request, invalid) : undefined
 }
 
-/** Skips the byte count for short strings, because a UTF-16 code unit takes at most three bytes in UTF-8. */
+/**
+ * Returns true if `text` exceeds `STRING_BYTES_MAX` bytes in UTF-8. Short strings do not need to be measured, because a
+ * UTF-16 code unit takes at most three bytes.
+ */
 function isTooLong(text: string | null): boolean {
   return text !== null && text.length * 3 > STRING_BYTES_MAX && Buffer.byteLength(text) > STRING_BYTES_MAX
 }

@@ -39,7 +39,7 @@ import { assignPartitions, subscribedTopics, subscriptionHash } from './target-a
 
 /**
  * Each member adds this many ms to the minimum interval between two target assignments, because an assignment costs
- * more in a larger group. If hundreds of members join at once, a single assignment can cover all of them.
+ * more in a larger group. The longer interval lets one assignment cover hundreds of members that join at once.
  */
 const WAIT_PER_MEMBER_MS = 0.2
 const WAIT_MIN_MS = 20
@@ -96,7 +96,7 @@ export class ConsumerGroup implements Group {
   readonly #history: RebalanceHistory
   #emptySinceMs: number | undefined
   /**
-   * The topics that match each regex, recomputed after topics were created or deleted. They are kept here until the
+   * The regex matches that were recomputed after a topic was created or deleted. The matches are kept here until the
    * resulting assignment has been written.
    */
   #unwrittenMatches: MatchingTopics | undefined
@@ -316,7 +316,10 @@ export class ConsumerGroup implements Group {
 
   // ---- assignment -------------------------------------------------------------------------------------------
 
-  /** Recomputes the assignment if a topic creation, deletion, partition increase or ACL change affects this group. */
+  /**
+   * Called when topics are created or deleted, partitions are added, or ACLs change. Recomputes the assignment if the
+   * change affects this group.
+   */
   onTopicsChanged(expressions: MatchingTopics): void {
     if (this.#state.members.size === 0) return
     const draft = new ConsumerDraft(this.#state)

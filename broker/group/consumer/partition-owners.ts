@@ -24,7 +24,10 @@ export class PartitionOwners {
     }
   }
 
-  /** Returns a filter that accepts a partition unless it is owned by a member of `members` other than `memberId`. */
+  /**
+   * Returns a filter that accepts the partitions available to `memberId`. A partition is available if it has no owner,
+   * if `memberId` owns it, or if its owner is not in `members`.
+   */
   freeFor(memberId: string, members: ReadonlyMap<string, unknown>): PartitionFilter {
     return (topicId, partition) => {
       const owner = this.#owners.get(topicId)?.get(partition)

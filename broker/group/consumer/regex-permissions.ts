@@ -30,9 +30,9 @@ export class RegexPermissions {
   }
 
   /**
-   * Returns the topics that match the member's regex and that its principal may describe. If the member was stored
-   * without a principal, all matching topics are returned. Its next heartbeat sets the principal before another
-   * assignment is sent.
+   * Returns the topics that match the member's regex, limited to those that the member's principal may describe. If the
+   * member was stored without a principal, all matching topics are returned. The member's next heartbeat sets the
+   * principal before another assignment is sent.
    */
   topicsOf({ expressions }: ConsumerState, member: ConsumerMemberRecord): readonly string[] {
     const { regexSubscriber: principal, subscribedTopicRegex: regex } = member

@@ -130,10 +130,7 @@ class Receivers {
     return this.#heapOf(subscription).top!
   }
 
-  /**
-   * Assigns the partition to the least loaded of the members that have this subscription. Returns the assignment of
-   * that member.
-   */
+  /** Assigns the partition to the least loaded member with this subscription. Returns that member's assignment. */
   give(subscription: SharedSubscription, topicId: string, partition: number): Share {
     const heap = this.#heapOf(subscription)
     const { share } = heap.pop()!
@@ -211,10 +208,10 @@ interface HeldTopic {
 /**
  * Moves partitions away from one overloaded member. The member must not receive partitions while its `Donor` is in use.
  *
- * Building a heap of eligible receivers for every donor would cost O(donors × subscriptions). This is rarely necessary
- * when subscriptions overlap widely, because one of the least loaded members is usually eligible. A donor therefore
- * searches the shared heap of all subscriptions, and builds its own heap only when skipping ineligible entries has
- * become more expensive. Both heaps yield the same receiver.
+ * Building a heap of eligible receivers for every donor would cost O(donors × subscriptions). When subscriptions
+ * overlap widely, a donor rarely needs its own heap, because one of the least loaded members is usually eligible. A
+ * donor therefore starts by searching the shared heap of all subscriptions. It builds its own heap only once skipping
+ * ineligible entries has cost more than building that heap would. Both heaps yield the same receiver.
  */
 class Donor {
   readonly #share: Share
@@ -277,7 +274,7 @@ class Donor {
 
   /**
    * Returns the topic in which the overloaded member has the most partitions. Only topics in the `taker` subscription
-   * are considered. Moving a partition from the largest topic keeps each topic evenly spread.
+   * are considered. Moving a partition of the returned topic keeps each topic evenly spread across the members.
    */
   #largestTopicFor(taker: SharedSubscription): HeldTopic | undefined {
     const topics = getOrCreate(

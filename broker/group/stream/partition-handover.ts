@@ -19,7 +19,10 @@ interface OwnedPartition extends MemberPartition {
 }
 
 export class PartitionHandover {
-  /** The partitions that the client owns, including unconfirmed revocations. Keyed by topic id and partition. */
+  /**
+   * The partitions that the client owns, keyed by topic id and partition. A revoked partition stays in this map until
+   * the client confirms the revocation.
+   */
   readonly #owned = new Map<string, OwnedPartition>()
   #target: ReadonlyMap<string, OwnedPartition> = new Map()
   /**
@@ -38,7 +41,7 @@ export class PartitionHandover {
     }
   }
 
-  /** Marks all owned partitions as lost, because the client had dropped out of the group. */
+  /** Marks all owned partitions as lost. Called when the client is no longer a member of the group. */
   loseAll(): void {
     for (const [key, one] of this.#owned) this.#lost.set(key, { ...one, revokedIn: undefined })
     this.#owned.clear()
@@ -85,7 +88,10 @@ export class PartitionHandover {
     }
   }
 
-  /** Notes that the client has released the partitions revoked by all steps up to and including `number`. */
+  /**
+   * Handles the client's confirmation of assignment change `number`. Removes the partitions that were revoked in that
+   * change or in an earlier one.
+   */
   confirm(number: number): void {
     for (const partitions of [this.#owned, this.#lost]) {
       for (const [key, { revokedIn }] of partitions) {
@@ -95,9 +101,9 @@ export class PartitionHandover {
   }
 
   /**
-   * Returns the topic id of each partition that the client owns, and undefined for the other partitions. After a topic
-   * is deleted and re-created, the client may own the same partition number in the old topic and in the new one. A
-   * request without a topic id then refers to the old topic.
+   * Returns one entry for each element of `partitions`: the topic id if the client owns the partition, or undefined if
+   * it does not. After a topic is deleted and re-created, the client may own the same partition number in the old topic
+   * and in the new one. A request without a topic id then refers to the old topic.
    */
   ownedTopicIds(partitions: readonly MemberPartition[]): readonly (string | undefined)[] {
     let byName: ReadonlyMap<string, string> | undefined

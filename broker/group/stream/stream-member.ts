@@ -40,7 +40,10 @@ const REBALANCE_TIMEOUT_MS = 60_000
 /** How long to wait for the coordinator to become available before the client receives a retriable error. */
 const COORDINATOR_TIMEOUT_MS = 30_000
 const RETRY_MS = 10
-/** The interval for polling offsets that are pending in a transaction. Most transactions complete within a few ms. */
+/**
+ * The delay before offsets are fetched again if they are pending in a transaction. Most transactions complete within a
+ * few ms.
+ */
 const UNSTABLE_RETRY_MS = 50
 const PARTITIONS_PER_STEP = 10_000
 const SORTED_TOPICS_MIN = 1_000
@@ -255,7 +258,8 @@ export class StreamMember {
     return ok(
       offsets.map(({ partition, topic, topicId = '' }, index) => {
         const response = topicIds[index] === undefined ? undefined : committed.value[next++]!
-        // A client that sends no topic id would retry UNKNOWN_TOPIC_ID forever, so report the partition as unassigned.
+        // A client that sends no topic id would retry forever on UNKNOWN_TOPIC_ID, so report the partition as
+        // unassigned.
         const isDeleted = topicId === '' && response?.fault?.code === ErrorCode.UNKNOWN_TOPIC_ID
         return response !== undefined && !isDeleted
           ? response
@@ -273,9 +277,9 @@ export class StreamMember {
   }
 
   /**
-   * Joins the group on behalf of the client. If the client is still a member, it keeps its partitions. Otherwise it
-   * must release them before it rejoins. If it rejoined first and this stream then broke, the next join would treat the
-   * client's stale positions as valid.
+   * Joins the group on behalf of the client. A client that is still a member keeps its partitions. Any other client
+   * must release its partitions before rejoining. Without this rule, the stream could break between the rejoin and the
+   * release, and the next join would treat the client's stale positions as valid.
    */
   async #join(): Promise<Fault | undefined> {
     const { partitions: held, topics } = this.#options.join
@@ -310,7 +314,10 @@ export class StreamMember {
     return this.#state === 'joined' ? this.#joinGroup([]) : undefined
   }
 
-  /** Revokes the lost partitions. Resolves when the client has confirmed or the membership has ended. */
+  /**
+   * Tells the client to release the partitions that it lost when it dropped out of the group. Resolves when the client
+   * has confirmed the release or the membership has ended.
+   */
   async #revokeLost(): Promise<void> {
     await this.#sendAssignment()
     const { timers } = this.#deps

@@ -30,8 +30,8 @@ interface ProduceBacklog {
   /** Resolves when the most recent request has been appended. */
   readonly last: Promise<void>
   /**
-   * The estimated total cost of the most recent request and all requests that share its event loop iteration. It has
-   * the same unit as `WORK_PER_TURN`.
+   * The estimated total cost of all requests in the same event loop iteration as the most recent request, including
+   * that request. The cost has the same unit as `WORK_PER_TURN`.
    */
   readonly turnWork: number
 }

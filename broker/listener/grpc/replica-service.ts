@@ -20,7 +20,10 @@ const SUBSCRIPTIONS_MAX = 100_000
  * follower cancels the older subscription.
  */
 const REPEATED_SUBSCRIPTIONS_MAX = 10_000
-/** Subscriptions are processed in chunks of this size, because older releases send all of them in one message. */
+/**
+ * The number of subscriptions to process per event loop iteration. The limit is needed because older releases send all
+ * their subscriptions in one message.
+ */
 const SUBSCRIPTIONS_PER_TURN = 2_000
 
 const NO_BYTES = new Uint8Array(0)

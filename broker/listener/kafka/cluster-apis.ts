@@ -41,8 +41,8 @@ export function clusterHandlers(deps: ClusterDependencies): readonly ApiHandler[
       return {
         brokers: brokerEndpoints(image, client),
         clusterId: image.clusterId,
-        // Clients send admin requests to the node that is reported as the controller. Report this broker, because the
-        // client can reach it and it forwards those requests.
+        // Clients send admin requests to the node that is reported as the controller. Report this broker, which is
+        // known to be reachable and forwards admin requests to the real controller.
         controllerId: deps.brokerId,
         topics,
         clusterAuthorizedOperations: request.includeClusterAuthorizedOperations

@@ -51,8 +51,8 @@ const LOG_INTERVAL_MS = 1_000
 /** The time within which a new connection must complete SASL authentication. */
 const AUTHENTICATION_TIMEOUT_MS = 10_000
 /**
- * If a request is still incomplete after this long, the client must have sent it at an average rate of at least
- * `FRAME_BYTES_PER_MS_MIN`.
+ * The grace period for receiving a request. After this period, the connection is closed if the request is still
+ * incomplete and has arrived at an average rate below `FRAME_BYTES_PER_MS_MIN`.
  */
 const FRAME_GRACE_MS = 30_000
 const FRAME_BYTES_PER_MS_MIN = 1
@@ -256,7 +256,7 @@ class ClientConnection implements ConnectionHandlers, ConnectionContext {
   /** The requests in progress, oldest first. */
   readonly #inFlight = new Fifo<InFlightRequest>(PIPELINE_MAX)
   #inFlightBytes = 0
-  /** True while all requests in progress are Produce requests, so that another Produce request may start. */
+  /** True while all requests in progress are Produce requests. In that case, another Produce request may start. */
   #isPipelining = false
   /** A fully received request that cannot start yet. */
   #waiting: Uint8Array | undefined

@@ -48,7 +48,10 @@ export interface ConnectionContext {
   exchange: SaslExchange | undefined
   /** The session from the most recent successful SASL authentication. */
   saslSession: AuthenticatedSession | undefined
-  /** Set from SaslHandshake v0 until authentication completes. While it is set, frames are raw SASL tokens. */
+  /**
+   * The handler for raw SASL tokens. After a SaslHandshake v0 request, every frame is passed to this handler until
+   * authentication completes. At all other times, the field is undefined.
+   */
   onSaslToken: ((token: Uint8Array) => Promise<DispatchResult>) | undefined
   /** The monotonic time at which the quota started withholding records from this client's fetches. */
   throttledSinceMs?: number | undefined
@@ -108,9 +111,9 @@ export interface ApiHandler {
 }
 
 /**
- * Defines the handler for an API. `run` is called in request order. For a small Produce request, it is called in the
- * same event loop iteration in which the request starts. If `run` throws, the whole request fails with the code of the
- * WeirError, or with UNKNOWN_SERVER_ERROR for any other error.
+ * Defines the handler for an API. `run` is called in request order. For a small Produce request, `run` is called as
+ * soon as the request is dispatched, without yielding to the event loop. If `run` throws, the whole request fails with
+ * the code of the WeirError, or with UNKNOWN_SERVER_ERROR for any other error.
  */
 export function handler<Req extends Shape, Res extends Shape>(
   api: Api<Req, Res>,
@@ -124,7 +127,7 @@ export interface DispatchDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly quotas: Quotas
-  /** Returns the reason for closing the connection if the client is not authenticated to use `api`. */
+  /** Returns the reason for closing the connection if the client's authentication state does not allow `api`. */
   readonly checkAuthentication?: (api: Api, client: ConnectionContext) => string | undefined
   /** Returns an error if a large request exceeds a size limit. In that case, the request's handler is not run. */
   readonly checkLimits?: (api: Api, request: unknown) => Fault | undefined

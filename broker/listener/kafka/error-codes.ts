@@ -98,7 +98,7 @@ const RULES: readonly TranslationRule[] = [
   { apis: [produce], errors: ['UNKNOWN_SERVER_ERROR'], sentAs: 'REQUEST_TIMED_OUT' },
   // On UNKNOWN_SERVER_ERROR, librdkafka would reset the consumer's offset according to auto.offset.reset.
   { apis: [listOffsets], errors: ['UNKNOWN_SERVER_ERROR'], sentAs: 'LEADER_NOT_AVAILABLE' },
-  // Java clients 2.8 to 3.3.1 and kafkajs do not retry InitProducerId after the errors listed here.
+  // Neither kafkajs nor the Java client (versions 2.8 to 3.3.1) retries InitProducerId after these errors.
   {
     apis: [initProducerId],
     sentAs: 'COORDINATOR_LOAD_IN_PROGRESS',
@@ -129,8 +129,9 @@ const RULES: readonly TranslationRule[] = [
   // Producers abort the transaction on ILLEGAL_GENERATION, but treat GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH as
   // fatal.
   { apis: [txnOffsetCommit], errors: ['GROUP_ID_NOT_FOUND', 'STALE_MEMBER_EPOCH'], sentAs: 'ILLEGAL_GENERATION' },
-  // Java consumers throw if Heartbeat or SyncGroup returns COORDINATOR_LOAD_IN_PROGRESS. A heartbeat can simply
-  // succeed, since a later one will find the group loaded. A rebalance that was in progress has to restart.
+  // Java consumers throw if Heartbeat or SyncGroup returns COORDINATOR_LOAD_IN_PROGRESS. Heartbeat can simply succeed,
+  // because the consumer will send another heartbeat after the group has loaded. SyncGroup tells the consumer to
+  // restart the rebalance.
   { apis: [heartbeat], errors: ['COORDINATOR_LOAD_IN_PROGRESS'], sentAs: 'NONE' },
   { apis: [syncGroup], errors: ['COORDINATOR_LOAD_IN_PROGRESS'], sentAs: 'REBALANCE_IN_PROGRESS' },
   // Clients expect these size errors only in Produce responses.

@@ -156,7 +156,10 @@ function toRead(
   return preferredReplica === undefined ? requested : { ...requested, maxBytes: NO_BATCHES, preferredReplica }
 }
 
-/** Returns the fetch limits. A request does not wait if it has no partitions or if a partition is redirected. */
+/**
+ * Returns the fetch limits. A request does not wait if it has no partitions, or if the client is being redirected to a
+ * preferred read replica for any partition.
+ */
 function limitsOf(deps: KafkaFetchDependencies, request: FetchRequest, reads: readonly PlannedRead[]) {
   const canWait =
     request.minBytes > 0 && reads.length > 0 && reads.every(({ preferredReplica }) => preferredReplica === undefined)

@@ -55,7 +55,7 @@ export interface SessionRequest {
   readonly forgotten: readonly { readonly topic: string; readonly partitions: readonly number[] }[]
 }
 
-/** The maximum number of cached sessions, which is Kafka's default. */
+/** The maximum number of cached sessions. The value is the same as Kafka's default. */
 const SESSIONS_MAX = 1_000
 /** The maximum number of partitions in one session. `ALL_PARTITIONS_MAX` is the limit across all sessions. */
 const PARTITIONS_MAX = 100_000
@@ -142,7 +142,7 @@ export class FetchSessions {
     return this.#sessions.size
   }
 
-  /** Creates or updates the request's session. The result holds undefined if the request proceeds without a session. */
+  /** Creates or updates the request's session. Returns `ok(undefined)` if the request proceeds without a session. */
   open(request: SessionRequest): Result<FetchSession | undefined> {
     const resolved = this.#resolveSession(request)
     if (!resolved.ok || resolved.value === undefined) return resolved

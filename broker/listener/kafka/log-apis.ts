@@ -47,7 +47,8 @@ export function logHandlers(deps: LookupDependencies & LogDirDependencies): read
               topic: name,
               partition: partitionIndex
             })
-            // Report an invalid name as such, because the Java client retries an unknown topic indefinitely.
+            // If the name is invalid, report an invalid topic rather than an unknown topic. The Java client would retry
+            // an unknown topic indefinitely.
             const error = found.ok ? undefined : (topicNameFault(name) ?? found.fault)
             if (!found.ok) return { partitionIndex, ...errorFields(error), activeProducers: [] }
             return { partitionIndex, errorCode: 0, activeProducers: found.value.log.activeProducers }

@@ -33,8 +33,8 @@ const MANY_GROUPS_FROM = 8
 /** The first OffsetFetch version with a group-level error code. */
 const GROUP_ERROR_FROM = 2
 /**
- * The maximum number of times that one partition appears in an OffsetFetch response. Kafka has no such limit. It bounds
- * the response size, because each entry can carry 4 KiB of metadata.
+ * The maximum number of times that one partition appears in an OffsetFetch response. This limit keeps the response size
+ * bounded, because each entry can carry 4 KiB of metadata. Kafka has no such limit.
  */
 const PARTITION_REPEATS_MAX = 2
 /**
@@ -149,7 +149,10 @@ function groupWeight({ groupId }: RequestedGroup): number {
   return GROUP_WEIGHT + weightOf(groupId)
 }
 
-/** Merges repeated entries for the same group by combining their topics. Null topics mean all committed offsets. */
+/**
+ * Merges duplicate entries for the same group by combining their topic lists. A null list requests all committed
+ * offsets, so the merged list is null if any of the lists is null.
+ */
 async function mergeGroups(entries: readonly RequestedGroup[], mapPaced: MapPaced): Promise<RequestedGroup[]> {
   const byId = new StringMap<RequestedGroup[]>()
   await mapPaced(entries, (entry) => getOrCreate(byId, entry.groupId, () => []).push(entry), groupWeight)
@@ -187,7 +190,8 @@ async function fetchOffsets(
   )[0]!
   if (!found.ok) {
     const errorCode = found.fault.code
-    // Version 1 needs the error on each partition, or the client would conclude that no offsets are committed.
+    // Version 1 has no group-level error code, so set the error on each partition. Otherwise the client would conclude
+    // that no offsets are committed.
     const failed = version >= GROUP_ERROR_FROM ? [] : requested
     return { groupId, errorCode, topics: await mapPaced(failed, (topic) => failedTopic(topic, errorCode)) }
   }
@@ -199,8 +203,8 @@ async function fetchOffsets(
     if (topic.resolvedName === undefined || nameOf(image, topic, version) === undefined) missing.push(topic)
     else resolvedNames.add(topic.resolvedName)
   })
-  // Keep authorization errors even if permission was granted in the meantime. The coordinator was given a placeholder
-  // for these partitions, so it would wrongly report that no offset is committed.
+  // A partition that failed authorization keeps its error, even if permission has since been granted. The coordinator
+  // looked up a placeholder instead of that partition, so its result would wrongly say that no offset is committed.
   const offsets = found.value.map((one, index) =>
     reduced.errors?.get(index) === DENIED.code ? { ...one, fault: DENIED } : one
   )
@@ -219,8 +223,8 @@ async function fetchOffsets(
 }
 
 /**
- * Lists the requested partitions, dropping repeats beyond `PARTITION_REPEATS_MAX`. Repeats in unknown topics are kept,
- * because their response entries are small.
+ * Lists the requested partitions. Each partition is listed at most `PARTITION_REPEATS_MAX` times. The limit does not
+ * apply to partitions of unknown topics, because their response entries are small.
  */
 async function namedPartitions(
   deps: OffsetDependencies,

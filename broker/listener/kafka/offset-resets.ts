@@ -25,8 +25,10 @@ export class OffsetResets {
   }
 
   /**
-   * Commits offsets. A commit from outside the group is audited as a reset if it moves an offset backward. It is also
-   * audited if it is the connection's first attempt or first success for a partition.
+   * Commits offsets. A commit from outside the group is written to the audit log as an offset reset in these cases:
+   * - The commit moves an offset backward.
+   * - This connection is trying to commit an offset for a partition for the first time.
+   * - This connection has successfully committed an offset for a partition for the first time.
    */
   commit(client: ConnectionContext, request: CommitRequest): Promise<CommitResult> {
     if (request.generationIdOrMemberEpoch >= 0) return this.#groups.commit(request, client.principal)
@@ -39,14 +41,14 @@ export class OffsetResets {
   }
 
   /**
-   * Stores the outcome of a commit. Returns true if, for at least one partition, this was the connection's first
-   * attempt or first success.
+   * Stores the outcome of a commit. Returns true if, for any partition, this is the first commit that the connection
+   * has attempted or the first that has succeeded.
    */
   #recordCommit(client: ConnectionContext, { groupId, offsets }: CommitRequest, committed: CommitResult): boolean {
     let succeeded = this.#succeeded.get(client)
     if (succeeded === undefined) this.#succeeded.set(client, (succeeded = new Map<string, boolean>()))
     let isFirst = false
-    // If the request has more partitions than can be tracked, treat it as a reset.
+    // With too many partitions to track, assume that this is a first commit, so that it is written to the audit log.
     if (offsets.length > PARTITIONS_MAX) return true
     for (const [index, { partition, topic }] of offsets.entries()) {
       const key = `${partition} ${topic} ${groupId}`

@@ -14,7 +14,8 @@ export function reassignmentHandlers({ calls, random, image }: AdminDependencies
   return [
     handler(alterPartitionReassignments, async (request, { client }) => {
       const { topics, timeoutMs } = request
-      // In Kafka, null cancels a reassignment and an empty list is invalid. The controller cancels on an empty list.
+      // In the Kafka protocol, a null replica list cancels a reassignment. Weir's controller uses an empty list for
+      // that purpose. Kafka treats an empty list as invalid, so replace an empty list with an invalid broker id.
       const moves = topics.flatMap(({ name: topic, partitions }) =>
         partitions.map(({ partitionIndex, replicas }) => ({
           topic,

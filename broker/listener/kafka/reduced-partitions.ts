@@ -30,11 +30,13 @@ export interface ReducedPartitions<T> {
 }
 
 /**
- * Reduces a long partition list. For a repeated partition, only the last entry is kept.
+ * Shortens a long partition list by merging duplicates and partitions that have errors. For a duplicate partition, only
+ * the last entry is kept.
  *
  * `errorOf` returns an error code for an unknown or unauthorized partition. These partitions are replaced by one
  * placeholder per topic and error code. After `FAILED_TOPICS_MAX` topics, all further topics share one placeholder per
- * error code. A placeholder has partition -1, so it still fails if the topic is created or authorized in the meantime.
+ * error code. A placeholder uses partition number -1, so it can never match a real partition, even if the topic is
+ * created or access is granted later.
  */
 export async function reducePartitions<T extends { readonly topic: string; readonly partition: number }>(
   all: readonly T[],

@@ -1,4 +1,4 @@
-// Charges the event loop time that a request uses to its client's request_percentage quota.
+// Measures how much event loop time a request uses. That time counts against the client's request_percentage quota.
 
 import type { Quotas, QuotaClient } from '../../../src/access/quotas.ts'
 import type { Clock, Timer, Timers } from '../../../src/ports.ts'
@@ -13,15 +13,15 @@ interface MeterDependencies {
 }
 
 /**
- * Timers that measure the event loop time of one request. The client is charged for the time spent in `soon` callbacks
- * and in any promise callbacks that run as a result.
+ * A `Timers` implementation that measures the event loop time of one request. The client is charged for running each
+ * callback passed to `soon()`, and for any promise callbacks that such a callback triggers.
  */
 export class RequestMeter implements Timers {
   readonly #deps: MeterDependencies
   readonly #client: QuotaClient
   /**
-   * The time up to which the request has been charged to the client's quota. It is undefined while the request is not
-   * running.
+   * The timestamp at which the request's running time was last charged to the client's quota. It is undefined while the
+   * request is not running.
    */
   #chargedUntilMs: number | undefined
 

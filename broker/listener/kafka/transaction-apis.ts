@@ -138,7 +138,7 @@ function txnOffsetCommitHandler(deps: TransactionApiDependencies): ApiHandler {
         : !ownErrors.includes(undefined)
           ? commit.offsets.map(
               ({ topic }, index) =>
-                // Unlike `partitionError`, `authorize` writes a denial to the audit log.
+                // If access is denied, `authorize` records that in the audit log. `partitionError` does not.
                 deps.access.authorize(principal, 'fetch', topic)?.code ?? ownErrors[index]
             )
           : commitErrors(

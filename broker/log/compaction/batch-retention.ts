@@ -56,8 +56,8 @@ export interface CompactionPass {
   readonly mapStart: number
   readonly mapEnd: number
   /**
-   * Maps a producer id to true if compaction retained any batch that the producer wrote after its last marker. A
-   * producer has no entry if it has written no batch since that marker.
+   * Tracks each producer's current transaction, keyed by producer id. The value is true if compaction has retained any
+   * batch of that transaction. A producer has no entry if it has written no transactional batch since its last marker.
    */
   readonly keepsTransaction: Map<number, boolean>
 }
@@ -135,9 +135,10 @@ export class BatchRetention implements RecordFilter {
   }
 
   /**
-   * Sets the delete horizon for the batch at `at`. The horizon stored in the batch is ignored if `isRenewed` is true.
-   * It is also ignored the first time that this replica compacts the batch. In that case the horizon came from the
-   * leader, and this replica may still have the records that the batch's tombstones or markers apply to.
+   * Sets the delete horizon for the batch at `at`. The horizon stored in the batch is ignored in two cases:
+   * - `isRenewed` is true.
+   * - This replica is compacting the batch for the first time. The stored horizon then came from the leader, and this
+   *   replica may still have the records that the batch's tombstones or markers apply to.
    */
   #chooseHorizon(bytes: Uint8Array, at: number, isRenewed: boolean): void {
     const { deleteRetentionMs, nowMs, purgeLimit } = this.#rules

@@ -34,7 +34,7 @@ export class CleanedSegment {
   readonly #segment: Segment
   readonly #buffer = new Uint8Array(BUFFER_BYTES)
   #buffered = 0
-  /** The number of bytes written since the last call to `write`. */
+  /** The number of bytes appended to the segment that `write` has not yet reported in its return value. */
   #written = 0
   /** The number of bytes written since the last fsync. */
   #unsynced = 0

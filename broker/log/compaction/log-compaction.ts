@@ -108,8 +108,8 @@ export class LogCompaction {
   }
   /**
    * Tombstones and transaction markers before this offset may have been purged by compaction. A follower inherits the
-   * value when it copies the leader's log. A replica whose log ends before this offset cannot resume replication from
-   * here. The value is -1 if compaction was never enabled for the topic.
+   * value when it copies the leader's log. A replica whose log ends before this offset cannot resume replicating from
+   * this log. The value is -1 if compaction was never enabled for the topic.
    */
   get purgedOffset(): number {
     return this.#purgedOffset
@@ -119,7 +119,7 @@ export class LogCompaction {
     return this.#pass !== undefined
   }
 
-  /** True if a compaction pass is running, or if one may be needed later even if nothing more is appended. */
+  /** True if a compaction pass is running, or if the records already in the log may need a pass later. */
   get hasWork(): boolean {
     const { compaction } = this.#log.config()
     if (compaction === undefined) return this.isRunning
@@ -177,8 +177,8 @@ export class LogCompaction {
   }
 
   /**
-   * Returns the age of `timestamp`, or the time since this method first saw the segment, whichever is greater. This
-   * ensures that a wrong clock on a producer or on this machine cannot postpone compaction forever.
+   * Returns the greater of two durations: the age of `timestamp`, and the time since this method first saw the segment.
+   * The second duration ensures that a wrong clock on a producer or on this machine cannot postpone compaction forever.
    */
   #ageOf(segment: Segment, timestamp: number): number {
     const nowMs = this.#deps.clock.monotonicMs()
@@ -204,9 +204,9 @@ export class LogCompaction {
   }
 
   /**
-   * Makes the next compaction pass process the records from `offset` onward again. Call this before a repair copies
-   * those records from another replica. The copy may contain values that this log has already removed, and without
-   * another pass those values would outlive their tombstones. Rejects with DiskError.
+   * Marks the records from `offset` onward as dirty, so that they are compacted again. Call this before a repair copies
+   * those records from another replica. The copy may contain values that this log has already removed. Without another
+   * compaction, those values would outlive their tombstones. Rejects with DiskError on an I/O failure.
    */
   async markDirtyFrom(offset: number): Promise<void> {
     if (offset >= this.#cleanedOffset) return

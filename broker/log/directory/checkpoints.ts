@@ -55,8 +55,9 @@ export class Checkpoints {
   /** The offsets that the next `write` saves, keyed by partition directory name. */
   readonly #offsets: Map<string, PartitionOffsets>
   /**
-   * Bounds on the offsets that the checkpoint files currently hold, for every partition that the files may list. The
-   * recovery point on disk is at most `recoveryPoint`. The log start offset on disk is at least `logStartOffset`.
+   * What is known about the offsets currently stored in the checkpoint files. Every partition that might appear in the
+   * files has an entry. The recovery point on disk is at most `recoveryPoint`. The log start offset on disk is at least
+   * `logStartOffset`.
    */
   readonly #onDisk: Map<string, Pick<LogOffsets, 'recoveryPoint' | 'logStartOffset'>>
   /** The partitions and the files that have changed since the last `write`. */
@@ -71,8 +72,8 @@ export class Checkpoints {
   }
 
   /**
-   * Loads the checkpoint files. A corrupt file is ignored, so recovery scans the logs from the start. Rejects with
-   * DiskError.
+   * Loads the checkpoint files. If a file is corrupt, it is ignored, and recovery then scans the logs from the start.
+   * Rejects with DiskError on an I/O failure.
    */
   static async load(disk: Disk, dir: string, logger: Logger): Promise<Checkpoints> {
     const offsets = new Map<string, { -readonly [Key in keyof PartitionOffsets]: PartitionOffsets[Key] }>()
@@ -134,7 +135,10 @@ export class Checkpoints {
     return this.#onDisk.get(name)?.logStartOffset ?? 0
   }
 
-  /** Writes the changed files and resolves once they are durable. Calls must not overlap. Rejects with DiskError. */
+  /**
+   * Writes the changed files and resolves once they are durable. Rejects with DiskError on an I/O failure. Calls must
+   * not overlap.
+   */
   async write(): Promise<void> {
     const files = FILES.filter(([, file]) => this.#staleFiles.delete(file))
     if (files.length === 0) return

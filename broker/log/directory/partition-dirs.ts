@@ -1,5 +1,5 @@
-// Manages the partition directories in a data directory. It creates and deletes them, checks their topic ids, and sets
-// stray directories aside. Methods reject with DiskError.
+// Creates and deletes the partition directories in a data directory, and checks their topic ids. A stray directory is
+// renamed with a `-stray` suffix rather than deleted. Methods reject with DiskError on an I/O failure.
 
 import { DiskError, type Disk, type Logger, type Random } from '../../../src/ports.ts'
 import {

@@ -29,8 +29,8 @@ export async function readStoredTopics(
     const found = parsePartitionDir(name)
     if (found !== undefined && found.suffix === undefined) dirByTopic.set(found.topic, name)
   }
-  // Only a sample of the topic ids is returned. Put names that look like internal topics first. Clients cannot delete
-  // internal topics, so the controller should still know their ids.
+  // Only a sample of the topic ids is returned. Prefer internal topics, whose names start with `__`. Clients cannot
+  // delete those topics, so the controller is the most likely to recognize their ids.
   const sample = [...dirByTopic]
     .sort(([a], [b]) => Number(b.startsWith('__')) - Number(a.startsWith('__')))
     .slice(0, REGISTRATION_TOPIC_IDS_MAX)

@@ -75,8 +75,9 @@ export class AbortedTransactions {
   // ---- files ------------------------------------------------------------------------------------------------
 
   /**
-   * Reloads the entries whose markers are in [start, end) from the index files, and removes all other entries from
-   * those files. Resolves with a list of the corrupt index files, which are left untouched. Rejects with DiskError.
+   * Reloads the aborted transactions from the index files. Only entries whose markers are in [start, end) are loaded,
+   * and all other entries are removed from the files. Resolves with a list of the corrupt index files, which are left
+   * untouched. Rejects with DiskError on an I/O failure.
    */
   async load(
     location: TxnIndexLocation,

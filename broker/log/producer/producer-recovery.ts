@@ -67,8 +67,8 @@ export async function reloadProducers(
   const earlier = log.snapshots.filter((offset) => offset >= start && offset <= log.highWatermark)
   const goesBack = newest > log.highWatermark && producers.hasMarkers && (earlier.length > 0 || start === 0)
   const from = goesBack ? await loadSnapshot(deps, producers, earlier) : newest
-  // The batches between the snapshot and the first segment were deleted, and may have included transaction markers. A
-  // transaction that is really still open is opened again by its remaining batches.
+  // The batches between the snapshot and the first segment were deleted, and may have included transaction markers.
+  // Therefore forget all open transactions. Replaying the remaining batches restores those that are still open.
   if (from < start) producers.transactions.clear()
   producers.snapshotOffset = newest
   producers.aborted.forgetFrom(newest)

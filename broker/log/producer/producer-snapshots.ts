@@ -57,8 +57,9 @@ function snapshotOffsets(names: readonly string[]): readonly number[] {
 }
 
 /**
- * Deletes the snapshots selected by `shouldRemove`, and resolves with the offsets of the remaining ones. Pass the log's
- * file `names` to avoid listing the directory. Rejects with DiskError.
+ * Deletes the snapshots selected by `shouldRemove`, and resolves with the offsets of the remaining ones. `names` is an
+ * optional list of the files in the log directory, which avoids listing the directory again. Rejects with DiskError on
+ * an I/O failure.
  */
 export async function removeSnapshots(
   location: SnapshotLocation,

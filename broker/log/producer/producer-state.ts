@@ -80,8 +80,8 @@ interface TrackedProducer {
 }
 
 /**
- * Identifies a producer's first batch after that batch was rejected with a retriable error. The producer is expected to
- * resend it.
+ * Identifies a batch that a producer is expected to resend. It was the producer's first batch, and it was rejected with
+ * a retriable error.
  */
 interface AwaitedBatch {
   readonly epoch: number
@@ -93,7 +93,7 @@ export class ProducerState {
   readonly #maxProducers: number
   /** The known producers, keyed by id and ordered from least to most recently active. */
   readonly #producers = new Map<number, TrackedProducer>()
-  /** The rejected first batches that producers are expected to resend, keyed by producer id. */
+  /** The batch that each new producer is expected to resend after a retriable error, keyed by producer id. */
   #awaited: Map<number, AwaitedBatch> | undefined
   readonly transactions = new OpenTransactions()
   readonly aborted = new AbortedTransactions()
@@ -164,8 +164,8 @@ export class ProducerState {
   }
 
   /**
-   * The current epoch of each producer, keyed by producer id. A producer is listed only if it has not yet written a
-   * batch in its current epoch. In the log, such an epoch appears only in a transaction marker.
+   * The producers that have not yet written a batch in their current epoch, as a map from producer id to epoch. In the
+   * log, such an epoch appears only in a transaction marker.
    */
   get markerEpochs(): ReadonlyMap<number, number> {
     const marked = [...this.#producers].filter(([, { batches }]) => batches.length === 0)

@@ -18,7 +18,7 @@ import type { LeaderEpochs } from '../leader-epochs.ts'
 
 const SEARCH_BYTES = 256 * 1024
 
-/** A range of corrupt batches between two valid ones. Its offsets remain part of the log but cannot be read. */
+/** A range of consecutive corrupt batches. Its offsets remain part of the log but cannot be read. */
 export interface CorruptRange {
   readonly from: BatchBoundary
   /** The exclusive end of the range. */

@@ -113,8 +113,8 @@ export class EntryFile {
   }
 
   /**
-   * Truncates the file to its first `count` entries. Searches see the change immediately, and it is durable when the
-   * promise resolves.
+   * Truncates the file to its first `count` entries. The truncation is visible to searches immediately, and is durable
+   * when the promise resolves.
    */
   async truncate(count: number): Promise<void> {
     this.#last = undefined

@@ -12,12 +12,15 @@ export const STALE = 'ESTALE'
 
 export class FilePool {
   readonly disk: Disk
-  /** Limits concurrent asynchronous operations to half of the descriptors, because each one pins a descriptor. */
+  /**
+   * Limits the number of concurrent asynchronous operations to half of `openMax`, because each operation keeps a file
+   * descriptor open.
+   */
   readonly calls: Semaphore
   readonly #openMax: number
   /**
-   * The open files, least recently used first. Each file maps to the number of `closeCold` calls that had been made
-   * when it was last used.
+   * The open files, least recently used first. Each value is the round in which the file was last used. Every call to
+   * `closeCold` starts a new round.
    */
   readonly #open = new Map<PooledFile, number>()
   #round = 0

@@ -109,8 +109,8 @@ export class OffsetIndex {
 }
 
 /**
- * A sparse index of (timestamp, offset) entries. `timestamp` is the largest timestamp of all records up to `offset`,
- * and occurs in the batch that ends at `offset`.
+ * A sparse index of (timestamp, offset) entries. `timestamp` is the largest timestamp of all records up to `offset`.
+ * The record with that timestamp is in the batch that ends at `offset`.
  */
 export class TimeIndex {
   readonly entries: EntryFile

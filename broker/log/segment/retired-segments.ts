@@ -37,7 +37,7 @@ export class RetiredSegments {
     await this.#deps.disk.syncDir(this.#deps.dir)
   }
 
-  /** Deletes all retired segments without waiting for their delay. */
+  /** Deletes all retired segments immediately, without waiting for the deletion delay to elapse. */
   async removeNow(): Promise<void> {
     for (const [segment, timer] of [...this.#waiting]) {
       this.#deps.timers.cancel(timer)

@@ -28,7 +28,10 @@ export class SegmentContent {
   /** The largest timestamp of the first batch. */
   firstTimestamp = -1
   bytesSinceIndexEntry = 0
-  /** Incremented when bytes may have been removed or replaced, or corruption is found. In-flight reads then restart. */
+  /**
+   * A counter that is incremented when corruption is found, and when bytes may have been removed or replaced. A read in
+   * progress restarts if the counter changes.
+   */
   generation = 0
   isClosed = false
   /** The known corrupt ranges, ordered by offset. */

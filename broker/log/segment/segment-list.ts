@@ -100,7 +100,7 @@ export class SegmentList {
     return this.#retired.retire(segments, deleteDelayMs)
   }
 
-  /** Returns true if `sealed` is a run of consecutive segments in this list that excludes the active segment. */
+  /** Returns true if the segments in `sealed` appear consecutively in this list and none of them is active. */
   includes(sealed: readonly Segment[]): boolean {
     const first = this.#segments.indexOf(sealed[0]!)
     return (

@@ -125,7 +125,8 @@ export class SegmentReader {
   }
 
   /**
-   * Returns a boundary from which a forward scan reaches `offset` without crossing known corruption. Throws DiskError.
+   * Returns a batch boundary from which a forward scan reaches `offset` without crossing known corruption. Throws
+   * DiskError on an I/O failure.
    */
   boundaryBefore(offset: number, window = new HeaderWindow(this.#content.file, walkBuffer)): BatchBoundary {
     const { baseOffset: segmentBase, corruptRanges, offsetIndex, sizeBytes } = this.#content
@@ -253,7 +254,10 @@ export class SegmentReader {
     content.addCorruptRange({ from, to, reason })
   }
 
-  /** Returns true if the batch that a time index entry points to has the entry's timestamp. Throws DiskError. */
+  /**
+   * Checks a time index entry against the log. Returns true if a batch ends at `offset` and its largest timestamp is
+   * `timestamp`. Throws DiskError on an I/O failure.
+   */
   agreesWith({ offset, timestamp }: TimestampOffset): boolean {
     try {
       const found = this.find(offset)

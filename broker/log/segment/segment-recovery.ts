@@ -20,8 +20,8 @@ const REWRITE_BYTES = 1024 * 1024
 
 export interface RecoveryRequest {
   /**
-   * The offset before which all batches were durable (default: 0). An invalid batch before this offset is treated as
-   * corrupt and kept for repair instead of being truncated.
+   * All batches before this offset are known to have been flushed to disk (default: 0). An invalid batch before this
+   * offset is therefore corrupt. Recovery does not truncate such a batch, but keeps it for repair.
    */
   readonly recoveryPoint?: number
   /** The base offset of the next segment, or undefined for the active segment. */

@@ -9,8 +9,9 @@ import type { Disk } from '../../../src/ports.ts'
 import { unfinishedReplacements } from '../../../src/storage/file-names.ts'
 
 /**
- * Finishes the interrupted replacements in a directory that contains the files `names`, and resolves with the updated
- * file list. The indexes of a new segment are built when it is opened. Rejects with DiskError.
+ * Finishes any interrupted segment replacements in `dir`. `names` lists the files in that directory, and the promise
+ * resolves with the updated list. The indexes of a new segment are built when the segment is opened. Rejects with
+ * DiskError on an I/O failure.
  */
 export async function finishReplacements(
   disk: Disk,

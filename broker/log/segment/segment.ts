@@ -40,8 +40,8 @@ export interface SegmentOptions {
   readonly dir: string
   readonly baseOffset: number
   /**
-   * A suffix on all three file names that marks the segment as not yet part of the log. `renameToFinalNames` removes
-   * it.
+   * A suffix for the names of the segment's three files. The suffix shows that the segment is not yet part of the log.
+   * `renameToFinalNames` removes the suffix.
    */
   readonly suffix?: typeof CLEANED_SUFFIX
   /** The approximate number of log bytes between two index entries (at least 0). */
@@ -239,7 +239,7 @@ export class Segment {
   files(): readonly string[] {
     return this.#content.files.map(({ path }) => path)
   }
-  /** Throws DiskError if a currently closed file is missing or has an unexpected size. */
+  /** Checks the segment's files that are not open. Throws DiskError if one is missing or has an unexpected size. */
   confirmFiles(): void {
     for (const file of this.#content.files) file.confirm()
   }
@@ -270,7 +270,7 @@ export class Segment {
     this.#lastWriteMs = nowMs
   }
 
-  /** True if `loadWriteTime` must be called before `newestMs` is known. */
+  /** True if the segment has records but `newestMs` is still unknown. Call `loadWriteTime` to determine it. */
   get needsWriteTime(): boolean {
     return this.newestMs < 0 && this.sizeBytes > 0
   }
@@ -390,7 +390,9 @@ export class Segment {
     return new SegmentReader(this.#content).find(offset).position
   }
 
-  /** Returns the end offset that the segment would have after `truncateTo(offset)`. Throws DiskError. */
+  /**
+   * Returns the end offset that the segment would have after `truncateTo(offset)`. Throws DiskError on an I/O failure.
+   */
   endBefore(offset: number): number {
     return new SegmentReader(this.#content).find(offset).offset
   }
