@@ -79,10 +79,10 @@ describe('int64', () => {
   it('rejects out-of-bounds positions without modifying adjacent bytes', () => {
     const bytes = new Uint8Array(10).fill(7)
     for (const at of [-1, 3, 10]) {
-      expect(() => readInt64(bytes, at)).to.throw(RangeError, 'past the end')
+      expect(() => readInt64(bytes, at)).to.throw(RangeError, 'does not fit in a buffer of 10 bytes')
       expect(() => {
         writeInt64(bytes, 1, at)
-      }).to.throw(RangeError, 'past the end')
+      }).to.throw(RangeError, 'does not fit in a buffer of 10 bytes')
     }
     writeInt64(bytes, -1, 1)
     expect([...bytes]).to.deep.equal([7, 255, 255, 255, 255, 255, 255, 255, 255, 7])

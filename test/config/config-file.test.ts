@@ -123,7 +123,11 @@ describe('a configuration file', () => {
     ['a missing required value', yaml('http: h:3', 'cluster.id:'), 'FILE:2: cluster.id="": expected 1 to 64'],
     ['a list for a single value', yaml('http: [h:3]'), 'FILE:1: http must be a single value'],
     ['a list of lists', yaml('controllers: [[1@h:2]]'), 'FILE:1: controllers must be a single value or a flat list'],
-    ['a home directory', yaml('data.dir: ~/weir'), 'FILE:1: data.dir="~/weir": expected a path that does not'],
+    [
+      'a home directory',
+      yaml('data.dir: ~/weir'),
+      'FILE:1: data.dir="~/weir": expected a path, with ~ and $HOME written out'
+    ],
     ['typographic quotes', yaml('data.dir: \u201C/weir\u201D'), 'FILE:1: data.dir has a stray character (U+201C)'],
     ['a no-break space at the end', yaml('data.dir: /weir\u00A0'), 'FILE:1: data.dir has a stray character (U+00A0)'],
     ['a space in quotes', yaml('data.dir: "/weir "'), 'FILE:1: data.dir has a stray character (U+0020)'],
@@ -132,7 +136,11 @@ describe('a configuration file', () => {
       JSON.stringify({ 'data.dir': '/weir ' }),
       'FILE:1: data.dir has a stray character (U+0020)'
     ],
-    ['a shell variable', yaml('data.dir: $HOME/weir'), 'FILE:1: data.dir="$HOME/weir": expected a path that does not'],
+    [
+      'a shell variable',
+      yaml('data.dir: $HOME/weir'),
+      'FILE:1: data.dir="$HOME/weir": expected a path, with ~ and $HOME written out'
+    ],
     ['a map', 'node:\n  id: 1\n', 'FILE:1: node must be a single value; use dotted keys, such as node.id: 1'],
     ['an unknown key', yaml('http: h:3', 'rak: a'), 'FILE:2: unknown broker key "rak" (did you mean rack?)'],
     ['a tab for indentation', 'rack: a\n\thttp: h:3\n', 'FILE:2: invalid YAML: Tabs are not'],
