@@ -110,7 +110,7 @@ export class RaftTransport {
     return this.#following.has(nodeId)
   }
 
-  /** True if the disk of a controller was nearly full according to its last message. */
+  /** True if the last message from a controller reported a nearly full disk. */
   isNearlyFull(nodeId: number): boolean {
     return nodeId === this.#deps.nodeId ? this.#deps.isNearlyFull() : this.#nearlyFull.has(nodeId)
   }

@@ -7,7 +7,7 @@ import type { Clock, Logger } from '../../src/ports.ts'
 const LOG_INTERVAL_MS = 60_000
 
 export interface IdLimitOptions {
-  /** The plural noun for the ids in error messages, such as "groups". */
+  /** The word that error messages use for the counted items, such as "groups". */
   readonly noun: string
   readonly setting: string
   readonly max: number

@@ -139,8 +139,8 @@ export class LogManager {
   }
 
   /**
-   * Locks the data directory for this node. The controller may still reject this broker, so existing data is not
-   * modified until a log is opened or a stray directory is renamed. Rejects with WeirError if the directory is in use,
+   * Locks the data directory for this node. This call does not modify existing data, because the controller may still
+   * reject this broker. Rejects with WeirError if the directory is in use,
    * was written by Kafka, or belongs to another node or cluster. Rejects with DiskError on an I/O failure.
    */
   static async open(options: LogManagerOptions): Promise<LogManager> {

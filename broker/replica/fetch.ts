@@ -288,7 +288,8 @@ function watchPartitions(
 }
 
 /**
- * Returns the push policy for a consumer stream, which is limited by the high watermark and by the client's credit and
+ * Returns the push policy for a consumer stream. The amount that the broker pushes is limited by the high watermark and
+ * by the client's credit and
  * quota.
  */
 export function consumerPolicy(

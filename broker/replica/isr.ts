@@ -10,7 +10,7 @@ export interface FollowerSyncState {
   ackOffset: number
   /** The follower's durable log start offset, or -1 if it has not subscribed in this leader epoch. */
   logStartOffset: number
-  /** The broker epoch in which the follower sent its acknowledgements, or -1 if the follower has not subscribed. */
+  /** The follower's broker epoch, taken from its acknowledgements, or -1 if the follower has not subscribed. */
   brokerEpoch: number
   /** The last time at which the follower is known to have had all of the leader's records, on the monotonic clock. */
   lastCaughtUpMs: number

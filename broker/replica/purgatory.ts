@@ -5,7 +5,7 @@
 
 import { Fifo } from '../../src/base/fifo.ts'
 
-/** Completes a parked request. `code` is 0 if the offset was reached, or an error code. */
+/** Completes a parked request. `code` is 0 if the offset was reached, and otherwise an error code. */
 export type Wake = (code: number) => void
 
 interface Parked {

@@ -58,7 +58,7 @@ export interface ClusterServiceDependencies {
   isFollowing(nodeId: number): boolean
   /** Returns the time of the last message from a controller in monotonic ms, or undefined if there was none. */
   lastContactMs(nodeId: number): number | undefined
-  /** True if the disk of a controller was nearly full according to its last message. */
+  /** True if the last message from a controller reported a nearly full disk. */
   isNearlyFull(nodeId: number): boolean
 }
 

@@ -19,7 +19,10 @@ const POLL_RECORDS = 1_000
 const SETTLE_MS = 60_000
 /** The session timeout of static members, which is longer than a client takes to start. */
 const STATIC_SESSION_MS = 30_000
-/** The session timeout of copy loops: three default heartbeat intervals plus a margin. */
+/**
+ * The session timeout of clients that copy records from one topic to another: three default heartbeat intervals plus a
+ * margin.
+ */
 const LOOP_SESSION_MS = 10_000
 
 export interface GroupCheckContext {

@@ -19,7 +19,7 @@ export interface TrackedSend extends SentRecord {
 
 /** The internal broker state that the checkers have observed. Logs are named `topic-partition`. */
 export interface GroundTruth {
-  /** The logs that may have lost acknowledged records because of an unclean election or lost writes. */
+  /** The logs that may lack acknowledged records, after an unclean election or after a disk dropped a write. */
   readonly lossy: ReadonlySet<string>
   /** Returns the maximum high watermark that any leader of the log has reached. */
   highWatermarkOf(log: string): number

@@ -12,7 +12,7 @@ import { FakeTime } from './fake-time.ts'
 import { decodeRequest, kafkaFilter, replaceAddress } from './kafka-filter.ts'
 import { TcpProxy } from './tcp-proxy.ts'
 
-/** One end of a connection. `received` records the data and the events `<end>` and `<ECONNRESET>`. */
+/** One end of a connection. The field `received` collects the data and the events `<end>` and `<ECONNRESET>`. */
 class Peer {
   received = ''
   readonly socket: Socket

@@ -37,7 +37,7 @@ export function checkHeartbeat(request: ConsumerHeartbeat, clientId: string): Fa
     return invalid(`invalid member epoch ${memberEpoch}: expected at least ${STATIC_LEAVE_EPOCH}`)
   if (memberId === '' && memberEpoch !== JOIN_EPOCH) return invalid('memberId must not be empty')
   if (memberEpoch === STATIC_LEAVE_EPOCH && instanceId === null) {
-    return invalid('instanceId is required to leave the group temporarily')
+    return invalid('leaving the group temporarily requires an instanceId')
   }
   if (serverAssignor !== null && !ASSIGNORS.has(serverAssignor)) {
     return fault(

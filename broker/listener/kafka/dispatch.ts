@@ -36,7 +36,7 @@ export interface ConnectionContext {
   readonly dialled: string
   /** The name of the listener that accepted the connection, or empty for an unnamed listener. */
   readonly listener: string
-  /** True if the client must authenticate with SASL unless it has presented a certificate. */
+  /** True if the listener requires SASL. A client that has presented a certificate is exempt. */
   readonly requiresSasl: boolean
   /** Aborted when the connection is closed. */
   readonly signal: AbortSignal

@@ -444,7 +444,7 @@ export class Segment {
     await this.syncIndexes()
   }
 
-  /** Makes the batches appended before the call durable. */
+  /** Flushes to disk all batches that were appended before the call. */
   sync(): Promise<void> {
     return this.#content.file.sync()
   }

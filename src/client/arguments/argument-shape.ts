@@ -10,7 +10,7 @@ import { emitWarning } from '../../os/warning.ts'
 import { applyRule, checkObject, type ArgumentCheck, type ArgumentRule } from './argument-rules.ts'
 
 /**
- * The maximum number of unknown keys that one rule remembers and warns about. Without a limit, an object whose keys are
+ * The maximum number of unknown keys that are reported for one argument type. Without a limit, an object whose keys are
  * data, such as ids, would cause unbounded warnings and memory use.
  */
 const UNKNOWN_KEYS_MAX = 100

@@ -11,7 +11,7 @@ const LITERAL = 0
 const COPY_1 = 1
 const COPY_2 = 2
 const COPY_LENGTH_MAX = 64
-/** The longest literal whose length fits in the tag. Longer literals store their length in the 1 to 4 bytes after the tag. */
+/** The longest literal whose length fits in the tag. Greater lengths are stored in 1 to 4 bytes after the tag. */
 const SHORT_LITERAL_MAX = 60
 
 export function compressSnappy(block: Uint8Array): Uint8Array {

@@ -24,7 +24,7 @@ export class TransactionDecisions {
     this.#fail = fail
   }
 
-  /** Records a transaction state that is below the high watermark of a coordinator's log. */
+  /** Records a transaction state whose log record is below the high watermark of a coordinator's log. */
   replicated(
     state: Pick<TransactionState, 'producerId' | 'producerEpoch' | 'status' | 'partitions'> &
       Partial<Pick<TransactionState, 'bumpsEpoch' | 'startMs'>>
