@@ -61,9 +61,9 @@ export async function benchPartitionsCommand(
       keyValueTable([
         ['partitions', report.partitions],
         ['replication factor', report.replicationFactor],
-        ['time to commit', `${report.createMs} ms`],
+        ['topic creation time', `${report.createMs} ms`],
         ['time until leaders are ready', `${report.ledMs} ms`],
-        ['time to delete', `${report.deleteMs} ms`]
+        ['topic deletion time', `${report.deleteMs} ms`]
       ])
     )
   })
