@@ -102,6 +102,8 @@ export class PartitionLog {
   #logStartOffset: number
   #logEndOffset: number
   #highWatermark: number
+  /** The last time that the high watermark advanced or was at the log end offset, on the monotonic clock. */
+  #commitProgressMs: number
   #bytesSinceSnapshot = 0
   #isTruncating = false
   #closing: Promise<boolean> | undefined
@@ -149,6 +151,7 @@ export class PartitionLog {
     this.#logStartOffset = loaded.logStartOffset
     this.#logEndOffset = this.#segments.active.nextOffset
     this.#highWatermark = Math.min(Math.max(loaded.highWatermark, this.#logStartOffset), this.#logEndOffset)
+    this.#commitProgressMs = deps.clock.monotonicMs()
   }
 
   get logStartOffset(): number {
@@ -238,11 +241,20 @@ export class PartitionLog {
     if (this.#state.isOpen) this.#flushSchedule.setConfig(config)
   }
 
+  /**
+   * How long the high watermark has been stuck below the log end offset, or 0 if all records are committed. A change of
+   * leader does not reset this time.
+   */
+  get stalledMs(): number {
+    return this.#highWatermark >= this.#logEndOffset ? 0 : this.#deps.clock.monotonicMs() - this.#commitProgressMs
+  }
+
   setHighWatermark(offset: number): void {
     assert(
       offset >= this.#highWatermark && offset <= this.#logEndOffset,
       () => `high watermark ${offset} must be within [${this.#highWatermark}, ${this.#logEndOffset}]`
     )
+    if (offset > this.#highWatermark) this.#commitProgressMs = this.#deps.clock.monotonicMs()
     this.#highWatermark = offset
     this.#tail.committed(offset)
     this.#deps.onChange()
@@ -350,6 +362,7 @@ export class PartitionLog {
     active.recordWriteTime(nowMs)
     this.#deps.space.recordWrite(active.fileBytes - fileBytes)
     this.#producers.update(bytes, at, nowMs)
+    if (this.#highWatermark >= this.#logEndOffset) this.#commitProgressMs = this.#deps.clock.monotonicMs()
     this.#logEndOffset = next
     this.#bytesSinceSnapshot += length
   }

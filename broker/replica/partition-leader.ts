@@ -75,8 +75,6 @@ export class PartitionLeader {
   #proposedIsr: readonly number[] | undefined
   /** The lagging followers that are kept in the ISR to remain eligible for leader election. See `checkIsr`. */
   #retained = NO_REPLICAS
-  /** The last time that the high watermark advanced or was at the log end offset, on the monotonic clock. */
-  #progressMs: number
 
   /** The `Partition` must store the new instance and then call `start`. */
   constructor(partition: LeaderView, deps: PartitionLeaderDependencies, proposeIsr: (isr: readonly number[]) => void) {
@@ -88,7 +86,6 @@ export class PartitionLeader {
     this.epochStartOffset = partition.log.logEndOffset
     const { isr, replicas } = partition.image
     const nowMs = deps.clock.monotonicMs()
-    this.#progressMs = nowMs
     for (const id of replicas) {
       if (id !== deps.brokerId) this.#followers.set(id, newFollower(id, isr.includes(id) ? nowMs : 0))
     }
@@ -126,12 +123,6 @@ export class PartitionLeader {
   /** True if enough replicas are in sync to accept writes with acks=all. */
   get hasMinIsr(): boolean {
     return this.inSyncCount >= this.#partition.minIsr
-  }
-
-  /** How long the high watermark has been stuck below the log end offset, or 0 if all records are committed. */
-  get stalledMs(): number {
-    const { log } = this.#partition
-    return log.highWatermark >= log.logEndOffset ? 0 : this.#deps.clock.monotonicMs() - this.#progressMs
   }
 
   /** True if `awaitHighWatermark` can park another request. False once max.parked.requests has been reached. */
@@ -184,7 +175,6 @@ export class PartitionLeader {
     const result = log.append(batch, image.leaderEpoch)
     if (log.logEndOffset !== endBefore) {
       const nowMs = this.#deps.clock.monotonicMs()
-      if (log.highWatermark >= endBefore) this.#progressMs = nowMs
       for (const follower of this.#followers.values()) {
         if (follower.ackOffset === endBefore) follower.lastCaughtUpMs = nowMs
       }
@@ -251,7 +241,6 @@ export class PartitionLeader {
     })
     if (offset === undefined || offset <= log.highWatermark) return
     log.setHighWatermark(offset)
-    this.#progressMs = this.#deps.clock.monotonicMs()
     this.#produces.reach(offset)
     watchers.highWatermarkMoved()
   }

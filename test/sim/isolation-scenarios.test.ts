@@ -242,6 +242,28 @@ describe('brokers that cannot reach each other', () => {
       DEFAULT_LAG_MS
     ))
 
+  it('keeps reporting a stalled partition when its leader changes', () =>
+    scenario(
+      57,
+      2,
+      async (fixture) => {
+        const { cluster, leader, weir, world } = fixture
+        const old = leader()
+        const followers = otherBrokers(fixture, old.name).map((name) => cluster.node(name))
+        await weir.producer().send({ topic: 't', value: 'before' })
+        for (const { disk } of followers) disk.stall(30_000)
+        await weir.producer({ acks: 1 }).send({ topic: 't', value: 'uncommitted' })
+        await world.sleep(4_000)
+        old.kill()
+        expect(await world.until(() => followers.includes(leader()), FAILOVER_MS), 'new leader').to.equal(true)
+        await world.sleep(100)
+        const { problems } = await weir.admin.describeHealth()
+        expect(problems.map(({ code }) => code)).to.include('partitions-stalled')
+        await world.sleep(30_000)
+      },
+      DEFAULT_LAG_MS
+    ))
+
   it('keeps the leader and the ISR during a 500 ms cut', () =>
     scenario(
       55,

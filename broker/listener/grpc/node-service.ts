@@ -41,7 +41,10 @@ export function nodeService(deps: NodeServiceDependencies): readonly Handler[] {
 function describeNode(deps: NodeServiceDependencies): DescribeNodeResponse {
   const { brokerId, controllers, coordinators, metadata, peers, readiness, replicas } = deps
   let stalledPartitions = 0
-  for (const { leader } of replicas.partitions()) if ((leader?.stalledMs ?? 0) >= STALL_MS) stalledPartitions++
+  for (const { image, log } of replicas.partitions()) {
+    // Go by the metadata, because a hung disk can keep an elected replica from taking on the leader role.
+    if (image.leader === brokerId && log.stalledMs >= STALL_MS) stalledPartitions++
+  }
   return {
     kind: 'broker',
     id: brokerId,
