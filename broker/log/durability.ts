@@ -136,7 +136,7 @@ export class Durability {
   }
 
   /**
-   * Called after retention has removed the segments before `start`. If the producer snapshot at `start` is still
+   * Called after retention has durably removed the segments before `start`. If the producer snapshot at `start` is
    * pending, writes it now, because recovery can no longer derive it from an older snapshot.
    *
    * Rejects with DiskError on an I/O failure. If the disk is too full for the snapshot, only a warning is logged,
@@ -146,10 +146,7 @@ export class Durability {
     const snapshot = this.#unsynced.find(({ segment }) => segment.nextOffset === start)?.snapshot
     this.segmentsRemoved()
     if (snapshot === undefined) return
-    const { dir, disk, logger, partition, topic } = this.#deps
-    // Make the removal durable before writing the snapshot. Otherwise a crash could leave both the snapshot and the
-    // removed segments on disk, and those segments have no transaction index.
-    await disk.syncDir(dir)
+    const { logger, partition, topic } = this.#deps
     try {
       await saveSnapshot(this.#deps, this.#producers, start, snapshot)
     } catch (error) {

@@ -54,6 +54,17 @@ describe('aborted transaction index', () => {
     expect(abortedOffsets(await run(crashed(second)))).to.deep.equal([0, 2, 4])
   })
 
+  it('outlives its segment when retention is interrupted', async () => {
+    const first = createDataDirFixture()
+    const log = await run(first, 0, 1, 2)
+    log.deleteRecordsBefore(2)
+    first.disk.failNext('rename', /00000[.]log/, 'EIO')
+    await log.applyRetention()
+    await first.disk.syncDir(DIR)
+    const recovered = await run(crashed(first, 'log-start-offset-checkpoint'))
+    expect([recovered.logStartOffset, ...abortedOffsets(recovered)]).to.deep.equal([0, 0, 2, 4])
+  })
+
   const corruptions: Record<string, (bytes: Uint8Array) => Uint8Array> = {
     'is truncated': (bytes) => bytes.subarray(0, 20),
     'is empty': (bytes) => bytes.subarray(0, 0),
