@@ -742,9 +742,9 @@ export class PartitionLog {
       logStartOffset: this.#logStartOffset
     })
     await removeOldSnapshots(this.#deps, start)
+    // Remove the segments durably first. If a crash left them without their transaction indexes, aborted records would
+    // become visible.
     await this.#segments.retire(count, this.#config.fileDeleteDelayMs)
-    // If a crash brought the segments back without their transaction indexes, aborted records would become visible.
-    await this.#deps.disk.syncDir(this.#deps.dir)
     await this.#producers.aborted.deleteBefore(this.#deps, start)
     await this.#durability.segmentsRetired(start)
   }
