@@ -68,8 +68,8 @@ export class RaftTransport {
   readonly #unreachableLog = new LogThrottle<number>(UNREACHABLE_LOG_MS)
   readonly #lastContactMs = new Map<number, number>()
   readonly #nearlyFull = new Set<number>()
-  /** Maps each incoming stream to the id of its sender, or to undefined until its hello has been accepted. */
-  readonly #accepted = new Map<MessageStream<RaftReceipt, RaftEnvelope>, number | undefined>()
+  /** The open incoming streams. */
+  readonly #accepted = new Set<MessageStream<RaftReceipt, RaftEnvelope>>()
   /**
    * The newest incoming stream from each controller. A stream is added once it has delivered a replication reply (see
    * `REPLICATION_REPLIES`).
@@ -208,7 +208,7 @@ export class RaftTransport {
     let from: number | undefined
     let recoveryEpoch = 0
     const assembly = new SnapshotAssembly()
-    this.#accepted.set(stream, undefined)
+    this.#accepted.add(stream)
     stream.handle({
       message: ({ hello, messages, nearlyFull }) => {
         if (from === undefined) {
@@ -219,7 +219,6 @@ export class RaftTransport {
             return
           }
           from = hello.from
-          this.#accepted.set(stream, from)
           // After a power loss, the stream of the previous process can stay half-open.
           this.#following.delete(from)
           recoveryEpoch = hello.recoveryEpoch ?? 0
@@ -278,7 +277,7 @@ export class RaftTransport {
       link.stream?.destroy('controller is shutting down')
       link.peer?.close()
     }
-    for (const stream of this.#accepted.keys()) stream.end()
+    for (const stream of this.#accepted) stream.end()
   }
 }
 
