@@ -23,8 +23,16 @@ import {
   type Result
 } from '../src/base/error-code.ts'
 import { Fifo } from '../src/base/fifo.ts'
-import { decodeRecord, encodeRecord, encodeRecords, joinRecords, splitRecords } from '../src/metadata/codec.ts'
+import {
+  decodeRecord,
+  encodeRecord,
+  encodeRecords,
+  featureLevelOf,
+  joinRecords,
+  splitRecords
+} from '../src/metadata/codec.ts'
 import { MetadataDelta } from '../src/metadata/delta.ts'
+import { checkFeatureLevel } from '../src/metadata/feature-level.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../src/metadata/image.ts'
 import type { MetadataRecord } from '../src/metadata/records.ts'
 import { decodeSnapshot, encodeSnapshot } from '../src/metadata/snapshot.ts'
@@ -170,7 +178,8 @@ export class ActiveController {
    * applied. Rejects with a WeirError, which is one of:
    * - the error that the command handler returned;
    * - THROTTLING_QUOTA_EXCEEDED if the queue is full;
-   * - INVALID_REQUEST if the records are too large, or `requestId` was used for a different kind of command;
+   * - INVALID_REQUEST if the records are too large or need a higher feature level, or if `requestId` was used for a
+   *   different kind of command;
    * - NOT_CONTROLLER if this controller is not active;
    * - OutcomeUnknown, a kind of NOT_CONTROLLER, if leadership was lost while the command was pending.
    *
@@ -271,6 +280,10 @@ export class ActiveController {
     const delta = new MetadataDelta(speculative)
     for (const record of this.#withKeepAlive(records)) delta.replay(record)
     const next = delta.apply(speculative.offset + 1)
+    // Commands check the level themselves, to give a better message. This check ensures that an omission cannot write a
+    // record that another node is unable to read.
+    const tooNew = records.find((record) => featureLevelOf(record) > next.featureLevel)
+    if (tooNew !== undefined) return errFrom(checkFeatureLevel(next, featureLevelOf(tooNew), 'this change')!)
     const data = joinRecords(this.#withKeepAlive(encodeRecords(this.#withKeepAlive(records))))
     if (data.length > COMMAND_BYTES_MAX) {
       return err(

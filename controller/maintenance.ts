@@ -25,6 +25,8 @@ export interface MaintenanceDependencies extends BoundaryDependencies {
   readonly fenceOnHints: boolean
   readonly graceMs: number
   readonly rebalanceDelayMs: number
+  /** Returns the feature level at which a new cluster starts. */
+  initialFeatureLevel(): number
   controller(): Pick<ActiveController, 'image' | 'submit'>
 }
 
@@ -114,7 +116,8 @@ export class Maintenance {
       this.#boundary.spawn(this.#submit({ kind: 'fenceBroker', brokerId: id, brokerEpoch: epoch, responsive: [] }))
     }
     if (image.clusterId !== '') return
-    this.#boundary.spawn(this.#submit({ kind: 'formCluster', clusterId: this.#deps.clusterId }))
+    const featureLevel = this.#deps.initialFeatureLevel()
+    this.#boundary.spawn(this.#submit({ kind: 'formCluster', clusterId: this.#deps.clusterId, featureLevel }))
   }
 
   /** Called when this controller stops being active. */

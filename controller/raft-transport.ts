@@ -2,9 +2,11 @@
 // harmless because Raft retransmits them. Snapshots are sent in chunks on the same stream.
 
 import { LogThrottle } from '../src/base/log-throttle.ts'
+import type { NodeRelease } from '../src/base/release.ts'
 import type { Clock, Logger, MessageStream, Network, Peer } from '../src/ports.ts'
 import type { RaftEnvelope, RaftHello, RaftMessage, RaftReceipt } from '../src/rpc/messages.ts'
 import { methods } from '../src/rpc/protos.ts'
+import { OWN_RELEASE, reportedRelease } from './node-releases.ts'
 import { decodeMessage, encodeMessage, SnapshotAssembly } from './raft-codec.ts'
 import type { Message } from './raft/types.ts'
 import type { RecoveryGate } from './recovery-gate.ts'
@@ -68,6 +70,7 @@ export class RaftTransport {
   readonly #unreachableLog = new LogThrottle<number>(UNREACHABLE_LOG_MS)
   readonly #lastContactMs = new Map<number, number>()
   readonly #nearlyFull = new Set<number>()
+  readonly #releases = new Map<number, NodeRelease>()
   /** The open incoming streams. */
   readonly #accepted = new Set<MessageStream<RaftReceipt, RaftEnvelope>>()
   /**
@@ -113,6 +116,11 @@ export class RaftTransport {
   /** True if the last message from a controller reported a nearly full disk. */
   isNearlyFull(nodeId: number): boolean {
     return nodeId === this.#deps.nodeId ? this.#deps.isNearlyFull() : this.#nearlyFull.has(nodeId)
+  }
+
+  /** Returns the release that a controller reported when it last connected, or undefined if it has not connected. */
+  releaseOf(nodeId: number): NodeRelease | undefined {
+    return nodeId === this.#deps.nodeId ? OWN_RELEASE : this.#releases.get(nodeId)
   }
 
   send(messages: readonly Message[]): void {
@@ -199,6 +207,7 @@ export class RaftTransport {
       to,
       clusterId,
       votersHash: quorumName(voters, recoveryEpoch),
+      ...OWN_RELEASE,
       ...(recoveryEpoch === 0 ? {} : { recoveryEpoch, canVote: recovery?.canVote === true })
     }
   }
@@ -219,6 +228,7 @@ export class RaftTransport {
             return
           }
           from = hello.from
+          this.#releases.set(from, reportedRelease(hello))
           // After a power loss, the stream of the previous process can stay half-open.
           this.#following.delete(from)
           recoveryEpoch = hello.recoveryEpoch ?? 0

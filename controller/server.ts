@@ -20,6 +20,7 @@ import { methods } from '../src/rpc/protos.ts'
 import { ActiveController } from './active-controller.ts'
 import type { BrokerSessions } from './broker-sessions.ts'
 import { MetadataFeed } from './metadata-feed.ts'
+import { initialFeatureLevel } from './node-releases.ts'
 import { RaftDriver, type StateMachine } from './raft-driver.ts'
 import { RaftKeepAlive } from './raft-keep-alive.ts'
 import { RaftTransport, votersHash } from './raft-transport.ts'
@@ -155,7 +156,16 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
   const controllers = options.controllers ?? (() => config.controllers)
   const addressOf = (id: number) => controllers().find((one) => one.id === id)?.address ?? ''
   const brokerStreams = new Set<BrokerStream>()
-  const maintenance = createMaintenance(config, ports, () => controller)
+  const maintenance = createMaintenance(
+    config,
+    ports,
+    () => controller,
+    () =>
+      initialFeatureLevel(
+        config['initial.feature.level'],
+        controllers().map(({ id }) => transport.releaseOf(id))
+      )
+  )
   const { sessions } = maintenance
   const controller: ActiveController = new ActiveController({
     nodeId,
@@ -232,7 +242,12 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
   }
 }
 
-function createMaintenance(config: ControllerConfig, ports: Ports, controller: () => ActiveController): Maintenance {
+function createMaintenance(
+  config: ControllerConfig,
+  ports: Ports,
+  controller: () => ActiveController,
+  initialLevel: () => number
+): Maintenance {
   const { clock, logger, timers } = ports
   return new Maintenance({
     clusterId: config['cluster.id'],
@@ -242,6 +257,7 @@ function createMaintenance(config: ControllerConfig, ports: Ports, controller: (
     metrics: ports.metrics,
     onInternalError: ports.onInternalError,
     controller,
+    initialFeatureLevel: initialLevel,
     sessionTimeoutMs: config['broker.session.timeout.ms'],
     fenceOnHints: config['broker.fence.on.connection.loss'],
     graceMs: config['broker.connection.loss.grace.ms'],

@@ -17,11 +17,12 @@ import {
 import { alterConfigs } from './config-commands.ts'
 import { decommissionBroker } from './decommission.ts'
 import { avoidDisconnections } from './disconnected-brokers.ts'
+import { formCluster } from './feature-commands.ts'
 import { failReplicas } from './failed-replica-commands.ts'
 import { moveLeadersOffCorruptReplicas } from './corrupt-replicas.ts'
 import { electLeaders, rebalanceLeaders, moveLeadersOffFullBrokers, removeFencedPeers } from './leadership.ts'
 import { movePartitions } from './reassignment-commands.ts'
-import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
+import type { CommandResult, KeepAlive } from './command-result.ts'
 import { alterPartition } from './alter-partition.ts'
 import { addPartitions, createTopics, deleteTopics } from './topic-commands.ts'
 import { createAcls, deleteAcls } from './acl-commands.ts'
@@ -35,16 +36,6 @@ export type { AlterConfigs, AlterConfigResult, ConfigAlteration } from './config
 export type { AlterPartitionResult, IsrProposal } from './alter-partition.ts'
 export type { CreateTopicResult, CreateTopics, NewTopic, TopicResult } from './topic-commands.ts'
 export { canTransferAny, type ElectResult } from './leadership.ts'
-
-/** Sets the cluster id. Submitted by the first active controller of a new cluster. */
-export interface FormCluster {
-  readonly kind: 'formCluster'
-  readonly clusterId: string
-}
-
-function formCluster(image: MetadataImage, { clusterId }: FormCluster): CommandResult<undefined> {
-  return accept(undefined, image.clusterId === '' ? [{ kind: 'clusterId', clusterId }] : [])
-}
 
 const HANDLERS = {
   formCluster,

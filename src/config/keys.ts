@@ -1050,6 +1050,16 @@ export const CONTROLLER_KEYS = {
       'The voters of the controller quorum, as id@host:port,…. The list must be the same on every controller ' +
       'and cannot change during the life of the cluster'
   },
+  'initial.feature.level': {
+    type: 'int',
+    unit: '',
+    min: 0,
+    max: 32_767,
+    default: 0,
+    doc:
+      'The highest feature level at which a new cluster starts, so that nodes of an older release can join it. With ' +
+      '0, it starts at the newest level that all its controllers support. It has no effect on an existing cluster'
+  },
   'raft.heartbeat.interval.ms': {
     type: 'int',
     unit: 'ms',

@@ -3,7 +3,8 @@
 //
 // A record consists of its kind (1 byte), its version (1 byte), and its fields in table order. Kind numbers are never
 // reused. To add a field, append it and increment the version. Older records are read with a default for the new field,
-// and an older release rejects a version that it does not know.
+// and an older release rejects a version that it does not know. Each kind therefore has a `level`, which is the lowest
+// feature level at which it may be written. The active controller proposes no record above the finalized level.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES, type Acl } from './acl.ts'
@@ -137,9 +138,14 @@ type RecordBody<K extends RecordKind> = Omit<Extract<MetadataRecord, { kind: K }
 type FieldCodecs<K extends RecordKind> = {
   readonly [Name in keyof Required<RecordBody<K>>]: MetadataFieldCodec<RecordBody<K>[Name]>
 }
-type Schemas = {
-  readonly [K in RecordKind]: { readonly number: number; readonly version: number; readonly fields: FieldCodecs<K> }
+interface Schema<K extends RecordKind> {
+  readonly number: number
+  readonly version: number
+  /** The lowest feature level at which the record may be written. A function if that depends on the record's values. */
+  readonly level: number | ((record: RecordBody<K>) => number)
+  readonly fields: FieldCodecs<K>
 }
+type Schemas = { readonly [K in RecordKind]: Schema<K> }
 
 const acl: { readonly [Name in keyof Acl]: MetadataFieldCodec<Acl[Name]> } = {
   resourceType: named(RESOURCE_TYPES),
@@ -152,11 +158,13 @@ const acl: { readonly [Name in keyof Acl]: MetadataFieldCodec<Acl[Name]> } = {
 }
 
 const SCHEMAS: Schemas = {
-  clusterId: { number: 1, version: 0, fields: { clusterId: text } },
-  topic: { number: 2, version: 0, fields: { topicId, name: text } },
+  clusterId: { number: 1, version: 0, level: 1, fields: { clusterId: text } },
+  featureLevel: { number: 17, version: 0, level: 2, fields: { level: int } },
+  topic: { number: 2, version: 0, level: 1, fields: { topicId, name: text } },
   partition: {
     number: 3,
     version: 0,
+    level: 1,
     fields: {
       topicId,
       partition: int,
@@ -173,6 +181,7 @@ const SCHEMAS: Schemas = {
   partitionChange: {
     number: 4,
     version: 0,
+    level: 1,
     fields: {
       topicId,
       partition: int,
@@ -185,11 +194,12 @@ const SCHEMAS: Schemas = {
       removing: optional(ids)
     }
   },
-  removeTopic: { number: 5, version: 0, fields: { topicId } },
-  config: { number: 6, version: 0, fields: { scope, name: text, key: text, value: nullableText } },
+  removeTopic: { number: 5, version: 0, level: 1, fields: { topicId } },
+  config: { number: 6, version: 0, level: 1, fields: { scope, name: text, key: text, value: nullableText } },
   registerBroker: {
     number: 7,
     version: 1,
+    level: 1,
     fields: {
       brokerId: int,
       brokerEpoch: offset,
@@ -204,24 +214,32 @@ const SCHEMAS: Schemas = {
   brokerChange: {
     number: 8,
     version: 0,
+    level: 1,
     fields: { brokerId: int, brokerEpoch: offset, fenced: optional(flag), draining: optional(flag) }
   },
-  unregisterBroker: { number: 9, version: 0, fields: { brokerId: int, brokerEpoch: offset } },
-  producerIds: { number: 10, version: 0, fields: { nextProducerId: offset } },
-  request: { number: 11, version: 0, fields: { requestId: text, command: text, reply: longText } },
+  unregisterBroker: { number: 9, version: 0, level: 1, fields: { brokerId: int, brokerEpoch: offset } },
+  producerIds: { number: 10, version: 0, level: 1, fields: { nextProducerId: offset } },
+  request: { number: 11, version: 0, level: 1, fields: { requestId: text, command: text, reply: longText } },
   credential: {
     number: 12,
     version: 0,
+    level: 1,
     fields: { user: text, mechanism, iterations: int, salt: text, storedKey: text, serverKey: text }
   },
-  removeCredential: { number: 13, version: 0, fields: { user: text, mechanism } },
-  acl: { number: 14, version: 0, fields: acl },
-  removeAcl: { number: 15, version: 0, fields: acl },
-  quota: { number: 16, version: 0, fields: { entity: text, key: text, value: nullableText } }
+  removeCredential: { number: 13, version: 0, level: 1, fields: { user: text, mechanism } },
+  acl: { number: 14, version: 0, level: 1, fields: acl },
+  removeAcl: { number: 15, version: 0, level: 1, fields: acl },
+  quota: { number: 16, version: 0, level: 1, fields: { entity: text, key: text, value: nullableText } }
 }
 
 /** All record kinds. */
 export const RECORD_KINDS = Object.keys(SCHEMAS) as readonly RecordKind[]
+
+/** Returns the lowest feature level at which `record` may be written. */
+export function featureLevelOf(record: MetadataRecord): number {
+  const { level } = SCHEMAS[record.kind]
+  return typeof level === 'number' ? level : (level as (record: MetadataRecord) => number)(record)
+}
 
 /** A record schema without the static types that tie each field to its record kind. */
 interface LooseSchema {

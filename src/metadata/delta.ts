@@ -58,12 +58,14 @@ export class MetadataDelta {
   readonly #quotas = new Map<string, Map<string, string>>()
   #clusterConfigs: Map<string, string> | undefined
   #clusterId: string
+  #featureLevel: number
   #nextProducerId: number
   #requests: Map<string, CompletedRequest> | undefined
 
   constructor(base: MetadataImage) {
     this.base = base
     this.#clusterId = base.clusterId
+    this.#featureLevel = base.featureLevel
     this.#nextProducerId = base.nextProducerId
   }
 
@@ -99,6 +101,9 @@ export class MetadataDelta {
       case 'clusterId':
         assert(this.#clusterId === '' || this.#clusterId === record.clusterId, 'the cluster id must not change')
         this.#clusterId = record.clusterId
+        return
+      case 'featureLevel':
+        this.#featureLevel = record.level
         return
       case 'topic':
         assert(this.#topic(record.topicId) === undefined, () => `topic id ${record.topicId} already exists`)
@@ -193,6 +198,7 @@ export class MetadataDelta {
     return {
       offset,
       clusterId: this.#clusterId,
+      featureLevel: this.#featureLevel,
       brokers,
       topics,
       topicIdByName,
@@ -394,6 +400,7 @@ function patched<K, V>(map: ReadonlyMap<K, V>, changes: ReadonlyMap<K, V | undef
 
 function* difference(base: MetadataImage, next: MetadataImage): Generator<MetadataRecord> {
   if (next.clusterId !== base.clusterId) yield { kind: 'clusterId', clusterId: next.clusterId }
+  if (next.featureLevel !== base.featureLevel) yield { kind: 'featureLevel', level: next.featureLevel }
   if (next.nextProducerId !== base.nextProducerId) {
     yield { kind: 'producerIds', nextProducerId: next.nextProducerId }
   }

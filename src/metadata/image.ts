@@ -4,6 +4,7 @@
 import type { Acl } from './acl.ts'
 import { encodeRecords } from './codec.ts'
 import { deletedNameRecords, type DeletedTopicNames } from './deleted-topic-names.ts'
+import { OLDEST_FEATURE_LEVEL } from './feature-level.ts'
 import { hashOf } from './hash.ts'
 import type { QuotaEntityKey } from './quota.ts'
 import type {
@@ -69,6 +70,8 @@ export interface MetadataImage {
   /** The metadata offset of the last record in the image, or -1 if the image is empty. */
   readonly offset: number
   readonly clusterId: string
+  /** The finalized feature level; see feature-level.ts. */
+  readonly featureLevel: number
   readonly brokers: ReadonlyMap<number, BrokerImage>
   /** All topics, keyed by topic id. */
   readonly topics: ReadonlyMap<string, TopicImage>
@@ -92,6 +95,7 @@ export const NO_CONFIGS: ConfigEntries = new Map()
 export const EMPTY_IMAGE: MetadataImage = {
   offset: -1,
   clusterId: '',
+  featureLevel: OLDEST_FEATURE_LEVEL,
   brokers: new Map(),
   topics: new Map(),
   topicIdByName: new Map(),
@@ -146,6 +150,7 @@ export function recordsOf(image: MetadataImage): MetadataRecord[] {
   // snapshot. Write them first, so that truncation always removes records that the hash covers.
   const records = [...deletedNameRecords(image.deletedTopicNames)]
   if (image.clusterId !== '') records.push({ kind: 'clusterId', clusterId: image.clusterId })
+  if (image.featureLevel > OLDEST_FEATURE_LEVEL) records.push({ kind: 'featureLevel', level: image.featureLevel })
   if (image.nextProducerId > 0) records.push({ kind: 'producerIds', nextProducerId: image.nextProducerId })
   for (const [, broker] of sorted(image.brokers, byNumber)) records.push(...brokerRecords(broker))
   for (const [, topic] of sorted(image.topics, byText)) records.push(...topicRecords(topic))

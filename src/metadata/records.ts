@@ -32,6 +32,13 @@ export interface ClusterIdRecord {
   readonly kind: 'clusterId'
   readonly clusterId: string
 }
+
+/** Raises the finalized feature level; see feature-level.ts. A cluster at level 1 has no such record. */
+export interface FeatureLevelRecord {
+  readonly kind: 'featureLevel'
+  readonly level: number
+}
+
 export interface TopicRecord {
   readonly kind: 'topic'
   readonly topicId: string
@@ -166,6 +173,7 @@ export interface QuotaRecord {
 
 export type MetadataRecord =
   | ClusterIdRecord
+  | FeatureLevelRecord
   | TopicRecord
   | PartitionRecord
   | PartitionChangeRecord

@@ -8,6 +8,7 @@ import { deferred, type Deferred } from '../../src/base/async.ts'
 import { WeirError } from '../../src/base/error-code.ts'
 import { encodeRecord, joinRecords } from '../../src/metadata/codec.ts'
 import { recordsOf, topicByName, type MetadataImage } from '../../src/metadata/image.ts'
+import { NEWEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
 import { failureOf, throwing } from '../support/failures.ts'
 import { FakeLogger, noMetrics } from '../support/fake-ports.ts'
 import { creation, newTopic, registration } from './state/cluster.ts'
@@ -83,7 +84,7 @@ class ActiveControllerFixture {
 
   active(): this {
     this.elect().commit()
-    void this.controller.submit({ kind: 'formCluster', clusterId: 'c' })
+    void this.controller.submit({ kind: 'formCluster', clusterId: 'c', featureLevel: NEWEST_FEATURE_LEVEL })
     this.commit()
     for (const id of [1, 2, 3]) {
       void this.controller

@@ -9,6 +9,7 @@ import type { Command } from '../../controller/state/commands.ts'
 import type { BrokerStorage } from '../../controller/broker-sessions.ts'
 import { topicByName } from '../../src/metadata/image.ts'
 import type { Metrics } from '../../src/ports.ts'
+import { NEWEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
 import { failureOf } from '../support/failures.ts'
 import { failOnInternalError, FakeLogger } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
@@ -83,6 +84,7 @@ class MaintenanceFixture {
     }
     this.maintenance = new Maintenance({
       clusterId: 'c',
+      initialFeatureLevel: () => NEWEST_FEATURE_LEVEL,
       clock: time,
       timers: time,
       logger,

@@ -3,6 +3,7 @@
 import type { MetadataRecord, RecordKind } from '../../src/metadata/records.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES, type Acl } from '../../src/metadata/acl.ts'
 import { RECORD_KINDS } from '../../src/metadata/codec.ts'
+import { NEWEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../../src/metadata/image.ts'
 import { MetadataDelta } from '../../src/metadata/delta.ts'
 
@@ -34,6 +35,7 @@ export function samplesFor(random: () => number) {
   })
   const bodies: { readonly [K in RecordKind]: () => Body<K> } = {
     clusterId: () => ({ clusterId: text() }),
+    featureLevel: () => ({ level: 1 + below(NEWEST_FEATURE_LEVEL) }),
     topic: () => ({ topicId: text(), name: text() }),
     partition: () => ({
       topicId: text(),
@@ -113,6 +115,7 @@ const READS: Acl = {
 /** One record of each kind, in a valid replay order. Topic `t1` remains, and topic `t2` is deleted. */
 export const EACH_KIND: readonly MetadataRecord[] = [
   { kind: 'clusterId', clusterId: 'c' },
+  { kind: 'featureLevel', level: NEWEST_FEATURE_LEVEL },
   {
     kind: 'registerBroker',
     brokerId: 1,

@@ -14,6 +14,7 @@ import { EMPTY_IMAGE, imageHash, recordsOf, topicByName, type MetadataImage } fr
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { decodeSnapshot, encodeSnapshot } from '../../src/metadata/snapshot.ts'
 import type { WatchResponse } from '../../src/rpc/messages.ts'
+import { NEWEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
 import { RaftFixture } from '../controller/raft-fixture.ts'
 import { creation, nameOf, newTopic, registration, StateCluster } from '../controller/state/cluster.ts'
 import { EACH_KIND, replayed } from '../metadata/samples.ts'
@@ -327,7 +328,7 @@ describe('known metadata failures', () => {
     const { controller, commit, elect, depose, entries } = controllerFixture()
     elect()
     commit()
-    void controller.submit({ kind: 'formCluster', clusterId: 'c' })
+    void controller.submit({ kind: 'formCluster', clusterId: 'c', featureLevel: NEWEST_FEATURE_LEVEL })
     commit()
     void controller.submit(registration(1))
     commit()

@@ -5,6 +5,7 @@ import { errorName, ok, type Err, type Fault, type Result } from '../../../src/b
 import { MetadataDelta } from '../../../src/metadata/delta.ts'
 import { EMPTY_IMAGE, topicByName, type MetadataImage, type PartitionImage } from '../../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
+import { NEWEST_FEATURE_LEVEL } from '../../../src/metadata/feature-level.ts'
 import {
   handle,
   type Command,
@@ -23,7 +24,7 @@ export class StateCluster {
   readonly log: { readonly offset: number; readonly records: readonly MetadataRecord[] }[] = []
 
   constructor() {
-    this.run({ kind: 'formCluster', clusterId: 'c' })
+    this.run({ kind: 'formCluster', clusterId: 'c', featureLevel: NEWEST_FEATURE_LEVEL })
   }
 
   /** Executes a command and commits its records. */

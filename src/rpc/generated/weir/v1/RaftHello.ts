@@ -9,8 +9,12 @@ export interface RaftHello {
   'votersHash'?: (string);
   'recoveryEpoch'?: (number | string | Long);
   'canVote'?: (boolean);
+  'version'?: (string);
+  'featureLevel'?: (number);
   '_recoveryEpoch'?: "recoveryEpoch";
   '_canVote'?: "canVote";
+  '_version'?: "version";
+  '_featureLevel'?: "featureLevel";
 }
 
 export interface RaftHello__Output {
@@ -20,6 +24,10 @@ export interface RaftHello__Output {
   'votersHash': (string);
   'recoveryEpoch'?: (number);
   'canVote'?: (boolean);
+  'version'?: (string);
+  'featureLevel'?: (number);
   '_recoveryEpoch'?: "recoveryEpoch";
   '_canVote'?: "canVote";
+  '_version'?: "version";
+  '_featureLevel'?: "featureLevel";
 }
