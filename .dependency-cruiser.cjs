@@ -2,8 +2,8 @@
 
 const production = '^(src/(?!tools/)|controller/|broker/)'
 const ports = 'src/(ports|error-boundary)[.]ts$'
-/** The tables of configuration keys. They do no I/O, and the configuration types are derived from them. */
-const keys = 'src/config/(admin-)?keys[.]ts$'
+/** The tables of configuration keys and their resolver. They do no I/O. */
+const keys = 'src/config/(keys|admin-keys|resolver|live-config)[.]ts$'
 /** The modules needed to open plain and TLS sockets. */
 const sockets = 'src/os/(sockets|certificates|certificate-identity|tls-server)[.]ts$'
 const checksum = 'src/records/crc32c[.]ts$'
@@ -93,7 +93,7 @@ module.exports = {
     only('src/error-boundary[.]ts', ports, 'src/base/'),
     only('src/os/', ports, 'src/base/'),
     only('src/observe/', ports, sockets, 'src/base/'),
-    only('src/config/', 'src/base/'),
+    only('src/config/', ports, 'src/(base|metadata)/'),
     only('src/records/', 'src/base/'),
     only('src/storage/', ports, 'src/(base|records)/'),
     only('src/metadata/', 'src/base/'),

@@ -4,7 +4,8 @@
 import type { HttpAuthorizer } from '../src/authentication/http-authorization.ts'
 import { sleep } from '../src/base/async.ts'
 import { writeListeners } from '../src/base/listeners.ts'
-import type { BrokerConfig, NodeAddress } from '../src/config/keys.ts'
+import { BROKER_KEYS, type BrokerConfig, type NodeAddress } from '../src/config/keys.ts'
+import { LiveConfig } from '../src/config/live-config.ts'
 import { DataDirectoryMonitor } from '../src/observe/data-directory.ts'
 import type { Ports } from '../src/ports.ts'
 import type { BrokerLifecycleHooks, BrokerState } from './cluster/broker-lifecycle.ts'
@@ -86,12 +87,14 @@ interface BrokerComponents {
 
 /** Rejects if the data directory is in use or belongs to another node, or if an address cannot be bound. */
 export async function startBroker(
-  config: BrokerConfig,
+  loaded: BrokerConfig,
   nodePorts: Ports,
   options: BrokerOptions = {}
 ): Promise<RunningBroker> {
-  const ports = { ...nodePorts, logger: nodePorts.logger.with({ broker: config['node.id'] }) }
-  const components = await createComponents(config, ports, options)
+  const ports = { ...nodePorts, logger: nodePorts.logger.with({ broker: loaded['node.id'] }) }
+  const live = new LiveConfig(BROKER_KEYS, loaded, ports.logger)
+  const config = live.values
+  const components = await createComponents(live, ports, options)
   for (const component of startupOrder(config, ports, components)) component.start()
   const { brokerId, lifecycle, metadata, readiness } = components.membership
   let closing: Promise<void> | undefined
@@ -115,11 +118,16 @@ export async function startBroker(
 }
 
 /** The builders subscribe to metadata changes, so their order here is the order in which each change is applied. */
-async function createComponents(config: BrokerConfig, ports: Ports, options: BrokerOptions): Promise<BrokerComponents> {
+async function createComponents(
+  live: LiveConfig<typeof BROKER_KEYS>,
+  ports: Ports,
+  options: BrokerOptions
+): Promise<BrokerComponents> {
+  const config = live.values
   const { clock, disk, logger, metrics, onInternalError, timers } = ports
   const logs = await openLogs(config, ports, options.cleaning ?? new SegmentCleaner(ports))
   const lostFile = await createOwnershipCheck(disk, config['data.dir'])
-  const membership = createMembership(config, ports, options.controllers ?? (() => config.controllers))
+  const membership = createMembership(live, ports, options.controllers ?? (() => config.controllers))
   const { brokerCalls, brokerEpoch, brokerId, link, metadata } = membership
   const security = createSecurity(config, ports, metadata)
   const replication = createReplication(config, ports, membership, logs, options.recompress ?? recompressInline)

@@ -1,7 +1,9 @@
 // The composition root of a controller. It creates and wires the components, and starts and stops them in order.
 
 import { WeirError, weirError } from '../src/base/error-code.ts'
-import { formatValue, type ControllerConfig, type NodeAddress } from '../src/config/keys.ts'
+import { CONTROLLER_KEYS, formatValue, type ControllerConfig, type NodeAddress } from '../src/config/keys.ts'
+import { LiveConfig } from '../src/config/live-config.ts'
+import { clusterLayers } from '../src/config/resolver.ts'
 import { createAuthorizer, createOpenAccess } from '../src/access/access.ts'
 import { AuditLog } from '../src/access/audit.ts'
 import type { Access, Authorizer } from '../src/access/authorizer.ts'
@@ -108,7 +110,7 @@ export async function startController(
   let components: ControllerComponents
   let listener: Listener
   try {
-    components = connect(config, { ...ports, logger }, store, options)
+    components = connect(new LiveConfig(CONTROLLER_KEYS, config, logger), { ...ports, logger }, store, options)
     options.observe?.(components)
     listener = await ports.network.listen(config.listen, components.handlers)
   } catch (error) {
@@ -150,7 +152,8 @@ interface Readiness {
 }
 
 /** Creates all components of a controller and wires them together, without starting any of them. */
-function connect(config: ControllerConfig, ports: Ports, store: RaftStore, options: ControllerOptions) {
+function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: RaftStore, options: ControllerOptions) {
+  const config = live.values
   const { clock, timers, network, logger } = ports
   const nodeId = config['node.id']
   const controllers = options.controllers ?? (() => config.controllers)
@@ -187,10 +190,12 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
       for (const stream of [...brokerStreams]) stream.redirect()
     },
     applied: (data, delta, image) => {
+      live.update(clusterLayers(image, live.file))
       feed.append(data, image)
       if (controller.isActive) maintenance.committed(delta)
     },
     restored: (image) => {
+      live.update(clusterLayers(image, live.file))
       feed.restart(image)
     }
   })
@@ -214,6 +219,7 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
     access,
     authorizer,
     config,
+    live,
     controller,
     controllers,
     delays,
@@ -380,6 +386,7 @@ interface ServiceDependencies {
   readonly authorizer: Authorizer | undefined
   readonly quotas: Quotas
   readonly config: ControllerConfig
+  readonly live: LiveConfig<typeof CONTROLLER_KEYS>
   readonly controller: ActiveController
   readonly controllers: () => readonly NodeAddress[]
   readonly delays: CancellableDelays

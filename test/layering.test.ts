@@ -36,7 +36,7 @@ const FORBIDDEN: readonly (readonly [string, string, string])[] = [
   ['src/error-boundary.ts', 'src/metadata/image.ts', 'src/error-boundary[.]ts imports only allowed layers'],
   ['src/os/p02.ts', 'src/records/batch.ts', 'src/os/ imports only allowed layers'],
   ['src/observe/p03.ts', 'src/os/system.ts', 'src/observe/ imports only allowed layers'],
-  ['src/config/p04.ts', 'src/ports.ts', 'src/config/ imports only allowed layers'],
+  ['src/config/p04.ts', 'src/records/batch.ts', 'src/config/ imports only allowed layers'],
   ['src/records/p05.ts', 'src/metadata/image.ts', 'src/records/ imports only allowed layers'],
   ['src/storage/p62.ts', 'src/metadata/image.ts', 'src/storage/ imports only allowed layers'],
   ['src/metadata/p06.ts', 'src/records/batch.ts', 'src/metadata/ imports only allowed layers'],

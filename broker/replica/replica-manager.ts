@@ -4,14 +4,13 @@
 
 import { forEachYielding, SerialQueue } from '../../src/base/async.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
-import { topicConfig, type BrokerConfig, type TopicConfig } from '../../src/config/keys.ts'
+import type { BrokerConfig } from '../../src/config/keys.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
-import { EMPTY_IMAGE, isActive, NO_CONFIGS, partitionOf, type MetadataImage } from '../../src/metadata/image.ts'
+import { EMPTY_IMAGE, isActive, partitionOf, type MetadataImage } from '../../src/metadata/image.ts'
 import { localChanges, type LocalChange, type LocalChangeKind } from '../../src/metadata/local-changes.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { DiskError, type Ports, type Timer } from '../../src/ports.ts'
 import { LOG_CONCURRENCY } from '../log/hosted-log.ts'
-import type { LogConfig } from '../log/log-config.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { ExpansionQueue } from './expansion-queue.ts'
@@ -19,7 +18,7 @@ import type { FailedReplica, ReplicaName } from './failed-replicas.ts'
 import { ReplicaFollower } from './replica-follower.ts'
 import { Partition, type PartitionDependencies } from './partition.ts'
 import { WaiterLimit } from './purgatory.ts'
-import { buildLogConfig } from './topic-log-config.ts'
+import { TopicConfigs } from './topic-configs.ts'
 
 /** The interval between progress messages while partition logs are being opened. */
 const PROGRESS_MS = 1_000
@@ -28,11 +27,6 @@ const PROGRESS_MS = 1_000
  * then logged only at debug level.
  */
 const LOGGED_ROLES_MAX = 100
-
-interface ResolvedConfigs {
-  readonly topic: TopicConfig
-  readonly log: LogConfig
-}
 
 export interface ReplicaManagerDependencies {
   readonly brokerId: number
@@ -65,11 +59,7 @@ export class ReplicaManager {
   onBecomeLeader: ((partition: Partition) => void) | undefined
   readonly #deps: ReplicaManagerDependencies
   readonly #partitionDeps: PartitionDependencies
-  /**
-   * Caches the resolved configuration of each topic, so that all partitions of the topic share it. The key is the
-   * topic's settings object in the metadata.
-   */
-  readonly #configs = new WeakMap<object, ResolvedConfigs>()
+  readonly #configs: TopicConfigs
   readonly #hosted = new Map<string, Map<number, Partition>>()
   /** A cached list of the partitions in `#hosted`. It is cleared on every change and rebuilt on demand. */
   #hostedList: readonly Partition[] | undefined
@@ -86,6 +76,7 @@ export class ReplicaManager {
 
   constructor(deps: ReplicaManagerDependencies) {
     this.#deps = deps
+    this.#configs = new TopicConfigs(deps.brokerId, deps.config)
     this.expansionQueue = new ExpansionQueue(deps.ports.timers)
     const {
       brokerId,
@@ -151,6 +142,7 @@ export class ReplicaManager {
 
   async #apply(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): Promise<void> {
     for (const follower of this.#followers.values()) follower.checkBrokerEpoch()
+    const haveDefaultsChanged = this.#configs.updateDefaults(next)
     const changes = localChanges(this.#deps.brokerId, delta, previous, next)
     const { timers } = this.#deps.ports
     const of = (selected: LocalChangeKind) => changes.filter(({ kind }) => kind === selected)
@@ -164,7 +156,7 @@ export class ReplicaManager {
       const partition = this.partition(change.topicId, change.partition)
       if (partition?.leaderEpoch === change.image.leaderEpoch) partition.update(change.image)
     })
-    this.#reconfigure(delta, next)
+    await this.#reconfigure(haveDefaultsChanged ? this.#hosted.keys() : delta.changedTopicConfigs, next)
     if (changes.length > 0 || !this.#hasCheckedStrays) this.#updateGauges(changes)
     // An unfenced broker can rejoin ISRs right away, even for idle partitions where no write would trigger a check.
     if ([...delta.changedBrokers].length > 0) await this.checkIsrs()
@@ -328,7 +320,7 @@ export class ReplicaManager {
     const log = await this.#guard(change, () => this.#openLog(change, image))
     if (log === undefined) return undefined
     const { topic, topicId, partition: index } = change
-    const configs = this.#configsOf(topicId, image)
+    const configs = this.#configs.of(topicId, image)
     // The configuration may have changed since `restore` reopened a failed log.
     log.setConfig(configs.log)
     const partition = new Partition({
@@ -351,17 +343,7 @@ export class ReplicaManager {
 
   #openLog(change: LocalChange, image: MetadataImage): Promise<PartitionLog> {
     const { topic, topicId, partition } = change
-    return this.#deps.logs.open({ topic, partition, topicId, config: this.#configsOf(topicId, image).log })
-  }
-
-  #configsOf(topicId: string, image: MetadataImage): ResolvedConfigs {
-    const settings = image.configs.topics.get(topicId) ?? NO_CONFIGS
-    const known = this.#configs.get(settings)
-    if (known !== undefined) return known
-    const topic = topicConfig(settings)
-    const configs = { topic, log: buildLogConfig(topic, this.#deps.config) }
-    this.#configs.set(settings, configs)
-    return configs
+    return this.#deps.logs.open({ topic, partition, topicId, config: this.#configs.of(topicId, image).log })
   }
 
   async #remove(change: LocalChange, image: MetadataImage): Promise<void> {
@@ -383,14 +365,13 @@ export class ReplicaManager {
     await this.#guard(change, () => this.#deps.logs.delete(change, mayHoldRecords))
   }
 
-  #reconfigure(delta: MetadataDelta, next: MetadataImage): void {
-    for (const topicId of delta.changedTopicConfigs) {
-      const configs = this.#configsOf(topicId, next)
-      for (const partition of this.#hosted.get(topicId)?.values() ?? []) {
-        partition.setConfig(configs.topic)
-        partition.log.setConfig(configs.log)
-      }
-    }
+  #reconfigure(topicIds: Iterable<string>, next: MetadataImage): Promise<void> {
+    const partitions = [...topicIds].flatMap((topicId) => [...(this.#hosted.get(topicId)?.values() ?? [])])
+    return forEachYielding(this.#deps.ports.timers, partitions, 1, (partition) => {
+      const configs = this.#configs.of(partition.topicId, next)
+      partition.setConfig(configs.topic)
+      partition.log.setConfig(configs.log)
+    })
   }
 
   /** Runs `act`. If `act` throws a disk error, the replica is reported as failed. Other replicas are not affected. */

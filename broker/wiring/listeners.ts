@@ -1,7 +1,6 @@
 // Creates a broker's gRPC and Kafka listeners, and binds them to their addresses.
 
 import { requireAuthentication } from '../../src/authentication/grpc-authentication.ts'
-import { staticOverrides } from '../../src/config/admin-keys.ts'
 import { kafkaListeners, type SecurityProtocol } from '../../src/config/kafka-listeners.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
 import type { Handler, Listener, Ports, TlsMode } from '../../src/ports.ts'
@@ -154,7 +153,7 @@ function createClientHandlers(config: BrokerConfig, ports: Ports, backends: Requ
       image,
       disk,
       dir: config['data.dir'],
-      staticConfig: staticOverrides(config)
+      staticConfig: backends.membership.live.file
     }),
     ...groupService({
       access,

@@ -1,7 +1,9 @@
 // Creates the components that make a broker a member of its cluster: its registration, its copy of the metadata, and
 // its connections to the controllers and to other brokers.
 
-import type { BrokerConfig, NodeAddress } from '../../src/config/keys.ts'
+import type { BROKER_KEYS, NodeAddress } from '../../src/config/keys.ts'
+import type { LiveConfig } from '../../src/config/live-config.ts'
+import { brokerLayers } from '../../src/config/resolver.ts'
 import { ErrorBoundary } from '../../src/error-boundary.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Ports } from '../../src/ports.ts'
@@ -22,6 +24,8 @@ export interface ClusterMembership {
   /** Returns the latest metadata image. */
   readonly image: () => MetadataImage
   readonly controllers: () => readonly NodeAddress[]
+  /** The broker's configuration, which follows the metadata. */
+  readonly live: LiveConfig<typeof BROKER_KEYS>
   readonly metadata: MetadataLoader
   readonly link: ControllerLink
   readonly lifecycle: BrokerLifecycle
@@ -32,15 +36,18 @@ export interface ClusterMembership {
 }
 
 export function createMembership(
-  config: BrokerConfig,
+  live: LiveConfig<typeof BROKER_KEYS>,
   ports: Ports,
   controllers: ClusterMembership['controllers']
 ): ClusterMembership {
   const { clock, logger, metrics, network, random, timers } = ports
+  const config = live.values
   const brokerId = config['node.id']
   const heartbeatMs = config['broker.heartbeat.interval.ms']
   const metadata = new MetadataLoader(logger, clock)
   const image = () => metadata.image
+  // This is the first subscriber, so that all others see the settings of the image that they apply.
+  metadata.subscribe(() => Promise.resolve(live.update(brokerLayers(image(), { id: brokerId, file: live.file }))))
   const link = new ControllerLink({ clock, timers, network, logger, controllers })
   const lifecycle = new BrokerLifecycle({ clock, timers, logger, link, metadata, heartbeatMs })
   const brokerEpoch = () => lifecycle.brokerEpoch
@@ -70,6 +77,7 @@ export function createMembership(
     brokerEpoch,
     image,
     controllers,
+    live,
     metadata,
     link,
     lifecycle,

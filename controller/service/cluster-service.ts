@@ -4,8 +4,9 @@ import type { Access } from '../../src/access/authorizer.ts'
 import { isLoopback } from '../../src/base/address.ts'
 import { WeirError, weirError } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
-import { topicSetting, type NodeAddress } from '../../src/config/keys.ts'
-import { NO_CONFIGS, type BrokerImage, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
+import type { NodeAddress } from '../../src/config/keys.ts'
+import { topicSetting } from '../../src/config/resolver.ts'
+import { type BrokerImage, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { isUnderReplicated, replicationFactor } from '../../src/metadata/reassignment.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import type { Clock, Handler } from '../../src/ports.ts'
@@ -104,7 +105,7 @@ function describeCluster(
     open: deps.isOpen && [...deps.controllers(), ...image.brokers.values()].some(({ address }) => !isLoopback(address))
   }
   for (const topic of image.topics.values()) {
-    const minIsr = topicSetting(image.configs.topics.get(topic.id) ?? NO_CONFIGS, 'min.insync.replicas')
+    const minIsr = topicSetting(image, topic.id, 'min.insync.replicas')
     for (const partition of topic.partitions) {
       health.partitions++
       if (partition.leader === -1) health.leaderless++

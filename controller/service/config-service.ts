@@ -2,26 +2,23 @@
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { runAuthorized } from '../../src/access/batch-authorization.ts'
-import type { ControllerConfig } from '../../src/config/keys.ts'
 import { checkItemCount } from '../../src/metadata/item-limit.ts'
-import type { Handler, Network } from '../../src/ports.ts'
+import type { Handler } from '../../src/ports.ts'
 import type { AlterConfigsRequest, AlterConfigsResponse } from '../../src/rpc/messages.ts'
 import { statusOf } from '../../src/rpc/status-codec.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../broker-sessions.ts'
-import { describeConfigs } from './describe-configs.ts'
+import { describeConfigs, type ConfigDependencies } from './describe-configs.ts'
 import type { Forwarder } from './forwarder.ts'
 import { waitForBrokers } from './topic-service.ts'
 
 const TOPIC_SCOPE = 0
 
-export interface ConfigServiceDependencies {
+export interface ConfigServiceDependencies extends ConfigDependencies {
   readonly access: Access
-  readonly config: ControllerConfig
   readonly controller: ActiveController
   readonly forwarder: Forwarder
-  readonly network: Network
   readonly sessions: BrokerSessions
 }
 

@@ -8,7 +8,9 @@ import {
   kafkaBrokerValues,
   type DescribedValue
 } from '../../src/config/admin-keys.ts'
-import type { ControllerConfig } from '../../src/config/keys.ts'
+import type { CONTROLLER_KEYS } from '../../src/config/keys.ts'
+import type { LiveConfig } from '../../src/config/live-config.ts'
+import { brokerLayers, clusterLayers, topicLayers } from '../../src/config/resolver.ts'
 import {
   NO_CONFIGS,
   topicByName,
@@ -26,7 +28,7 @@ const BROKER_TIMEOUT_MS = 2_000
 
 export interface ConfigDependencies {
   readonly network: Network
-  readonly config: ControllerConfig
+  readonly live: LiveConfig<typeof CONTROLLER_KEYS>
 }
 
 export async function describeConfigs(
@@ -55,11 +57,10 @@ async function valuesOf(
       )
     }
     const set = image.configs.topics.get(topic.id) ?? NO_CONFIGS
-    return ok(describeValues(ADMIN_KEYS.topic, [['topic', set]]))
+    return ok(describeValues(ADMIN_KEYS.topic, topicLayers(topic.name, set, clusterLayers(image))))
   }
-  const cluster = ['cluster', image.configs.cluster] as const
-  const common = ['static', controllerValues(deps.config)] as const
-  if (resource.name === '') return ok(describeValues(ADMIN_KEYS.broker, [cluster, common]))
+  const common = controllerValues(deps.live.file)
+  if (resource.name === '') return ok(describeValues(ADMIN_KEYS.broker, clusterLayers(image, common)))
   const broker = /^\d{1,10}$/.test(resource.name) ? image.brokers.get(Number(resource.name)) : undefined
   if (broker === undefined) {
     return err(
@@ -70,9 +71,8 @@ async function valuesOf(
   }
   const files = await fetchStaticConfig(deps.network, broker)
   if (!files.ok) return files
-  const named = ['static', kafkaBrokerValues(broker, files.value)] as const
-  const own = ['broker', image.configs.brokers.get(broker.id) ?? NO_CONFIGS] as const
-  return ok(describeValues(ADMIN_KEYS.broker, [own, cluster, ['static', files.value], named, common]))
+  const file = new Map([...common, ...kafkaBrokerValues(broker, files.value), ...files.value])
+  return ok(describeValues(ADMIN_KEYS.broker, brokerLayers(image, { id: broker.id, file })))
 }
 
 /** Fetches the static configuration from a broker, because only the broker can read its own configuration files. */

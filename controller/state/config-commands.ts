@@ -7,9 +7,11 @@
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import { ADMIN_KEYS, checkTopicConfigs, normalizeTopicValue } from '../../src/config/admin-keys.ts'
-import { lookup, parseValue, topicSetting, unknownKey } from '../../src/config/keys.ts'
+import { formatValue, lookup, parseValue, unknownKey } from '../../src/config/keys.ts'
+import { clusterLayers, LIVE_CONFIG_LEVEL, topicConfig, topicLayers } from '../../src/config/resolver.ts'
 import { NO_CONFIGS, topicByName, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
+import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
 import type { ConfigRecord, ConfigScope, MetadataRecord } from '../../src/metadata/records.ts'
 import { electUncleanly } from './leadership.ts'
 import { compactionFault } from './internal-topic-commands.ts'
@@ -73,7 +75,8 @@ function alterTopic(image: MetadataImage, resource: ConfigAlteration): Result<re
   if (invalid !== undefined) return errFrom(invalid)
   const records: MetadataRecord[] = differences('topic', topic.id, before, after)
   // If unclean elections were just enabled, elect leaders for the leaderless partitions right away.
-  const allowed = (entries: ConfigEntries) => topicSetting(entries, 'unclean.leader.election.enable')
+  const allowed = (entries: ConfigEntries) =>
+    topicConfig(topicLayers(topic.name, entries, clusterLayers(image)))['unclean.leader.election.enable']
   if (allowed(after) && !allowed(before)) records.push(...electUncleanly(image, topic))
   return ok(records)
 }
@@ -85,7 +88,7 @@ function alterBroker(image: MetadataImage, resource: ConfigAlteration): Result<r
     return err('BROKER_ID_NOT_REGISTERED', `broker ${name} is not registered`)
   }
   for (const { key, value } of resource.set) {
-    const invalid = checkBrokerKey(key, value)
+    const invalid = checkBrokerKey(key, value) ?? checkLevel(image, key, value)
     if (invalid !== undefined) return errFrom(invalid)
   }
   const invalid = checkUnset(resource, (key) => checkBrokerKey(key, undefined))
@@ -93,6 +96,12 @@ function alterBroker(image: MetadataImage, resource: ConfigAlteration): Result<r
   const { brokers, cluster } = image.configs
   const before = name === '' ? cluster : (brokers.get(id) ?? NO_CONFIGS)
   return ok(differences('broker', name === '' ? '' : String(id), before, altered(before, resource)))
+}
+
+/** An older broker would ignore the value. It accepts the built-in default, so that remains allowed. */
+function checkLevel(image: MetadataImage, name: string, value: string): Fault | undefined {
+  const isDefault = value === formatValue(lookup(ADMIN_KEYS.broker, name)!.default)
+  return isDefault ? undefined : checkFeatureLevel(image, LIVE_CONFIG_LEVEL, `changing ${name}`)
 }
 
 function checkTopicKey(name: string): Fault | undefined {

@@ -4,8 +4,8 @@
 // from the ISR. These are clean elections, because every ISR member has all committed records. A leader never adds an
 // unreachable broker back to the ISR, so the former leader cannot be re-elected until the network recovers.
 
-import { topicSetting } from '../../src/config/keys.ts'
-import { NO_CONFIGS, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
+import { topicSetting } from '../../src/config/resolver.ts'
+import { type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
 import { replicationFactor } from '../../src/metadata/reassignment.ts'
 import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
 import { activeIn, unfencedIn } from './election.ts'
@@ -32,7 +32,7 @@ export function avoidDisconnections(
     keepAlive()
     const lost = disconnections.get(old.leader)
     if (lost === undefined || !old.isr.some((id) => lost.includes(id))) return undefined
-    const minIsr = topicSetting(image.configs.topics.get(topic.id) ?? NO_CONFIGS, 'min.insync.replicas')
+    const minIsr = topicSetting(image, topic.id, 'min.insync.replicas')
     return decide(image, disconnections, old, Math.min(minIsr, replicationFactor(old)))
   })
   return accept(records.length, records)

@@ -4,8 +4,8 @@
 // enabled or requested, chooses the first eligible replica even if it is not in the ISR. The other replicas then
 // truncate their logs to match the new leader, so acknowledged records may be lost.
 
-import { topicSetting } from '../../src/config/keys.ts'
-import { isActive, NO_CONFIGS, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
+import { topicSetting } from '../../src/config/resolver.ts'
+import { isActive, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
 
 /** Returns true if a broker is eligible to become a leader. */
 export type CanLead = (brokerId: number) => boolean
@@ -39,5 +39,5 @@ export function unfencedIn(image: MetadataImage): (brokerId: number) => boolean 
 }
 
 export function uncleanElectionEnabled(image: MetadataImage, topicId: string): boolean {
-  return topicSetting(image.configs.topics.get(topicId) ?? NO_CONFIGS, 'unclean.leader.election.enable')
+  return topicSetting(image, topicId, 'unclean.leader.election.enable')
 }

@@ -2,14 +2,8 @@
 // an admin requests.
 
 import { err, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
-import { topicSetting } from '../../src/config/keys.ts'
-import {
-  NO_CONFIGS,
-  topicByName,
-  type MetadataImage,
-  type PartitionImage,
-  type TopicImage
-} from '../../src/metadata/image.ts'
+import { topicSetting } from '../../src/config/resolver.ts'
+import { topicByName, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/metadata/image.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import {
@@ -98,7 +92,7 @@ function canResumeAlone(image: MetadataImage, topic: TopicImage, old: PartitionI
   return (
     lastLeader === brokerId &&
     !old.isr.some((id) => id !== brokerId && unfencedIn(image)(id)) &&
-    topicSetting(image.configs.topics.get(topic.id) ?? NO_CONFIGS, 'flush.mode') === 'sync'
+    topicSetting(image, topic.id, 'flush.mode') === 'sync'
   )
 }
 

@@ -11,13 +11,11 @@ import {
   lookup,
   parseValue,
   TOPIC_KEYS,
-  topicConfig,
   unknownKey,
-  type BrokerConfig,
-  type ControllerConfig,
   type Key,
   type KeyTable
 } from './keys.ts'
+import { layerValues, topicConfig, type Layer } from './resolver.ts'
 
 export { kafkaBrokerValues } from './kafka-broker-keys.ts'
 
@@ -77,20 +75,17 @@ const KAFKA_TOPIC_KEYS: KeyTable = {
   'remote.storage.enable': fixed('bool', 'false', 'Tiered storage is not supported. All records stay on the brokers')
 }
 
-/** Controller settings that Kafka's tools expect to find in a broker's configuration. */
-const CONTROLLER_KEYS_ON_BROKERS = [
-  'num.partitions',
-  'default.replication.factor',
-  'broker.session.timeout.ms'
-] as const
+/** The controller settings that are described and altered as part of the brokers' configuration. */
+const CONTROLLER_KEYS_ON_BROKERS: KeyTable = Object.fromEntries(
+  Object.entries<Key>(CONTROLLER_KEYS)
+    .filter(([name]) => lookup(BROKER_KEYS, name) === undefined)
+    .filter(([name, key]) => key.dynamic === true || name === 'broker.session.timeout.ms')
+    .map(([name, key]) => [name, { ...key, clusterWide: true }])
+)
 
 export const ADMIN_KEYS: Readonly<Record<'topic' | 'broker', KeyTable>> = {
   topic: { ...TOPIC_KEYS, ...KAFKA_TOPIC_KEYS },
-  broker: {
-    ...KAFKA_BROKER_KEYS,
-    ...BROKER_KEYS,
-    ...Object.fromEntries(CONTROLLER_KEYS_ON_BROKERS.map((name) => [name, CONTROLLER_KEYS[name]]))
-  }
+  broker: { ...KAFKA_BROKER_KEYS, ...BROKER_KEYS, ...CONTROLLER_KEYS_ON_BROKERS }
 }
 
 // ---- normalization ----------------------------------------------------------------------------------------
@@ -150,7 +145,7 @@ export function checkTopicConfigs(entries: ReadonlyMap<string, string>): Fault |
     const parsed = parseValue(name, key, text)
     if (!parsed.ok) return parsed.fault
   }
-  const config = topicConfig(entries)
+  const config = topicConfig([['topic', entries]])
   if (config['compression.gzip.level'] === 0) {
     return fault('INVALID_CONFIG', 'compression.gzip.level=0: expected 1 to 9, or -1 for the default')
   }
@@ -180,44 +175,27 @@ export interface DescribedValue {
   readonly readOnly: boolean
 }
 
-/**
- * Returns every setting with its effective value and source. If a setting appears in several layers, the first layer
- * takes precedence.
- */
-export function describeValues(
-  table: KeyTable,
-  layers: readonly (readonly [string, ReadonlyMap<string, string>])[]
-): DescribedValue[] {
+/** Returns every setting with its effective value and source. */
+export function describeValues(table: KeyTable, layers: readonly Layer[]): DescribedValue[] {
   return Object.entries(table)
     .flatMap(([key, row]) => {
-      const layer = layers.find(([, entries]) => entries.has(key))
-      if (layer === undefined && row.internal === true) return []
-      const defaultValue = formatValue(row.default)
+      const [{ source, value }] = layerValues(key, row, layers)
+      if (source === 'default' && row.internal === true) return []
       return {
         key,
-        value: layer?.[1].get(key) ?? defaultValue,
-        source: layer?.[0] ?? 'default',
+        value,
+        source,
         type: shapeOf(row),
         unit: 'unit' in row ? row.unit : '',
         doc: row.doc,
-        defaultValue,
+        defaultValue: formatValue(row.default),
         readOnly: row.dynamic !== true
       }
     })
     .sort((a, b) => (a.key < b.key ? -1 : 1))
 }
 
-/** Returns the values in a broker's static configuration that differ from the defaults. */
-export function staticOverrides(config: BrokerConfig): ReadonlyMap<string, string> {
-  return new Map(
-    Object.entries<Key>(BROKER_KEYS).flatMap(([name, key]) => {
-      const value = formatValue(config[name as keyof BrokerConfig])
-      return value === formatValue(key.default) ? [] : [[name, value]]
-    })
-  )
-}
-
-/** Returns the controller settings that Kafka's tools expect to find in a broker's configuration. */
-export function controllerValues(config: ControllerConfig): ReadonlyMap<string, string> {
-  return new Map(CONTROLLER_KEYS_ON_BROKERS.map((name) => [name, String(config[name])]))
+/** Selects the settings in a controller's static configuration that are described with the brokers' configuration. */
+export function controllerValues(file: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+  return new Map([...file].filter(([name]) => lookup(CONTROLLER_KEYS_ON_BROKERS, name) !== undefined))
 }

@@ -69,7 +69,8 @@ function parseSettings<T extends KeyTable>(
     if (given === undefined) {
       const hint = isFromEnvironment ? ` (set ${variableOf(name)}, or use --config FILE)` : ''
       if (key.required === true) faults.push(`${name} is missing: ${key.doc}${hint}`)
-      else config[name] = key.default
+      // A topic default stays absent unless it is set, because it can also be set under another name.
+      else if (key.defaultFor === undefined) config[name] = key.default
       continue
     }
     const written = parseValue(name, key, given.text)

@@ -3,10 +3,10 @@
 
 import { defaultProtocol } from './kafka-listeners.ts'
 import { BROKER_KEYS, formatValue, TOPIC_KEYS, type FixedKey, type Key, type KeyTable } from './keys.ts'
+import { defaultsOf } from './topic-default-keys.ts'
 
 /** The value that means "no limit" in Kafka's tools. */
 const NO_LIMIT = formatValue(Number.MAX_SAFE_INTEGER)
-const HOUR_MS = 3_600_000
 const REQUEST_BYTES = formatValue(BROKER_KEYS['max.request.bytes'].default)
 const NO_THROTTLE = 'Replication throttling is not supported'
 const SINGLE_EVENT_LOOP = 'A broker runs on a single event loop'
@@ -28,44 +28,21 @@ export function shapeOf(key: Key): FixedKey['shape'] {
   return key.type === 'int' && key.max > 2 ** 31 - 1 ? 'long' : key.type
 }
 
-/** Maps each Kafka broker setting to the topic setting for which it provides the default. */
-const TOPIC_DEFAULTS = {
-  'compression.type': 'compression.type',
-  'log.cleaner.delete.retention.ms': 'delete.retention.ms',
-  'log.cleaner.max.compaction.lag.ms': 'max.compaction.lag.ms',
-  'log.cleaner.min.cleanable.ratio': 'min.cleanable.dirty.ratio',
-  'log.cleaner.min.compaction.lag.ms': 'min.compaction.lag.ms',
-  'log.cleanup.policy': 'cleanup.policy',
-  'log.flush.interval.messages': 'flush.messages',
-  'log.flush.interval.ms': 'flush.ms',
-  'log.index.interval.bytes': 'index.interval.bytes',
-  'log.index.size.max.bytes': 'segment.index.bytes',
-  'log.message.timestamp.after.max.ms': 'message.timestamp.after.max.ms',
-  'log.message.timestamp.before.max.ms': 'message.timestamp.before.max.ms',
-  'log.message.timestamp.type': 'message.timestamp.type',
-  'log.retention.bytes': 'retention.bytes',
-  'log.retention.ms': 'retention.ms',
-  'log.roll.ms': 'segment.ms',
-  'log.segment.bytes': 'segment.bytes',
-  'log.segment.delete.delay.ms': 'file.delete.delay.ms',
-  'message.max.bytes': 'max.message.bytes',
-  'min.insync.replicas': 'min.insync.replicas',
-  'unclean.leader.election.enable': 'unclean.leader.election.enable'
-} as const satisfies Readonly<Record<string, keyof typeof TOPIC_KEYS>>
-
 /**
  * These topic settings take their default from a broker setting, but Kafka's DescribeConfigs response does not list
  * that broker setting as a synonym.
  */
-const WITHOUT_SYNONYM: ReadonlySet<string> = new Set(['flush.ms', 'retention.ms', 'segment.ms'])
+const WITHOUT_SYNONYM: ReadonlySet<string> = new Set([
+  'flush.mode',
+  'flush.ms',
+  'internal.segment.bytes',
+  'retention.ms',
+  'segment.jitter.ms',
+  'segment.ms'
+])
 const SYNONYMS: ReadonlyMap<string, string> = new Map([
-  ...Object.entries(TOPIC_DEFAULTS).map(([name, topicKey]) => [topicKey, name] as const),
-  ...[
-    'compression.gzip.level',
-    'compression.lz4.level',
-    'compression.zstd.level',
-    'max.decompressed.message.bytes'
-  ].map((name) => [name, name] as const),
+  ...Object.keys(TOPIC_KEYS).map((name) => [name, defaultsOf(name)[0]!.name] as const),
+  ['compression.lz4.level', 'compression.lz4.level'],
   ...['local.retention.bytes', 'local.retention.ms', 'preallocate', 'remote.copy.lag.bytes', 'remote.copy.lag.ms'].map(
     (name) => [name, `log.${name}`] as const
   )
@@ -80,12 +57,6 @@ export function defaultSynonymOf(topicKey: string): string | undefined {
 }
 
 export const KAFKA_BROKER_KEYS: KeyTable = {
-  ...Object.fromEntries(
-    Object.entries(TOPIC_DEFAULTS).map(([name, topicKey]): [string, FixedKey] => {
-      const key: Key = TOPIC_KEYS[topicKey]
-      return [name, fixed(shapeOf(key), formatValue(key.default), `The default of the topic setting ${topicKey}`)]
-    })
-  ),
   'advertised.listeners': derived('text', '', 'The addresses that this broker advertises to Kafka clients'),
   'authorizer.class.name': fixed('text', '', 'Not used. ACLs are enforced when super.users is set'),
   'auto.leader.rebalance.enable': fixed('bool', 'true', 'Governed by the controller setting leader.rebalance.delay.ms'),
@@ -107,16 +78,6 @@ export const KAFKA_BROKER_KEYS: KeyTable = {
   'log.dir': derived('text', '', 'The value of data.dir'),
   'log.dirs': derived('text', '', 'The value of data.dir'),
   'log.preallocate': fixed('bool', 'false', 'Segment files are not preallocated to their full size'),
-  'log.retention.hours': fixed(
-    'int',
-    String(TOPIC_KEYS['retention.ms'].default / HOUR_MS),
-    'The value of log.retention.ms, converted to hours'
-  ),
-  'log.roll.hours': fixed(
-    'int',
-    String(TOPIC_KEYS['segment.ms'].default / HOUR_MS),
-    'The value of log.roll.ms, converted to hours'
-  ),
   'num.io.threads': fixed('int', '1', SINGLE_EVENT_LOOP),
   'num.network.threads': fixed('int', '1', SINGLE_EVENT_LOOP),
   'process.roles': fixed('list', 'broker', 'Controllers always run as separate nodes'),

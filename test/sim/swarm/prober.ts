@@ -3,8 +3,7 @@
 // The simulator never disconnects the prober from the cluster.
 
 import { ErrorCode } from '../../../src/base/error-code.ts'
-import { topicSetting } from '../../../src/config/keys.ts'
-import { NO_CONFIGS } from '../../../src/metadata/image.ts'
+import { topicSetting } from '../../../src/config/resolver.ts'
 import { replicationFactor } from '../../../src/metadata/reassignment.ts'
 import type { Random } from '../../../src/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
@@ -136,11 +135,11 @@ export class Prober {
   #stateOf(log: CommittedLog): PartitionState | undefined {
     const state = this.#swarm.stateOf(log)
     if (state === undefined) return undefined
-    const configs = this.#swarm.cluster.image!.configs.topics.get(log.identity.topicId) ?? NO_CONFIGS
+    const minIsr = topicSetting(this.#swarm.cluster.image!, log.identity.topicId, 'min.insync.replicas')
     return {
       replicas: state.replicas.map((id) => `b${id}`),
       isr: state.isr.map((id) => `b${id}`),
-      minIsr: Math.min(topicSetting(configs, 'min.insync.replicas'), replicationFactor(state))
+      minIsr: Math.min(minIsr, replicationFactor(state))
     }
   }
 }

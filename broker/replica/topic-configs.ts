@@ -1,0 +1,54 @@
+// Resolves the configuration of the topics on this broker. All partitions of a topic share one resolved configuration.
+
+import { BROKER_KEYS, type BrokerConfig, type TopicConfig } from '../../src/config/keys.ts'
+import { brokerLayers, staticEntries, topicConfig, topicLayers } from '../../src/config/resolver.ts'
+import type { BrokerFile, Layer } from '../../src/config/resolver.ts'
+import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
+import { isInternalTopic } from '../../src/metadata/topic-name.ts'
+import type { LogConfig } from '../log/log-config.ts'
+import { buildLogConfig } from './topic-log-config.ts'
+
+export interface ResolvedConfigs {
+  readonly topic: TopicConfig
+  readonly log: LogConfig
+}
+
+export class TopicConfigs {
+  readonly #broker: BrokerFile
+  readonly #config: BrokerConfig
+  #inherited: readonly Layer[] = []
+  /** The configuration of a topic that sets nothing, as JSON. It detects changes that affect every topic. */
+  #defaults = ''
+  /** Keyed by a topic's entries in the metadata. Topics without entries share a key, unless they are internal. */
+  #cache = new WeakMap<object, ResolvedConfigs>()
+
+  constructor(brokerId: number, config: BrokerConfig) {
+    this.#broker = { id: brokerId, file: staticEntries(BROKER_KEYS, config) }
+    this.#config = config
+  }
+
+  /** Takes the topic defaults from `image`. Returns true if they have changed. */
+  updateDefaults(image: MetadataImage): boolean {
+    const inherited = brokerLayers(image, this.#broker)
+    if (inherited.every(([, entries], index) => entries === this.#inherited[index]?.[1])) return false
+    this.#inherited = inherited
+    const defaults = JSON.stringify(this.#resolve('', NO_CONFIGS))
+    if (defaults === this.#defaults) return false
+    this.#defaults = defaults
+    this.#cache = new WeakMap()
+    return true
+  }
+
+  of(topicId: string, image: MetadataImage): ResolvedConfigs {
+    const name = image.topics.get(topicId)?.name ?? ''
+    const entries = image.configs.topics.get(topicId) ?? (isInternalTopic(name) ? new Map() : NO_CONFIGS)
+    let configs = this.#cache.get(entries)
+    if (configs === undefined) this.#cache.set(entries, (configs = this.#resolve(name, entries)))
+    return configs
+  }
+
+  #resolve(name: string, entries: ConfigEntries): ResolvedConfigs {
+    const topic = topicConfig(topicLayers(name, entries, this.#inherited))
+    return { topic, log: buildLogConfig(topic, this.#config) }
+  }
+}

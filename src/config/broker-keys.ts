@@ -1,0 +1,277 @@
+// The broker settings.
+
+import { COORDINATOR_KEYS } from './coordinator-keys.ts'
+import { DAY_MS, FOREVER, MIB, type ConfigOf, type KeyTable } from './key.ts'
+import { NODE_KEYS } from './node-keys.ts'
+import { TOPIC_DEFAULT_KEYS } from './topic-default-keys.ts'
+
+const KAFKA_LISTENER = '(\\[[0-9a-fA-F:.]+\\]|[A-Za-z0-9._-]+):\\d{1,5}'
+const KAFKA_LISTENERS = new RegExp(
+  `^$|^${KAFKA_LISTENER}$|^[A-Za-z0-9_-]+://${KAFKA_LISTENER}( *, *[A-Za-z0-9_-]+://${KAFKA_LISTENER})*$`
+)
+const KAFKA_SECURITY = new RegExp('^$|^P( *, *P)*$'.replaceAll('P', '[A-Za-z0-9_-]*:(SASL_)?(PLAINTEXT|SSL)'))
+
+export const BROKER_KEYS = {
+  ...NODE_KEYS,
+  controllers: { type: 'nodes', default: '', required: true, doc: 'The list of all controllers, as id@host:port,…' },
+  rack: {
+    type: 'text',
+    default: '',
+    form: /^[A-Za-z0-9._-]{0,64}$/,
+    expected: 'up to 64 of [A-Za-z0-9._-]',
+    doc: 'The rack of this broker. The replicas of a partition are spread across racks'
+  },
+  'kafka.listen': {
+    type: 'text',
+    default: '',
+    form: KAFKA_LISTENERS,
+    expected: 'host:port or empty',
+    doc:
+      'The address (host:port) of the listener for Kafka clients, or a list of named listeners such as ' +
+      'INSIDE://host:port,OUTSIDE://host:port. An empty value disables the Kafka listener'
+  },
+  'kafka.advertised': {
+    type: 'text',
+    default: 'auto',
+    form: /^auto$|:\d{1,5}$/,
+    expected: 'auto or host:port',
+    doc:
+      'The address advertised to Kafka clients, or a list of named addresses as in kafka.listen. `auto` uses ' +
+      'the listen address'
+  },
+  'kafka.security': {
+    type: 'text',
+    default: '',
+    form: KAFKA_SECURITY,
+    expected: 'INSIDE:SSL,OUTSIDE:SASL_SSL',
+    doc:
+      'The security protocol of each named Kafka listener: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. ' +
+      'Listeners that are not listed follow tls.mode and tls.client.auth'
+  },
+  'auto.create.topics.enable': {
+    type: 'bool',
+    default: true,
+    doc: 'Whether to create a topic automatically when a Kafka client first requests it'
+  },
+  'max.connections': {
+    type: 'int',
+    unit: 'connections',
+    min: 1,
+    max: 100_000,
+    default: 1_000,
+    doc: 'The maximum number of connections from Kafka clients. The broker lowers this value if the open file limit is too low for it'
+  },
+  'max.connections.per.ip': {
+    type: 'int',
+    unit: 'connections',
+    min: 1,
+    max: 100_000,
+    default: 500,
+    doc: 'The maximum number of Kafka client connections from one IP address'
+  },
+  'connections.max.idle.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 1_000,
+    max: 86_400_000,
+    default: 600_000,
+    doc: 'How long a Kafka client connection may be idle before the broker closes it'
+  },
+  'sasl.server.max.receive.size': {
+    type: 'int',
+    unit: 'bytes',
+    min: 1024,
+    max: 64 * MIB,
+    default: 512 * 1024,
+    doc: 'The maximum size of a request or SASL token from a Kafka client that has not authenticated yet'
+  },
+  'broker.heartbeat.interval.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 10,
+    max: 60_000,
+    default: 100,
+    doc: "The interval between a broker's heartbeats to the active controller"
+  },
+  'replica.lag.time.max.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 100,
+    max: 600_000,
+    default: 10_000,
+    doc: 'How long a follower may lag behind the leader before it is removed from the ISR'
+  },
+  'replica.fetch.window.bytes': {
+    type: 'int',
+    unit: 'bytes',
+    min: 64 * 1024,
+    max: 256 * MIB,
+    default: 4 * MIB,
+    doc: 'The maximum number of unacknowledged bytes that a leader sends to a follower, per partition'
+  },
+  'replica.fetch.backoff.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 1,
+    max: 60_000,
+    default: 50,
+    doc: 'The time to wait before reopening a failed replication stream'
+  },
+  'fetch.max.bytes': {
+    type: 'int',
+    unit: 'bytes',
+    min: 1024,
+    max: 32 * MIB,
+    default: 8 * MIB,
+    doc: 'The maximum number of record bytes in a fetch response. The first batch is returned even if it is larger'
+  },
+  'fetch.max.wait.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 0,
+    max: 600_000,
+    default: 60_000,
+    doc: 'The maximum time a fetch request may wait for new records'
+  },
+  'max.parked.requests': {
+    type: 'int',
+    unit: 'requests',
+    min: 1,
+    max: 1_000_000,
+    default: 10_000,
+    doc:
+      'The maximum number of produce and fetch requests that can wait in the broker at the same time. At the ' +
+      'limit, produce requests are rejected and fetch requests return early'
+  },
+  'max.inflight.produce.bytes': {
+    type: 'int',
+    unit: 'bytes',
+    min: MIB,
+    max: 4096 * MIB,
+    default: 64 * MIB,
+    doc:
+      'The maximum size of the unacknowledged produce requests on one gRPC stream. At the limit, the broker ' +
+      'stops reading from the stream'
+  },
+  'log.tail.cache.bytes': {
+    type: 'int',
+    unit: 'bytes',
+    min: 0,
+    max: 1024 * MIB,
+    default: 32 * MIB,
+    doc: 'The total memory used to cache the most recent records of all partitions, for readers at the end of the log'
+  },
+  'log.flush.concurrency': {
+    type: 'int',
+    unit: 'files',
+    min: 1,
+    max: 64,
+    default: 4,
+    doc:
+      'The maximum number of concurrent fsync calls. The limit is multiplied by 8 while more than 64 files are ' +
+      'waiting for an fsync'
+  },
+  'log.cleaner.backoff.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 10,
+    max: 86_400_000,
+    default: 15_000,
+    doc:
+      'The interval between checks for logs to compact. A log whose compaction failed is retried with ' +
+      'increasing backoff'
+  },
+  'log.cleaner.dedupe.buffer.size': {
+    type: 'int',
+    unit: 'bytes',
+    min: 16 * 1024,
+    max: 4096 * MIB,
+    default: 128 * MIB,
+    doc:
+      'The maximum memory used to deduplicate keys during compaction. A log whose keys do not fit is compacted ' +
+      'in several passes'
+  },
+  'log.cleaner.io.max.bytes.per.second': {
+    type: 'int',
+    unit: 'bytes',
+    min: 1024,
+    max: FOREVER,
+    default: 48 * MIB,
+    doc: 'The maximum number of bytes per second that compaction reads and writes'
+  },
+  'log.checkpoint.interval.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 100,
+    max: 3_600_000,
+    default: 5_000,
+    doc: 'The interval between checkpoints of recovery points, log start offsets and high watermarks'
+  },
+  'log.min.free.bytes': {
+    type: 'int',
+    unit: 'bytes',
+    min: -1,
+    max: FOREVER,
+    default: -1,
+    doc:
+      'The broker rejects new records when the data.dir volume has less than this amount of free space. -1 means 5% of the ' +
+      'volume, up to 256 MiB'
+  },
+  'log.retention.check.interval.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 100,
+    max: 86_400_000,
+    default: 300_000,
+    doc: 'The interval between retention checks, which delete expired segments'
+  },
+  'log.scrub.bytes.per.second': {
+    type: 'int',
+    unit: 'bytes',
+    min: 0,
+    max: FOREVER,
+    default: 8 * MIB,
+    doc:
+      'The maximum number of bytes per second that the scrubber reads to detect corrupt records. 0 disables ' +
+      'scrubbing, in which case corruption is detected only when records are read'
+  },
+  'log.scrub.interval.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 100,
+    max: 21 * DAY_MS,
+    default: DAY_MS,
+    doc: 'How often each log is scrubbed (checked for corrupt records), measured from the start of the previous scrub'
+  },
+  'max.replicas': {
+    type: 'int',
+    unit: 'replicas',
+    min: 1,
+    max: 1_000_000,
+    default: 100_000,
+    doc: 'The maximum number of partition replicas on this broker. Requests that would create more are rejected'
+  },
+  'producer.id.expiration.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 1000,
+    max: FOREVER,
+    default: DAY_MS,
+    doc: 'How long a producer may be idle before a partition discards the producer id and its sequence numbers'
+  },
+  ...COORDINATOR_KEYS,
+  'drain.timeout.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 0,
+    max: 600_000,
+    default: 5_000,
+    doc:
+      'The maximum time a broker waits for partition leadership to move to other brokers during a graceful ' +
+      'shutdown (SIGTERM)'
+  },
+  ...TOPIC_DEFAULT_KEYS
+} as const satisfies KeyTable
+
+/** The type omits the topic defaults, which components read as topic settings. */
+export type BrokerConfig = ConfigOf<typeof BROKER_KEYS>

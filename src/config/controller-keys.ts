@@ -1,0 +1,143 @@
+// The controller settings. A dynamic controller setting is changed for the whole cluster.
+
+import { MIB, NODE_ID_MAX, type ConfigOf, type KeyTable } from './key.ts'
+import { NODE_KEYS } from './node-keys.ts'
+
+export const CONTROLLER_KEYS = {
+  ...NODE_KEYS,
+  // Controller ids start at 1 because Raft uses 0 for "no vote".
+  'node.id': {
+    type: 'int',
+    unit: 'id',
+    min: 1,
+    max: NODE_ID_MAX,
+    default: 1,
+    required: true,
+    doc: 'The id of this controller. It must be unique among the controllers, at least 1, and listed in `controllers`'
+  },
+  controllers: {
+    type: 'nodes',
+    default: '',
+    required: true,
+    doc:
+      'The voters of the controller quorum, as id@host:port,…. The list must be the same on every controller ' +
+      'and cannot change during the life of the cluster'
+  },
+  'initial.feature.level': {
+    type: 'int',
+    unit: '',
+    min: 0,
+    max: 32_767,
+    default: 0,
+    doc:
+      'The highest feature level at which a new cluster starts, so that nodes of an older release can join it. With ' +
+      '0, it starts at the newest level that all its controllers support. It has no effect on an existing cluster'
+  },
+  'raft.heartbeat.interval.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 5,
+    max: 10_000,
+    default: 60,
+    doc: 'The interval between heartbeats from the Raft leader'
+  },
+  'raft.election.timeout.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 20,
+    max: 60_000,
+    default: 150,
+    doc:
+      'A controller starts an election if it has not heard from the Raft leader for at least this long. Each ' +
+      'controller picks a random timeout between this value and twice this value'
+  },
+  'raft.snapshot.bytes': {
+    type: 'int',
+    unit: 'bytes',
+    min: 1024,
+    max: 1024 * MIB,
+    default: 8 * MIB,
+    doc: 'The number of bytes appended to the Raft log after which a snapshot is taken and the log is compacted'
+  },
+  'raft.snapshot.entries': {
+    type: 'int',
+    unit: 'entries',
+    min: 1,
+    max: 10_000_000,
+    default: 20_000,
+    doc: 'The number of entries appended to the Raft log after which a snapshot is taken and the log is compacted'
+  },
+  'controller.queue.max': {
+    type: 'int',
+    unit: 'commands',
+    min: 1,
+    max: 1_000_000,
+    default: 10_000,
+    doc: 'The maximum number of controller commands waiting to be committed. At the limit, new commands are rejected'
+  },
+  'broker.session.timeout.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 50,
+    max: 600_000,
+    default: 700,
+    doc: 'How long the active controller waits for a heartbeat before it fences a broker'
+  },
+  'broker.fence.on.connection.loss': {
+    type: 'bool',
+    default: true,
+    doc:
+      'Whether to fence a broker before broker.session.timeout.ms expires. If true, a broker is fenced early in two cases: the broker ' +
+      'has lost its connection to the active controller, or its heartbeats have stopped while two other brokers ' +
+      'cannot reach it'
+  },
+  'broker.connection.loss.grace.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 0,
+    max: 60_000,
+    default: 20,
+    doc:
+      'How long a broker that has lost its connection to the active controller may take to reconnect before it ' +
+      'is fenced'
+  },
+  'leader.rebalance.delay.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 0,
+    max: 86_400_000,
+    default: 60_000,
+    doc:
+      'How long a preferred replica must be in sync before leadership moves back to it. 0 disables automatic ' +
+      'leader rebalancing'
+  },
+  'num.partitions': {
+    type: 'int',
+    unit: 'partitions',
+    min: 1,
+    max: 10_000,
+    default: 1,
+    dynamic: true,
+    doc: 'The default number of partitions of a new topic'
+  },
+  'default.replication.factor': {
+    type: 'int',
+    unit: 'replicas',
+    min: 1,
+    max: 32_767,
+    default: 3,
+    dynamic: true,
+    doc: 'The default replication factor of a new topic. A lower factor is used if the cluster has fewer brokers'
+  },
+  'max.partitions': {
+    type: 'int',
+    unit: 'partitions',
+    min: 1,
+    max: 1_000_000,
+    default: 100_000,
+    dynamic: true,
+    doc: 'The maximum number of partitions in the cluster. Requests that would create more are rejected'
+  }
+} as const satisfies KeyTable
+
+export type ControllerConfig = ConfigOf<typeof CONTROLLER_KEYS>

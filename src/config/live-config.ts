@@ -1,0 +1,47 @@
+// The configuration of a running broker or controller. Its dynamic settings follow the cluster's metadata.
+
+import type { ConfigEntries } from '../metadata/image.ts'
+import type { Logger } from '../ports.ts'
+import { formatValue, type ConfigOf, type Key, type KeyTable, type ValueOf } from './key.ts'
+import { resolve, staticEntries, type Layer } from './resolver.ts'
+
+export class LiveConfig<T extends KeyTable> {
+  /** The current values. This object is updated in place, so do not copy it, or a dynamic value in it. */
+  readonly values: ConfigOf<T>
+  /** The node's static configuration; see `staticEntries`. */
+  readonly file: ConfigEntries
+  readonly #logger: Logger
+  readonly #values: Record<string, ValueOf<Key>>
+  readonly #dynamic: readonly (readonly [string, Key])[]
+  readonly #listeners: { readonly names: readonly string[]; readonly listener: () => void }[] = []
+  #layers: readonly Layer[] = []
+
+  constructor(table: T, loaded: ConfigOf<T>, logger: Logger) {
+    this.#logger = logger
+    this.#values = { ...loaded }
+    this.values = this.#values as ConfigOf<T>
+    this.file = staticEntries(table, this.#values)
+    // Topic defaults are resolved for each topic instead.
+    this.#dynamic = Object.entries(table).filter(([, key]) => key.dynamic === true && key.defaultFor === undefined)
+  }
+
+  /** Calls `listener` whenever one of the settings has changed, for example to reschedule a timer. */
+  onChange(names: readonly (keyof T & string)[], listener: () => void): void {
+    this.#listeners.push({ names, listener })
+  }
+
+  /** Resolves the dynamic settings again. Cheap if no layer has changed. */
+  update(layers: readonly Layer[]): void {
+    if (layers.every(([, entries], index) => entries === this.#layers[index]?.[1])) return
+    this.#layers = layers
+    const changed: string[] = []
+    for (const [name, key] of this.#dynamic) {
+      const value = resolve(name, key, layers)
+      if (value === this.#values[name]) continue
+      this.#logger.info('setting changed', { setting: name, value: formatValue(value) })
+      changed.push(name)
+      this.#values[name] = value
+    }
+    for (const { names, listener } of this.#listeners) if (names.some((name) => changed.includes(name))) listener()
+  }
+}

@@ -1,0 +1,138 @@
+// Resolves the value of a setting from its layers. In order of precedence, these are the topic, the broker, the cluster,
+// the configuration file and the built-in default.
+
+import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../metadata/image.ts'
+import { isInternalTopic } from '../metadata/topic-name.ts'
+import { formatValue, lookup, parseValue, type Key, type KeyTable, type ValueOf } from './key.ts'
+import { defaultsOf, TOPIC_DEFAULT_KEYS, type Alias } from './topic-default-keys.ts'
+import { TOPIC_KEYS, type TopicConfig } from './topic-keys.ts'
+
+/** Where a value comes from. `static` is a node's configuration file, environment or flags. */
+export type ConfigSource = 'topic' | 'broker' | 'cluster' | 'static' | 'default'
+
+/** The values that one source sets. The `topic` layer uses topic names, and all other layers use broker names. */
+export type Layer = readonly [source: ConfigSource, entries: ConfigEntries]
+
+/** The value of a setting in one layer. Kafka calls this a synonym. */
+export interface LayerValue {
+  readonly source: ConfigSource
+  /** The name under which the value is set, such as `log.retention.hours` for `retention.ms`. */
+  readonly name: string
+  /** The value as it is set, in the unit of `name`. */
+  readonly text: string
+  /** The value in the unit of the resolved setting. */
+  readonly value: string
+}
+
+/** A broker and its static configuration; see `staticEntries`. */
+export interface BrokerFile {
+  readonly id: number
+  readonly file: ConfigEntries
+}
+
+/** The feature level from which all nodes apply the broker and cluster settings in the metadata. */
+export const LIVE_CONFIG_LEVEL = 2
+
+/**
+ * The only default that internal topics inherit. Defaults for retention, compaction, flushing, elections and size
+ * limits are meant for application data, and could make a coordinator lose its state or fail to write it.
+ */
+const INHERITED_BY_INTERNAL_TOPICS = 'min.insync.replicas'
+
+// ---- layers -----------------------------------------------------------------------------------------------
+
+export function brokerLayers(image: MetadataImage, { id, file }: BrokerFile): readonly Layer[] {
+  const { brokers, cluster } = image.configs
+  return withFile(image, file, ['broker', brokers.get(id) ?? NO_CONFIGS], ['cluster', cluster])
+}
+
+/** Returns the layers of a controller whose static configuration is `file`, or the layers that all nodes share. */
+export function clusterLayers(image: MetadataImage, file: ConfigEntries = NO_CONFIGS): readonly Layer[] {
+  return withFile(image, file, ['cluster', image.configs.cluster])
+}
+
+/**
+ * Below LIVE_CONFIG_LEVEL, the stored layers contain only built-in defaults, which older releases accepted without any
+ * effect. They must not override the file.
+ */
+function withFile(image: MetadataImage, file: ConfigEntries, ...stored: readonly Layer[]): readonly Layer[] {
+  return image.featureLevel >= LIVE_CONFIG_LEVEL ? [...stored, ['static', file]] : [['static', file], ...stored]
+}
+
+/** Returns the layers of a topic that sets `entries`. `inherited` are the layers of a broker or of the cluster. */
+export function topicLayers(topic: string, entries: ConfigEntries, inherited: readonly Layer[]): readonly Layer[] {
+  if (!isInternalTopic(topic)) return [['topic', entries], ...inherited]
+  const allowed = inherited.map(
+    ([source, all]): Layer => [source, new Map([...all].filter(([name]) => name === INHERITED_BY_INTERNAL_TOPICS))]
+  )
+  return [['topic', entries], ...allowed]
+}
+
+/** Returns the settings of a loaded configuration that differ from their default, and all topic defaults that it sets. */
+export function staticEntries(table: KeyTable, config: Readonly<Record<string, ValueOf<Key>>>): ConfigEntries {
+  return new Map(
+    Object.entries(table).flatMap(([name, key]) => {
+      const value = config[name]
+      if (value === undefined) return []
+      const text = formatValue(value)
+      return text === formatValue(key.default) && key.defaultFor === undefined ? [] : [[name, text]]
+    })
+  )
+}
+
+// ---- values -----------------------------------------------------------------------------------------------
+
+/**
+ * Returns the value of a setting in every layer that sets it, in order of precedence. The last value is the built-in
+ * default. `name` is a topic setting if the first layer is a topic, and otherwise a broker or controller setting.
+ */
+export function layerValues(name: string, key: Key, layers: readonly Layer[]): readonly [LayerValue, ...LayerValue[]] {
+  const aliases = layers[0]?.[0] === 'topic' ? defaultsOf(name) : aliasesOf(name)
+  const values: LayerValue[] = []
+  for (const [source, entries] of layers) {
+    for (const alias of source === 'topic' ? [{ name }] : aliases) {
+      const text = entries.get(alias.name)
+      if (text !== undefined) values.push({ source, name: alias.name, text, value: converted(text, alias) })
+    }
+  }
+  const text = formatValue(key.default)
+  values.push({ source: 'default', name: aliases[0]?.name ?? name, text, value: text })
+  return values as [LayerValue, ...LayerValue[]]
+}
+
+function aliasesOf(name: string): readonly Alias[] {
+  const aliases = defaultsOf(lookup(TOPIC_DEFAULT_KEYS, name)?.defaultFor ?? '')
+  return aliases[0]?.name === name ? aliases : [{ name }]
+}
+
+/** Converts a value to milliseconds if necessary. -1 means "no limit" in every unit. */
+function converted(text: string, { unitMs }: Alias): string {
+  return unitMs === undefined || text === '-1' ? text : String(Number(text) * unitMs)
+}
+
+/** Returns the effective value of a setting. Skips stored values that this release cannot parse. */
+export function resolve(name: string, key: Key, layers: readonly Layer[]): ValueOf<Key> {
+  for (const { source, value } of layerValues(name, key, layers)) {
+    if (source === 'default') break
+    const parsed = parseValue(name, key, value)
+    if (parsed.ok) return parsed.value
+  }
+  return key.default
+}
+
+/** Returns the typed configuration of a topic from its `topicLayers`. */
+export function topicConfig(layers: readonly Layer[]): TopicConfig {
+  const values = Object.entries<Key>(TOPIC_KEYS).map(([name, key]) => [name, resolve(name, key, layers)])
+  return Object.fromEntries(values) as TopicConfig
+}
+
+/** Returns a topic setting that has the same value on every node. Cheap enough to call for every partition. */
+export function topicSetting<Name extends 'flush.mode' | 'min.insync.replicas' | 'unclean.leader.election.enable'>(
+  image: MetadataImage,
+  topicId: string,
+  name: Name
+): TopicConfig[Name] {
+  const entries = image.configs.topics.get(topicId) ?? NO_CONFIGS
+  const layers = topicLayers(image.topics.get(topicId)?.name ?? '', entries, clusterLayers(image))
+  return resolve(name, TOPIC_KEYS[name], layers) as TopicConfig[Name]
+}
