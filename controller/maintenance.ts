@@ -9,6 +9,7 @@ import type { ActiveController } from './active-controller.ts'
 import { BrokerSessions } from './broker-sessions.ts'
 import { DisconnectionMonitor } from './disconnection-monitor.ts'
 import { IsrCleanup } from './isr-cleanup.ts'
+import { MoveScheduler } from './move-scheduler.ts'
 import type { Command } from './state/commands.ts'
 import { PreferredLeaderRebalancer } from './preferred-leader-rebalancer.ts'
 
@@ -24,6 +25,8 @@ export interface MaintenanceDependencies extends BoundaryDependencies {
    */
   readonly fenceOnHints: boolean
   readonly graceMs: number
+  /** Returns the value of move.max.concurrent. */
+  concurrentMovesMax(): number
   readonly rebalanceDelayMs: number
   /** Returns the feature level at which a new cluster starts. */
   initialFeatureLevel(): number
@@ -37,6 +40,7 @@ export class Maintenance {
   readonly #rebalancer: PreferredLeaderRebalancer
   readonly #disconnections: DisconnectionMonitor
   readonly #isrCleanup: IsrCleanup
+  readonly #moves: MoveScheduler
   /** The brokers for which a fence command is in flight. */
   readonly #fencing = new Set<number>()
 
@@ -69,6 +73,14 @@ export class Maintenance {
     const submit = (command: Command) => {
       timers.spawn(this.#submit(command))
     }
+    this.#moves = new MoveScheduler({
+      boundary: timers,
+      metrics: deps.metrics,
+      image: () => deps.controller().image,
+      concurrentMax: () => deps.concurrentMovesMax(),
+      fullBrokers: () => this.sessions.fullFor(0),
+      submit
+    })
     this.#disconnections = new DisconnectionMonitor({
       boundary: timers,
       logger,
@@ -107,6 +119,7 @@ export class Maintenance {
     this.sessions.start()
     this.#rebalancer.start()
     this.#disconnections.start()
+    this.#moves.metadataChanged()
     this.#isrCleanup.scheduleExcept([])
     for (const { id, epoch, fenced } of image.brokers.values()) {
       this.sessions.ensureSession(id, epoch)
@@ -126,10 +139,12 @@ export class Maintenance {
     this.sessions.stop()
     this.#rebalancer.stop()
     this.#disconnections.stop()
+    this.#moves.stop()
   }
 
   /** Keeps sessions in step with broker registrations. Called for each committed entry on the active controller. */
   committed(delta: MetadataDelta): void {
+    this.#moves.metadataChanged()
     for (const id of delta.changedBrokers) {
       const broker = this.#deps.controller().image.brokers.get(id)
       if (broker === undefined) {

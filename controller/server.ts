@@ -265,6 +265,7 @@ function createMaintenance(
     controller,
     initialFeatureLevel: initialLevel,
     sessionTimeoutMs: config['broker.session.timeout.ms'],
+    concurrentMovesMax: () => config['move.max.concurrent'],
     fenceOnHints: config['broker.fence.on.connection.loss'],
     graceMs: config['broker.connection.loss.grace.ms'],
     rebalanceDelayMs: config['leader.rebalance.delay.ms']

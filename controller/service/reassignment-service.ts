@@ -2,8 +2,9 @@
 
 import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
 import { weirError } from '../../src/base/error-code.ts'
-import type { TopicImage } from '../../src/metadata/image.ts'
-import { isReassigning } from '../../src/metadata/reassignment.ts'
+import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
+import { queuedMoveOf } from '../../src/metadata/move-queue.ts'
+import { isReassigning, reassignedLists } from '../../src/metadata/reassignment.ts'
 import type { Handler, Random } from '../../src/ports.ts'
 import type { MoveListing } from '../../src/rpc/messages.ts'
 import { statusOf } from '../../src/rpc/status-codec.ts'
@@ -30,7 +31,7 @@ export function reassignmentService({
   random
 }: ReassignmentServiceDependencies): readonly Handler[] {
   return [
-    forwarder.idempotent(methods.admin.movePartitions, async ({ partitions: moves, requestId }) => {
+    forwarder.idempotent(methods.admin.movePartitions, async ({ partitions: moves, requestId, queue }) => {
       if (moves.length > MOVES_MAX) {
         throw weirError(
           'INVALID_REQUEST',
@@ -38,7 +39,7 @@ export function reassignmentService({
           'split it into smaller requests'
         )
       }
-      const results = await controller.submit({ kind: 'movePartitions', moves }, requestId)
+      const results = await controller.submit({ kind: 'movePartitions', moves, queue: queue === true }, requestId)
       return {
         partitions: results.map(({ topic, partition, fault: error }) => ({
           topic,
@@ -47,19 +48,22 @@ export function reassignmentService({
         }))
       }
     }),
-    forwarder.active(methods.admin.listMoves, async ({ topics }, { principal }) => ({
+    forwarder.active(methods.admin.listMoves, async ({ topics }, { principal }) => {
+      const image = await controller.read()
       // Permission to describe the cluster covers all reassignments, so topics are not authorized individually.
-      moves: resolveTopics(OPEN_ACCESS, principal, await controller.read(), topics).flatMap(movesOf)
-    })),
+      return { moves: resolveTopics(OPEN_ACCESS, principal, image, topics).flatMap((topic) => movesOf(image, topic)) }
+    }),
     forwarder.idempotent(methods.admin.decommissionBroker, ({ id, requestId }) =>
       controller.submit({ kind: 'decommissionBroker', brokerId: id, seed: random.uint32() }, requestId)
     )
   ]
 }
 
-function movesOf({ name, partitions }: TopicImage): MoveListing[] {
+function movesOf(image: MetadataImage, { id, name, partitions }: TopicImage): MoveListing[] {
   return partitions.flatMap((state, partition) => {
-    const { replicas, adding, removing, isr } = state
-    return isReassigning(state) ? [{ topic: name, partition, replicas, adding, removing, isr }] : []
+    const queued = queuedMoveOf(image, id, partition)
+    if (queued === undefined && !isReassigning(state)) return []
+    const { replicas, adding, removing } = queued === undefined ? state : reassignedLists(state, queued.replicas)
+    return { topic: name, partition, replicas, adding, removing, isr: state.isr, ...(queued && { queued: true }) }
   })
 }

@@ -21,6 +21,7 @@ import { formCluster } from './feature-commands.ts'
 import { failReplicas } from './failed-replica-commands.ts'
 import { moveLeadersOffCorruptReplicas } from './corrupt-replicas.ts'
 import { electLeaders, rebalanceLeaders, moveLeadersOffFullBrokers, removeFencedPeers } from './leadership.ts'
+import { startQueuedMoves } from './move-queue-commands.ts'
 import { movePartitions } from './reassignment-commands.ts'
 import type { CommandResult, KeepAlive } from './command-result.ts'
 import { alterPartition } from './alter-partition.ts'
@@ -53,6 +54,7 @@ const HANDLERS = {
   electLeaders,
   rebalanceLeaders,
   movePartitions,
+  startQueuedMoves,
   decommissionBroker,
   allocateProducerIds,
   failReplicas,

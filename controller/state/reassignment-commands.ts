@@ -1,15 +1,26 @@
 // Reassigns partitions to other brokers (KIP-455). The new replicas join as followers, and once all of them are in the
 // ISR, the old replicas are removed in one step. A reassignment is stored entirely in the partition's state, so it
 // continues after a controller failover.
+// A reassignment may also wait in the queue of moves, from which `startQueuedMoves` starts it.
 
 import { err, ok, type Fault, type Result } from '../../src/base/error-code.ts'
-import { topicByName, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
-import { isReassigning, targetReplicas, originalReplicas } from '../../src/metadata/reassignment.ts'
-import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
+import {
+  isActive,
+  topicByName,
+  type MetadataImage,
+  type PartitionImage,
+  type TopicImage
+} from '../../src/metadata/image.ts'
+import { queuedMoveOf } from '../../src/metadata/move-queue.ts'
+import { isReassigning, reassignedLists, targetReplicas, originalReplicas } from '../../src/metadata/reassignment.ts'
+import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { activeIn, electLeader, unfencedIn } from './election.ts'
 import { partitionChange, type PartitionUpdate } from './leadership.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { replicasFault } from './placement.ts'
+
+/** The feature level at which moves can be queued. At lower levels, they start immediately. */
+const MOVE_QUEUE_LEVEL = 2
 
 export interface PartitionMove {
   readonly topic: string
@@ -21,6 +32,8 @@ export interface PartitionMove {
 export interface MovePartitions {
   readonly kind: 'movePartitions'
   readonly moves: readonly PartitionMove[]
+  /** If true, the moves wait in the queue of moves. Otherwise they start immediately and replace earlier moves. */
+  readonly queue?: boolean
 }
 
 export interface MoveResult {
@@ -30,26 +43,79 @@ export interface MoveResult {
 }
 
 export function movePartitions(image: MetadataImage, command: MovePartitions): CommandResult<readonly MoveResult[]> {
-  const records: PartitionChangeRecord[] = []
+  const records: MetadataRecord[] = []
   const seen = new Set<string>()
   const reply = command.moves.map(({ topic: name, partition, replicas }): MoveResult => {
     const topic = topicByName(image, name)
-    const old = topic?.partitions[partition]
     const key = `${name}/${partition}`
-    const change =
-      topic === undefined || old === undefined
+    const decided =
+      topic?.partitions[partition] === undefined
         ? err('UNKNOWN_TOPIC_OR_PARTITION', `partition ${partition} of topic ${name} does not exist`)
         : seen.has(key)
           ? err('INVALID_REQUEST', `partition ${partition} of ${name} appears more than once in the request`)
           : replicas.length === 0
-            ? cancelReassignment(image, old)
-            : startReassignment(image, old, replicas)
+            ? cancelMove(image, topic, partition)
+            : (command.queue === true ? enqueueMove : startMove)(image, topic, partition, replicas)
     seen.add(key)
-    if (!change.ok) return { topic: name, partition, fault: change.fault }
-    if (Object.keys(change.value).length > 0) records.push(partitionChange(topic!, partition, change.value))
-    return { topic: name, partition, fault: undefined }
+    if (decided.ok) records.push(...decided.value)
+    return { topic: name, partition, fault: decided.ok ? undefined : decided.fault }
   })
   return accept(reply, records)
+}
+
+/**
+ * Returns the records that queue a move of an existing partition. A move that copies no data starts immediately, as
+ * does every move below `MOVE_QUEUE_LEVEL`. Repeating a move has no effect, and a conflicting move is rejected.
+ */
+export function enqueueMove(
+  image: MetadataImage,
+  topic: TopicImage,
+  partition: number,
+  target: readonly number[]
+): Result<readonly MetadataRecord[]> {
+  const old = topic.partitions[partition]!
+  const started = startMove(image, topic, partition, target)
+  if (!started.ok) return started
+  const pending = isReassigning(old) ? targetReplicas(old) : queuedMoveOf(image, topic.id, partition)?.replicas
+  if (pending?.join() === target.join()) return ok([])
+  if (pending !== undefined) {
+    return err(
+      'REASSIGNMENT_IN_PROGRESS',
+      `partition ${partition} of ${topic.name} is already being moved to brokers ${pending.join(', ')}`,
+      `wait for that move, or cancel it with \`weir partition move ${topic.name}:${partition} --cancel\``
+    )
+  }
+  const added = target.filter((id) => !old.replicas.includes(id))
+  const inactive = added.map((id) => image.brokers.get(id)!).find((broker): boolean => !isActive(broker))
+  if (inactive !== undefined) {
+    return err(
+      'INVALID_REPLICA_ASSIGNMENT',
+      `the target assignment includes broker ${inactive.id}, which is ${inactive.fenced ? 'fenced' : 'draining'}`,
+      `${inactive.fenced ? 'start' : 'resume'} that broker, or choose another one`
+    )
+  }
+  if (added.length === 0 || image.featureLevel < MOVE_QUEUE_LEVEL) return started
+  return ok([{ kind: 'queueMove', topicId: topic.id, partition, replicas: target }])
+}
+
+function startMove(
+  image: MetadataImage,
+  topic: TopicImage,
+  partition: number,
+  target: readonly number[]
+): Result<readonly MetadataRecord[]> {
+  const change = startReassignment(image, topic.partitions[partition]!, target)
+  if (!change.ok) return change
+  if (Object.keys(change.value).length > 0) return ok([partitionChange(topic, partition, change.value)])
+  return queuedMoveOf(image, topic.id, partition) === undefined ? ok([]) : cancelMove(image, topic, partition)
+}
+
+function cancelMove(image: MetadataImage, topic: TopicImage, partition: number): Result<readonly MetadataRecord[]> {
+  const topicId = topic.id
+  if (queuedMoveOf(image, topicId, partition) !== undefined)
+    return ok([{ kind: 'cancelQueuedMove', topicId, partition }])
+  const change = cancelReassignment(image, topic.partitions[partition]!)
+  return change.ok ? ok([partitionChange(topic, partition, change.value)]) : change
 }
 
 /** Returns the change that starts a reassignment. It is empty if `target` already is the partition's target. */
@@ -71,13 +137,7 @@ export function startReassignment(
       'start one of these brokers'
     )
   }
-  const before = originalReplicas(old)
-  const replicas = [...target, ...old.replicas.filter((id) => !target.includes(id))]
-  const change: PartitionUpdate = {
-    replicas,
-    adding: replicas.filter((id) => !before.includes(id)),
-    removing: replicas.filter((id) => !target.includes(id))
-  }
+  const change = reassignedLists(old, target)
   return ok({ ...change, ...completeReassignment(image, { ...old, ...change }) })
 }
 

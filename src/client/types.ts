@@ -196,7 +196,7 @@ export interface PartitionListing extends PartitionDescription {
   readonly topic: string
 }
 
-/** A partition reassignment that is in progress. */
+/** A partition reassignment that is in progress or queued. */
 export interface PartitionMove extends TopicPartition {
   /** The union of the original replicas and the target replicas. */
   readonly replicas: readonly number[]
@@ -206,6 +206,8 @@ export interface PartitionMove extends TopicPartition {
   readonly removing: readonly number[]
   /** The in-sync replicas. The reassignment completes when they include all target replicas. */
   readonly isr: readonly number[]
+  /** True if the move has not started yet. The replica lists then describe the partition after the start. */
+  readonly queued?: boolean | undefined
 }
 
 /** An idempotent or transactional producer for which a partition holds state. */
@@ -326,11 +328,15 @@ export interface Admin extends AccessAdmin {
   /**
    * Starts reassigning each partition to the brokers in `replicas`, with the preferred leader first. An empty
    * `replicas` list cancels the reassignment in progress. Use `listMoves` to monitor progress.
+   *
+   * With `queue`, the moves wait in the cluster's queue, which runs a few at a time on each broker. A move is then
+   * rejected if its partition is already being moved elsewhere, or if one of its new brokers is fenced or draining.
    */
   movePartitions(
-    moves: readonly (TopicPartition & { readonly replicas: readonly number[] })[]
+    moves: readonly (TopicPartition & { readonly replicas: readonly number[] })[],
+    options?: { readonly queue?: boolean }
   ): Promise<readonly Outcome<TopicPartition>[]>
-  /** Lists the reassignments in progress for `topics`, or for all topics by default. */
+  /** Lists the running and queued reassignments for `topics`, or for all topics by default. */
   listMoves(topics?: readonly string[]): Promise<readonly PartitionMove[]>
   /** Moves partition leadership away from a broker. Call it repeatedly until `remaining` is 0. */
   drainBroker(id: number): Promise<{ readonly moved: number; readonly remaining: number }>

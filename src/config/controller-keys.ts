@@ -101,6 +101,17 @@ export const CONTROLLER_KEYS = {
       'How long a broker that has lost its connection to the active controller may take to reconnect before it ' +
       'is fenced'
   },
+  'move.max.concurrent': {
+    type: 'int',
+    unit: 'partitions',
+    min: 0,
+    max: 10_000,
+    default: 8,
+    dynamic: true,
+    doc:
+      'A queued move starts once its source broker sends, and each of its target brokers receives, fewer than this ' +
+      'number of partitions. 0 pauses the queue'
+  },
   'leader.rebalance.delay.ms': {
     type: 'int',
     unit: 'ms',

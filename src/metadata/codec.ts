@@ -194,6 +194,8 @@ const SCHEMAS: Schemas = {
       removing: optional(ids)
     }
   },
+  queueMove: { number: 21, version: 0, level: 2, fields: { topicId, partition: int, replicas: ids } },
+  cancelQueuedMove: { number: 22, version: 0, level: 2, fields: { topicId, partition: int } },
   removeTopic: { number: 5, version: 0, level: 1, fields: { topicId } },
   config: { number: 6, version: 0, level: 1, fields: { scope, name: text, key: text, value: nullableText } },
   registerBroker: {

@@ -16,6 +16,7 @@ import {
   type TopicImage,
   type UserCredentials
 } from './image.ts'
+import { moveQueueDifference, MoveQueueDraft } from './move-queue.ts'
 import type {
   ConfigRecord,
   MetadataRecord,
@@ -50,6 +51,7 @@ export class MetadataDelta {
   readonly #removedNames = new Set<string>()
   /** The names of removed topics in record order, including topics that were not in `base`. */
   readonly #deletedNames: string[] = []
+  readonly #moves: MoveQueueDraft
   readonly #brokers = new Map<number, BrokerImage | undefined>()
   readonly #topicConfigs = new Map<string, Map<string, string>>()
   readonly #brokerConfigs = new Map<number, Map<string, string>>()
@@ -64,6 +66,7 @@ export class MetadataDelta {
 
   constructor(base: MetadataImage) {
     this.base = base
+    this.#moves = new MoveQueueDraft(base.moveQueue)
     this.#clusterId = base.clusterId
     this.#featureLevel = base.featureLevel
     this.#nextProducerId = base.nextProducerId
@@ -130,6 +133,11 @@ export class MetadataDelta {
       }
       case 'partitionChange':
         return this.#changePartition(record)
+      case 'queueMove':
+        this.#partition(record)
+        return this.#moves.add(record)
+      case 'cancelQueuedMove':
+        return this.#moves.remove(record.topicId, record.partition)
       case 'removeTopic':
         return this.#removeTopic(record.topicId)
       case 'config':
@@ -147,6 +155,7 @@ export class MetadataDelta {
       }
       case 'unregisterBroker':
         this.#brokers.set(this.#registered(record).id, undefined)
+        this.#moves.removeTarget(record.brokerId)
         return
       case 'producerIds':
         assert(record.nextProducerId >= this.#nextProducerId, 'the next producer id must not decrease')
@@ -202,6 +211,7 @@ export class MetadataDelta {
       brokers,
       topics,
       topicIdByName,
+      moveQueue: this.#moves.queue,
       configs: this.#applyConfigs(),
       users: patched(this.base.users, emptyAsRemoved(this.#users)),
       acls: patched(this.base.acls, this.#acls),
@@ -248,9 +258,15 @@ export class MetadataDelta {
     draft.touched.add(partition)
   }
 
+  /** Returns the current state of a partition, which must exist. */
+  #partition({ topicId, partition }: { readonly topicId: string; readonly partition: number }): PartitionImage {
+    const state = this.#topic(topicId)?.partitions[partition]
+    assert(state !== undefined, () => `partition ${topicId}-${partition} does not exist`)
+    return state
+  }
+
   #changePartition(record: PartitionChangeRecord): void {
-    const old = this.#topic(record.topicId)?.partitions[record.partition]
-    assert(old !== undefined, () => `partition ${record.topicId}-${record.partition} does not exist`)
+    const old = this.#partition(record)
     assert(
       record.partitionEpoch === old.partitionEpoch + 1,
       () =>
@@ -258,12 +274,14 @@ export class MetadataDelta {
         `${old.partitionEpoch}`
     )
     this.#setPartition(record.topicId, record.partition, withChange(old, record))
+    if (record.replicas !== undefined) this.#moves.remove(record.topicId, record.partition)
   }
 
   #removeTopic(topicId: string): void {
     const topic = this.#topic(topicId)
     assert(topic !== undefined, () => `topic id ${topicId} does not exist`)
     this.#drafts.delete(topicId)
+    this.#moves.removeTopic(topicId, topic.partitions.length)
     this.#deletedNames.push(topic.name)
     const inBase = this.base.topics.get(topicId)
     if (inBase !== undefined) {
@@ -415,6 +433,7 @@ function* difference(base: MetadataImage, next: MetadataImage): Generator<Metada
     if (!next.topics.has(topicId)) yield { kind: 'removeTopic', topicId }
   }
   for (const topic of next.topics.values()) yield* topicDifference(base.topics.get(topic.id), topic)
+  yield* moveQueueDifference(base.moveQueue, next.moveQueue)
   yield* deletedNameRecords(next.deletedTopicNames)
   yield* configDifference('broker', '', base.configs.cluster, next.configs.cluster)
   for (const id of new Set([...base.configs.brokers.keys(), ...next.configs.brokers.keys()])) {

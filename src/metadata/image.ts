@@ -6,6 +6,7 @@ import { encodeRecords } from './codec.ts'
 import { deletedNameRecords, type DeletedTopicNames } from './deleted-topic-names.ts'
 import { OLDEST_FEATURE_LEVEL } from './feature-level.ts'
 import { hashOf } from './hash.ts'
+import { moveQueueRecords, type MoveQueue } from './move-queue.ts'
 import type { QuotaEntityKey } from './quota.ts'
 import type {
   MetadataRecord,
@@ -77,6 +78,7 @@ export interface MetadataImage {
   readonly topics: ReadonlyMap<string, TopicImage>
   readonly topicIdByName: ReadonlyMap<string, string>
   readonly deletedTopicNames: DeletedTopicNames
+  readonly moveQueue: MoveQueue
   readonly configs: ConfigsImage
   /** Credentials, keyed by user name. */
   readonly users: ReadonlyMap<string, UserCredentials>
@@ -99,6 +101,7 @@ export const EMPTY_IMAGE: MetadataImage = {
   brokers: new Map(),
   topics: new Map(),
   topicIdByName: new Map(),
+  moveQueue: new Map(),
   configs: { topics: new Map(), brokers: new Map(), cluster: NO_CONFIGS },
   users: new Map(),
   acls: new Map(),
@@ -154,6 +157,7 @@ export function recordsOf(image: MetadataImage): MetadataRecord[] {
   if (image.nextProducerId > 0) records.push({ kind: 'producerIds', nextProducerId: image.nextProducerId })
   for (const [, broker] of sorted(image.brokers, byNumber)) records.push(...brokerRecords(broker))
   for (const [, topic] of sorted(image.topics, byText)) records.push(...topicRecords(topic))
+  for (const record of moveQueueRecords(image.moveQueue)) records.push(record)
   records.push(...configRecords('broker', '', image.configs.cluster))
   for (const [id, entries] of sorted(image.configs.brokers, byNumber)) {
     records.push(...configRecords('broker', String(id), entries))

@@ -23,6 +23,35 @@ export function targetReplicas({ replicas, removing }: ReplicaLists): readonly n
   return removing.length === 0 ? replicas : replicas.filter((id) => !removing.includes(id))
 }
 
+/** Returns the replica lists of a partition once a reassignment to `target` has started. */
+export function reassignedLists(old: ReplicaLists, target: readonly number[]): ReplicaLists {
+  const before = originalReplicas(old)
+  const replicas = [...target, ...old.replicas.filter((id) => !target.includes(id))]
+  return {
+    replicas,
+    adding: replicas.filter((id) => !before.includes(id)),
+    removing: replicas.filter((id) => !target.includes(id))
+  }
+}
+
+/** Returns the replicas that are being added and are not in sync yet. */
+export function copyingReplicas({ adding, isr }: Pick<PartitionImage, 'adding' | 'isr'>): readonly number[] {
+  return adding.filter((id) => !isr.includes(id))
+}
+
+interface TopicPartitions {
+  readonly partitions: readonly ReplicaLists[]
+}
+const reassigningByTopic = new WeakMap<TopicPartitions, readonly number[]>()
+
+/** Returns the numbers of the partitions that are being reassigned. The result is cached for each topic image. */
+export function reassigningPartitions(topic: TopicPartitions): readonly number[] {
+  const found =
+    reassigningByTopic.get(topic) ?? topic.partitions.flatMap((state, index) => (isReassigning(state) ? [index] : []))
+  reassigningByTopic.set(topic, found)
+  return found
+}
+
 /** Returns the replication factor. During a reassignment, this is the lower of the original and the target factor. */
 export function replicationFactor(partition: ReplicaLists): number {
   return Math.min(originalReplicas(partition).length, targetReplicas(partition).length)

@@ -70,6 +70,25 @@ export interface PartitionChangeRecord {
   readonly removing?: readonly number[]
 }
 
+/** A reassignment that has not started yet. `replicas` is its target, with the preferred leader first. */
+export interface QueuedMove {
+  readonly topicId: string
+  readonly partition: number
+  readonly replicas: readonly number[]
+}
+
+/** Appends a move to the queue of moves. Needs feature level 2. */
+export interface QueueMoveRecord extends QueuedMove {
+  readonly kind: 'queueMove'
+}
+
+/** Removes a partition's move from the queue, if it has one. Needs feature level 2. */
+export interface CancelQueuedMoveRecord {
+  readonly kind: 'cancelQueuedMove'
+  readonly topicId: string
+  readonly partition: number
+}
+
 /** Removes a topic with its partitions and configuration. */
 export interface RemoveTopicRecord {
   readonly kind: 'removeTopic'
@@ -177,6 +196,8 @@ export type MetadataRecord =
   | TopicRecord
   | PartitionRecord
   | PartitionChangeRecord
+  | QueueMoveRecord
+  | CancelQueuedMoveRecord
   | RemoveTopicRecord
   | ConfigRecord
   | RegisterBrokerRecord

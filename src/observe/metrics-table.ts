@@ -54,6 +54,11 @@ export const METRICS: readonly MetricRow[] = [
     help: 'Whether this node is the active controller (1) or not (0). Exactly one controller should report 1.'
   },
   {
+    name: 'weir_moves_queued',
+    kind: 'gauge',
+    help: 'Number of partition moves that are waiting in the queue. Reported by the active controller.'
+  },
+  {
     name: 'weir_broker_fences_total',
     kind: 'counter',
     help:

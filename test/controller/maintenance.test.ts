@@ -83,6 +83,7 @@ class MaintenanceFixture {
       }
     }
     this.maintenance = new Maintenance({
+      concurrentMovesMax: () => 8,
       clusterId: 'c',
       initialFeatureLevel: () => NEWEST_FEATURE_LEVEL,
       clock: time,

@@ -60,6 +60,8 @@ export function samplesFor(random: () => number) {
       ...maybe({ adding: ids() }),
       ...maybe({ removing: ids() })
     }),
+    queueMove: () => ({ topicId: text(), partition: int(), replicas: ids() }),
+    cancelQueuedMove: () => ({ topicId: text(), partition: int() }),
     removeTopic: () => ({ topicId: text() }),
     config: () => ({
       scope: flag() ? 'topic' : 'broker',
@@ -180,6 +182,9 @@ export const EACH_KIND: readonly MetadataRecord[] = [
     leaderRecovering: true
   },
   { kind: 'partitionChange', topicId: 't1', partition: 0, partitionEpoch: 1, leader: -1 },
+  { kind: 'queueMove', topicId: 't1', partition: 1, replicas: [1] },
+  { kind: 'queueMove', topicId: 't1', partition: 0, replicas: [2] },
+  { kind: 'cancelQueuedMove', topicId: 't1', partition: 1 },
   { kind: 'topic', topicId: 't2', name: 'gone' },
   { kind: 'config', scope: 'topic', name: 't2', key: 'retention.ms', value: '1' },
   { kind: 'removeTopic', topicId: 't2' },

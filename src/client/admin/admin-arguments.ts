@@ -217,7 +217,10 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
     ['partitions', required(listOf(PARTITION))],
     ['options', shape<NonNullable<Parameters<Admin['electLeaders']>[1]>>({ unclean: BOOLEAN }, { aliases: NO_DRY_RUN })]
   ],
-  movePartitions: [['moves', required(listOf(MOVE))]],
+  movePartitions: [
+    ['moves', required(listOf(MOVE))],
+    ['options', shape<NonNullable<Parameters<Admin['movePartitions']>[1]>>({ queue: BOOLEAN }, { aliases: NO_DRY_RUN })]
+  ],
   listMoves: [['topics', listOf(STRING)]],
   drainBroker: [['id', ID]],
   resumeBroker: [['id', ID]],

@@ -188,9 +188,11 @@ export class WeirAdmin implements Admin {
   }
 
   async movePartitions(
-    moves: readonly (TopicPartition & { readonly replicas: readonly number[] })[]
+    moves: readonly (TopicPartition & { readonly replicas: readonly number[] })[],
+    options: { readonly queue?: boolean } = {}
   ): Promise<readonly Outcome<TopicPartition>[]> {
     const response = await this.#mutate(methods.admin.movePartitions, {
+      ...(options.queue === true && { queue: true }),
       partitions: moves.map(({ topic, partition, replicas }) => ({ topic, partition, replicas }))
     })
     return response.partitions.map(({ topic, partition, status }) => ({ topic, partition, error: errorOf(status) }))

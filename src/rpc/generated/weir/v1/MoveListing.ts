@@ -8,6 +8,8 @@ export interface MoveListing {
   'adding'?: (number)[];
   'removing'?: (number)[];
   'isr'?: (number)[];
+  'queued'?: (boolean);
+  '_queued'?: "queued";
 }
 
 export interface MoveListing__Output {
@@ -17,4 +19,6 @@ export interface MoveListing__Output {
   'adding': (number)[];
   'removing': (number)[];
   'isr': (number)[];
+  'queued'?: (boolean);
+  '_queued'?: "queued";
 }
