@@ -1,7 +1,17 @@
 // Leader election: runs this node's pre-vote and vote rounds, and replies to vote requests from other nodes.
 
 import { tally } from './quorum.ts'
-import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate, send, type RaftState } from './state.ts'
+import {
+  becomeCandidate,
+  becomeFollower,
+  becomeLeader,
+  becomePreCandidate,
+  isVoter,
+  membershipOf,
+  send,
+  votersOf,
+  type RaftState
+} from './state.ts'
 import type { Message } from './types.ts'
 
 /**
@@ -19,11 +29,14 @@ export function campaign(state: RaftState, transfer: boolean): void {
   }
   becomePreCandidate(state)
   const { index, logTerm } = lastPosition(state)
-  for (const peer of state.settings.peers) send(state, 'pre-vote', peer, { term: state.term + 1, index, logTerm })
+  for (const peer of otherVoters(state)) send(state, 'pre-vote', peer, { term: state.term + 1, index, logTerm })
   countVotes(state)
 }
 
-/** Grants or rejects a vote or pre-vote. The caller has already checked the term of the message. */
+/**
+ * Grants or rejects a vote or pre-vote. The caller has already checked the term of the message. The membership plays no
+ * part, because this node may not know yet that it or the candidate has become a voter.
+ */
 export function handleVoteRequest(state: RaftState, message: Message): void {
   const { from, term, index, logTerm } = message
   const preVote = message.kind === 'pre-vote'
@@ -51,7 +64,8 @@ export function handleVoteReply(state: RaftState, message: Message): void {
 }
 
 function countVotes(state: RaftState): void {
-  const result = tally(state.settings.voters.length, state.votes)
+  const voters = votersOf(membershipOf(state))
+  const result = tally(voters.length, new Map([...state.votes].filter(([id]) => voters.includes(id))))
   if (result === 'lost') becomeFollower(state, state.term, 0)
   if (result !== 'won') return
   if (state.role === 'pre-candidate') requestVotes(state, false)
@@ -61,13 +75,24 @@ function countVotes(state: RaftState): void {
 function requestVotes(state: RaftState, transfer: boolean): void {
   becomeCandidate(state)
   const context = transfer ? TRANSFER : 0
-  for (const peer of state.settings.peers) send(state, 'vote', peer, { ...lastPosition(state), context })
+  for (const peer of otherVoters(state)) send(state, 'vote', peer, { ...lastPosition(state), context })
   countVotes(state)
 }
 
-/** True if this node is a voter and has no received snapshot that still has to be persisted and restored. */
-function canCampaign({ log, voterState }: RaftState): boolean {
-  return voterState.canVote && log.pendingSnapshot === undefined
+/**
+ * True if this node is a voter and has no received snapshot that still has to be persisted and restored. A voter whose
+ * removal is uncommitted still campaigns, without counting its own vote, as its log may be the only one that can win.
+ */
+function canCampaign(state: RaftState): boolean {
+  const { log, settings, voterState } = state
+  if (!voterState.canVote || log.pendingSnapshot !== undefined) return false
+  const latest = membershipOf(state)
+  if (isVoter(latest, settings.id)) return true
+  return latest.index > log.committed && isVoter(membershipOf(state, latest.index - 1), settings.id)
+}
+
+function otherVoters(state: RaftState): number[] {
+  return votersOf(membershipOf(state)).filter((id) => id !== state.settings.id)
 }
 
 export function isTransferVote(message: Message): boolean {

@@ -3,8 +3,8 @@
 import { assert } from '../../src/base/assert.ts'
 import { entryBytes } from './log.ts'
 import type { Progress } from './progress.ts'
-import { majorityOf, majorityReached } from './quorum.ts'
-import { becomeFollower, send, type LeaderState, type RaftState } from './state.ts'
+import { majorityReached } from './quorum.ts'
+import { becomeFollower, isVoter, membershipOf, send, type LeaderState, type RaftState } from './state.ts'
 import { snapshotMessage, type Message } from './types.ts'
 
 /** The number of election timeouts after which an unacknowledged snapshot is considered lost. */
@@ -22,6 +22,7 @@ export function tickLeader(state: RaftState): void {
   state.electionElapsed++
   if (state.electionElapsed >= electionTicks) {
     state.electionElapsed = 0
+    leadership.checkedCommit = Math.max(leadership.checkedCommit, state.log.committed)
     if (!checkQuorum(state)) {
       becomeFollower(state, state.term, 0)
       return
@@ -31,20 +32,42 @@ export function tickLeader(state: RaftState): void {
   if (leadership.transferElapsed >= electionTicks) leadership.transferee = 0
   for (const follower of leadership.followers.values()) {
     if (follower.tickSnapshot() >= SNAPSHOT_ELECTIONS * electionTicks) follower.snapshotFailed()
+    follower.silentTicks++
+    if (follower.role !== 'removed' || membershipOf(state).index > state.log.committed) continue
+    if (++follower.removedTicks >= electionTicks) leadership.followers.delete(follower.id)
   }
   leadership.heartbeatElapsed++
   if (leadership.heartbeatElapsed >= heartbeatTicks) sendHeartbeats(state)
 }
 
-/** Returns true if a majority of voters, including this node, was active since the last check. Resets the flags. */
-function checkQuorum(state: RaftState): boolean {
-  const { followers } = leaderStateOf(state)
-  let active = 1
-  for (const follower of followers.values()) {
-    if (follower.recentActive && follower.canVote) active++
-    follower.recentActive = false
+/**
+ * Returns the highest value that a majority of the voters has reached, given the leader's `own` value. Learners do not
+ * count, and neither does a leader that is removing itself.
+ */
+function reachedByVoters(state: RaftState, own: number, valueOf: (follower: Progress) => number): number {
+  const reached = isVoter(membershipOf(state), state.settings.id) ? [own] : []
+  for (const follower of leaderStateOf(state).followers.values()) {
+    if (follower.role === 'voter') reached.push(valueOf(follower))
   }
-  return active >= majorityOf(state.settings.voters.length)
+  return majorityReached(reached)
+}
+
+/** Returns true if a majority of voters was active since the last check. Resets the flags. */
+function checkQuorum(state: RaftState): boolean {
+  const active = reachedByVoters(state, 1, (follower) => Number(follower.recentActive && follower.canVote))
+  for (const follower of leaderStateOf(state).followers.values()) follower.recentActive = false
+  return active === 1
+}
+
+/** True if this node is the leader and may append entries, which it may not while it hands over its leadership. */
+export function acceptsEntries(state: RaftState): boolean {
+  return state.leadership?.transferee === 0 && !isRemoved(state)
+}
+
+/** True if the membership is committed and this node is not one of its voters. */
+export function isRemoved(state: RaftState): boolean {
+  const membership = membershipOf(state)
+  return membership.index <= state.log.committed && !isVoter(membership, state.settings.id)
 }
 
 function sendHeartbeats(state: RaftState): void {
@@ -136,8 +159,9 @@ function recordReply(state: RaftState, follower: Progress, { storeId, nonVoting 
   const leadership = leaderStateOf(state)
   const changed = follower.identifyStore(storeId, !nonVoting, log.last + 1)
   follower.recentActive = true
-  if (!follower.canVote && follower.promotionIndex === 0 && leadership.transferee === 0) {
-    // Append a promotion entry. The follower becomes a voter once this entry is committed and the follower has
+  follower.silentTicks = 0
+  if (!follower.canVote && follower.promotionIndex === 0 && follower.role !== 'removed' && acceptsEntries(state)) {
+    // Append a promotion entry. The follower's store may vote once this entry is committed and the follower has
     // acknowledged it. See bootstrap.ts.
     log.append([{ index: log.last + 1, term, data: new Uint8Array() }])
     follower.promotionIndex = log.last
@@ -172,9 +196,7 @@ function recordMatch(state: RaftState, follower: Progress, index: number): void 
 export function advanceCommit(state: RaftState): boolean {
   const { log } = state
   const leadership = leaderStateOf(state)
-  const reached = [log.stable]
-  for (const follower of leadership.followers.values()) reached.push(follower.countedMatch)
-  const index = majorityReached(reached)
+  const index = reachedByVoters(state, log.stable, (follower) => follower.countedMatch)
   if (log.termAt(index) !== state.term || !log.commitTo(index)) return false
   leadership.appendPending = true
   confirmReads(state)
@@ -194,6 +216,7 @@ export function handleHeartbeatReply(state: RaftState, message: Message): void {
 
 export function markUnreachable(state: RaftState, id: number): void {
   const follower = followerOf(state, id)
+  follower.silentTicks = Infinity
   // The appends in flight are probably lost.
   if (follower.state === 'replicate') follower.toProbe()
 }
@@ -225,9 +248,7 @@ export function readIndex(state: RaftState, context: number): void {
 function confirmReads(state: RaftState): void {
   const leadership = leaderStateOf(state)
   if (leadership.reads.length === 0 || state.log.committed < leadership.firstIndex) return
-  const rounds = [leadership.readRound]
-  for (const follower of leadership.followers.values()) rounds.push(follower.readRound)
-  const confirmed = majorityReached(rounds)
+  const confirmed = reachedByVoters(state, leadership.readRound, (follower) => follower.readRound)
   const waiting = leadership.reads.findIndex(({ round }) => round > confirmed)
   const done = leadership.reads.splice(0, waiting < 0 ? leadership.reads.length : waiting)
   for (const { context, index } of done) state.confirmedReads.push({ context, index })
@@ -242,7 +263,7 @@ function confirmReads(state: RaftState): void {
 export function transfer(state: RaftState, to: number): boolean {
   const leadership = leaderStateOf(state)
   const follower = leadership.followers.get(to)
-  if (follower?.canVote !== true) return false
+  if (follower?.role !== 'voter' || !follower.canVote) return false
   if (leadership.transferee === to) return true
   leadership.transferee = to
   leadership.transferElapsed = 0

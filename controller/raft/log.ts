@@ -4,13 +4,14 @@
 // `advance` has confirmed it or a snapshot covers it.
 
 import { assert } from '../../src/base/assert.ts'
-import type { LogEntry, Snapshot, SnapshotMeta } from './types.ts'
+import type { LogEntry, Membership, Snapshot, SnapshotMeta } from './types.ts'
 
 /** An upper bound on the bytes that the index, term and framing of one entry occupy in a message. */
 const ENTRY_OVERHEAD_BYTES = 24
 
-export function entryBytes(entry: LogEntry): number {
-  return entry.data.length + ENTRY_OVERHEAD_BYTES
+export function entryBytes({ data, membership }: LogEntry): number {
+  const members = membership?.members.reduce((sum, { address }) => sum + address.length + ENTRY_OVERHEAD_BYTES, 0)
+  return data.length + ENTRY_OVERHEAD_BYTES + (members ?? 0)
 }
 
 export class RaftLog {
@@ -25,6 +26,8 @@ export class RaftLog {
   #snapshot: Snapshot | undefined
   /** A snapshot received from the leader that has not been persisted and restored yet. */
   #pendingSnapshot: Snapshot | undefined
+  /** The membership of the latest snapshot, if it has one, followed by those of all later entries. */
+  #memberships: Membership[]
 
   /** Initializes the log from persisted state. Entries that the snapshot covers are dropped. */
   constructor(snapshot: Snapshot | undefined, entries: readonly LogEntry[], commit: number, applied: number) {
@@ -35,6 +38,7 @@ export class RaftLog {
     this.#entries.forEach((entry, at) => {
       assert(entry.index === this.#compacted.index + 1 + at, `entry ${entry.index} leaves a gap in the log`)
     })
+    this.#memberships = [snapshot, ...this.#entries].flatMap((holder) => holder?.membership ?? [])
     this.#stable = this.last
     this.#applied = Math.max(applied, this.#compacted.index)
     this.#committed = Math.max(commit, this.#applied)
@@ -65,6 +69,16 @@ export class RaftLog {
   }
   get pendingSnapshot(): Snapshot | undefined {
     return this.#pendingSnapshot
+  }
+
+  /** The latest membership in the log, committed or not. It is undefined if the membership has never changed. */
+  get membership(): Membership | undefined {
+    return this.#memberships.at(-1)
+  }
+
+  /** Returns the latest membership recorded at or before `index`, which must not precede the latest snapshot. */
+  membershipAt(index: number): Membership | undefined {
+    return this.#memberships.findLast((membership) => membership.index <= index)
   }
 
   /** Returns the term of the entry at `index`, or undefined if the entry is compacted or does not exist yet. */
@@ -117,7 +131,13 @@ export class RaftLog {
         entry.term >= this.lastTerm,
         () => `term ${entry.term} of entry ${entry.index} must be at least ${this.lastTerm}`
       )
+      const { membership } = entry
+      assert(
+        membership === undefined || membership.index === entry.index,
+        () => `entry ${entry.index} must not carry the membership of entry ${membership?.index}`
+      )
       this.#entries.push(entry)
+      if (membership !== undefined) this.#memberships.push(membership)
     }
     this.#check()
   }
@@ -190,6 +210,7 @@ export class RaftLog {
       () => `snapshot index ${snapshot.index} must exceed commit index ${this.#committed}`
     )
     this.#entries = []
+    this.#memberships = snapshot.membership === undefined ? [] : [snapshot.membership]
     this.#compacted = { index: snapshot.index, term: snapshot.term }
     this.#snapshot = snapshot
     this.#pendingSnapshot = snapshot
@@ -219,6 +240,12 @@ export class RaftLog {
       own === snapshot.term,
       () => `snapshot ${snapshot.index} has term ${snapshot.term}, but the log has term ${own}`
     )
+    const recordedAt = this.membershipAt(snapshot.index)?.index ?? 0
+    assert(
+      (snapshot.membership?.index ?? 0) === recordedAt,
+      () => `snapshot ${snapshot.index} must carry the membership of entry ${recordedAt}`
+    )
+    this.#memberships = this.#memberships.filter(({ index }) => index >= recordedAt)
     this.#snapshot = snapshot
     const upTo = snapshot.index - tail
     if (upTo > this.compacted) {
@@ -235,6 +262,7 @@ export class RaftLog {
       () => `cannot overwrite entry ${from}, which is committed (commit index ${this.#committed})`
     )
     this.#entries.length = from - this.compacted - 1
+    this.#memberships = this.#memberships.filter(({ index }) => index < from)
     this.#stable = Math.min(this.#stable, from - 1)
     this.#check()
   }

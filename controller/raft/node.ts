@@ -4,9 +4,10 @@
 
 import { assert } from '../../src/base/assert.ts'
 import { campaign, handleVoteReply, handleVoteRequest, isTransferVote } from './candidate.ts'
-import { beginBootstrap, handleBootstrapProbe, missingVoters, tickBootstrap } from './bootstrap.ts'
+import { beginBootstrap, handleBootstrapProbe, missingVoters, originOf, tickBootstrap } from './bootstrap.ts'
 import { handleAppend, handleHeartbeat, handleSnapshot, followLeader } from './follower.ts'
 import {
+  acceptsEntries,
   advanceCommit,
   flushAppends,
   handleAppendReply,
@@ -19,8 +20,12 @@ import {
   markUnreachable
 } from './leader.ts'
 import { RaftLog } from './log.ts'
-import { becomeFollower, inLease, initialState, send, type RaftSettings, type RaftState } from './state.ts'
+import { changeMembership, followerStatus, handOverIfRemoved } from './membership.ts'
+import { becomeFollower, inLease, initialState, membershipOf, send, votersOf, type RaftState } from './state.ts'
 import type {
+  ChangeResult,
+  Membership,
+  MembershipChange,
   LogEntry,
   HardState,
   Message,
@@ -38,9 +43,17 @@ const TAIL_ENTRIES = 1_000
 const VOTING: VoterState = { storeId: 0, canVote: true, initialVoters: [] }
 
 export interface RaftOptions {
-  /** The id of this node. It must be at least 1 and must be listed in `voters`. */
+  /** The id of this node. It must be at least 1. */
   readonly id: number
+  /**
+   * The voters with which the cluster was created, or an empty list if they are unknown. They apply until the log
+   * records a membership.
+   */
   readonly voters: readonly number[]
+  /** The addresses of `voters`, which the first membership change records in the log. */
+  readonly addresses?: ReadonlyMap<number, string>
+  /** If true, an empty store never takes part in a bootstrap, and waits for the leader of an existing cluster. */
+  readonly join?: boolean
   /**
    * The election timeout in ticks, which must exceed `heartbeatTicks`. A follower without a leader campaigns after a
    * random delay of one to two election timeouts.
@@ -72,7 +85,6 @@ export interface RaftOptions {
 export class RaftNode {
   readonly #state: RaftState
   readonly #tailEntries: number
-  readonly #voters: ReadonlySet<number>
   /** The voter state at the time of the last Ready. */
   #savedVoterState: VoterState
   /** The most recent result of `ready()`. It is cleared when the caller passes it to `advance()`. */
@@ -84,8 +96,7 @@ export class RaftNode {
 
   constructor(options: RaftOptions) {
     const { id, voters, hardState, electionTicks, heartbeatTicks, random } = options
-    this.#voters = new Set(voters)
-    assert(id >= 1 && this.#voters.has(id), `node ${id} must be one of the voters ${voters.join(', ')}`)
+    assert(id >= 1, `node id ${id} must be at least 1`)
     assert(
       heartbeatTicks >= 1 && electionTicks > heartbeatTicks,
       `expected electionTicks ${electionTicks} > heartbeatTicks ${heartbeatTicks} >= 1`
@@ -95,12 +106,16 @@ export class RaftNode {
       hardState.term >= log.lastTerm,
       `current term ${hardState.term} must be at least the last log term ${log.lastTerm}`
     )
-    const peers = [...this.#voters].filter((voter) => voter !== id)
+    const members = [...new Set(voters)].map((voter) => ({
+      id: voter,
+      address: options.addresses?.get(voter) ?? '',
+      voter: true
+    }))
     const { maxInflightMessages, maxAppendBytes } = options
     const settings = {
       id,
-      voters: [...this.#voters],
-      peers,
+      initialMembership: { index: 0, origin: 0, members },
+      join: options.join ?? false,
       electionTicks,
       heartbeatTicks,
       maxInflightMessages,
@@ -135,7 +150,7 @@ export class RaftNode {
    */
   step(message: Message): void {
     const { settings } = this.#state
-    if (message.to !== settings.id || message.from === settings.id || !this.#voters.has(message.from)) return
+    if (message.to !== settings.id || message.from === settings.id || isFromOutsider(this.#state, message)) return
     if (message.kind === 'bootstrap-probe') {
       handleBootstrapProbe(this.#state, message)
       return
@@ -147,16 +162,22 @@ export class RaftNode {
 
   /**
    * Appends one entry for each buffer. The buffers must not be empty, and the node takes ownership of them. Returns
-   * undefined if this node is not the leader or is transferring leadership.
+   * undefined if this node is not the leader or is handing over its leadership.
    */
   propose(payloads: readonly Uint8Array[]): { first: number; last: number; term: number } | undefined {
     const { log, leadership, term } = this.#state
-    if (leadership === undefined || leadership.transferee !== 0) return undefined
+    if (leadership === undefined || !acceptsEntries(this.#state)) return undefined
     assert(payloads.length > 0 && payloads.every((data) => data.length > 0), 'a proposal must not be empty')
     const first = log.last + 1
     log.append(payloads.map((data, at) => ({ index: first + at, term, data })))
     leadership.appendPending = true
     return { first, last: log.last, term }
+  }
+
+  /** Starts a membership change. Like a proposal, an accepted change can be lost if the leader changes. */
+  changeMembership(change: MembershipChange): ChangeResult {
+    assert(change.id >= 1, `node id ${change.id} must be at least 1`)
+    return changeMembership(this.#state, change)
   }
 
   /**
@@ -190,7 +211,7 @@ export class RaftNode {
     // If the lease has already expired, an election is already pending. Losing the leader must not postpone it.
     const latest = state.electionElapsed < settings.electionTicks ? Infinity : state.electionTimeout
     state.electionElapsed = Math.max(state.electionElapsed, settings.electionTicks)
-    const campaignTick = state.electionElapsed + 1 + campaignOrder(id, settings) * Math.ceil(settings.electionTicks / 3)
+    const campaignTick = state.electionElapsed + 1 + campaignOrder(id, state) * Math.ceil(settings.electionTicks / 3)
     state.electionTimeout = Math.min(latest, campaignTick)
   }
 
@@ -225,13 +246,17 @@ export class RaftNode {
       flushAppends(state)
       leadership.readRoundOpen = false
     }
+    // A sole voter is elected before its term is durable. Its learners must not hear of that term yet, because after a
+    // crash it would be elected in the same term again, and append different entries.
+    const isDurable = (message: Message) => message.term <= this.#saved.term
+    for (const message of state.immediate) if (!isDurable(message)) state.outbox.push(message)
     const ready: Ready = {
       hardState: this.#hardStateChanged() ? { term, vote, commit: log.committed } : undefined,
       voterState: state.voterState === this.#savedVoterState ? undefined : state.voterState,
       entries: log.unstable(),
       snapshot: log.pendingSnapshot,
       messages: state.outbox,
-      immediate: state.immediate,
+      immediate: state.immediate.filter(isDurable),
       committed: log.toApply(),
       reads: state.confirmedReads.filter(({ index }) => index <= log.applicable),
       role,
@@ -257,7 +282,9 @@ export class RaftNode {
     log.stabilize(ready.entries)
     const applied = ready.committed.at(-1)
     if (applied !== undefined) log.applyTo(applied.index)
-    if (role === 'leader') advanceCommit(this.#state)
+    if (role !== 'leader') return
+    advanceCommit(this.#state)
+    handOverIfRemoved(this.#state)
   }
 
   /**
@@ -267,12 +294,12 @@ export class RaftNode {
     this.#state.log.compact(snapshot, this.#tailEntries)
   }
 
-  /** Reports that the transport failed to send a message to voter `id`. */
+  /** Reports that the transport failed to send a message to node `id`. */
   reportUnreachable(id: number): void {
     if (this.#state.leadership?.followers.has(id) === true) markUnreachable(this.#state, id)
   }
 
-  /** Reports whether the transport delivered a snapshot to voter `id`. */
+  /** Reports whether the transport delivered a snapshot to node `id`. */
   reportSnapshot(id: number, ok: boolean): void {
     if (this.#state.leadership?.followers.has(id) === true) handleSnapshotStatus(this.#state, id, ok)
   }
@@ -290,9 +317,25 @@ export class RaftNode {
   get last(): number {
     return this.#state.log.last
   }
-  /** True if this node may vote and become leader. */
+  /** See `VoterState.canVote`. */
   get canVote(): boolean {
     return this.#state.voterState.canVote
+  }
+  /** The membership in effect, which may be uncommitted. The same object is returned until the membership changes. */
+  get membership(): Membership {
+    return membershipOf(this.#state)
+  }
+  get committedMembership(): Membership {
+    return membershipOf(this.#state, this.commit)
+  }
+  /** Identifies the bootstrap that created this node's cluster, or is 0 if that is unknown. See bootstrap.ts. */
+  get origin(): number {
+    return originOf(this.#state)
+  }
+
+  /** Returns the membership that a snapshot at `index` must carry. `index` must not precede the latest snapshot. */
+  membershipAt(index: number): Membership | undefined {
+    return this.#state.log.membershipAt(index)
   }
 
   /** The number of ticks until the leader's next heartbeat or quorum check. Always 1 for the other roles. */
@@ -321,8 +364,9 @@ export class RaftNode {
       last: log.last,
       transferee: leadership?.transferee ?? 0,
       canVote: this.#state.voterState.canVote,
+      membership: this.membership,
       ...missingVoters(this.#state),
-      followers: [...(leadership?.followers.values() ?? [])].map((follower) => follower.status())
+      followers: [...(leadership?.followers.values() ?? [])].map((follower) => followerStatus(this.#state, follower))
     }
   }
 
@@ -336,6 +380,15 @@ export class RaftNode {
     const reported = this.#reported
     return role !== reported.role || leaderId !== reported.leaderId || term !== reported.term
   }
+}
+
+/**
+ * True for a reply from a node that is not a member. Requests are accepted from any node, because the sender may have
+ * joined in an entry that this node lacks. A follower that was just removed may reply, but cannot depose the leader.
+ */
+function isFromOutsider(state: RaftState, { kind, from, term }: Message): boolean {
+  if (!kind.endsWith('-reply') || membershipOf(state).members.some(({ id }) => id === from)) return false
+  return term !== state.term || state.leadership?.followers.has(from) !== true
 }
 
 /**
@@ -365,9 +418,10 @@ function checkTerm(state: RaftState, message: Message): boolean {
  * When leader `id` is lost, the voters campaign in id order, starting after `id` and wrapping around. Returns the
  * number of voters that come before this node in that order.
  */
-function campaignOrder(id: number, { id: own, voters }: RaftSettings): number {
+function campaignOrder(id: number, state: RaftState): number {
+  const own = state.settings.id
   const before = (one: number) => (id < own ? id < one && one < own : one > id || one < own)
-  return voters.filter(before).length
+  return votersOf(membershipOf(state)).filter(before).length
 }
 
 export function isFromLeader(kind: MessageKind): boolean {

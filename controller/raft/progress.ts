@@ -2,7 +2,7 @@
 // snapshot) and the window of in-flight appends. Invariant: match < next.
 
 import { assert } from '../../src/base/assert.ts'
-import type { FollowerState, FollowerStatus } from './types.ts'
+import type { FollowerRole, FollowerState } from './types.ts'
 
 export interface WindowLimits {
   /** The maximum number of unacknowledged, non-empty appends. Must be at least 1. */
@@ -34,6 +34,11 @@ export class Progress {
   #snapshotTicks = 0
   /** True if the follower has replied since the leader's last quorum check. */
   recentActive = false
+  /** Ticks since the follower's last reply. It is infinite before the first reply and after a failed send. */
+  silentTicks = Infinity
+  role: FollowerRole = 'voter'
+  /** Ticks since the follower's removal was committed. */
+  removedTicks = 0
   /** The latest ReadIndex round that the follower acknowledged as a voter. */
   readRound = 0
   /** The id of the follower's store, or 0 if it is not known yet. */
@@ -86,17 +91,6 @@ export class Progress {
         return this.windowFull
       case 'snapshot':
         return true
-    }
-  }
-
-  status(): FollowerStatus {
-    return {
-      id: this.id,
-      match: this.#match,
-      next: this.#next,
-      state: this.#state,
-      recentActive: this.recentActive,
-      canVote: this.#canVote
     }
   }
 

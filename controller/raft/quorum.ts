@@ -1,4 +1,4 @@
-// Majority calculations for a fixed set of voters.
+// Majority calculations for a set of voters.
 
 import { assert } from '../../src/base/assert.ts'
 

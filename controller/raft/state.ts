@@ -7,6 +7,7 @@ import {
   plainMessage,
   type ConfirmedRead,
   type InitialVoter,
+  type Membership,
   type Message,
   type RaftMessageFields,
   type PlainMessage,
@@ -19,10 +20,10 @@ const WINDOW_APPENDS = 8
 
 export interface RaftSettings {
   readonly id: number
-  /** The ids of all voters, including this node. The set never changes. */
-  readonly voters: readonly number[]
-  /** The ids of all voters except this node. */
-  readonly peers: readonly number[]
+  /** The configured membership, which applies until the log records another one. */
+  readonly initialMembership: Membership
+  /** True if this node joins an existing cluster, and therefore never takes part in a bootstrap. */
+  readonly join: boolean
   readonly electionTicks: number
   readonly heartbeatTicks: number
   readonly maxInflightMessages: number
@@ -38,12 +39,14 @@ export interface PendingRead extends ConfirmedRead {
 
 /** The volatile state of a leader. It is re-created after each election that this node wins. */
 export interface LeaderState {
-  readonly followers: ReadonlyMap<number, Progress>
+  readonly followers: Map<number, Progress>
   /**
    * The index of the first entry of this term. Until this entry is committed, the leader commits no earlier entries and
    * serves no reads.
    */
   readonly firstIndex: number
+  /** The commit index at the last quorum check. A follower that has reached it is not far behind. */
+  checkedCommit: number
   /** The target of the leadership transfer in progress, or 0 if there is none. */
   transferee: number
   transferElapsed: number
@@ -121,6 +124,24 @@ export function initialState(
   }
 }
 
+const NO_MEMBERSHIP: Membership = { index: 0, origin: 0, members: [] }
+
+/**
+ * Returns the membership at `index`, which defaults to the end of the log. A joining node knows no members at first. If
+ * its store may vote although its log records no membership, it has replaced one of the initial voters.
+ */
+export function membershipOf({ log, settings, voterState }: RaftState, index = log.last): Membership {
+  return log.membershipAt(index) ?? (settings.join && !voterState.canVote ? NO_MEMBERSHIP : settings.initialMembership)
+}
+
+export function votersOf({ members }: Membership): number[] {
+  return members.filter(({ voter }) => voter).map(({ id }) => id)
+}
+
+export function isVoter({ members }: Membership, id: number): boolean {
+  return members.some((member) => member.id === id && member.voter)
+}
+
 /** Queues a message. Its term is `fields.term` if that is set, and the current term otherwise. */
 export function send(
   state: RaftState,
@@ -179,11 +200,10 @@ export function becomeLeader(state: RaftState): LeaderState {
   assert(state.role === 'candidate', () => `invalid transition from ${state.role} to leader`)
   const { settings, log } = state
   enterRole(state, 'leader', settings.id)
-  const limits = { messages: settings.maxInflightMessages, bytes: WINDOW_APPENDS * settings.maxAppendBytes }
-  const followers = new Map(settings.peers.map((id) => [id, new Progress(id, log.last + 1, limits)]))
   const leadership: LeaderState = {
-    followers,
+    followers: new Map(),
     firstIndex: log.last + 1,
+    checkedCommit: log.last + 1,
     transferee: 0,
     transferElapsed: 0,
     heartbeatElapsed: 0,
@@ -193,8 +213,26 @@ export function becomeLeader(state: RaftState): LeaderState {
     readRoundOpen: false
   }
   state.leadership = leadership
+  trackMembers(state, leadership)
   log.append([{ index: log.last + 1, term: state.term, data: new Uint8Array() }])
   return leadership
+}
+
+/** Updates the leader's followers to match the membership. A node that is added again starts with no progress. */
+export function trackMembers(state: RaftState, { followers }: LeaderState): void {
+  const { settings, log } = state
+  const { members } = membershipOf(state)
+  const limits = { messages: settings.maxInflightMessages, bytes: WINDOW_APPENDS * settings.maxAppendBytes }
+  for (const { id, voter } of members) {
+    if (id === settings.id) continue
+    const known = followers.get(id)
+    const follower = known === undefined || known.role === 'removed' ? new Progress(id, log.last + 1, limits) : known
+    follower.role = voter ? 'voter' : 'learner'
+    followers.set(id, follower)
+  }
+  for (const follower of followers.values()) {
+    if (!members.some(({ id }) => id === follower.id)) follower.role = 'removed'
+  }
 }
 
 /** True if the leader was in contact within the election timeout. Vote requests are ignored during this lease. */

@@ -1,11 +1,60 @@
 // The input and output types of the Raft core: entries, hard state, snapshots, messages and Ready.
 
-/** An entry of the Raft log. Indexes and terms start at 1. An entry without data is a no-op appended by a leader. */
+/** An entry of the Raft log. Indexes and terms start at 1. An entry without data is a no-op for the state machine. */
 export interface LogEntry {
   readonly index: number
   readonly term: number
   readonly data: Uint8Array
+  /** The membership that takes effect with this entry. Such an entry has no data. */
+  readonly membership?: Membership
 }
+
+export interface Member {
+  readonly id: number
+  /** Where the other members reach this one. The core only compares addresses for equality. */
+  readonly address: string
+  /** False for a learner, which receives the log but does not count toward any majority. */
+  readonly voter: boolean
+}
+
+/** The nodes of the cluster. See membership.ts for the rules. */
+export interface Membership {
+  /** The index of the entry that recorded this membership, or 0 for the initial one, which is never stored or sent. */
+  readonly index: number
+  /** Identifies the bootstrap that created the cluster, or is 0 if that is unknown. See bootstrap.ts. */
+  readonly origin: number
+  /** Sorted by id, except in the initial membership, which keeps the configured order. */
+  readonly members: readonly Member[]
+}
+
+/** The maximum number of voters and learners, taken together, that membership changes can reach. */
+export const MEMBERS_MAX = 16
+
+export type MembershipChange =
+  | { readonly kind: 'add-learner'; readonly id: number; readonly address: string }
+  | { readonly kind: 'promote' | 'remove'; readonly id: number }
+
+export type ChangeRefusal =
+  /** This node is not the leader, or is handing over its leadership. */
+  | 'not-leader'
+  /** The leader has not committed an entry of its own term yet. */
+  | 'leader-not-ready'
+  /** The previous change is not committed yet. */
+  | 'change-pending'
+  | 'not-caught-up'
+  /** The live voters of the new membership would not be a majority of it. */
+  | 'no-live-majority'
+  | 'already-member'
+  | 'address-in-use'
+  | 'too-many-members'
+  | 'not-member'
+  | 'already-voter'
+  | 'last-voter'
+
+/** An accepted change is complete once the entry with this index and term is committed. */
+export type ChangeResult =
+  | { readonly ok: true; readonly index: number; readonly term: number }
+  | { readonly ok: false; readonly refusal: ChangeRefusal }
 
 /** The Raft state that is persisted in addition to the log entries. */
 export interface HardState {
@@ -29,8 +78,8 @@ export interface VoterState {
   /** The random id of this store, generated when its directory is created. It is 0 only in tests. */
   readonly storeId: number
   /**
-   * True if this node may vote and become the leader. Only then do its acknowledgments count toward a majority. Once
-   * true, the value never becomes false.
+   * True if this store may vote. Its votes and acknowledgments count only if the node is also a voter in the
+   * membership. Once true, the value never becomes false.
    */
   readonly canVote: boolean
   /**
@@ -48,6 +97,8 @@ export interface SnapshotMeta {
 
 export interface Snapshot extends SnapshotMeta {
   readonly data: Uint8Array
+  /** The membership at `index`. It is absent if the membership had never changed by then. */
+  readonly membership?: Membership
 }
 
 export type RaftRole = 'follower' | 'pre-candidate' | 'candidate' | 'leader'
@@ -168,8 +219,12 @@ export interface Ready {
 
 export type FollowerState = 'probe' | 'replicate' | 'snapshot'
 
+/** A `removed` follower is no longer a member. The leader briefly keeps sending to it, so that it finds out. */
+export type FollowerRole = 'voter' | 'learner' | 'removed'
+
 export interface FollowerStatus {
   readonly id: number
+  readonly role: FollowerRole
   /** The highest index that is known to be durable on the follower. */
   readonly match: number
   /** The index of the next entry to send to the follower. */
@@ -177,8 +232,12 @@ export interface FollowerStatus {
   readonly state: FollowerState
   /** True if the follower has replied since the leader's last quorum check. */
   readonly recentActive: boolean
-  /** True if the follower is a voter, as far as the leader knows. */
+  /** True if the follower's store may vote, as far as the leader knows. */
   readonly canVote: boolean
+  /** True if the follower has replied within the last election timeout and has not been unreachable since. */
+  readonly live: boolean
+  /** True if the follower is live, its store may vote, and its log is at most one election timeout behind. */
+  readonly caughtUp: boolean
 }
 
 export interface RaftStatus {
@@ -193,8 +252,10 @@ export interface RaftStatus {
   readonly last: number
   /** The target of the leadership transfer in progress, or 0 if there is none. */
   readonly transferee: number
-  /** True if this node may vote and become leader. */
+  /** See `VoterState.canVote`. */
   readonly canVote: boolean
+  /** The membership in effect on this node, which may be uncommitted. */
+  readonly membership: Membership
   /** On a non-voting node, the peers from which no bootstrap probe has arrived. */
   readonly unheard: readonly number[]
   /**
@@ -256,7 +317,7 @@ function detail(message: Message): string {
     case 'vote-reply':
       return message.reject ? ' rejected' : ' granted'
     case 'append': {
-      const entries = message.entries.map(({ index, term, data }) => `${index}/${term}${data.length === 0 ? '∅' : ''}`)
+      const entries = message.entries.map(describeEntry)
       const promotion = message.storeId === 0 ? '' : ` promotes ${message.storeId}`
       return ` prev ${message.index}/${message.logTerm} commit ${message.commit} [${entries.join(' ')}]${promotion}`
     }
@@ -269,7 +330,7 @@ function detail(message: Message): string {
     case 'heartbeat-reply':
       return `${round(message)}${store(message)}`
     case 'snapshot':
-      return ` ${message.snapshot.index}/${message.snapshot.term}`
+      return ` ${message.snapshot.index}/${message.snapshot.term}${describeMembership(message.snapshot.membership)}`
     case 'snapshot-reply':
       return ` match ${message.index}${store(message)}`
     case 'timeout-now':
@@ -279,6 +340,16 @@ function detail(message: Message): string {
       return `${store(message)}${message.nonVoting ? '' : ' voting'} voter set [${initialVoters.join(' ')}]`
     }
   }
+}
+
+function describeEntry({ index, term, data, membership }: LogEntry): string {
+  return `${index}/${term}${data.length === 0 && membership === undefined ? '∅' : describeMembership(membership)}`
+}
+
+/** Formats a membership as in `{1,2,(3)}`, where node 3 is a learner. */
+export function describeMembership(membership: Membership | undefined): string {
+  if (membership === undefined) return ''
+  return `{${membership.members.map(({ id, voter }) => (voter ? id : `(${id})`)).join()}}`
 }
 
 function round({ context }: Message): string {

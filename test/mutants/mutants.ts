@@ -21,6 +21,11 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
         file: `${RAFT}/state.ts`,
         find: "const immediate = kind === 'append' || kind === 'heartbeat'",
         replace: "const immediate = kind === 'append' || kind === 'heartbeat' || kind === 'vote-reply'"
+      },
+      {
+        file: `${RAFT}/node.ts`,
+        find: 'message.term <= this.#saved.term',
+        replace: "message.term <= this.#saved.term || message.kind === 'vote-reply'"
       }
     ]
   },
@@ -75,8 +80,8 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: `${RAFT}/leader.ts`,
-        find: 'const reached = [log.stable]',
-        replace: 'const reached = [log.last]'
+        find: 'reachedByVoters(state, log.stable,',
+        replace: 'reachedByVoters(state, log.last,'
       }
     ]
   },
@@ -149,7 +154,8 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
         file: `${RAFT}/candidate.ts`,
         find: 'if (!state.votes.has(message.from)) state.votes.set(message.from, !message.reject)',
         replace: 'state.votes.set(state.votes.has(message.from) ? -state.votes.size : message.from, !message.reject)'
-      }
+      },
+      { file: `${RAFT}/candidate.ts`, find: 'voters.includes(id)', replace: 'id < 0 || voters.includes(id)' }
     ]
   },
   {
@@ -196,8 +202,8 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: `${RAFT}/leader.ts`,
-        find: 'const confirmed = majorityReached(rounds)',
-        replace: 'const confirmed = Math.max(...rounds)'
+        find: 'reachedByVoters(state, leadership.readRound, (follower) => follower.readRound)',
+        replace: 'leadership.readRound'
       }
     ]
   },

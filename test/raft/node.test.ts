@@ -134,9 +134,9 @@ describe('RaftNode', () => {
     expect(node.transfer(2)).to.equal(false)
   })
 
-  it('ignores unknown senders and messages for other nodes', () => {
+  it('ignores replies from unknown senders and messages for other nodes', () => {
     const node = new RaftNode(options())
-    node.step(plainMessage('heartbeat', 9, 1, 5))
+    node.step(plainMessage('append-reply', 9, 1, 5))
     node.step(plainMessage('heartbeat', 2, 3, 5))
     node.step(plainMessage('heartbeat', 1, 1, 5))
     expect(node.status().term).to.equal(0)
@@ -198,7 +198,17 @@ describe('RaftNode', () => {
     node.step(plainMessage('append-reply', 2, 1, 2, { index: 4, reject: true, rejectHint: 0 }))
     expect(next()).to.deep.equal([snapshotMessage(1, 2, 2, snapshot)])
     expect(node.status().followers).to.deep.equal([
-      { id: 2, match: 0, next: 5, state: 'snapshot', recentActive: true, canVote: true }
+      {
+        id: 2,
+        role: 'voter',
+        match: 0,
+        next: 5,
+        state: 'snapshot',
+        recentActive: true,
+        canVote: true,
+        live: true,
+        caughtUp: false
+      }
     ])
   })
 
