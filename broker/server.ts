@@ -21,6 +21,7 @@ import type { FindLocalHost } from './wiring/advertised-addresses.ts'
 import { closeInOrder, type Closeable, type Startable } from './wiring/components.ts'
 import { recompressInline } from './wiring/compression-thread.ts'
 import { createCoordinators, type Coordinators } from './wiring/coordinators.ts'
+import { createFilePublication } from './wiring/file-publication.ts'
 import { GroupLagMetrics } from './wiring/group-lag.ts'
 import { openListeners, type BrokerListeners } from './wiring/listeners.ts'
 import { openLogs } from './wiring/logs.ts'
@@ -125,7 +126,7 @@ async function createComponents(
 ): Promise<BrokerComponents> {
   const config = live.values
   const { clock, disk, logger, metrics, onInternalError, timers } = ports
-  const logs = await openLogs(config, ports, options.cleaning ?? new SegmentCleaner(ports))
+  const logs = await openLogs(live, ports, options.cleaning ?? new SegmentCleaner(ports))
   const lostFile = await createOwnershipCheck(disk, config['data.dir'])
   const membership = createMembership(live, ports, options.controllers ?? (() => config.controllers))
   const { brokerCalls, brokerEpoch, brokerId, link, metadata } = membership
@@ -244,6 +245,7 @@ function createLifecycleHooks(config: BrokerConfig, ports: Ports, components: Br
       failedReplicas: replication.failedReplicas.count,
       damaged: replication.repairs.ranges
     }),
+    unpublishedFile: createFilePublication(membership, ports.logger),
     disconnectedPeers: () => membership.peers.disconnected,
     onState: (state) => {
       membership.readiness.check()

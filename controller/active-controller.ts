@@ -145,7 +145,7 @@ export class ActiveController {
 
   constructor(deps: ActiveControllerDependencies) {
     this.#deps = deps
-    this.#pending = new Fifo(deps.queueMax)
+    this.#pending = new Fifo(() => deps.queueMax)
   }
 
   /** The committed and applied metadata. */

@@ -45,7 +45,7 @@ export class Maintenance {
   readonly #fencing = new Set<number>()
 
   constructor(deps: MaintenanceDependencies) {
-    const { clock, logger, sessionTimeoutMs, fenceOnHints, graceMs, rebalanceDelayMs } = deps
+    const { clock, logger } = deps
     const timers = new ErrorBoundary(deps, { task: 'controller maintenance' })
     this.#deps = deps
     this.#boundary = timers
@@ -53,9 +53,15 @@ export class Maintenance {
       clock,
       timers,
       logger,
-      sessionTimeoutMs,
-      hints: fenceOnHints,
-      graceMs,
+      get sessionTimeoutMs() {
+        return deps.sessionTimeoutMs
+      },
+      get hints() {
+        return deps.fenceOnHints
+      },
+      get graceMs() {
+        return deps.graceMs
+      },
       expire: (brokerId, brokerEpoch, reason) => {
         this.#fence(brokerId, brokerEpoch, reason)
       },
@@ -66,7 +72,9 @@ export class Maintenance {
     this.#isrCleanup = new IsrCleanup({
       boundary: timers,
       clock,
-      sessionTimeoutMs,
+      get sessionTimeoutMs() {
+        return deps.sessionTimeoutMs
+      },
       image: () => deps.controller().image,
       removeFencedPeers: (brokerId) => this.#submit({ kind: 'removeFencedPeers', brokerId })
     })
@@ -91,7 +99,9 @@ export class Maintenance {
     this.#rebalancer = new PreferredLeaderRebalancer({
       clock,
       timers,
-      delayMs: rebalanceDelayMs,
+      get delayMs() {
+        return deps.rebalanceDelayMs
+      },
       image: () => deps.controller().image,
       disconnected: () => this.#disconnections.current().keys(),
       fullFor: (ms) => this.sessions.fullFor(ms),

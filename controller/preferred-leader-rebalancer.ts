@@ -44,6 +44,8 @@ export class PreferredLeaderRebalancer {
   /** The last topic map in which every partition had its preferred leader. An unchanged map is not scanned again. */
   #balanced: MetadataImage['topics'] | undefined
   #timer: Timer | undefined
+  /** The value of `delayMs` for which `#timer` was set. */
+  #scheduledDelayMs = 0
   #fullTimer: Timer | undefined
 
   constructor(deps: RebalancerDependencies) {
@@ -52,7 +54,7 @@ export class PreferredLeaderRebalancer {
 
   /** Called when this controller becomes active. */
   start(): void {
-    if (this.#deps.delayMs > 0) this.#schedule()
+    this.#schedule()
     this.#scheduleFullCheck()
   }
 
@@ -68,6 +70,7 @@ export class PreferredLeaderRebalancer {
   #scheduleFullCheck(): void {
     this.#fullTimer = this.#deps.timers.after(FULL_CHECK_MS, () => {
       this.#scheduleFullCheck()
+      if (this.#scheduledDelayMs !== this.#deps.delayMs) this.#schedule()
       const full = this.#deps.fullFor(FULL_MS)
       if (full.length > 0) this.#deps.moveLeadersOffFullBrokers(full, this.#deps.fullWithin(SPACE_MS))
       const corrupt = this.#deps.corruptReplicas()
@@ -76,9 +79,12 @@ export class PreferredLeaderRebalancer {
   }
 
   #schedule(): void {
+    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
+    this.#scheduledDelayMs = this.#deps.delayMs
+    if (this.#deps.delayMs === 0) return this.#unfencedSince.clear()
     this.#timer = this.#deps.timers.after(Math.max(this.#deps.delayMs / 4, 100), () => {
       this.#schedule()
-      this.#rebalance()
+      if (this.#deps.delayMs > 0) this.#rebalance()
     })
   }
 

@@ -3,7 +3,6 @@
 import { WeirError, weirError } from '../src/base/error-code.ts'
 import { CONTROLLER_KEYS, formatValue, type ControllerConfig, type NodeAddress } from '../src/config/keys.ts'
 import { LiveConfig } from '../src/config/live-config.ts'
-import { clusterLayers } from '../src/config/resolver.ts'
 import { createAuthorizer, createOpenAccess } from '../src/access/access.ts'
 import { AuditLog } from '../src/access/audit.ts'
 import type { Access, Authorizer } from '../src/access/authorizer.ts'
@@ -174,7 +173,9 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     nodeId,
     logger,
     metrics: ports.metrics,
-    queueMax: config['controller.queue.max'],
+    get queueMax() {
+      return config['controller.queue.max']
+    },
     addressOf,
     propose: (data) => driver.propose(data),
     lastIndex: () => driver.lastIndex,
@@ -190,12 +191,12 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
       for (const stream of [...brokerStreams]) stream.redirect()
     },
     applied: (data, delta, image) => {
-      live.update(clusterLayers(image, live.file))
+      live.update(image)
       feed.append(data, image)
       if (controller.isActive) maintenance.committed(delta)
     },
     restored: (image) => {
-      live.update(clusterLayers(image, live.file))
+      live.update(image)
       feed.restart(image)
     }
   })
@@ -264,11 +265,19 @@ function createMaintenance(
     onInternalError: ports.onInternalError,
     controller,
     initialFeatureLevel: initialLevel,
-    sessionTimeoutMs: config['broker.session.timeout.ms'],
+    get sessionTimeoutMs() {
+      return config['broker.session.timeout.ms']
+    },
     concurrentMovesMax: () => config['move.max.concurrent'],
-    fenceOnHints: config['broker.fence.on.connection.loss'],
-    graceMs: config['broker.connection.loss.grace.ms'],
-    rebalanceDelayMs: config['leader.rebalance.delay.ms']
+    get fenceOnHints() {
+      return config['broker.fence.on.connection.loss']
+    },
+    get graceMs() {
+      return config['broker.connection.loss.grace.ms']
+    },
+    get rebalanceDelayMs() {
+      return config['leader.rebalance.delay.ms']
+    }
   })
 }
 
@@ -370,8 +379,12 @@ function connectRaft(
       heartbeatIntervalMs,
       die,
       electionTimeoutMs: config['raft.election.timeout.ms'],
-      snapshotBytes: config['raft.snapshot.bytes'],
-      snapshotEntries: config['raft.snapshot.entries'],
+      get snapshotBytes() {
+        return config['raft.snapshot.bytes']
+      },
+      get snapshotEntries() {
+        return config['raft.snapshot.entries']
+      },
       send: (messages) => {
         keepAlive.sent(messages)
         transport.send(messages)

@@ -423,6 +423,8 @@ export interface Logger {
   error(text: string, fields?: LogFields): void
   /** Returns a child logger that adds `fields` to every line. */
   with(fields: LogFields): Logger
+  /** Changes the minimum severity for this logger, its parents and all their children. */
+  setLevel?(level: 'debug' | 'info' | 'warn' | 'error' | 'silent'): void
 }
 
 /** Records the metrics defined in src/observe/metrics-table.ts. An unknown name fails an assertion. */

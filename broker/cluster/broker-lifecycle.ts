@@ -41,6 +41,8 @@ export interface BrokerLifecycleHooks {
   readonly stored: { readonly hasReplicas: boolean; readonly topicIds: readonly string[] }
   /** Returns the state of the data directory, which is sent with each heartbeat. */
   storage(): Pick<WatchRequest, 'full' | 'replicasMax' | 'failedReplicas' | 'damaged'>
+  /** Returns the settings of the configuration file, if the metadata does not contain them yet. */
+  unpublishedFile(): WatchRequest['file']
   /** Returns the IDs of the brokers that `PeerMonitor` reports as disconnected. */
   disconnectedPeers(): Iterable<number>
   onState(state: BrokerState): void
@@ -311,6 +313,7 @@ export class BrokerLifecycle {
       missesResponses: nowMs - this.#lastResponseMs > 2 * this.#deps.heartbeatMs,
       unreachable,
       disconnected: [...this.#hooks.disconnectedPeers()],
+      file: this.#hooks.unpublishedFile(),
       ...this.#hooks.storage()
     })
     this.#sentOffset = metadataOffset

@@ -23,9 +23,10 @@ export function createIdLimit(
   options: IdLimitOptions,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger }
 ): IdLimit {
-  const { error, max, noun, setting } = options
+  const { error, noun, setting } = options
   let loggedMs = -Infinity
   return () => {
+    const { max } = options
     const count = options.count()
     if (count < max) return undefined
     // Log the reason, because most Kafka responses carry only the error code.

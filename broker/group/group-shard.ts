@@ -9,6 +9,7 @@ import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { IdLimit } from '../coordinator/id-limit.ts'
 import { checkPartitionExists } from '../coordinator/partition-check.ts'
+import type { Timer } from '../../src/ports.ts'
 import type { Shard, ShardContext } from '../coordinator/shard.ts'
 import { ClassicGroup } from './classic/classic-group.ts'
 import { STRING_BYTES_MAX } from './consumer/consumer-checks.ts'
@@ -46,6 +47,7 @@ export class GroupShard implements Shard<GroupRecord> {
   readonly #offsets = new CommittedOffsets()
   readonly #pending = new PendingOffsets()
   #isStarted = false
+  #expiryCheck: { readonly timer: Timer; readonly intervalMs: number } | undefined
 
   /** `compile` compiles the regular expressions that members subscribe to. */
   constructor(
@@ -96,6 +98,7 @@ export class GroupShard implements Shard<GroupRecord> {
 
   metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void {
     if (delta.deletedTopics.size > 0) this.#deleteOffsetsOfDeletedTopics()
+    if (this.#expiryCheck?.intervalMs !== this.#settings.offsetsCheckIntervalMs) this.#scheduleExpiry()
     this.groups.metadataChanged(delta, previous, next)
   }
 
@@ -138,10 +141,14 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   #scheduleExpiry(): void {
-    this.#context.timers.after(this.#settings.offsetsCheckIntervalMs, () => {
+    const { timers } = this.#context
+    const intervalMs = this.#settings.offsetsCheckIntervalMs
+    if (this.#expiryCheck !== undefined) timers.cancel(this.#expiryCheck.timer)
+    const timer = timers.after(intervalMs, () => {
       this.#expire()
       this.#scheduleExpiry()
     })
+    this.#expiryCheck = { timer, intervalMs }
   }
 
   #expire(): void {

@@ -2,7 +2,7 @@
 // covers everything appended to the log since the previous one. Logs are flushed in FIFO order, so a busy log cannot
 // starve the others.
 
-import { Fifo } from '../../src/base/fifo.ts'
+import { currentBound, Fifo, type Bound } from '../../src/base/fifo.ts'
 
 const LOGS_MAX = 1_000_000
 /**
@@ -20,7 +20,7 @@ export interface Flushable {
 }
 
 export class Flusher {
-  readonly #concurrency: number
+  readonly #concurrency: Bound
   readonly #waiting = new Fifo<Flushable>(LOGS_MAX)
   readonly #queued = new Set<Flushable>()
   readonly #running = new Set<Flushable>()
@@ -32,7 +32,7 @@ export class Flusher {
    * has handled all I/O that is ready, so that the batches appended in one iteration share an fsync. Otherwise the
    * first batch would be synced alone while the others wait.
    */
-  constructor(concurrency: number, soon: (run: () => void) => void = runImmediately) {
+  constructor(concurrency: Bound, soon: (run: () => void) => void = runImmediately) {
     this.#concurrency = concurrency
     this.#soon = soon
   }
@@ -49,7 +49,9 @@ export class Flusher {
   }
 
   get #isBusy(): boolean {
-    return this.#running.size >= this.#concurrency * (this.#waiting.length > BACKLOG_LOGS ? BACKLOG_FACTOR : 1)
+    return (
+      this.#running.size >= currentBound(this.#concurrency) * (this.#waiting.length > BACKLOG_LOGS ? BACKLOG_FACTOR : 1)
+    )
   }
 
   #schedule(): void {

@@ -11,7 +11,6 @@ import {
   type Logger,
   type Metrics,
   type Random,
-  type Timer,
   type Timers
 } from '../../src/ports.ts'
 import { parsePartitionDir, partitionDirName } from '../../src/storage/file-names.ts'
@@ -30,6 +29,7 @@ import { LogScrubber, type ScrubSettings } from './repair/log-scrubber.ts'
 import { LogMaintenance } from './log-maintenance.ts'
 import { PartitionDirs } from './directory/partition-dirs.ts'
 import { PartitionLog, type PartitionLogDependencies } from './partition-log.ts'
+import { PeriodicTask } from './periodic-task.ts'
 import { createLog, loadLog, loadLogFromSummary, type LoadedLog, type LoadHints } from './recovery.ts'
 import type { SegmentCleaning } from './compaction/segment-cleaner.ts'
 import { readStoredTopics, type StoredTopics } from './directory/stored-topics.ts'
@@ -103,7 +103,7 @@ export class LogManager {
   readonly #maintenance: LogMaintenance
   readonly #scrubber: LogScrubber
   readonly #cleaner: LogCleaner
-  readonly #timers = new Set<Timer>()
+  readonly #tasks: PeriodicTask[] = []
   /** The most recent pending open or delete operation of each partition, keyed by directory name. */
   readonly #pendingOperations = new Map<string, Promise<void>>()
   /** The directories whose log failed to open. They need recovery even if the last shutdown was clean. */
@@ -115,17 +115,21 @@ export class LogManager {
   private constructor(options: LogManagerOptions, opened: DataDirState, names: ReadonlySet<string>) {
     this.#options = options
     this.#opened = opened
-    this.#flusher = new Flusher(options.flushConcurrency, (run) => {
-      options.timers.soon(run)
-    })
+    this.#flusher = new Flusher(
+      () => options.flushConcurrency,
+      (run) => {
+        options.timers.soon(run)
+      }
+    )
     this.#files = new FilePool(options.disk, maxOpenSegmentFiles(options.disk.openFilesMax()))
     this.#dirs = new PartitionDirs(options, names)
     this.#maintenance = new LogMaintenance(options)
-    this.#scrubber = new LogScrubber({ ...options, ...options.scrub })
+    this.#scrubber = new LogScrubber(options)
     this.#tailBudget = new TailBudget(options.tailCacheBytes)
     this.#cleaner = new LogCleaner({
       ...options,
-      ...options.cleaner,
+      cleaning: options.cleaner.cleaning,
+      intervalMs: () => options.cleaner.intervalMs,
       logs: () => this.#maintenance.compactable(),
       scrub: (hosted) => {
         this.#scrubber.add(hosted)
@@ -164,18 +168,30 @@ export class LogManager {
         { lock, directoryId, previousBrokerEpoch, stored, checkpoints, space, summaries },
         names
       )
-      manager.#runPeriodically(options.checkpointIntervalMs, 'checkpoint failed', () => manager.checkpoint())
-      manager.#runPeriodically(options.retentionCheckIntervalMs, 'retention check failed', () =>
-        manager.#maintenance.applyRetention()
+      manager.#runPeriodically(
+        () => options.checkpointIntervalMs,
+        'checkpoint failed',
+        () => manager.checkpoint()
       )
-      manager.#runPeriodically(IDLE_FILE_MS, 'failed to close idle log files', () =>
-        Promise.resolve(manager.#files.closeCold())
+      manager.#runPeriodically(
+        () => options.retentionCheckIntervalMs,
+        'retention check failed',
+        () => manager.#maintenance.applyRetention()
       )
-      manager.#runPeriodically(SPACE_CHECK_MS, 'failed to check the free disk space or the log files', async () => {
-        await space.measure()
-        if (space.isFull) await manager.#maintenance.applyRetention()
-        await manager.#maintenance.checkFiles()
-      })
+      manager.#runPeriodically(
+        () => IDLE_FILE_MS,
+        'failed to close idle log files',
+        () => Promise.resolve(manager.#files.closeCold())
+      )
+      manager.#runPeriodically(
+        () => SPACE_CHECK_MS,
+        'failed to check the free disk space or the log files',
+        async () => {
+          await space.measure()
+          if (space.isFull) await manager.#maintenance.applyRetention()
+          await manager.#maintenance.checkFiles()
+        }
+      )
       return manager
     } catch (error) {
       await lock.release()
@@ -421,20 +437,19 @@ export class LogManager {
   }
 
   /** Runs `act` periodically until the manager closes. A DiskError is logged with `failureMessage`. */
-  #runPeriodically(intervalMs: number, failureMessage: string, act: () => Promise<void>): void {
-    const timer = this.#options.timers.after(intervalMs, () => {
-      this.#timers.delete(timer)
-      if (this.#closed) return
-      act()
-        .catch((error: unknown) => {
-          if (!(error instanceof DiskError)) throw error
-          this.#options.logger.error(failureMessage, { code: error.code, path: error.path })
-        })
-        .finally(() => {
-          if (!this.#closed) this.#runPeriodically(intervalMs, failureMessage, act)
-        })
-    })
-    this.#timers.add(timer)
+  #runPeriodically(intervalMs: () => number, failureMessage: string, act: () => Promise<void>): void {
+    const { logger, timers } = this.#options
+    const logDiskError = (error: unknown) => {
+      if (!(error instanceof DiskError)) throw error
+      logger.error(failureMessage, { code: error.code, path: error.path })
+    }
+    this.#tasks.push(new PeriodicTask(timers, intervalMs, () => act().catch(logDiskError)))
+  }
+
+  /** Must be called when an interval, the scrub rate or the cache size in the options has changed. */
+  optionsChanged(): void {
+    this.#tailBudget.resize(this.#options.tailCacheBytes)
+    for (const task of [...this.#tasks, this.#scrubber, this.#cleaner]) task.reschedule()
   }
 
   /**
@@ -445,7 +460,7 @@ export class LogManager {
   async close(brokerEpoch: number | undefined): Promise<void> {
     if (this.#closed) return
     this.#closed = true
-    for (const timer of this.#timers) this.#options.timers.cancel(timer)
+    for (const task of this.#tasks) task.close()
     this.#scrubber.close()
     await this.#cleaner.close()
     await Promise.all(this.#pendingOperations.values())

@@ -30,7 +30,7 @@ interface CacheChunk {
 
 /** The memory budget shared by all tail caches of a broker. */
 export class TailBudget {
-  readonly #bytesMax: number
+  #bytesMax: number
   #bytes = 0
   /** All chunks in creation order. This is a Set because a truncation removes chunks from the middle. */
   readonly #chunks = new Set<CacheChunk>()
@@ -46,11 +46,21 @@ export class TailBudget {
     return this.#bytesMax
   }
 
+  /** Changes the budget, and evicts the oldest chunks that no longer fit. */
+  resize(bytesMax: number): void {
+    this.#bytesMax = bytesMax
+    this.#evict()
+  }
+
   add(chunk: CacheChunk): void {
     this.#chunks.add(chunk)
     this.#bytes += chunk.bytes.length
+    this.#evict(chunk)
+  }
+
+  #evict(keep?: CacheChunk): void {
     for (const oldest of this.#chunks) {
-      if (this.#bytes <= this.#bytesMax || oldest === chunk) return
+      if (this.#bytes <= this.#bytesMax || oldest === keep) return
       oldest.owner.dropOldest()
     }
   }

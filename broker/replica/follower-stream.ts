@@ -162,7 +162,7 @@ export class FollowerStream {
         followsAppends: true,
         budget: ({ id }) => {
           const window = this.#windows.get(id)
-          return window === undefined || window.full ? 0 : of.windowBytes - window.bytes
+          return window === undefined || window.full ? 0 : Math.max(of.windowBytes - window.bytes, 0)
         },
         spent: ({ id, offset }, bytes) => {
           this.#windows.get(id)?.sent(offset, bytes)

@@ -81,8 +81,8 @@ export class PartitionLeader {
     this.#partition = partition
     this.#deps = deps
     this.#proposeIsr = proposeIsr
-    this.#produces = new Purgatory(deps.waiterLimit, deps.parkedMax)
-    this.#deletions = new Purgatory(deps.waiterLimit, deps.parkedMax)
+    this.#produces = new Purgatory(deps.waiterLimit, () => deps.parkedMax)
+    this.#deletions = new Purgatory(deps.waiterLimit, () => deps.parkedMax)
     this.epochStartOffset = partition.log.logEndOffset
     const { isr, replicas } = partition.image
     const nowMs = deps.clock.monotonicMs()

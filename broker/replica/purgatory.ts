@@ -3,7 +3,7 @@
 //
 // Requests are parked in offset order, so the next one to complete is always at the front of the queue.
 
-import { Fifo } from '../../src/base/fifo.ts'
+import { currentBound, Fifo, type Bound } from '../../src/base/fifo.ts'
 
 /** Completes a parked request. `code` is 0 if the offset was reached, and otherwise an error code. */
 export type Wake = (code: number) => void
@@ -16,9 +16,9 @@ interface Parked {
 /** Limits the number of parked requests across all partitions of a broker (max.parked.requests). */
 export class WaiterLimit {
   #used = 0
-  readonly #bound: number
+  readonly #bound: Bound
 
-  constructor(bound: number) {
+  constructor(bound: Bound) {
     this.#bound = bound
   }
 
@@ -26,7 +26,7 @@ export class WaiterLimit {
     return this.#used
   }
   get full(): boolean {
-    return this.#used >= this.#bound
+    return this.#used >= currentBound(this.#bound)
   }
   enter(): void {
     this.#used++
@@ -40,7 +40,7 @@ export class Purgatory {
   readonly #limit: WaiterLimit
   readonly #parked: Fifo<Parked>
 
-  constructor(limit: WaiterLimit, bound: number) {
+  constructor(limit: WaiterLimit, bound: Bound) {
     this.#limit = limit
     this.#parked = new Fifo(bound)
   }

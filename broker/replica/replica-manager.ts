@@ -91,9 +91,13 @@ export class ReplicaManager {
       clock,
       logger,
       unsettled: new Set(),
-      waiterLimit: new WaiterLimit(config['max.parked.requests']),
-      parkedMax: config['max.parked.requests'],
-      lagMaxMs: config['replica.lag.time.max.ms'],
+      waiterLimit: new WaiterLimit(() => config['max.parked.requests']),
+      get parkedMax() {
+        return config['max.parked.requests']
+      },
+      get lagMaxMs() {
+        return config['replica.lag.time.max.ms']
+      },
       lastControllerResponseMs: deps.lastControllerResponseMs,
       isDisconnected: (id) => deps.isDisconnected(id),
       eligibleBrokerEpoch: (id) => {
@@ -120,7 +124,7 @@ export class ReplicaManager {
   }
 
   start(): void {
-    this.#scheduleIsrCheck()
+    this.scheduleIsrCheck()
   }
 
   partition(topicId: string, index: number): Partition | undefined {
@@ -409,7 +413,9 @@ export class ReplicaManager {
       sendHeartbeatIfOverdue: () => {
         this.sendHeartbeatIfOverdue()
       },
-      backoffMs: config['replica.fetch.backoff.ms'],
+      get backoffMs() {
+        return config['replica.fetch.backoff.ms']
+      },
       address: () => this.#deps.image().brokers.get(leaderId)?.address,
       brokerEpoch: () => this.#deps.brokerEpoch(),
       onUnreachable: () => {
@@ -445,10 +451,13 @@ export class ReplicaManager {
 
   // ---- leading --------------------------------------------------------------------------------------------
 
-  #scheduleIsrCheck(): void {
+  /** Schedules the next periodic ISR check. Call it again when replica.lag.time.max.ms has changed. */
+  scheduleIsrCheck(): void {
+    if (this.#closed) return
+    if (this.#isrTimer !== undefined) this.#deps.ports.timers.cancel(this.#isrTimer)
     this.#isrTimer = this.#deps.ports.timers.after(this.#deps.config['replica.lag.time.max.ms'] / 4, () => {
       void this.checkIsrs()
-      this.#scheduleIsrCheck()
+      this.scheduleIsrCheck()
     })
   }
 

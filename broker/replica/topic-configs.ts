@@ -1,7 +1,7 @@
 // Resolves the configuration of the topics on this broker. All partitions of a topic share one resolved configuration.
 
 import { BROKER_KEYS, type BrokerConfig, type TopicConfig } from '../../src/config/keys.ts'
-import { brokerLayers, staticEntries, topicConfig, topicLayers } from '../../src/config/resolver.ts'
+import { brokerLayers, hasSameLayers, staticEntries, topicConfig, topicLayers } from '../../src/config/resolver.ts'
 import type { BrokerFile, Layer } from '../../src/config/resolver.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
@@ -16,6 +16,7 @@ export interface ResolvedConfigs {
 export class TopicConfigs {
   readonly #broker: BrokerFile
   readonly #config: BrokerConfig
+  #image: MetadataImage | undefined
   #inherited: readonly Layer[] = []
   /** The configuration of a topic that sets nothing, as JSON. It detects changes that affect every topic. */
   #defaults = ''
@@ -29,9 +30,10 @@ export class TopicConfigs {
 
   /** Takes the topic defaults from `image`. Returns true if they have changed. */
   updateDefaults(image: MetadataImage): boolean {
-    const inherited = brokerLayers(image, this.#broker)
-    if (inherited.every(([, entries], index) => entries === this.#inherited[index]?.[1])) return false
-    this.#inherited = inherited
+    const isCurrent = hasSameLayers(image, this.#image)
+    this.#image = image
+    if (isCurrent) return false
+    this.#inherited = brokerLayers(image, this.#broker)
     const defaults = JSON.stringify(this.#resolve('', NO_CONFIGS))
     if (defaults === this.#defaults) return false
     this.#defaults = defaults

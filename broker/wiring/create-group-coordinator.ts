@@ -29,7 +29,9 @@ export function createGroupRuntime(
     {
       noun: 'groups',
       setting: 'max.groups',
-      max: config['max.groups'],
+      get max() {
+        return config['max.groups']
+      },
       error: 'GROUP_MAX_SIZE_REACHED',
       count: () => runtime.sum(({ groups }) => groups.size)
     },
@@ -46,16 +48,18 @@ export function createGroupRuntime(
     metrics,
     image,
     onInternalError,
-    writeTimeoutMs: config['offsets.commit.timeout.ms'],
+    get writeTimeoutMs() {
+      return config['offsets.commit.timeout.ms']
+    },
     newShard: (context) => new GroupShard(context, settings, compileTopicPattern, access, limit)
   })
   return runtime
 }
 
 /**
- * Returns the definition of `__consumer_offsets`. The topic keeps the default min.insync.replicas, so that groups stay
- * available with only one broker left. Even so, an offset commit is acknowledged only after every in-sync replica has
- * written it to disk.
+ * Returns the definition of `__consumer_offsets`. The topic inherits min.insync.replicas from the cluster, so by default
+ * groups stay available with only one broker left. Even so, an offset commit is acknowledged only after every in-sync
+ * replica has written it to disk.
  */
 export function offsetsTopic(config: BrokerConfig): MissingTopic {
   return {
@@ -71,21 +75,44 @@ export function offsetsTopic(config: BrokerConfig): MissingTopic {
 }
 
 function groupSettings(config: BrokerConfig): GroupCoordinatorSettings {
-  const graceMs = config['group.connection.loss.grace.ms']
   return {
-    sessionTimeoutMinMs: config['group.min.session.timeout.ms'],
-    sessionTimeoutMaxMs: config['group.max.session.timeout.ms'],
-    initialRebalanceDelayMs: config['group.initial.rebalance.delay.ms'],
-    membersMax: config['group.max.size'],
-    connectionLossGraceMs: {
-      kafka: graceMs,
-      grpc: graceMs < 0 ? config['group.grpc.connection.loss.grace.ms'] : graceMs
+    get sessionTimeoutMinMs() {
+      return config['group.min.session.timeout.ms']
     },
-    offsetsRetentionMs: config['offsets.retention.minutes'] * MINUTE_MS,
-    offsetsCheckIntervalMs: config['offsets.retention.check.interval.ms'],
-    metadataBytesMax: config['offset.metadata.max.bytes'],
-    consumerSessionTimeoutMs: config['group.consumer.session.timeout.ms'],
-    consumerHeartbeatIntervalMs: config['group.consumer.heartbeat.interval.ms'],
-    migrationPolicy: config['group.consumer.migration.policy']
+    get sessionTimeoutMaxMs() {
+      return config['group.max.session.timeout.ms']
+    },
+    get initialRebalanceDelayMs() {
+      return config['group.initial.rebalance.delay.ms']
+    },
+    get membersMax() {
+      return config['group.max.size']
+    },
+    connectionLossGraceMs: {
+      get kafka() {
+        return config['group.connection.loss.grace.ms']
+      },
+      get grpc() {
+        return this.kafka < 0 ? config['group.grpc.connection.loss.grace.ms'] : this.kafka
+      }
+    },
+    get offsetsRetentionMs() {
+      return config['offsets.retention.minutes'] * MINUTE_MS
+    },
+    get offsetsCheckIntervalMs() {
+      return config['offsets.retention.check.interval.ms']
+    },
+    get metadataBytesMax() {
+      return config['offset.metadata.max.bytes']
+    },
+    get consumerSessionTimeoutMs() {
+      return config['group.consumer.session.timeout.ms']
+    },
+    get consumerHeartbeatIntervalMs() {
+      return config['group.consumer.heartbeat.interval.ms']
+    },
+    get migrationPolicy() {
+      return config['group.consumer.migration.policy']
+    }
   }
 }

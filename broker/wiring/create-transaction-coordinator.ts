@@ -35,15 +35,21 @@ export function createTransactionRuntime(
       {
         noun: 'transactional ids',
         setting: 'max.transactional.ids',
-        max: config['max.transactional.ids'],
+        get max() {
+          return config['max.transactional.ids']
+        },
         error: 'POLICY_VIOLATION',
         count: () => runtime.sum(({ size }) => size)
       },
       ports
     ),
     settings: {
-      timeoutMaxMs: config['transaction.max.timeout.ms'],
-      expirationMs: config['transactional.id.expiration.ms']
+      get timeoutMaxMs() {
+        return config['transaction.max.timeout.ms']
+      },
+      get expirationMs() {
+        return config['transactional.id.expiration.ms']
+      }
     }
   }
   const runtime: TransactionRuntime = new CoordinatorRuntime({
@@ -57,7 +63,9 @@ export function createTransactionRuntime(
     metrics,
     image,
     onInternalError,
-    writeTimeoutMs: config['offsets.commit.timeout.ms'],
+    get writeTimeoutMs() {
+      return config['offsets.commit.timeout.ms']
+    },
     newShard: (context) => new TransactionShard(context, shardDeps)
   })
   return runtime

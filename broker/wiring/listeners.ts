@@ -94,7 +94,8 @@ async function bindKafkaListener(config: BrokerConfig, kafka: KafkaListener): Pr
 function createKafkaListener(config: BrokerConfig, ports: Ports, backends: RequestBackends): KafkaListener {
   const { coordinators, membership, replicas, security } = backends
   return kafkaListener({
-    config: limitConnections(config, ports),
+    config,
+    connectionsMax: limitConnections(membership.live, ports),
     ports,
     access: security.access,
     quotas: security.quotas,
@@ -110,18 +111,25 @@ function createKafkaListener(config: BrokerConfig, ports: Ports, backends: Reque
   })
 }
 
-/** Lowers `max.connections` if necessary, so that Kafka clients cannot use up the file descriptors that logs need. */
-function limitConnections(config: BrokerConfig, { disk, logger }: Ports): BrokerConfig {
+/**
+ * Returns a function that returns `max.connections`, lowered if necessary so that Kafka clients cannot use up the file
+ * descriptors that logs need.
+ */
+function limitConnections(live: ClusterMembership['live'], { disk, logger }: Ports): () => number {
   const openFilesMax = disk.openFilesMax()
-  const maxConnections = config['max.connections']
-  const connections = capConnections(openFilesMax, maxConnections)
-  if (connections === maxConnections) return config
-  logger.warn('lowering max.connections to fit the open file limit (ulimit -n)', {
-    openFilesMax,
-    maxConnections,
-    connections
-  })
-  return { ...config, 'max.connections': connections }
+  const limit = () => capConnections(openFilesMax, live.values['max.connections'])
+  const warnIfLowered = () => {
+    const [maxConnections, connections] = [live.values['max.connections'], limit()]
+    if (connections === maxConnections) return
+    logger.warn('lowering max.connections to fit the open file limit (ulimit -n)', {
+      openFilesMax,
+      maxConnections,
+      connections
+    })
+  }
+  warnIfLowered()
+  live.onChange(['max.connections'], warnIfLowered)
+  return limit
 }
 
 function createClientHandlers(config: BrokerConfig, ports: Ports, backends: RequestBackends): readonly Handler[] {
@@ -142,9 +150,15 @@ function createClientHandlers(config: BrokerConfig, ports: Ports, backends: Requ
       image,
       addOrVerifyPartition,
       controllerId: () => metadata.controllerId,
-      fetchBytesMax: config['fetch.max.bytes'],
-      fetchWaitMsMax: config['fetch.max.wait.ms'],
-      produceBytesMax: config['max.inflight.produce.bytes']
+      get fetchBytesMax() {
+        return config['fetch.max.bytes']
+      },
+      get fetchWaitMsMax() {
+        return config['fetch.max.wait.ms']
+      },
+      get produceBytesMax() {
+        return config['max.inflight.produce.bytes']
+      }
     }),
     ...logService({
       access,
@@ -195,7 +209,9 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
     brokerId,
     timers,
     onInternalError,
-    windowBytes: config['replica.fetch.window.bytes'],
+    get windowBytes() {
+      return config['replica.fetch.window.bytes']
+    },
     partition: (topicId, index) => replicas.partition(topicId, index),
     onFollowerLost: (id) => {
       lifecycle.reportUnreachable(id)

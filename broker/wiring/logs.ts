@@ -1,12 +1,35 @@
 // Opens the partition logs in a broker's data directory.
 
-import type { BrokerConfig } from '../../src/config/keys.ts'
+import type { BROKER_KEYS, BrokerConfig } from '../../src/config/keys.ts'
+import type { LiveConfig } from '../../src/config/live-config.ts'
 import type { Ports } from '../../src/ports.ts'
 import type { SegmentCleaning } from '../log/compaction/segment-cleaner.ts'
 import { LogManager } from '../log/log-manager.ts'
 
 /** Rejects if the data directory is in use or belongs to another node. */
-export function openLogs(config: BrokerConfig, ports: Ports, cleaning: SegmentCleaning): Promise<LogManager> {
+export async function openLogs(
+  live: LiveConfig<typeof BROKER_KEYS>,
+  ports: Ports,
+  cleaning: SegmentCleaning
+): Promise<LogManager> {
+  const logs = await openLogManager(live.values, ports, cleaning)
+  live.onChange(
+    [
+      'log.tail.cache.bytes',
+      'log.checkpoint.interval.ms',
+      'log.retention.check.interval.ms',
+      'log.scrub.bytes.per.second',
+      'log.scrub.interval.ms',
+      'log.cleaner.backoff.ms'
+    ],
+    () => {
+      logs.optionsChanged()
+    }
+  )
+  return logs
+}
+
+function openLogManager(config: BrokerConfig, ports: Ports, cleaning: SegmentCleaning): Promise<LogManager> {
   return LogManager.open({
     dir: config['data.dir'],
     nodeId: config['node.id'],
@@ -17,17 +40,40 @@ export function openLogs(config: BrokerConfig, ports: Ports, cleaning: SegmentCl
     random: ports.random,
     logger: ports.logger,
     metrics: ports.metrics,
-    flushConcurrency: config['log.flush.concurrency'],
-    tailCacheBytes: config['log.tail.cache.bytes'],
-    checkpointIntervalMs: config['log.checkpoint.interval.ms'],
-    retentionCheckIntervalMs: config['log.retention.check.interval.ms'],
-    minFreeBytes: config['log.min.free.bytes'],
-    scrub: { bytesPerSecond: config['log.scrub.bytes.per.second'], intervalMs: config['log.scrub.interval.ms'] },
+    get flushConcurrency() {
+      return config['log.flush.concurrency']
+    },
+    get tailCacheBytes() {
+      return config['log.tail.cache.bytes']
+    },
+    get checkpointIntervalMs() {
+      return config['log.checkpoint.interval.ms']
+    },
+    get retentionCheckIntervalMs() {
+      return config['log.retention.check.interval.ms']
+    },
+    get minFreeBytes() {
+      return config['log.min.free.bytes']
+    },
+    scrub: {
+      get bytesPerSecond() {
+        return config['log.scrub.bytes.per.second']
+      },
+      get intervalMs() {
+        return config['log.scrub.interval.ms']
+      }
+    },
     cleaner: {
       cleaning,
-      intervalMs: config['log.cleaner.backoff.ms'],
-      mapBytesMax: config['log.cleaner.dedupe.buffer.size'],
-      ioBytesPerSecond: config['log.cleaner.io.max.bytes.per.second']
+      get intervalMs() {
+        return config['log.cleaner.backoff.ms']
+      },
+      get mapBytesMax() {
+        return config['log.cleaner.dedupe.buffer.size']
+      },
+      get ioBytesPerSecond() {
+        return config['log.cleaner.io.max.bytes.per.second']
+      }
     }
   })
 }

@@ -3,7 +3,6 @@
 
 import type { BROKER_KEYS, NodeAddress } from '../../src/config/keys.ts'
 import type { LiveConfig } from '../../src/config/live-config.ts'
-import { brokerLayers } from '../../src/config/resolver.ts'
 import { ErrorBoundary } from '../../src/error-boundary.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Ports } from '../../src/ports.ts'
@@ -47,7 +46,7 @@ export function createMembership(
   const metadata = new MetadataLoader(logger, clock)
   const image = () => metadata.image
   // This is the first subscriber, so that all others see the settings of the image that they apply.
-  metadata.subscribe(() => Promise.resolve(live.update(brokerLayers(image(), { id: brokerId, file: live.file }))))
+  metadata.subscribe(() => Promise.resolve(live.update(image(), brokerId)))
   const link = new ControllerLink({ clock, timers, network, logger, controllers })
   const lifecycle = new BrokerLifecycle({ clock, timers, logger, link, metadata, heartbeatMs })
   const brokerEpoch = () => lifecycle.brokerEpoch

@@ -73,6 +73,9 @@ export function createReplication(
       lifecycle.sendHeartbeatIfOverdue()
     }
   })
+  membership.live.onChange(['replica.lag.time.max.ms'], () => {
+    replicas.scheduleIsrCheck()
+  })
   metadata.subscribe((delta, previous, next) => replicas.apply(delta, previous, next))
   return { replicas, isrUpdates, failedReplicas, repairs: createRepairs(ports, membership, logs) }
 }

@@ -2,6 +2,7 @@
 // standby controller responds with NOT_CONTROLLER and the address of the active controller.
 
 import { fault, WeirError, weirError, type Fault } from '../../src/base/error-code.ts'
+import { isPublished, publishedSettings } from '../../src/config/broker-files.ts'
 import { streamBoundary, type BoundaryDependencies } from '../../src/error-boundary.ts'
 import { stream, unary, type Handler, type Logger, type MessageStream } from '../../src/ports.ts'
 import type {
@@ -209,10 +210,14 @@ export class BrokerStream {
     sessions.storage(id, epoch, message)
     this.#recordReports(message)
     const own = { brokerId: id, brokerEpoch: epoch }
+    const file = message.file && publishedSettings(message.file.settings.map(({ key, value }) => [key, value]))
     if (message.wantFence) {
       if (!broker.fenced) this.#submitOnce(() => controller.submit({ kind: 'fenceBroker', ...own }))
     } else if (message.wantShutdown) {
       this.#submitOnce(() => this.#drain(id))
+    } else if (file && !isPublished(controller.image, id, file)) {
+      // This comes before unfencing, so that the broker never serves a partition without its topic defaults.
+      this.#submitOnce(() => controller.submit({ kind: 'publishBrokerFile', ...own, file }))
     } else if (broker.fenced && message.metadataOffset >= epoch && !message.missesResponses) {
       this.#submitOnce(() => controller.submit({ kind: 'unfenceBroker', ...own }))
     }

@@ -10,7 +10,7 @@ import {
 } from '../../src/config/admin-keys.ts'
 import type { CONTROLLER_KEYS } from '../../src/config/keys.ts'
 import type { LiveConfig } from '../../src/config/live-config.ts'
-import { brokerLayers, clusterLayers, topicLayers } from '../../src/config/resolver.ts'
+import { brokerLayers, clusterLayers, publishedLayers, topicLayers } from '../../src/config/resolver.ts'
 import {
   NO_CONFIGS,
   topicByName,
@@ -57,7 +57,9 @@ async function valuesOf(
       )
     }
     const set = image.configs.topics.get(topic.id) ?? NO_CONFIGS
-    return ok(describeValues(ADMIN_KEYS.topic, topicLayers(topic.name, set, clusterLayers(image))))
+    // Defaults can differ between brokers. Describe those of the preferred leader of the first partition.
+    const inherited = publishedLayers(image, topic.partitions[0]?.replicas[0] ?? -1)
+    return ok(describeValues(ADMIN_KEYS.topic, topicLayers(topic.name, set, inherited)))
   }
   const common = controllerValues(deps.live.file)
   if (resource.name === '') return ok(describeValues(ADMIN_KEYS.broker, clusterLayers(image, common)))

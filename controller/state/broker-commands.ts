@@ -8,6 +8,7 @@
 
 import { err, errFrom, type Err } from '../../src/base/error-code.ts'
 import { REGISTRATION_TOPIC_IDS_MAX } from '../../src/base/size-limits.ts'
+import { brokerFileDifference } from '../../src/metadata/delta.ts'
 import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch, notRegistered } from './broker-epoch.ts'
@@ -264,6 +265,7 @@ export function unregisterBroker(
   }
   return accept(undefined, [
     ...removeFromPartitions(image, brokerId, { diskLost: false }, keepAlive),
+    ...brokerFileDifference(brokerId, image.configs.files.get(brokerId), undefined),
     { kind: 'unregisterBroker', brokerId, brokerEpoch: broker.epoch }
   ])
 }

@@ -14,7 +14,7 @@ import {
   unfenceBroker,
   unregisterBroker
 } from './broker-commands.ts'
-import { alterConfigs } from './config-commands.ts'
+import { alterConfigs, publishBrokerFile } from './config-commands.ts'
 import { decommissionBroker } from './decommission.ts'
 import { avoidDisconnections } from './disconnected-brokers.ts'
 import { formCluster } from './feature-commands.ts'
@@ -44,6 +44,7 @@ const HANDLERS = {
   deleteTopics,
   addPartitions,
   alterConfigs,
+  publishBrokerFile,
   registerBroker,
   unregisterBroker,
   fenceBroker,

@@ -1,21 +1,19 @@
-// The command that changes the configuration of topics. A broker applies a topic setting as soon as it has replayed the
-// record.
-//
-// The command also handles requests to change per-broker and cluster-wide settings, but these requests have no effect.
-// Some Kafka broker settings have a fixed value in Weir. A request that sets one of them to its fixed value is accepted
-// and stored. Any other broker setting or value is rejected.
+// The commands that change the configuration of topics, brokers and the cluster. A node applies a setting as soon as it
+// has replayed the record.
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import { ADMIN_KEYS, checkTopicConfigs, normalizeTopicValue } from '../../src/config/admin-keys.ts'
-import { formatValue, lookup, parseValue, unknownKey } from '../../src/config/keys.ts'
-import { clusterLayers, LIVE_CONFIG_LEVEL, topicConfig, topicLayers } from '../../src/config/resolver.ts'
-import { NO_CONFIGS, topicByName, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
+import { lookup, unknownKey } from '../../src/config/keys.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
-import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
-import type { ConfigRecord, ConfigScope, MetadataRecord } from '../../src/metadata/records.ts'
-import { electUncleanly } from './leadership.ts'
-import { compactionFault } from './internal-topic-commands.ts'
+import { brokerFileDifference, configDifference, MetadataDelta } from '../../src/metadata/delta.ts'
+import { NO_CONFIGS, topicByName, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
+import type { ConfigScope, MetadataRecord } from '../../src/metadata/records.ts'
+import { checkBrokerEpoch } from './broker-epoch.ts'
+import { checkBrokerKey, checkBrokerLayers, storedBrokerValues } from './broker-settings.ts'
 import { accept, type CommandResult } from './command-result.ts'
+import { uncleanElectionEnabled } from './election.ts'
+import { compactionFault } from './internal-topic-commands.ts'
+import { electUncleanly } from './leadership.ts'
 
 export interface ConfigAlteration {
   readonly scope: ConfigScope
@@ -54,7 +52,7 @@ export function alterConfigs(image: MetadataImage, command: AlterConfigs): Comma
     records.push(...change.value)
     return { scope, name, fault: undefined }
   })
-  return accept(reply, command.validateOnly ? [] : records)
+  return accept(reply, command.validateOnly ? [] : withElections(image, records))
 }
 
 function alterTopic(image: MetadataImage, resource: ConfigAlteration): Result<readonly MetadataRecord[]> {
@@ -73,53 +71,56 @@ function alterTopic(image: MetadataImage, resource: ConfigAlteration): Result<re
     checkUnset(resource, checkTopicKey) ??
     (isCoordinators ? compactionFault(topic.name, after) : undefined)
   if (invalid !== undefined) return errFrom(invalid)
-  const records: MetadataRecord[] = differences('topic', topic.id, before, after)
-  // If unclean elections were just enabled, elect leaders for the leaderless partitions right away.
-  const allowed = (entries: ConfigEntries) =>
-    topicConfig(topicLayers(topic.name, entries, clusterLayers(image)))['unclean.leader.election.enable']
-  if (allowed(after) && !allowed(before)) records.push(...electUncleanly(image, topic))
-  return ok(records)
+  return ok([...configDifference('topic', topic.id, before, after)])
 }
 
 function alterBroker(image: MetadataImage, resource: ConfigAlteration): Result<readonly MetadataRecord[]> {
-  const { name } = resource
-  const id = Number(name)
-  if (name !== '' && !image.brokers.has(id)) {
-    return err('BROKER_ID_NOT_REGISTERED', `broker ${name} is not registered`)
+  const id = resource.name === '' ? undefined : Number(resource.name)
+  if (id !== undefined && !(/^\d+$/.test(resource.name) && image.brokers.has(id))) {
+    return err('BROKER_ID_NOT_REGISTERED', `broker ${resource.name} is not registered`)
   }
-  for (const { key, value } of resource.set) {
-    const invalid = checkBrokerKey(key, value) ?? checkLevel(image, key, value)
-    if (invalid !== undefined) return errFrom(invalid)
-  }
-  const invalid = checkUnset(resource, (key) => checkBrokerKey(key, undefined))
-  if (invalid !== undefined) return errFrom(invalid)
+  const set = storedBrokerValues(image, id, resource.set)
+  if (!set.ok) return set
   const { brokers, cluster } = image.configs
-  const before = name === '' ? cluster : (brokers.get(id) ?? NO_CONFIGS)
-  return ok(differences('broker', name === '' ? '' : String(id), before, altered(before, resource)))
+  const before = id === undefined ? cluster : (brokers.get(id) ?? NO_CONFIGS)
+  const after = altered(before, { ...resource, set: set.value })
+  const invalid = checkUnset(resource, checkBrokerKey) ?? checkBrokerLayers(image, id, after)
+  if (invalid !== undefined) return errFrom(invalid)
+  return ok([...configDifference('broker', String(id ?? ''), before, after)])
 }
 
-/** An older broker would ignore the value. It accepts the built-in default, so that remains allowed. */
-function checkLevel(image: MetadataImage, name: string, value: string): Fault | undefined {
-  const isDefault = value === formatValue(lookup(ADMIN_KEYS.broker, name)!.default)
-  return isDefault ? undefined : checkFeatureLevel(image, LIVE_CONFIG_LEVEL, `changing ${name}`)
+/** Stores the `publishedSettings` of a broker's configuration file. */
+export interface PublishBrokerFile {
+  readonly kind: 'publishBrokerFile'
+  readonly brokerId: number
+  readonly brokerEpoch: number
+  readonly file: ConfigEntries
+}
+
+export function publishBrokerFile(
+  image: MetadataImage,
+  { brokerId, brokerEpoch, file }: PublishBrokerFile
+): CommandResult<undefined> {
+  const stale = checkBrokerEpoch(image, brokerId, brokerEpoch)
+  if (stale !== undefined) return errFrom(stale)
+  const records = [...brokerFileDifference(brokerId, image.configs.files.get(brokerId), file)]
+  return accept(undefined, withElections(image, records))
+}
+
+/** Adds leader elections for the leaderless partitions of every topic for which `records` enable unclean elections. */
+function withElections(image: MetadataImage, records: readonly MetadataRecord[]): readonly MetadataRecord[] {
+  if (!records.some((record) => 'key' in record && record.key === 'unclean.leader.election.enable')) return records
+  const delta = new MetadataDelta(image)
+  for (const record of records) delta.replay(record)
+  const next = delta.apply(image.offset + 1)
+  const enabled = [...image.topics.values()].filter(
+    ({ id }) => uncleanElectionEnabled(next, id) && !uncleanElectionEnabled(image, id)
+  )
+  return [...records, ...enabled.flatMap((topic) => electUncleanly(image, topic))]
 }
 
 function checkTopicKey(name: string): Fault | undefined {
   return lookup(ADMIN_KEYS.topic, name) === undefined ? unknownKey(ADMIN_KEYS.topic, 'topic', name) : undefined
-}
-
-function checkBrokerKey(name: string, value: string | undefined): Fault | undefined {
-  const key = lookup(ADMIN_KEYS.broker, name)
-  if (key === undefined) return unknownKey(ADMIN_KEYS.broker, 'broker', name)
-  if (key.dynamic !== true) {
-    return fault(
-      'INVALID_CONFIG',
-      `${name} cannot be changed dynamically`,
-      "set it in the broker's configuration file and restart the broker"
-    )
-  }
-  const parsed = value === undefined ? undefined : parseValue(name, key, value)
-  return parsed?.ok === false ? parsed.fault : undefined
 }
 
 /** Rejects unsetting an unknown key, which is probably misspelled. Unsetting a known key that is not set is allowed. */
@@ -140,15 +141,4 @@ function altered(before: ConfigEntries, { set, unset }: ConfigAlteration): Confi
   for (const key of unset) after.delete(key)
   for (const { key, value } of set) after.set(key, value)
   return after
-}
-
-function differences(scope: ConfigScope, name: string, before: ConfigEntries, after: ConfigEntries): ConfigRecord[] {
-  const records: ConfigRecord[] = []
-  for (const key of before.keys()) {
-    if (!after.has(key)) records.push({ kind: 'config', scope, name, key, value: null })
-  }
-  for (const [key, value] of after) {
-    if (before.get(key) !== value) records.push({ kind: 'config', scope, name, key, value })
-  }
-  return records
 }

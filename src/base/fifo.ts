@@ -2,15 +2,22 @@
 
 import { assert } from './assert.ts'
 
+/** A limit, or a function that returns its current value. */
+export type Bound = number | (() => number)
+
+export function currentBound(bound: Bound): number {
+  return typeof bound === 'number' ? bound : bound()
+}
+
 export class Fifo<T> {
   #ring: (T | undefined)[] = []
   #head = 0
   #length = 0
-  readonly #bound: number
+  readonly #bound: Bound
 
   /** Creates a queue that holds at most `bound` (>= 1) items. */
-  constructor(bound: number) {
-    assert(bound >= 1, `bound must be at least 1, got ${bound}`)
+  constructor(bound: Bound) {
+    assert(currentBound(bound) >= 1, `bound must be at least 1, got ${currentBound(bound)}`)
     this.#bound = bound
   }
 
@@ -18,7 +25,7 @@ export class Fifo<T> {
     return this.#length
   }
   get full(): boolean {
-    return this.#length >= this.#bound
+    return this.#length >= currentBound(this.#bound)
   }
 
   /** Appends an item. Returns false, without appending, if the queue is full. */
@@ -44,7 +51,7 @@ export class Fifo<T> {
   }
 
   #grow(): void {
-    const grown = new Array<T | undefined>(Math.min(Math.max(this.#ring.length * 2, 2), this.#bound))
+    const grown = new Array<T | undefined>(Math.min(Math.max(this.#ring.length * 2, 2), currentBound(this.#bound)))
     for (let index = 0; index < this.#length; index++) {
       grown[index] = this.#ring[(this.#head + index) % this.#ring.length]
     }

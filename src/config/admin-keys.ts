@@ -13,9 +13,11 @@ import {
   TOPIC_KEYS,
   unknownKey,
   type Key,
-  type KeyTable
+  type KeyTable,
+  type TopicConfig
 } from './keys.ts'
 import { layerValues, topicConfig, type Layer } from './resolver.ts'
+import { withoutUnit } from './units.ts'
 
 export { kafkaBrokerValues } from './kafka-broker-keys.ts'
 
@@ -75,11 +77,11 @@ const KAFKA_TOPIC_KEYS: KeyTable = {
   'remote.storage.enable': fixed('bool', 'false', 'Tiered storage is not supported. All records stay on the brokers')
 }
 
-/** The controller settings that are described and altered as part of the brokers' configuration. */
+/** The dynamic controller settings, which are described and altered as part of the brokers' configuration. */
 const CONTROLLER_KEYS_ON_BROKERS: KeyTable = Object.fromEntries(
   Object.entries<Key>(CONTROLLER_KEYS)
     .filter(([name]) => lookup(BROKER_KEYS, name) === undefined)
-    .filter(([name, key]) => key.dynamic === true || name === 'broker.session.timeout.ms')
+    .filter(([, key]) => key.dynamic === true)
     .map(([name, key]) => [name, { ...key, clusterWide: true }])
 )
 
@@ -98,15 +100,20 @@ const JAVA_DOUBLE = /^([+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?)[fd]?$/i
 const NUMBER_CHARS_MAX = 100
 
 /**
- * Returns the normalized form in which a topic setting is stored, or `text` if it is already normalized or is invalid.
- * Kafka accepts more notations than `parseValue` does: surrounding spaces, `+5`, `True`, `1.0E-4` and 64-bit integers.
- * Normalizing these notations ensures that clients and earlier releases can parse every stored value.
+ * Returns the normalized form in which a setting is stored, or `text` if it is already normalized or is invalid. Admin
+ * requests accept more notations than `parseValue` does: units, and Kafka's surrounding spaces, `+5`, `True`, `1.0E-4`
+ * and 64-bit integers. Normalizing these notations ensures that clients and earlier releases can parse every stored
+ * value.
  */
+export function normalizeValue(name: string, key: Key, text: string): string {
+  if (text.length > VALUE_CHARS_MAX || parseValue(name, key, text).ok) return text
+  const plain = normalize(key, withoutUnit(key, text.trim()))
+  return parseValue(name, key, plain).ok ? plain : text
+}
+
 export function normalizeTopicValue(name: string, text: string): string {
   const key = lookup(ADMIN_KEYS.topic, name)
-  if (key === undefined || text.length > VALUE_CHARS_MAX || parseValue(name, key, text).ok) return text
-  const plain = normalize(key, text.trim())
-  return parseValue(name, key, plain).ok ? plain : text
+  return key === undefined ? text : normalizeValue(name, key, text)
 }
 
 function normalize(key: Key, text: string): string {
@@ -145,7 +152,11 @@ export function checkTopicConfigs(entries: ReadonlyMap<string, string>): Fault |
     const parsed = parseValue(name, key, text)
     if (!parsed.ok) return parsed.fault
   }
-  const config = topicConfig([['topic', entries]])
+  return checkTopicConfig(topicConfig([['topic', entries]]))
+}
+
+/** Checks the rules that the ranges of the individual topic settings cannot express. */
+export function checkTopicConfig(config: TopicConfig): Fault | undefined {
   if (config['compression.gzip.level'] === 0) {
     return fault('INVALID_CONFIG', 'compression.gzip.level=0: expected 1 to 9, or -1 for the default')
   }
@@ -186,7 +197,8 @@ export function describeValues(table: KeyTable, layers: readonly Layer[]): Descr
         value,
         source,
         type: shapeOf(row),
-        unit: 'unit' in row ? row.unit : '',
+        // Earlier releases describe the topic defaults without a unit, and their descriptions must not change.
+        unit: 'unit' in row && row.defaultFor === undefined ? row.unit : '',
         doc: row.doc,
         defaultValue: formatValue(row.default),
         readOnly: row.dynamic !== true

@@ -1,4 +1,4 @@
-// The broker settings.
+// The settings of a broker, including those for its coordinators and the defaults of topic settings.
 
 import { COORDINATOR_KEYS } from './coordinator-keys.ts'
 import { DAY_MS, FOREVER, MIB, type ConfigOf, type KeyTable } from './key.ts'
@@ -51,6 +51,7 @@ export const BROKER_KEYS = {
   'auto.create.topics.enable': {
     type: 'bool',
     default: true,
+    dynamic: true,
     doc: 'Whether to create a topic automatically when a Kafka client first requests it'
   },
   'max.connections': {
@@ -59,6 +60,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 100_000,
     default: 1_000,
+    dynamic: true,
     doc: 'The maximum number of connections from Kafka clients. The broker lowers this value if the open file limit is too low for it'
   },
   'max.connections.per.ip': {
@@ -67,6 +69,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 100_000,
     default: 500,
+    dynamic: true,
     doc: 'The maximum number of Kafka client connections from one IP address'
   },
   'connections.max.idle.ms': {
@@ -75,6 +78,7 @@ export const BROKER_KEYS = {
     min: 1_000,
     max: 86_400_000,
     default: 600_000,
+    dynamic: true,
     doc: 'How long a Kafka client connection may be idle before the broker closes it'
   },
   'sasl.server.max.receive.size': {
@@ -83,6 +87,7 @@ export const BROKER_KEYS = {
     min: 1024,
     max: 64 * MIB,
     default: 512 * 1024,
+    dynamic: true,
     doc: 'The maximum size of a request or SASL token from a Kafka client that has not authenticated yet'
   },
   'broker.heartbeat.interval.ms': {
@@ -99,6 +104,7 @@ export const BROKER_KEYS = {
     min: 100,
     max: 600_000,
     default: 10_000,
+    dynamic: true,
     doc: 'How long a follower may lag behind the leader before it is removed from the ISR'
   },
   'replica.fetch.window.bytes': {
@@ -107,6 +113,7 @@ export const BROKER_KEYS = {
     min: 64 * 1024,
     max: 256 * MIB,
     default: 4 * MIB,
+    dynamic: true,
     doc: 'The maximum number of unacknowledged bytes that a leader sends to a follower, per partition'
   },
   'replica.fetch.backoff.ms': {
@@ -115,6 +122,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 60_000,
     default: 50,
+    dynamic: true,
     doc: 'The time to wait before reopening a failed replication stream'
   },
   'fetch.max.bytes': {
@@ -123,6 +131,7 @@ export const BROKER_KEYS = {
     min: 1024,
     max: 32 * MIB,
     default: 8 * MIB,
+    dynamic: true,
     doc: 'The maximum number of record bytes in a fetch response. The first batch is returned even if it is larger'
   },
   'fetch.max.wait.ms': {
@@ -131,6 +140,7 @@ export const BROKER_KEYS = {
     min: 0,
     max: 600_000,
     default: 60_000,
+    dynamic: true,
     doc: 'The maximum time a fetch request may wait for new records'
   },
   'max.parked.requests': {
@@ -139,6 +149,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 1_000_000,
     default: 10_000,
+    dynamic: true,
     doc:
       'The maximum number of produce and fetch requests that can wait in the broker at the same time. At the ' +
       'limit, produce requests are rejected and fetch requests return early'
@@ -149,6 +160,7 @@ export const BROKER_KEYS = {
     min: MIB,
     max: 4096 * MIB,
     default: 64 * MIB,
+    dynamic: true,
     doc:
       'The maximum size of the unacknowledged produce requests on one gRPC stream. At the limit, the broker ' +
       'stops reading from the stream'
@@ -159,6 +171,7 @@ export const BROKER_KEYS = {
     min: 0,
     max: 1024 * MIB,
     default: 32 * MIB,
+    dynamic: true,
     doc: 'The total memory used to cache the most recent records of all partitions, for readers at the end of the log'
   },
   'log.flush.concurrency': {
@@ -167,6 +180,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 64,
     default: 4,
+    dynamic: true,
     doc:
       'The maximum number of concurrent fsync calls. The limit is multiplied by 8 while more than 64 files are ' +
       'waiting for an fsync'
@@ -177,6 +191,7 @@ export const BROKER_KEYS = {
     min: 10,
     max: 86_400_000,
     default: 15_000,
+    dynamic: true,
     doc:
       'The interval between checks for logs to compact. A log whose compaction failed is retried with ' +
       'increasing backoff'
@@ -187,6 +202,7 @@ export const BROKER_KEYS = {
     min: 16 * 1024,
     max: 4096 * MIB,
     default: 128 * MIB,
+    dynamic: true,
     doc:
       'The maximum memory used to deduplicate keys during compaction. A log whose keys do not fit is compacted ' +
       'in several passes'
@@ -197,6 +213,7 @@ export const BROKER_KEYS = {
     min: 1024,
     max: FOREVER,
     default: 48 * MIB,
+    dynamic: true,
     doc: 'The maximum number of bytes per second that compaction reads and writes'
   },
   'log.checkpoint.interval.ms': {
@@ -205,6 +222,7 @@ export const BROKER_KEYS = {
     min: 100,
     max: 3_600_000,
     default: 5_000,
+    dynamic: true,
     doc: 'The interval between checkpoints of recovery points, log start offsets and high watermarks'
   },
   'log.min.free.bytes': {
@@ -213,6 +231,7 @@ export const BROKER_KEYS = {
     min: -1,
     max: FOREVER,
     default: -1,
+    dynamic: true,
     doc:
       'The broker rejects new records when the data.dir volume has less than this amount of free space. -1 means 5% of the ' +
       'volume, up to 256 MiB'
@@ -223,6 +242,7 @@ export const BROKER_KEYS = {
     min: 100,
     max: 86_400_000,
     default: 300_000,
+    dynamic: true,
     doc: 'The interval between retention checks, which delete expired segments'
   },
   'log.scrub.bytes.per.second': {
@@ -231,6 +251,7 @@ export const BROKER_KEYS = {
     min: 0,
     max: FOREVER,
     default: 8 * MIB,
+    dynamic: true,
     doc:
       'The maximum number of bytes per second that the scrubber reads to detect corrupt records. 0 disables ' +
       'scrubbing, in which case corruption is detected only when records are read'
@@ -241,6 +262,7 @@ export const BROKER_KEYS = {
     min: 100,
     max: 21 * DAY_MS,
     default: DAY_MS,
+    dynamic: true,
     doc: 'How often each log is scrubbed (checked for corrupt records), measured from the start of the previous scrub'
   },
   'max.replicas': {
@@ -249,6 +271,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 1_000_000,
     default: 100_000,
+    dynamic: true,
     doc: 'The maximum number of partition replicas on this broker. Requests that would create more are rejected'
   },
   'producer.id.expiration.ms': {
@@ -257,6 +280,7 @@ export const BROKER_KEYS = {
     min: 1000,
     max: FOREVER,
     default: DAY_MS,
+    dynamic: true,
     doc: 'How long a producer may be idle before a partition discards the producer id and its sequence numbers'
   },
   ...COORDINATOR_KEYS,
@@ -266,6 +290,7 @@ export const BROKER_KEYS = {
     min: 0,
     max: 600_000,
     default: 5_000,
+    dynamic: true,
     doc:
       'The maximum time a broker waits for partition leadership to move to other brokers during a graceful ' +
       'shutdown (SIGTERM)'

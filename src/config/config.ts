@@ -1,8 +1,13 @@
 // Loads a node's configuration from a file, WEIR_… environment variables and flags, in increasing order of precedence.
 // Validates every value and reports all errors at once, one per line.
 
+import { checkTopicConfig } from './admin-keys.ts'
 import { ConfigError, readConfigFile } from './config-file.ts'
-import { lookup, parseValue, unknownKey, type ConfigOf, type Key, type KeyTable, type ValueOf } from './keys.ts'
+import { BROKER_KEYS, CONTROLLER_KEYS, lookup, parseValue, unknownKey } from './keys.ts'
+import type { ConfigOf, Key, KeyTable, ValueOf } from './keys.ts'
+import { staticEntries, topicConfig } from './resolver.ts'
+import { defaultsOf } from './topic-default-keys.ts'
+import { withoutUnit } from './units.ts'
 
 export { ConfigError } from './config-file.ts'
 
@@ -13,6 +18,8 @@ export interface ConfigSources {
   readonly env?: Readonly<Record<string, string | undefined>>
   readonly flags?: Readonly<Record<string, string>>
 }
+
+const NODE_TABLES = { broker: BROKER_KEYS, controller: CONTROLLER_KEYS } as const
 
 interface RawSetting {
   readonly text: string
@@ -25,12 +32,8 @@ export function loadConfig<T extends KeyTable>(table: T, kind: string, sources: 
   const faults: string[] = []
   const texts = new Map<string, RawSetting>()
   const addSetting = (name: string, text: string, origin: string, interpreted = text) => {
-    if (lookup(table, name) === undefined) {
-      const fault = unknownKey(table, kind, name)
-      faults.push(`${origin}: ${fault.message}${fault.hint === undefined ? '' : ` (${fault.hint})`}`)
-    } else {
-      texts.set(name, { text, origin, interpreted })
-    }
+    if (lookup(table, name) === undefined) faults.push(`${origin}: ${misplacedOrUnknown(table, kind, name)}`)
+    else texts.set(name, { text, origin, interpreted })
   }
   if (sources.file !== undefined) {
     for (const { name, line, text, interpreted, isList } of readConfigFile(sources.file)) {
@@ -47,6 +50,19 @@ export function loadConfig<T extends KeyTable>(table: T, kind: string, sources: 
   }
   for (const [name, value] of Object.entries(sources.flags ?? {})) addSetting(name, value, `flag --${name}`)
   return parseSettings(table, texts, faults, sources.file === undefined && sources.env !== undefined)
+}
+
+/** Describes a setting that is not in `table`. If it exists elsewhere, the message says where it belongs. */
+function misplacedOrUnknown(table: KeyTable, kind: string, name: string): string {
+  const [owner] = Object.entries(NODE_TABLES).find(([, keys]) => lookup(keys, name) !== undefined) ?? []
+  if (owner !== undefined)
+    return `${name} is a ${owner} setting, not a ${kind} setting: move it to the ${owner}s' files`
+  const [topicDefault] = defaultsOf(name)
+  if (topicDefault !== undefined) {
+    return `${name} is a topic setting: set it on a topic, or set its default ${topicDefault.name} in the brokers' files`
+  }
+  const { message, hint } = unknownKey(table, kind, name)
+  return hint === undefined ? message : `${message} (${hint})`
 }
 
 function acceptsList(key: Key): boolean {
@@ -74,12 +90,19 @@ function parseSettings<T extends KeyTable>(
       continue
     }
     const written = parseValue(name, key, given.text)
-    // YAML has several notations for numbers and booleans. All other values are used as written.
-    const hasYamlNotations = key.type === 'int' || key.type === 'double' || key.type === 'bool'
-    const parsed = written.ok || !hasYamlNotations ? written : parseValue(name, key, given.interpreted)
+    // YAML has several notations for numbers and booleans, and numbers may have a unit. Other values are used as written.
+    const hasNotations = key.type === 'int' || key.type === 'double' || key.type === 'bool'
+    const parsed = written.ok || !hasNotations ? written : parseValue(name, key, withoutUnit(key, given.interpreted))
     if (parsed.ok) config[name] = parsed.value
     else if (!written.ok) faults.push(`${given.origin}: ${written.fault.message}`)
   }
+  const conflict = checkTopicConfig(
+    topicConfig([
+      ['topic', new Map()],
+      ['static', staticEntries(table, config)]
+    ])
+  )
+  if (conflict !== undefined) faults.push(`invalid topic defaults: ${conflict.message}`)
   if (faults.length > 0) throw new ConfigError(faults)
   return Object.freeze(config) as unknown as ConfigOf<T>
 }

@@ -57,6 +57,7 @@ export const CONTROLLER_KEYS = {
     min: 1024,
     max: 1024 * MIB,
     default: 8 * MIB,
+    dynamic: true,
     doc: 'The number of bytes appended to the Raft log after which a snapshot is taken and the log is compacted'
   },
   'raft.snapshot.entries': {
@@ -65,6 +66,7 @@ export const CONTROLLER_KEYS = {
     min: 1,
     max: 10_000_000,
     default: 20_000,
+    dynamic: true,
     doc: 'The number of entries appended to the Raft log after which a snapshot is taken and the log is compacted'
   },
   'controller.queue.max': {
@@ -73,6 +75,7 @@ export const CONTROLLER_KEYS = {
     min: 1,
     max: 1_000_000,
     default: 10_000,
+    dynamic: true,
     doc: 'The maximum number of controller commands waiting to be committed. At the limit, new commands are rejected'
   },
   'broker.session.timeout.ms': {
@@ -81,11 +84,13 @@ export const CONTROLLER_KEYS = {
     min: 50,
     max: 600_000,
     default: 700,
+    dynamic: true,
     doc: 'How long the active controller waits for a heartbeat before it fences a broker'
   },
   'broker.fence.on.connection.loss': {
     type: 'bool',
     default: true,
+    dynamic: true,
     doc:
       'Whether to fence a broker before broker.session.timeout.ms expires. If true, a broker is fenced early in two cases: the broker ' +
       'has lost its connection to the active controller, or its heartbeats have stopped while two other brokers ' +
@@ -97,6 +102,7 @@ export const CONTROLLER_KEYS = {
     min: 0,
     max: 60_000,
     default: 20,
+    dynamic: true,
     doc:
       'How long a broker that has lost its connection to the active controller may take to reconnect before it ' +
       'is fenced'
@@ -118,6 +124,7 @@ export const CONTROLLER_KEYS = {
     min: 0,
     max: 86_400_000,
     default: 60_000,
+    dynamic: true,
     doc:
       'How long a preferred replica must be in sync before leadership moves back to it. 0 disables automatic ' +
       'leader rebalancing'

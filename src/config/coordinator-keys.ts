@@ -9,6 +9,7 @@ export const COORDINATOR_KEYS = {
     min: 0,
     max: 600_000,
     default: 3_000,
+    dynamic: true,
     doc:
       'How long the first rebalance of an empty group waits for more members to join. Applies only to the classic ' +
       'protocol. The value is 0 in test clusters and with `weir up`'
@@ -19,6 +20,7 @@ export const COORDINATOR_KEYS = {
     min: 1,
     max: 86_400_000,
     default: 6_000,
+    dynamic: true,
     doc: 'The minimum session timeout allowed for members that use the classic group protocol'
   },
   'group.max.session.timeout.ms': {
@@ -27,6 +29,7 @@ export const COORDINATOR_KEYS = {
     min: 1,
     max: 86_400_000,
     default: 1_800_000,
+    dynamic: true,
     doc: 'The maximum session timeout allowed for members that use the classic group protocol'
   },
   'group.max.size': {
@@ -35,6 +38,7 @@ export const COORDINATOR_KEYS = {
     min: 1,
     max: 1_000_000,
     default: 10_000,
+    dynamic: true,
     doc: 'The maximum number of members in a consumer group'
   },
   'max.groups': {
@@ -43,6 +47,7 @@ export const COORDINATOR_KEYS = {
     min: 1,
     max: 10_000_000,
     default: 100_000,
+    dynamic: true,
     doc: 'The maximum number of groups that this broker coordinates. At the limit, new groups are rejected'
   },
   'group.connection.loss.grace.ms': {
@@ -51,6 +56,7 @@ export const COORDINATOR_KEYS = {
     min: -1,
     max: 60_000,
     default: -1,
+    dynamic: true,
     doc:
       "How long a group member may take to reconnect before it is removed from the group. With 0, the member's " +
       'session timeout applies. With -1, the limit depends on the client. Kafka clients use their session timeout. gRPC clients use ' +
@@ -62,6 +68,7 @@ export const COORDINATOR_KEYS = {
     min: 0,
     max: 60_000,
     default: 200,
+    dynamic: true,
     doc:
       'How long a gRPC group member may take to reconnect before it is removed from the group. Applies only if ' +
       "group.connection.loss.grace.ms is -1. A grace period of 0 means that the member's session timeout applies. " +
@@ -73,6 +80,7 @@ export const COORDINATOR_KEYS = {
     min: 1_000,
     max: 86_400_000,
     default: 45_000,
+    dynamic: true,
     doc:
       'The session timeout of members that use the consumer protocol (KIP-848). A member that sends no ' +
       'heartbeat for this long is removed from its group'
@@ -83,6 +91,7 @@ export const COORDINATOR_KEYS = {
     min: 100,
     max: 86_400_000,
     default: 5_000,
+    dynamic: true,
     doc:
       'The heartbeat interval of members that use the consumer protocol (KIP-848), capped at a third of the ' +
       'session timeout. librdkafka also uses the resulting interval as the timeout of its heartbeat requests'
@@ -91,6 +100,7 @@ export const COORDINATOR_KEYS = {
     type: 'enum',
     values: ['bidirectional', 'upgrade', 'downgrade', 'disabled'],
     default: 'bidirectional',
+    dynamic: true,
     doc:
       'The directions in which a non-empty group may change its protocol. `upgrade` allows a change from the ' +
       'classic protocol to the consumer protocol, `downgrade` allows the reverse, and `bidirectional` allows both'
@@ -129,6 +139,7 @@ export const COORDINATOR_KEYS = {
     min: 1,
     max: 2 ** 31 - 1,
     default: 7 * 24 * 60,
+    dynamic: true,
     doc:
       'How long the committed offsets of a group are retained after its last member has left. Offsets of topics ' +
       'that an active group no longer subscribes to also expire after this time'
@@ -139,6 +150,7 @@ export const COORDINATOR_KEYS = {
     min: 100,
     max: 86_400_000,
     default: 600_000,
+    dynamic: true,
     doc: 'The interval between checks for expired committed offsets'
   },
   'offsets.commit.timeout.ms': {
@@ -147,6 +159,7 @@ export const COORDINATOR_KEYS = {
     min: 1,
     max: 600_000,
     default: 5_000,
+    dynamic: true,
     doc:
       'The maximum time a coordinator waits for a write to be replicated. Applies to offset commits and other ' +
       'writes to __consumer_offsets, and to writes to __transaction_state'
@@ -175,6 +188,7 @@ export const COORDINATOR_KEYS = {
     min: 1,
     max: 2 ** 31 - 1,
     default: 900_000,
+    dynamic: true,
     doc: 'The maximum transaction timeout that a producer may request'
   },
   'transactional.id.expiration.ms': {
@@ -183,6 +197,7 @@ export const COORDINATOR_KEYS = {
     min: 1,
     max: 2 ** 31 - 1,
     default: 7 * DAY_MS,
+    dynamic: true,
     doc: 'How long an unused transactional id is retained before it expires'
   },
   'max.transactional.ids': {
@@ -191,6 +206,7 @@ export const COORDINATOR_KEYS = {
     min: 1,
     max: 10_000_000,
     default: 1_000_000,
+    dynamic: true,
     doc: 'The maximum number of transactional ids that this broker coordinates. At the limit, new ids are rejected'
   },
   'offset.metadata.max.bytes': {
@@ -199,6 +215,7 @@ export const COORDINATOR_KEYS = {
     min: 0,
     max: 32_767,
     default: 4_096,
+    dynamic: true,
     doc: 'The maximum size of the metadata that a client may commit with an offset'
   }
 } as const satisfies KeyTable

@@ -1,9 +1,10 @@
 // The configuration of a running broker or controller. Its dynamic settings follow the cluster's metadata.
 
-import type { ConfigEntries } from '../metadata/image.ts'
+import type { ConfigEntries, MetadataImage } from '../metadata/image.ts'
 import type { Logger } from '../ports.ts'
+import type { BrokerConfig } from './broker-keys.ts'
 import { formatValue, type ConfigOf, type Key, type KeyTable, type ValueOf } from './key.ts'
-import { resolve, staticEntries, type Layer } from './resolver.ts'
+import { brokerLayers, clusterLayers, hasSameLayers, resolve, staticEntries } from './resolver.ts'
 
 export class LiveConfig<T extends KeyTable> {
   /** The current values. This object is updated in place, so do not copy it, or a dynamic value in it. */
@@ -14,7 +15,7 @@ export class LiveConfig<T extends KeyTable> {
   readonly #values: Record<string, ValueOf<Key>>
   readonly #dynamic: readonly (readonly [string, Key])[]
   readonly #listeners: { readonly names: readonly string[]; readonly listener: () => void }[] = []
-  #layers: readonly Layer[] = []
+  #image: MetadataImage | undefined
 
   constructor(table: T, loaded: ConfigOf<T>, logger: Logger) {
     this.#logger = logger
@@ -23,6 +24,7 @@ export class LiveConfig<T extends KeyTable> {
     this.file = staticEntries(table, this.#values)
     // Topic defaults are resolved for each topic instead.
     this.#dynamic = Object.entries(table).filter(([, key]) => key.dynamic === true && key.defaultFor === undefined)
+    this.onChange(['log.level'], () => logger.setLevel?.(this.#values['log.level'] as BrokerConfig['log.level']))
   }
 
   /** Calls `listener` whenever one of the settings has changed, for example to reschedule a timer. */
@@ -30,10 +32,13 @@ export class LiveConfig<T extends KeyTable> {
     this.#listeners.push({ names, listener })
   }
 
-  /** Resolves the dynamic settings again. Cheap if no layer has changed. */
-  update(layers: readonly Layer[]): void {
-    if (layers.every(([, entries], index) => entries === this.#layers[index]?.[1])) return
-    this.#layers = layers
+  /** Resolves the dynamic settings again if necessary. A controller omits `brokerId`. */
+  update(image: MetadataImage, brokerId?: number): void {
+    const isCurrent = hasSameLayers(image, this.#image)
+    this.#image = image
+    if (isCurrent) return
+    const { file } = this
+    const layers = brokerId === undefined ? clusterLayers(image, file) : brokerLayers(image, { id: brokerId, file })
     const changed: string[] = []
     for (const [name, key] of this.#dynamic) {
       const value = resolve(name, key, layers)

@@ -177,6 +177,7 @@ export const NODE_KEYS = {
     type: 'enum',
     values: ['debug', 'info', 'warn', 'error', 'silent'],
     default: 'info',
+    dynamic: true,
     doc: 'The minimum severity of the log lines that are written'
   },
   'max.request.bytes': {

@@ -3,6 +3,7 @@
 
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../metadata/image.ts'
 import { isInternalTopic } from '../metadata/topic-name.ts'
+import { withAgreedValues } from './broker-files.ts'
 import { formatValue, lookup, parseValue, type Key, type KeyTable, type ValueOf } from './key.ts'
 import { defaultsOf, TOPIC_DEFAULT_KEYS, type Alias } from './topic-default-keys.ts'
 import { TOPIC_KEYS, type TopicConfig } from './topic-keys.ts'
@@ -51,12 +52,18 @@ export function clusterLayers(image: MetadataImage, file: ConfigEntries = NO_CON
   return withFile(image, file, ['cluster', image.configs.cluster])
 }
 
+/** Returns the layers from which a broker takes its topic defaults, as far as any node can tell from the metadata. */
+export function publishedLayers(image: MetadataImage, id: number): readonly Layer[] {
+  return brokerLayers(image, { id, file: image.configs.files.get(id) ?? NO_CONFIGS })
+}
+
 /**
  * Below LIVE_CONFIG_LEVEL, the stored layers contain only built-in defaults, which older releases accepted without any
  * effect. They must not override the file.
  */
 function withFile(image: MetadataImage, file: ConfigEntries, ...stored: readonly Layer[]): readonly Layer[] {
-  return image.featureLevel >= LIVE_CONFIG_LEVEL ? [...stored, ['static', file]] : [['static', file], ...stored]
+  const layer: Layer = ['static', withAgreedValues(image, file)]
+  return image.featureLevel >= LIVE_CONFIG_LEVEL ? [...stored, layer] : [layer, ...stored]
 }
 
 /** Returns the layers of a topic that sets `entries`. `inherited` are the layers of a broker or of the cluster. */
@@ -66,6 +73,13 @@ export function topicLayers(topic: string, entries: ConfigEntries, inherited: re
     ([source, all]): Layer => [source, new Map([...all].filter(([name]) => name === INHERITED_BY_INTERNAL_TOPICS))]
   )
   return [['topic', entries], ...allowed]
+}
+
+/** Returns true if no layer below the topic layer can differ between two images. */
+export function hasSameLayers({ configs, featureLevel }: MetadataImage, other: MetadataImage | undefined): boolean {
+  if (featureLevel !== other?.featureLevel) return false
+  const { brokers, cluster, files } = other.configs
+  return configs.brokers === brokers && configs.cluster === cluster && configs.files === files
 }
 
 /** Returns the settings of a loaded configuration that differ from their default, and all topic defaults that it sets. */

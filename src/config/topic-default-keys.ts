@@ -33,7 +33,7 @@ const NAMES: Readonly<Record<keyof TopicConfig, string>> = {
   'unclean.leader.election.enable': 'unclean.leader.election.enable'
 }
 
-/** The controller bases elections and ISR changes on these settings, so all nodes must use the same default. */
+/** All nodes must use the same default for these settings; see broker-files.ts. */
 const CLUSTER_WIDE: ReadonlySet<string> = new Set<keyof TopicConfig>([
   'flush.mode',
   'min.insync.replicas',

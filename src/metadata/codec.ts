@@ -198,6 +198,7 @@ const SCHEMAS: Schemas = {
   cancelQueuedMove: { number: 22, version: 0, level: 2, fields: { topicId, partition: int } },
   removeTopic: { number: 5, version: 0, level: 1, fields: { topicId } },
   config: { number: 6, version: 0, level: 1, fields: { scope, name: text, key: text, value: nullableText } },
+  brokerFile: { number: 19, version: 0, level: 2, fields: { brokerId: int, key: text, value: nullableText } },
   registerBroker: {
     number: 7,
     version: 1,

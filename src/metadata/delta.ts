@@ -18,6 +18,7 @@ import {
 } from './image.ts'
 import { moveQueueDifference, MoveQueueDraft } from './move-queue.ts'
 import type {
+  BrokerFileRecord,
   ConfigRecord,
   MetadataRecord,
   PartitionChangeRecord,
@@ -55,6 +56,7 @@ export class MetadataDelta {
   readonly #brokers = new Map<number, BrokerImage | undefined>()
   readonly #topicConfigs = new Map<string, Map<string, string>>()
   readonly #brokerConfigs = new Map<number, Map<string, string>>()
+  readonly #brokerFiles = new Map<number, Map<string, string>>()
   readonly #users = new Map<string, Map<ScramMechanism, ScramCredential>>()
   readonly #acls = new Map<string, Acl | undefined>()
   readonly #quotas = new Map<string, Map<string, string>>()
@@ -141,6 +143,7 @@ export class MetadataDelta {
       case 'removeTopic':
         return this.#removeTopic(record.topicId)
       case 'config':
+      case 'brokerFile':
         return this.#setConfig(record)
       case 'registerBroker':
         return this.#register(record)
@@ -336,14 +339,16 @@ export class MetadataDelta {
 
   // ---- configuration ------------------------------------------------------------------------------------
 
-  #setConfig(record: ConfigRecord): void {
+  #setConfig(record: ConfigRecord | BrokerFileRecord): void {
     const entries = this.#configDraft(record)
     if (record.value === null) entries.delete(record.key)
     else entries.set(record.key, record.value)
   }
 
-  #configDraft({ scope, name }: ConfigRecord): Map<string, string> {
-    const { topics, brokers, cluster } = this.base.configs
+  #configDraft(record: ConfigRecord | BrokerFileRecord): Map<string, string> {
+    const { topics, brokers, cluster, files } = this.base.configs
+    if (record.kind === 'brokerFile') return draftOf(this.#brokerFiles, record.brokerId, files.get(record.brokerId))
+    const { scope, name } = record
     if (scope === 'topic') {
       assert(this.#topic(name) !== undefined, () => `topic id ${name} does not exist`)
       return draftOf(this.#topicConfigs, name, topics.get(name))
@@ -355,13 +360,13 @@ export class MetadataDelta {
 
   #applyConfigs(): MetadataImage['configs'] {
     const { configs } = this.base
-    if (this.#topicConfigs.size === 0 && this.#brokerConfigs.size === 0 && !this.clusterConfigsChanged) {
-      return configs
-    }
+    const drafts = this.#topicConfigs.size + this.#brokerConfigs.size + this.#brokerFiles.size
+    if (drafts === 0 && !this.clusterConfigsChanged) return configs
     return {
       topics: patched(configs.topics, emptyAsRemoved(this.#topicConfigs)),
       brokers: patched(configs.brokers, emptyAsRemoved(this.#brokerConfigs)),
-      cluster: this.#clusterConfigs ?? configs.cluster
+      cluster: this.#clusterConfigs ?? configs.cluster,
+      files: patched(configs.files, emptyAsRemoved(this.#brokerFiles))
     }
   }
 }
@@ -439,6 +444,9 @@ function* difference(base: MetadataImage, next: MetadataImage): Generator<Metada
   for (const id of new Set([...base.configs.brokers.keys(), ...next.configs.brokers.keys()])) {
     yield* configDifference('broker', String(id), base.configs.brokers.get(id), next.configs.brokers.get(id))
   }
+  for (const brokerId of new Set([...base.configs.files.keys(), ...next.configs.files.keys()])) {
+    yield* brokerFileDifference(brokerId, base.configs.files.get(brokerId), next.configs.files.get(brokerId))
+  }
   for (const id of next.topics.keys()) {
     yield* configDifference('topic', id, base.configs.topics.get(id), next.configs.topics.get(id))
   }
@@ -470,7 +478,17 @@ function* topicDifference(old: TopicImage | undefined, next: TopicImage): Genera
   }
 }
 
-function* configDifference(
+/** Yields the records that change the published file settings of a broker from `old` to `next`. */
+export function* brokerFileDifference(
+  brokerId: number,
+  old: ConfigEntries | undefined,
+  next: ConfigEntries | undefined
+): Generator<BrokerFileRecord> {
+  for (const change of changedEntries(old, next)) yield { kind: 'brokerFile', brokerId, ...change }
+}
+
+/** Yields the records that change the settings of a topic, a broker or the cluster from `old` to `next`. */
+export function* configDifference(
   scope: ConfigRecord['scope'],
   name: string,
   old: ConfigEntries | undefined,

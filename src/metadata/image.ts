@@ -54,6 +54,8 @@ export interface ConfigsImage {
   readonly brokers: ReadonlyMap<number, ConfigEntries>
   /** The cluster-wide defaults for brokers. */
   readonly cluster: ConfigEntries
+  /** The settings that brokers have published from their configuration files, keyed by broker id. */
+  readonly files: ReadonlyMap<number, ConfigEntries>
 }
 
 /** A user's SCRAM credentials, keyed by mechanism. Every user has at least one. */
@@ -102,7 +104,7 @@ export const EMPTY_IMAGE: MetadataImage = {
   topics: new Map(),
   topicIdByName: new Map(),
   moveQueue: new Map(),
-  configs: { topics: new Map(), brokers: new Map(), cluster: NO_CONFIGS },
+  configs: { topics: new Map(), brokers: new Map(), cluster: NO_CONFIGS, files: new Map() },
   users: new Map(),
   acls: new Map(),
   quotas: new Map(),
@@ -161,6 +163,9 @@ export function recordsOf(image: MetadataImage): MetadataRecord[] {
   records.push(...configRecords('broker', '', image.configs.cluster))
   for (const [id, entries] of sorted(image.configs.brokers, byNumber)) {
     records.push(...configRecords('broker', String(id), entries))
+  }
+  for (const [brokerId, entries] of sorted(image.configs.files, byNumber)) {
+    for (const [key, value] of sorted(entries, byText)) records.push({ kind: 'brokerFile', brokerId, key, value })
   }
   for (const [id, entries] of sorted(image.configs.topics, byText)) {
     records.push(...configRecords('topic', id, entries))

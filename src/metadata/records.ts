@@ -104,6 +104,17 @@ export interface ConfigRecord {
   readonly value: string | null
 }
 
+/**
+ * Records one setting of a broker's configuration file that other nodes need to know, such as a topic default. A null
+ * value means that the file no longer sets it.
+ */
+export interface BrokerFileRecord {
+  readonly kind: 'brokerFile'
+  readonly brokerId: number
+  readonly key: string
+  readonly value: string | null
+}
+
 /** Registers a broker process. The broker stays fenced until a BrokerChangeRecord unfences it. */
 export interface RegisterBrokerRecord {
   readonly kind: 'registerBroker'
@@ -200,6 +211,7 @@ export type MetadataRecord =
   | CancelQueuedMoveRecord
   | RemoveTopicRecord
   | ConfigRecord
+  | BrokerFileRecord
   | RegisterBrokerRecord
   | BrokerChangeRecord
   | UnregisterBrokerRecord

@@ -20,36 +20,46 @@ export interface LoggerOptions {
 export function createLogger(options: LoggerOptions): Logger {
   const lines = pino(
     {
-      level: options.level,
+      level: 'debug',
       base: options.name === undefined ? null : { name: options.name },
       timestamp: stdTimeFunctions.isoTime,
       formatters: { level: (label) => ({ level: label }) }
     },
     options.destination
   )
-  return new PinoLogger(lines)
+  return new PinoLogger(lines, { rank: LOG_LEVELS.indexOf(options.level) })
 }
 
 class PinoLogger implements Logger {
   readonly #pino: Pino
+  /** The index of the current level in LOG_LEVELS. It is shared, because pino's children do not follow their parent. */
+  readonly #threshold: { rank: number }
 
-  constructor(lines: Pino) {
+  constructor(lines: Pino, threshold: { rank: number }) {
+    this.#threshold = threshold
     this.#pino = lines
   }
 
   debug(text: string, fields?: LogFields): void {
-    this.#pino.debug(fields, text)
+    if (this.#isEnabled('debug')) this.#pino.debug(fields, text)
   }
   info(text: string, fields?: LogFields): void {
-    this.#pino.info(fields, text)
+    if (this.#isEnabled('info')) this.#pino.info(fields, text)
   }
   warn(text: string, fields?: LogFields): void {
-    this.#pino.warn(fields, text)
+    if (this.#isEnabled('warn')) this.#pino.warn(fields, text)
   }
   error(text: string, fields?: LogFields): void {
-    this.#pino.error(fields, text)
+    if (this.#isEnabled('error')) this.#pino.error(fields, text)
   }
   with(fields: LogFields): Logger {
-    return new PinoLogger(this.#pino.child(fields))
+    return new PinoLogger(this.#pino.child(fields), this.#threshold)
+  }
+  setLevel(level: LogLevel): void {
+    this.#threshold.rank = LOG_LEVELS.indexOf(level)
+  }
+
+  #isEnabled(level: LogLevel): boolean {
+    return LOG_LEVELS.indexOf(level) >= this.#threshold.rank
   }
 }

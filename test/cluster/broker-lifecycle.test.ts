@@ -109,6 +109,7 @@ async function createFixture(addressOf = (id: number) => `c${id}`) {
       directoryId: 'd'
     }),
     storage: () => ({ full: false, replicasMax: 100, failedReplicas: 0, damaged: [] }),
+    unpublishedFile: () => undefined,
     disconnectedPeers: () => [],
     onState: (state) => {
       states.push(state)

@@ -188,6 +188,7 @@ describe('the principal of an admin request', () => {
     } as unknown as Ports
     const config = Object.fromEntries(Object.entries(BROKER_KEYS).map(([name, key]) => [name, key.default]))
     const listener = kafkaListener({
+      connectionsMax: () => 1_000,
       access: OPEN_ACCESS,
       quotas: new Quotas(time, () => new Map()),
       config: config as unknown as BrokerConfig,

@@ -14,6 +14,7 @@ import {
   type Key,
   type KeyTable
 } from '../../src/config/keys.ts'
+import { defaultsOf } from '../../src/config/topic-default-keys.ts'
 import { DRILLS } from '../../src/drill/scripts.ts'
 import { METRICS } from '../../src/observe/metrics-table.ts'
 import { statusOfFault } from '../../src/rpc/grpc-status.ts'
@@ -28,9 +29,13 @@ import { code, table } from './markdown.ts'
 export const GENERATED_SECTIONS: Readonly<Record<string, () => string>> = {
   'global-options': globalOptions,
   commands: commands,
-  'topic-settings': () => settings(TOPIC_KEYS),
-  'broker-settings': () => settings(BROKER_KEYS),
-  'controller-settings': () => settings(CONTROLLER_KEYS),
+  'topic-settings': () => settings(TOPIC_KEYS, ['Broker setting for the default', defaultNames]),
+  'broker-settings': () =>
+    settings(Object.fromEntries(Object.entries<Key>(BROKER_KEYS).filter(([, key]) => key.defaultFor === undefined)), [
+      'Live',
+      (_, key) => liveText(key, key.clusterWide === true)
+    ]),
+  'controller-settings': () => settings(CONTROLLER_KEYS, ['Live', (_, key) => liveText(key, true)]),
   'kafka-topic-settings': () =>
     settings(Object.fromEntries(Object.entries(ADMIN_KEYS.topic).filter(([name]) => !Object.hasOwn(TOPIC_KEYS, name)))),
   'kafka-broker-settings': () => kafkaSettings(ADMIN_KEYS.broker, { ...BROKER_KEYS, ...CONTROLLER_KEYS }),
@@ -63,14 +68,29 @@ export const GENERATED_SECTIONS: Readonly<Record<string, () => string>> = {
 
 // ---- settings ---------------------------------------------------------------------------------------------
 
-function settings(keys: KeyTable): string {
+function defaultNames(topicName: string): string {
+  return defaultsOf(topicName)
+    .map(({ name }) => code(name))
+    .join(', ')
+}
+
+function liveText({ dynamic }: Key, isClusterWide: boolean): string {
+  if (dynamic !== true) return 'read-only'
+  return isClusterWide ? 'cluster-wide' : 'per-broker'
+}
+
+function settings(
+  keys: KeyTable,
+  extra?: readonly [heading: string, cell: (name: string, key: Key) => string]
+): string {
   return table(
-    ['Setting', 'Default', 'Unit', 'Valid values', 'Description'],
+    ['Setting', 'Default', 'Unit', 'Valid values', ...(extra ? [extra[0]] : []), 'Description'],
     Object.entries(keys).map(([name, key]) => [
       code(name),
       key.required === true ? 'required' : key.default === '' ? 'empty' : code(valueText(key)),
       key.type === 'int' ? key.unit : '',
       rangeOf(key),
+      ...(extra ? [extra[1](name, key)] : []),
       key.doc
     ])
   )

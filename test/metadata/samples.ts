@@ -99,6 +99,7 @@ export function samplesFor(random: () => number) {
     removeCredential: () => ({ user: text(), mechanism: flag() ? 'SCRAM-SHA-256' : 'SCRAM-SHA-512' }),
     acl,
     removeAcl: acl,
+    brokerFile: () => ({ brokerId: int(), key: text(), value: flag() ? null : text() }),
     quota: () => ({ entity: text(), key: text(), value: flag() ? null : text() })
   }
   return { record: (kind: RecordKind) => ({ kind, ...bodies[kind]() }) as MetadataRecord }
@@ -214,6 +215,9 @@ export const EACH_KIND: readonly MetadataRecord[] = [
   { kind: 'acl', ...READS },
   { kind: 'acl', ...READS, permission: 'DENY' },
   { kind: 'removeAcl', ...READS, permission: 'DENY' },
+  { kind: 'brokerFile', brokerId: 1, key: 'gone', value: '1' },
+  { kind: 'brokerFile', brokerId: 1, key: 'gone', value: null },
+  { kind: 'brokerFile', brokerId: 1, key: 'k', value: '2' },
   { kind: 'quota', entity: '{"user":"gone"}', key: 'k', value: '1' },
   { kind: 'quota', entity: '{"user":"gone"}', key: 'k', value: null },
   { kind: 'quota', entity: '{"user":null}', key: 'k', value: '1.5' },

@@ -34,6 +34,17 @@ describe('createLogger', () => {
     expect(time).to.match(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d[.]\d{3}Z$/)
   })
 
+  it('changes the level of a logger and of its existing children', () => {
+    const { logger, parsed } = capture('info')
+    const [child, sibling] = [logger.with({ id: 1 }), logger.with({ id: 2 })]
+    sibling.debug('hidden')
+    child.setLevel!('debug')
+    sibling.debug('shown')
+    child.setLevel!('error')
+    logger.warn('hidden')
+    expect(parsed().map(({ msg }) => msg)).to.deep.equal(['shown'])
+  })
+
   it('writes only lines at or above the configured level', () => {
     const expected: Readonly<Record<LogLevel, string[]>> = {
       debug: ['debug', 'info', 'warn', 'error'],

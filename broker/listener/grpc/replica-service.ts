@@ -122,7 +122,9 @@ function open(
   return new FollowerStream({
     replicaId: openRequest.replicaId,
     brokerEpoch: openRequest.brokerEpoch,
-    windowBytes: deps.windowBytes,
+    get windowBytes() {
+      return deps.windowBytes
+    },
     boundary,
     emit: (pushes, whenSent) => incoming.send({ partitions: pushes.map(toWire) }, whenSent)
   })

@@ -42,6 +42,8 @@ export interface HandlerDependencies {
   readonly access: Access
   readonly quotas: Quotas
   readonly config: BrokerConfig
+  /** Returns the effective value of max.connections. */
+  readonly connectionsMax: () => number
   readonly ports: Ports
   readonly replicas: ReplicaManager
   readonly producerIds: ProducerIdManager
@@ -76,7 +78,9 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
   const data = { ...lookup, quotas, clock, timers, logger, metrics, onInternalError, addOrVerifyPartition }
   const admin = { access, calls, random, image }
   const autoCreation = new AutoCreation({
-    enabled: config['auto.create.topics.enable'],
+    get enabled() {
+      return config['auto.create.topics.enable']
+    },
     clock,
     timers,
     logger,
@@ -92,13 +96,7 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
     metrics,
     onInternalError,
     quotas,
-    limits: {
-      requestBytes: config['max.request.bytes'],
-      saslBytes: config['sasl.server.max.receive.size'],
-      connections: config['max.connections'],
-      connectionsPerAddress: config['max.connections.per.ip'],
-      idleMs: config['connections.max.idle.ms']
-    },
+    limits: connectionLimits(deps),
     isRevoked: (session) => authenticator?.isRevoked(session) === true,
     dispatch: new Dispatch(
       [
@@ -113,8 +111,12 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
           random,
           brokerId: config['node.id'],
           sessions: new FetchSessions(clock, random),
-          fetchBytesMax: config['fetch.max.bytes'],
-          fetchWaitMsMax: config['fetch.max.wait.ms']
+          get fetchBytesMax() {
+            return config['fetch.max.bytes']
+          },
+          get fetchWaitMsMax() {
+            return config['fetch.max.wait.ms']
+          }
         }),
         listOffsetsHandler(lookup),
         initProducerIdHandler(producerIds, transactions),
@@ -139,8 +141,26 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
         timers,
         quotas,
         checkAuthentication: (api, client) => checkAuthentication(authenticator, api, client),
-        checkLimits: requestLimits(config['group.max.size'])
+        checkLimits: requestLimits(() => config['group.max.size'])
       }
     )
   })
+}
+
+function connectionLimits({ config, connectionsMax }: HandlerDependencies): KafkaListener['deps']['limits'] {
+  return {
+    requestBytes: config['max.request.bytes'],
+    get saslBytes() {
+      return config['sasl.server.max.receive.size']
+    },
+    get connections() {
+      return connectionsMax()
+    },
+    get connectionsPerAddress() {
+      return config['max.connections.per.ip']
+    },
+    get idleMs() {
+      return config['connections.max.idle.ms']
+    }
+  }
 }

@@ -66,8 +66,8 @@ function* assignmentLimits<P>(
 }
 
 /** Returns a function that checks a request against the limits and returns an error if one is exceeded. */
-export function requestLimits(groupMaxSize: number): (api: Api, request: unknown) => Fault | undefined {
-  const membersMax = Math.max(groupMaxSize, MEMBERS_MAX_FLOOR)
+export function requestLimits(groupMaxSize: () => number): (api: Api, request: unknown) => Fault | undefined {
+  const membersMax = () => Math.max(groupMaxSize(), MEMBERS_MAX_FLOOR)
   const limitsByKey = new Map([
     row(createTopics, function* ({ topics }) {
       yield* settingLimits(topics)
@@ -107,8 +107,8 @@ export function requestLimits(groupMaxSize: number): (api: Api, request: unknown
       ['topics and partitions', topics.length + total(topics.map(({ partitions }) => partitions)), ITEMS_MAX]
     ]),
     row(joinGroup, ({ protocols }) => [['protocols', protocols.length, ITEMS_MAX, 'INCONSISTENT_GROUP_PROTOCOL']]),
-    row(syncGroup, ({ assignments }) => [['members (group.max.size)', assignments.length, membersMax]]),
-    row(leaveGroup, ({ members }) => [['members (group.max.size)', members.length, membersMax]])
+    row(syncGroup, ({ assignments }) => [['members (group.max.size)', assignments.length, membersMax()]]),
+    row(leaveGroup, ({ members }) => [['members (group.max.size)', members.length, membersMax()]])
   ])
   return ({ key }, request) => {
     for (const [what, count, max, error = 'INVALID_REQUEST'] of limitsByKey.get(key)?.(request) ?? []) {

@@ -3,8 +3,10 @@
 import { hiddenTopicIdFault } from '../../../src/access/visible-topics.ts'
 import { err, errFrom, ErrorCode, fault, ok, type Result } from '../../../src/base/error-code.ts'
 import { ADMIN_KEYS, checkTopicConfigs, describeValues, normalizeTopicValue } from '../../../src/config/admin-keys.ts'
+import { publishedLayers, topicLayers } from '../../../src/config/resolver.ts'
 import { createPartitions, createTopics, deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { TopicCollisions, topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { AdminCaller, AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
@@ -83,7 +85,11 @@ async function create(
     ([name, topic]) => {
       if (!topic.ok) return { name, configs: [], ...errorFields(topic.fault) }
       const showsConfigs = deps.access.isAuthorized(caller.principal, 'describeTopicConfigs', name)
-      const created = createdAs(result, indexes.get(name)!, topic.value, showsConfigs)
+      const created = createdAs(
+        result,
+        indexes.get(name)!,
+        showsConfigs ? configsOf(deps.image(), topic.value) : undefined
+      )
       // With validateOnly, Kafka still returns a topic id, although no topic is created.
       const hasId = validateOnly && created.errorCode === 0
       return { name, configs: [], ...created, ...(hasId ? { topicId: deps.random.id() } : {}) }
@@ -95,22 +101,26 @@ async function create(
 function createdAs(
   result: Result<Awaited<ReturnType<AdminCalls['createTopics']>>>,
   index: number,
-  { configs }: ControllerNewTopic,
-  showsConfigs: boolean
+  configs: KafkaCreateTopicResult['configs'] | undefined
 ) {
   if (!result.ok) return errorFields(result.fault)
   const { status, topicId, partitions, replicationFactor } = result.value.topics[index]!
   const outcome = { ...errorFields(status), topicId: topicId === '' ? NO_UUID : topicId }
   if (status?.code !== 0) return outcome
-  return showsConfigs
-    ? { ...outcome, numPartitions: partitions, replicationFactor, configs: configsOf(configs) }
+  return configs !== undefined
+    ? { ...outcome, numPartitions: partitions, replicationFactor, configs }
     : { ...outcome, topicConfigErrorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }
 }
 
 /** Returns the full configuration of a new topic. The values in `set` are returned exactly as the client sent them. */
-function configsOf(set: ControllerNewTopic['configs']): KafkaCreateTopicResult['configs'] {
+function configsOf(
+  image: MetadataImage,
+  { name, configs: set }: ControllerNewTopic
+): KafkaCreateTopicResult['configs'] {
   const entries = new Map(set.map(({ key, value }) => [key, value]))
-  return configEntries(describeValues(ADMIN_KEYS.topic, [['topic', entries]])).map((entry) => ({
+  const [brokerId = -1] = image.brokers.keys()
+  const layers = topicLayers(name, entries, publishedLayers(image, brokerId))
+  return configEntries(describeValues(ADMIN_KEYS.topic, layers)).map((entry) => ({
     ...entry,
     value: entries.get(entry.name) ?? entry.value
   }))

@@ -2,18 +2,11 @@
 // compaction is retried with exponential backoff.
 
 import { backoffMs } from '../../../src/base/async.ts'
-import {
-  DiskError,
-  type Clock,
-  type Logger,
-  type Metrics,
-  type Random,
-  type Timer,
-  type Timers
-} from '../../../src/ports.ts'
+import { DiskError, type Clock, type Logger, type Metrics, type Random, type Timers } from '../../../src/ports.ts'
 import type { HostedLog } from '../hosted-log.ts'
 import type { PassLimits, PassResult } from './log-compaction.ts'
 import type { PartitionLog } from '../partition-log.ts'
+import { PeriodicTask } from '../periodic-task.ts'
 import type { SegmentCleaning } from './segment-cleaner.ts'
 
 const BACKOFF_MAX_MS = 600_000
@@ -27,7 +20,7 @@ export interface LogCleanerDependencies {
   readonly metrics: Metrics
   readonly cleaning: SegmentCleaning
   /** The interval between checks for logs to compact (log.cleaner.backoff.ms). */
-  readonly intervalMs: number
+  intervalMs(): number
   /** Returns the logs that may need compaction. */
   logs(): Iterable<HostedLog>
   /** Schedules a scrub of the log to locate corruption that a compaction pass encountered. */
@@ -43,30 +36,30 @@ interface CompactionFailure extends HostedLog {
 export class LogCleaner {
   readonly #deps: LogCleanerDependencies
   readonly #failures = new Map<PartitionLog, CompactionFailure>()
-  #timer: Timer | undefined
-  #round: Promise<void> = Promise.resolve()
+  readonly #rounds: PeriodicTask
   #closed = false
 
   constructor(deps: LogCleanerDependencies) {
     this.#deps = deps
-    this.#schedule()
+    this.#rounds = new PeriodicTask(
+      deps.timers,
+      () => deps.intervalMs(),
+      () => this.#cleanAll()
+    )
+  }
+
+  /** Must be called when the interval has changed. */
+  reschedule(): void {
+    this.#rounds.reschedule()
   }
 
   /** Aborts the running compaction pass. Once the promise resolves, the cleaner performs no more writes. */
   async close(): Promise<void> {
     this.#closed = true
-    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
+    this.#rounds.close()
     for (const { log } of this.#deps.logs()) log.compaction.abort()
-    await this.#round
+    await this.#rounds.idle()
     this.#deps.cleaning.end()
-  }
-
-  #schedule(): void {
-    this.#timer = this.#deps.timers.after(this.#deps.intervalMs, () => {
-      this.#round = this.#cleanAll().finally(() => {
-        if (!this.#closed) this.#schedule()
-      })
-    })
   }
 
   async #cleanAll(): Promise<void> {
@@ -116,12 +109,12 @@ export class LogCleaner {
   }
 
   #recordFailure(hosted: HostedLog, error: unknown): void {
-    const { clock, intervalMs, logger, metrics, random } = this.#deps
+    const { clock, logger, metrics, random } = this.#deps
     const { log, partition, topic } = hosted
     const attempts = (this.#failures.get(log)?.attempts ?? 0) + 1
     const pauseMs = backoffMs({
       attempt: attempts,
-      firstMs: intervalMs,
+      firstMs: this.#deps.intervalMs(),
       maxMs: BACKOFF_MAX_MS,
       unit: random.uint32() / 2 ** 32
     })

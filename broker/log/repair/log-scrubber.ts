@@ -22,7 +22,8 @@ export interface ScrubSettings {
   readonly intervalMs: number
 }
 
-export interface LogScrubberDependencies extends ScrubSettings {
+export interface LogScrubberDependencies {
+  readonly scrub: ScrubSettings
   readonly clock: Clock
   readonly timers: Timers
   readonly metrics: Metrics
@@ -42,15 +43,22 @@ export class LogScrubber {
    * The logs that the current pass has not finished. They are read round-robin, so a large log does not delay others.
    */
   readonly #unfinished = new Map<HostedLog, ScrubCursor>()
-  #nextPassMs: number
+  /** The time at which the latest pass started, on the monotonic clock. */
+  #passStartMs: number
+  #isReading = false
   #timer: Timer | undefined
   #isBusy = false
   #closed = false
 
   constructor(deps: LogScrubberDependencies) {
     this.#deps = deps
-    this.#nextPassMs = deps.clock.monotonicMs() + deps.intervalMs
-    this.#stepAfter(Math.min(FIRST_PASS_MS, deps.intervalMs), true)
+    this.#passStartMs = deps.clock.monotonicMs()
+    this.#stepAfter(Math.min(FIRST_PASS_MS, deps.scrub.intervalMs), true)
+  }
+
+  /** Must be called when the scrub settings have changed. */
+  reschedule(): void {
+    if (!this.#isReading) this.#stepAfter(0, true)
   }
 
   /** Starts scrubbing the log's current records immediately, and includes the log in all later passes. */
@@ -73,8 +81,8 @@ export class LogScrubber {
   }
 
   #stepAfter(delayMs: number, isBusy: boolean): void {
-    if (this.#closed || this.#deps.bytesPerSecond === 0) return
     if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
+    if (this.#closed || this.#deps.scrub.bytesPerSecond === 0) return
     this.#isBusy = isBusy
     this.#timer = this.#deps.timers.after(delayMs, () => {
       void this.#step()
@@ -82,20 +90,23 @@ export class LogScrubber {
   }
 
   async #step(): Promise<void> {
-    const { bytesPerSecond, clock, intervalMs, metrics } = this.#deps
+    const { clock, metrics, scrub } = this.#deps
     this.#isBusy = true
-    if (clock.monotonicMs() >= this.#nextPassMs) {
-      this.#nextPassMs = clock.monotonicMs() + intervalMs
+    if (clock.monotonicMs() >= this.#passStartMs + scrub.intervalMs) {
+      this.#passStartMs = clock.monotonicMs()
       for (const hosted of this.#logs) this.add(hosted)
     }
     const [cursor] = this.#unfinished.values()
-    if (cursor === undefined) return this.#stepAfter(Math.max(this.#nextPassMs - clock.monotonicMs(), 1), false)
+    if (cursor === undefined)
+      return this.#stepAfter(Math.max(this.#passStartMs + scrub.intervalMs - clock.monotonicMs(), 1), false)
+    this.#isReading = true
     const bytes = await readNext(cursor)
+    this.#isReading = false
     metrics.count('weir_log_scrubbed_bytes_total', bytes)
     if (this.#unfinished.delete(cursor.hosted) && cursor.offset < cursor.endOffset) {
       this.#unfinished.set(cursor.hosted, cursor)
     }
-    this.#stepAfter((Math.max(bytes, READ_BYTES_MIN) / bytesPerSecond) * 1000, true)
+    this.#stepAfter((Math.max(bytes, READ_BYTES_MIN) / scrub.bytesPerSecond) * 1000, true)
   }
 }
 

@@ -7,6 +7,7 @@ import type { AlterPartition as _weir_v1_AlterPartition, AlterPartition__Output 
 import type { AlterPartitionResult as _weir_v1_AlterPartitionResult, AlterPartitionResult__Output as _weir_v1_AlterPartitionResult__Output } from './weir/v1/AlterPartitionResult.ts';
 import type { AlterPartitionsRequest as _weir_v1_AlterPartitionsRequest, AlterPartitionsRequest__Output as _weir_v1_AlterPartitionsRequest__Output } from './weir/v1/AlterPartitionsRequest.ts';
 import type { AlterPartitionsResponse as _weir_v1_AlterPartitionsResponse, AlterPartitionsResponse__Output as _weir_v1_AlterPartitionsResponse__Output } from './weir/v1/AlterPartitionsResponse.ts';
+import type { BrokerFile as _weir_v1_BrokerFile, BrokerFile__Output as _weir_v1_BrokerFile__Output } from './weir/v1/BrokerFile.ts';
 import type { BrokerLinkClient as _weir_v1_BrokerLinkClient, BrokerLinkDefinition as _weir_v1_BrokerLinkDefinition } from './weir/v1/BrokerLink.ts';
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from './weir/v1/ConfigEntry.ts';
 import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from './weir/v1/DamagedRange.ts';
@@ -40,6 +41,7 @@ export interface ProtoGrpcType {
       AlterPartitionResult: MessageTypeDefinition<_weir_v1_AlterPartitionResult, _weir_v1_AlterPartitionResult__Output>
       AlterPartitionsRequest: MessageTypeDefinition<_weir_v1_AlterPartitionsRequest, _weir_v1_AlterPartitionsRequest__Output>
       AlterPartitionsResponse: MessageTypeDefinition<_weir_v1_AlterPartitionsResponse, _weir_v1_AlterPartitionsResponse__Output>
+      BrokerFile: MessageTypeDefinition<_weir_v1_BrokerFile, _weir_v1_BrokerFile__Output>
       BrokerLink: SubtypeConstructor<typeof grpc.Client, _weir_v1_BrokerLinkClient> & { service: _weir_v1_BrokerLinkDefinition }
       ConfigEntry: MessageTypeDefinition<_weir_v1_ConfigEntry, _weir_v1_ConfigEntry__Output>
       DamagedRange: MessageTypeDefinition<_weir_v1_DamagedRange, _weir_v1_DamagedRange__Output>

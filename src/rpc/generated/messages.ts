@@ -23,6 +23,7 @@ export type AlterUsersResponse = Message<import('./weir/v1/AlterUsersResponse.ts
 export type AssignedPartition = Message<import('./weir/v1/AssignedPartition.ts').AssignedPartition__Output>
 export type BrokerAddress = Message<import('./weir/v1/BrokerAddress.ts').BrokerAddress__Output>
 export type BrokerDescription = Message<import('./weir/v1/BrokerDescription.ts').BrokerDescription__Output>
+export type BrokerFile = Message<import('./weir/v1/BrokerFile.ts').BrokerFile__Output>
 export type ClusterHealth = Message<import('./weir/v1/ClusterHealth.ts').ClusterHealth__Output>
 export type CommitOffsetsRequest = Message<import('./weir/v1/CommitOffsetsRequest.ts').CommitOffsetsRequest__Output>
 export type CommitOffsetsResponse = Message<import('./weir/v1/CommitOffsetsResponse.ts').CommitOffsetsResponse__Output>

@@ -1,6 +1,7 @@
 // Original file: proto/link.proto
 
 import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from '../../weir/v1/DamagedRange.ts';
+import type { BrokerFile as _weir_v1_BrokerFile, BrokerFile__Output as _weir_v1_BrokerFile__Output } from '../../weir/v1/BrokerFile.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface WatchRequest {
@@ -18,7 +19,9 @@ export interface WatchRequest {
   'incarnationId'?: (string);
   'damaged'?: (_weir_v1_DamagedRange)[];
   'missesResponses'?: (boolean);
+  'file'?: (_weir_v1_BrokerFile | null);
   '_incarnationId'?: "incarnationId";
+  '_file'?: "file";
 }
 
 export interface WatchRequest__Output {
@@ -36,5 +39,7 @@ export interface WatchRequest__Output {
   'incarnationId'?: (string);
   'damaged': (_weir_v1_DamagedRange__Output)[];
   'missesResponses': (boolean);
+  'file'?: (_weir_v1_BrokerFile__Output | null);
   '_incarnationId'?: "incarnationId";
+  '_file'?: "file";
 }

@@ -1,0 +1,133 @@
+// The rules for the settings that are stored for one broker or for the cluster. In this file, an undefined `brokerId`
+// selects the cluster.
+
+import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
+import { ADMIN_KEYS, checkTopicConfig, normalizeValue } from '../../src/config/admin-keys.ts'
+import { BROKER_KEYS, CONTROLLER_KEYS, lookup, parseValue, unknownKey } from '../../src/config/keys.ts'
+import { clusterLayers, LIVE_CONFIG_LEVEL, resolve, topicConfig, type Layer } from '../../src/config/resolver.ts'
+import { configDifference } from '../../src/metadata/delta.ts'
+import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
+import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
+import type { ConfigRecord } from '../../src/metadata/records.ts'
+
+/** A broker's session must last for at least this many heartbeat intervals, or the broker would be fenced repeatedly. */
+const HEARTBEATS_PER_SESSION_MIN = 3
+
+interface Setting {
+  readonly key: string
+  readonly value: string
+}
+
+/** Returns an error unless `name` is a broker or controller setting that can be changed dynamically. */
+export function checkBrokerKey(name: string): Fault | undefined {
+  const key = lookup(ADMIN_KEYS.broker, name) ?? lookup(CONTROLLER_KEYS, name)
+  if (key === undefined) return unknownBrokerKey(name)
+  if (key.dynamic === true) return undefined
+  const node = lookup(ADMIN_KEYS.broker, name) === undefined ? 'controller' : 'broker'
+  return fault(
+    'INVALID_CONFIG',
+    `${name} cannot be changed dynamically`,
+    `set it in the ${node}'s configuration file and restart the ${node}`
+  )
+}
+
+function unknownBrokerKey(name: string): Fault {
+  const unknown = unknownKey(ADMIN_KEYS.broker, 'broker', name)
+  const [defaultName] = Object.entries(ADMIN_KEYS.broker).find(([, key]) => key.defaultFor === name) ?? []
+  return defaultName === undefined
+    ? unknown
+    : { ...unknown, hint: `it is a topic setting; its default is ${defaultName}` }
+}
+
+/** Validates the settings of a request, and returns them in the form in which they are stored. */
+export function storedBrokerValues(
+  image: MetadataImage,
+  brokerId: number | undefined,
+  settings: readonly Setting[]
+): Result<readonly Setting[]> {
+  const stored: Setting[] = []
+  for (const { key: name, value: text } of settings) {
+    const invalid = checkBrokerKey(name)
+    if (invalid !== undefined) return errFrom(invalid)
+    const key = lookup(ADMIN_KEYS.broker, name)!
+    const value = normalizeValue(name, key, text)
+    const parsed = parseValue(name, key, value)
+    if (!parsed.ok) return parsed
+    // An older broker would ignore the value. Older releases accept the built-in default, so that remains allowed.
+    const tooNew = checkFeatureLevel(image, LIVE_CONFIG_LEVEL, `changing ${name}`)
+    if (tooNew !== undefined && parsed.value !== key.default) return errFrom(tooNew)
+    if (brokerId === undefined || key.clusterWide !== true) stored.push({ key: name, value })
+    // Setting the cluster's value for one broker succeeds without any effect, so that existing scripts keep working.
+    else if (parsed.value !== resolve(name, key, clusterLayers(image))) {
+      return err(
+        'INVALID_CONFIG',
+        `${name} cannot be set for a single broker, because all nodes must use the same value`,
+        'omit the broker id, or use --entity-default with kafka-configs'
+      )
+    }
+  }
+  return ok(stored)
+}
+
+/** Returns an error if storing `entries` would leave any broker with settings that contradict each other. */
+export function checkBrokerLayers(
+  image: MetadataImage,
+  brokerId: number | undefined,
+  entries: ConfigEntries
+): Fault | undefined {
+  const { brokers, cluster, files } = image.configs
+  for (const id of brokerId === undefined ? [-1, ...image.brokers.keys()] : [brokerId]) {
+    const layers: readonly Layer[] = [
+      ['broker', brokerId === undefined ? (brokers.get(id) ?? NO_CONFIGS) : entries],
+      ['cluster', brokerId === undefined ? entries : cluster],
+      ['static', files.get(id) ?? NO_CONFIGS]
+    ]
+    const invalid =
+      checkTopicConfig(topicConfig([['topic', NO_CONFIGS], ...layers])) ??
+      checkSessionTimeout(layers) ??
+      checkGroupTimeouts(layers)
+    if (invalid !== undefined) return invalid
+  }
+  return undefined
+}
+
+function checkSessionTimeout(layers: readonly Layer[]): Fault | undefined {
+  const timeoutMs = storedNumber(layers, 'broker.session.timeout.ms') ?? Infinity
+  const name = 'broker.heartbeat.interval.ms'
+  const intervalMs = Number(resolve(name, BROKER_KEYS[name], layers))
+  if (timeoutMs >= HEARTBEATS_PER_SESSION_MIN * intervalMs) return undefined
+  return fault(
+    'INVALID_CONFIG',
+    `broker.session.timeout.ms=${timeoutMs} is too short for ${name}=${intervalMs}`,
+    `use at least ${HEARTBEATS_PER_SESSION_MIN * intervalMs}`
+  )
+}
+
+/** Compares only stored values, because the controller does not know these settings of the brokers' files. */
+function checkGroupTimeouts(layers: readonly Layer[]): Fault | undefined {
+  const minMs = storedNumber(layers, 'group.min.session.timeout.ms') ?? 0
+  const maxMs = storedNumber(layers, 'group.max.session.timeout.ms') ?? Infinity
+  if (minMs <= maxMs) return undefined
+  return fault(
+    'INVALID_CONFIG',
+    `group.min.session.timeout.ms=${minMs} is greater than group.max.session.timeout.ms=${maxMs}`
+  )
+}
+
+function storedNumber(layers: readonly Layer[], name: string): number | undefined {
+  const text = layers.find(([, entries]) => entries.has(name))?.[1].get(name)
+  return text === undefined ? undefined : Number(text)
+}
+
+/**
+ * Returns the records that delete the stored topic defaults when the feature level rises to `level`. Until then, they
+ * can only repeat a built-in default. If they were kept, a forgotten log.retention.hours=168 would begin to override a
+ * longer retention in the brokers' files.
+ */
+export function dropIneffectiveSettings(image: MetadataImage, level: number): readonly ConfigRecord[] {
+  if (image.featureLevel >= LIVE_CONFIG_LEVEL || level < LIVE_CONFIG_LEVEL) return []
+  const { brokers, cluster } = image.configs
+  return [['', cluster] as const, ...brokers]
+    .flatMap(([id, entries]) => [...configDifference('broker', String(id), entries, undefined)])
+    .filter(({ key }) => lookup(BROKER_KEYS, key)?.defaultFor !== undefined)
+}

@@ -1,0 +1,58 @@
+// The settings that brokers publish in the metadata from their configuration files, because other nodes need them.
+
+import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../metadata/image.ts'
+import { BROKER_KEYS } from './broker-keys.ts'
+import { lookup, parseValue } from './key.ts'
+
+/**
+ * The controller bases elections and ISR changes on these topic defaults, so all nodes must use the same value. If the
+ * brokers' files disagree, as they do during a rolling restart, these functions select the safer of two values.
+ */
+const SAFER: ReadonlyMap<string, (a: string, b: string) => string> = new Map([
+  ['log.flush.mode', (a, b) => (a === 'sync' ? a : b)],
+  ['min.insync.replicas', (a, b) => (Number(a) > Number(b) ? a : b)],
+  ['unclean.leader.election.enable', (a, b) => (a === 'false' ? a : b)]
+])
+
+const agreedCache = new WeakMap<object, ConfigEntries>()
+
+/** Selects the valid settings that a broker publishes: its topic defaults and its heartbeat interval. */
+export function publishedSettings(file: Iterable<readonly [string, string]>): ConfigEntries {
+  return new Map(
+    [...file].filter(([name, text]) => {
+      const key = lookup(BROKER_KEYS, name)
+      const isNeeded = key?.defaultFor !== undefined || name === 'broker.heartbeat.interval.ms'
+      return isNeeded && parseValue(name, key!, text).ok
+    })
+  )
+}
+
+/** Returns true if the metadata contains exactly these `publishedSettings` for the broker. */
+export function isPublished(image: MetadataImage, brokerId: number, published: ConfigEntries): boolean {
+  const stored = image.configs.files.get(brokerId) ?? NO_CONFIGS
+  return stored.size === published.size && [...published].every(([name, text]) => stored.get(name) === text)
+}
+
+/** Returns the names of the settings in `file` that take effect only once they have been published. */
+export function agreedNames(file: ConfigEntries): readonly string[] {
+  return [...SAFER.keys()].filter((name) => file.has(name))
+}
+
+/** Returns `file`, with the values that all nodes agree on in place of its own. */
+export function withAgreedValues(image: MetadataImage, file: ConfigEntries): ConfigEntries {
+  const agreed = agreedValues(image.configs.files)
+  if (file.size === 0) return agreed
+  return new Map([...[...file].filter(([name]) => !SAFER.has(name)), ...agreed])
+}
+
+function agreedValues(files: MetadataImage['configs']['files']): ConfigEntries {
+  const known = agreedCache.get(files)
+  if (known !== undefined) return known
+  const agreed = new Map<string, string>()
+  for (const [name, safer] of SAFER) {
+    const values = [...files.values()].flatMap((file) => file.get(name) ?? [])
+    if (values.length > 0) agreed.set(name, values.reduce(safer))
+  }
+  agreedCache.set(files, agreed)
+  return agreed
+}

@@ -1,0 +1,98 @@
+// Tests settings that change while a cluster runs, on virtual time.
+
+import { expect } from 'chai'
+
+import type { Weir } from '../../src/client/types.ts'
+import { failureOf } from '../support/failures.ts'
+import { SimCluster } from './cluster.ts'
+import { numbered, produce } from './scenario-records.ts'
+import { World } from './world.ts'
+
+type Settings = Readonly<Record<string, string>>
+
+interface Fixture {
+  readonly world: World
+  readonly cluster: SimCluster
+  readonly weir: Weir
+  /** Changes cluster-wide settings. */
+  readonly alter: (set: Settings) => Promise<unknown>
+  /** Returns each running broker's replica of the topic `t`. */
+  readonly replicas: () => ReturnType<NonNullable<SimCluster['brokers'][number]['broker']>['replicas']['partitions']>
+}
+
+async function withCluster(brokerConfig: Settings, act: (fixture: Fixture) => Promise<void>): Promise<void> {
+  const world = new World(1)
+  await world.run(async () => {
+    const cluster = new SimCluster(world, { brokerConfig })
+    cluster.start()
+    await world.until(() => cluster.isFullyUp, 10_000)
+    const weir = await cluster.connect()
+    await weir.admin.createTopic({ name: 't', partitions: 1 })
+    await weir.admin.waitForTopic('t', 10_000)
+    await act({
+      world,
+      cluster,
+      weir,
+      alter: (set) => weir.admin.alterConfigs({ scope: 'broker', name: '' }, { set }),
+      replicas: () =>
+        cluster.brokers
+          .flatMap(({ broker }) => broker?.replicas.partitions() ?? [])
+          .filter(({ topic }) => topic === 't')
+    })
+  })
+}
+
+describe('live configuration', () => {
+  it("applies the topic defaults of the brokers' files on brokers, in descriptions and in the health report", () =>
+    withCluster({ 'min.insync.replicas': '3', 'log.retention.hours': '2160' }, async (fixture) => {
+      const { alter, cluster, replicas, weir, world } = fixture
+      const described = await weir.admin.describeConfigs({ scope: 'topic', name: 't' })
+      expect(described.filter(({ source }) => source === 'static').map(({ key, value }) => [key, value])).to.deep.equal(
+        [
+          ['min.insync.replicas', '3'],
+          ['retention.ms', '7776000000']
+        ]
+      )
+      expect(replicas().map(({ config }) => config['retention.ms'])).to.deep.equal(Array(3).fill(7_776_000_000))
+      cluster.brokers[2]!.kill()
+      await world.sleep(2_000)
+      expect((await weir.admin.describeCluster()).health.underMinIsr).to.equal(1)
+      await alter({ 'min.insync.replicas': '2' })
+      expect((await weir.admin.describeCluster()).health.underMinIsr).to.equal(0)
+      await produce(weir, 't', ['accepted'])
+    }))
+
+  it('applies a new retention and check interval to an existing topic within a second', () =>
+    withCluster({}, async ({ alter, replicas, weir, world }) => {
+      await produce(weir, 't', numbered('v', 5))
+      await world.sleep(2_000)
+      await alter({ 'log.retention.ms': '1s', 'log.retention.check.interval.ms': '200ms' })
+      await world.sleep(1_000)
+      expect(replicas().map(({ log }) => log.logStartOffset)).to.deep.equal([5, 5, 5])
+    }))
+
+  it('keeps broker and controller settings across a failover and restarts', () =>
+    withCluster({}, async ({ alter, cluster, weir, world }) => {
+      await alter({ 'num.partitions': '4', 'transaction.max.timeout.ms': '1s' })
+      const restarted = [cluster.activeController!, ...cluster.brokers]
+      for (const node of restarted) node.kill()
+      await world.sleep(1_000)
+      for (const node of restarted) node.start()
+      await world.sleep(3_000)
+      await weir.admin.createTopic({ name: 'u' })
+      expect((await weir.admin.describeTopic('u')).partitions).to.have.lengthOf(4)
+      const producer = weir.producer({ transactionalId: 'x' })
+      const failure = await failureOf(producer.transaction(() => Promise.resolve()))
+      expect(String(failure)).to.include('1 to 1000 ms (transaction.max.timeout.ms)')
+    }))
+
+  it('fences a silent broker only after the new session timeout', () =>
+    withCluster({}, async ({ alter, cluster, world }) => {
+      await alter({ 'broker.session.timeout.ms': '5s', 'broker.fence.on.connection.loss': 'false' })
+      cluster.brokers[0]!.kill()
+      await world.sleep(4_000)
+      expect(cluster.image!.brokers.get(1)!.fenced).to.equal(false)
+      await world.sleep(2_000)
+      expect(cluster.image!.brokers.get(1)!.fenced).to.equal(true)
+    }))
+})
