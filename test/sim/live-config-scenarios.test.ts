@@ -86,6 +86,21 @@ describe('live configuration', () => {
       expect(String(failure)).to.include('1 to 1000 ms (transaction.max.timeout.ms)')
     }))
 
+  it('starts to rebalance leaders once leader.rebalance.delay.ms is no longer 0', () =>
+    withCluster({}, async ({ alter, cluster, world }) => {
+      const partition = () => [...cluster.image!.topics.values()][0]!.partitions[0]!
+      const preferred = cluster.node(`b${partition().replicas[0]}`)
+      await alter({ 'leader.rebalance.delay.ms': '0' })
+      preferred.kill()
+      await world.sleep(1_000)
+      preferred.start()
+      await world.sleep(3_000)
+      expect(partition().leader).to.not.equal(preferred.id)
+      await alter({ 'leader.rebalance.delay.ms': '200ms' })
+      await world.sleep(1_500)
+      expect(partition().leader).to.equal(preferred.id)
+    }))
+
   it('fences a silent broker only after the new session timeout', () =>
     withCluster({}, async ({ alter, cluster, world }) => {
       await alter({ 'broker.session.timeout.ms': '5s', 'broker.fence.on.connection.loss': 'false' })
