@@ -77,6 +77,21 @@ describe('ClusterView', () => {
     expect(view.topic('t')).to.equal(undefined)
   })
 
+  // Swarm seed 131223: a consumer returned from a re-created topic to the deleted one, and read it again from offset 0.
+  it('does not restore a removed topic from an older response', () => {
+    for (const error of ['UNKNOWN_TOPIC_OR_PARTITION', 'TOPIC_AUTHORIZATION_FAILED'] as const) {
+      const view = new ClusterView()
+      view.update(metadataResponse(10, 1, 5))
+      view.update({
+        ...metadataResponse(12, 1, 5),
+        topics: [{ status: statusOf(error), name: 't', topicId: '', partitions: [], internal: false }]
+      })
+      expect(view.update(metadataResponse(11, 1, 5))).to.deep.equal([])
+      expect(view.topic('t')).to.equal(undefined)
+      expect(view.update(metadataResponse(13, 1, 5))).to.deep.equal(['t'])
+    }
+  })
+
   it('rejects metadata of another cluster', () => {
     const view = new ClusterView()
     view.update(metadataResponse(10, 1, 5))

@@ -17,8 +17,6 @@ export interface PartitionView {
 export interface TopicView {
   readonly name: string
   readonly topicId: string
-  /** The metadata offset of the response from which this view was built. */
-  readonly metadataOffset: number
   /** The partitions, indexed by partition number. */
   readonly partitions: readonly PartitionView[]
 }
@@ -26,6 +24,11 @@ export interface TopicView {
 export class ClusterView {
   readonly #brokers = new Map<number, BrokerAddress>()
   readonly #topics = new Map<string, TopicView>()
+  /**
+   * The metadata offset of the latest response about each topic. An entry outlives its topic, so that a stale response
+   * cannot restore a deleted topic.
+   */
+  readonly #topicOffsets = new Map<string, number>()
   readonly #authorizationErrors = new Map<string, WeirError>()
   #brokersOffset = -1
   #clusterId = ''
@@ -94,19 +97,20 @@ export class ClusterView {
   }
 
   #updateTopic(metadataOffset: number, topic: TopicMetadata): boolean {
-    const known = this.#topics.get(topic.name)
-    if (known !== undefined && metadataOffset < known.metadataOffset) return false
+    if (metadataOffset < (this.#topicOffsets.get(topic.name) ?? -1)) return false
+    this.#topicOffsets.set(topic.name, metadataOffset)
     const error = errorOf(topic.status)
     if (error?.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED) this.#authorizationErrors.set(topic.name, error)
     else this.#authorizationErrors.delete(topic.name)
     if (error !== undefined) return this.#topics.delete(topic.name)
+    const known = this.#topics.get(topic.name)
     const before = known?.topicId === topic.topicId ? known.partitions : []
     const partitions = topic.partitions.map(({ partition, leader, leaderEpoch }): PartitionView => {
       const old = before[partition]
       if (old !== undefined && leaderEpoch < old.leaderEpoch) return old
       return { partition, leader, address: this.#addressOf(leader), leaderEpoch }
     })
-    this.#topics.set(topic.name, { name: topic.name, topicId: topic.topicId, metadataOffset, partitions })
+    this.#topics.set(topic.name, { name: topic.name, topicId: topic.topicId, partitions })
     return before.length !== partitions.length || partitions.some((view, index) => differs(view, before[index]!))
   }
 }
