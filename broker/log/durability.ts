@@ -111,11 +111,15 @@ export class Durability {
   async #sync(sealed: readonly UnsyncedSegment[]): Promise<void> {
     const { active } = this.#segments
     for (const { segment } of sealed) await segment.seal()
-    if (this.#isDirectoryDirty) {
-      this.#isDirectoryDirty = false
-      await this.#deps.disk.syncDir(this.#deps.dir)
-    }
+    await this.syncDirectory()
     await active.sync()
+  }
+
+  /** Makes the directory entries of all segments durable. Rejects with DiskError. */
+  async syncDirectory(): Promise<void> {
+    if (!this.#isDirectoryDirty) return
+    this.#isDirectoryDirty = false
+    await this.#deps.disk.syncDir(this.#deps.dir)
   }
 
   /**

@@ -741,6 +741,8 @@ export class PartitionLog {
       segments: count,
       logStartOffset: this.#logStartOffset
     })
+    // The first remaining segment may be new, and its name may be the only record of the log end offset.
+    await this.#durability.syncDirectory()
     await removeOldSnapshots(this.#deps, start)
     // Remove the segments durably first. If a crash left them without their transaction indexes, aborted records would
     // become visible.

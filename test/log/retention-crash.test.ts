@@ -1,4 +1,4 @@
-// Tests the producer state after a crash that follows the deletion of all segments by retention.
+// Tests the log end offset and the producer state after a crash that follows the deletion of all segments by retention.
 
 import { expect } from 'chai'
 
@@ -35,6 +35,25 @@ describe('retention that deletes all segments', () => {
     const log = await (await (await crashAfterRetention()).open()).open(LOG)
     expect(log.logStartOffset).to.equal(2)
     expect(log.producer(3)?.coordinatorEpoch).to.equal(7)
+  })
+
+  // Swarm seeds 120041 and 130009. If only the renames survived a power loss, no file would hold the log end offset.
+  it('renames the old segments only after the new segment is durable', async () => {
+    const fixture = createDataDirFixture()
+    const log = await (await fixture.open()).open(LOG)
+    expect(log.appendReplicated(batch(0)).ok).to.equal(true)
+    await log.flushNow()
+    log.deleteRecordsBefore(1)
+    const { disk } = fixture
+    const rename = disk.rename.bind(disk)
+    const wasDurable: boolean[] = []
+    disk.rename = (from, to) => {
+      if (from.endsWith('0.log'))
+        wasDurable.push(disk.view().some(({ durable, path }) => durable && path.endsWith('1.log')))
+      return rename(from, to)
+    }
+    await log.applyRetention()
+    expect(wasDurable).to.deep.equal([true])
   })
 
   it('keeps the log online and frees space when the disk has no room for the snapshot', async () => {
