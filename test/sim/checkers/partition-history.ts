@@ -14,6 +14,8 @@ export interface PartitionHistory {
   readonly flushedOffsets: Map<number, number>
   /** The brokers that were removed from the replica set. Their logs were deleted, including flushed records. */
   readonly removedReplicas: Set<number>
+  /** The ISR size in each partition epoch that was observed in the committed metadata, except during a reassignment. */
+  readonly isrSizes: Map<number, number>
   readonly knownBatches: KnownBatches
   /** The scanners that read the durable part of each replica's log, keyed by broker id. */
   readonly durable: Map<number, LogScanner>
@@ -58,6 +60,7 @@ export class PartitionHistories {
         flushedOffsets: new Map(),
         removedReplicas: new Set(),
         knownBatches,
+        isrSizes: new Map(),
         durable: new Map(),
         committedHighWatermark: 0,
         visibleHighWatermark: 0,

@@ -103,6 +103,21 @@ const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
     },
     /the high watermark advanced to 4 with ISR 1 and min.insync.replicas 2/
   ],
+  'a high watermark that advances across several changes that all leave the ISR too small': [
+    ({ partition, brokers: [leader], check }) => {
+      partition.commit({ isr: [1] })
+      partition.learn(leader)
+      partition.append(leader)
+      leader.flush()
+      check(leader)
+      partition.commit({ isr: [1] })
+      check(leader)
+      partition.commit({ isr: [1] })
+      partition.learn(leader)
+      leader.replica.log.highWatermark = 4
+    },
+    /the high watermark advanced to 4 with ISR 1 and min.insync.replicas 2/
+  ],
   'a flushed offset whose records are not durable': [
     ({ partition, brokers: [leader] }) => {
       partition.append(leader)

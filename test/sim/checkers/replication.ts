@@ -144,7 +144,7 @@ export class Replication implements GroundTruth {
     node: BrokerNode,
     partition: ObservedReplica,
     seen: LastReplicaState,
-    { isLossy }: PartitionHistory
+    { isLossy, isrSizes }: PartitionHistory
   ): void {
     const {
       log: { highWatermark, logEndOffset, logStartOffset },
@@ -178,14 +178,16 @@ export class Replication implements GroundTruth {
     if (logEndOffset < seen.logEndOffset) {
       this.#fail(`${name}: a leader truncated its log from ${seen.logEndOffset} to ${logEndOffset}`)
     }
+    if (image.isr.length >= minIsr || !seen.frozen || highWatermark <= seen.highWatermark) return
     // A broker can apply several metadata changes within one event, so the ISR may have been large enough in between.
-    const missedChange = seen.image !== undefined && image.partitionEpoch > seen.image.partitionEpoch + 1
-    if (image.isr.length < minIsr && seen.frozen && !missedChange && highWatermark > seen.highWatermark) {
-      this.#fail(
-        `${name}: the high watermark advanced to ${highWatermark} with ISR ${image.isr.join()} and ` +
-          `min.insync.replicas ${minIsr}`
-      )
+    const isMinIsrUncertain = seen.config !== partition.config || seen.image!.replicas.join() !== image.replicas.join()
+    for (let epoch = seen.image!.partitionEpoch + 1; epoch < image.partitionEpoch; epoch++) {
+      if (isMinIsrUncertain || (isrSizes.get(epoch) ?? Infinity) >= minIsr) return
     }
+    this.#fail(
+      `${name}: the high watermark advanced to ${highWatermark} with ISR ${image.isr.join()} and ` +
+        `min.insync.replicas ${minIsr}`
+    )
   }
 
   /** Checks that a replica whose log ends below the committed high watermark is not in the ISR (invariant P7). */
@@ -308,9 +310,11 @@ export class Replication implements GroundTruth {
     for (const [topicId, { name: topic, partitions }] of image.topics) {
       const old = before?.topics.get(topicId)?.partitions
       if (old === undefined || old === partitions) continue
-      for (const [index, { replicas, isr, leaderEpoch, leader, leaderRecovering }] of partitions.entries()) {
+      for (const [index, partition] of partitions.entries()) {
+        const { replicas, isr, leaderEpoch, leader, leaderRecovering, partitionEpoch, adding, removing } = partition
         if (leaderRecovering) this.#markLossy({ topicId, topic, index })
         const history = this.#histories.of({ topicId, index })
+        if (adding.length + removing.length === 0) history.isrSizes.set(partitionEpoch, isr.length)
         for (const id of old[index]?.replicas ?? []) if (!replicas.includes(id)) history.removedReplicas.add(id)
         const startOffset = history.leaders.get(leaderEpoch)?.startOffset
         if (old[index] === undefined || isr === old[index].isr || startOffset === undefined) continue
