@@ -142,14 +142,20 @@ export class Durability {
   /**
    * Called after retention has durably removed the segments before `start`. If the producer snapshot at `start` is
    * pending, writes it now, because recovery can no longer derive it from an older snapshot.
-   *
-   * Rejects with DiskError on an I/O failure. If the disk is too full for the snapshot, only a warning is logged,
-   * because the log must stay online so that retention can free space.
    */
   async segmentsRetired(start: number): Promise<void> {
     const snapshot = this.#unsynced.find(({ segment }) => segment.nextOffset === start)?.snapshot
     this.segmentsRemoved()
-    if (snapshot === undefined) return
+    if (snapshot !== undefined) await this.saveStartSnapshot(start, snapshot)
+  }
+
+  /**
+   * Writes the producer snapshot at `start`, the base offset of the first segment.
+   *
+   * Rejects with DiskError on an I/O failure. If the disk is too full for the snapshot, only a warning is logged,
+   * because the log must stay online so that retention can free space.
+   */
+  async saveStartSnapshot(start: number, snapshot: Uint8Array): Promise<void> {
     const { logger, partition, topic } = this.#deps
     try {
       await saveSnapshot(this.#deps, this.#producers, start, snapshot)

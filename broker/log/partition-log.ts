@@ -577,6 +577,30 @@ export class PartitionLog {
     this.#deps.onChange()
   }
 
+  /** True if the log is empty and knows no producer of the batches before its start, as is the case after a reset. */
+  get needsProducers(): boolean {
+    return this.#logEndOffset > 0 && this.#segments.isEmpty && this.#producers.count === 0
+  }
+
+  /** See `ProducerState.snapshotBefore`. */
+  producersBefore(offset: number): Uint8Array | undefined {
+    return this.#producers.snapshotBefore(offset)
+  }
+
+  /**
+   * Loads and saves the leader's `producersBefore` the log end offset, so that this replica can detect retries of
+   * batches that were deleted before it could copy them. `needsProducers` must be true.
+   */
+  adoptProducers(snapshot: Uint8Array): Promise<void> {
+    return this.#runExclusive(async () => {
+      const { clock, logger, partition, topic } = this.#deps
+      const reason = this.#producers.load(snapshot, clock.wallMs())
+      if (reason === undefined) await this.#durability.saveStartSnapshot(this.#logEndOffset, snapshot)
+      else logger.error('ignoring an invalid producer snapshot from the leader', { topic, partition, reason })
+      this.#deps.onChange()
+    })
+  }
+
   /**
    * Runs `act` under the lock shared by flushes, truncations and retention. Does nothing if the log is closed or
    * offline.

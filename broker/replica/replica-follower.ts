@@ -64,6 +64,8 @@ interface FollowedPartition {
   subscription: number
   ackedOffset: number
   ackedLogStart: number
+  /** True if the leader has sent its producer snapshot since the log was last truncated or reset. */
+  hasLeaderProducers: boolean
   /** True during a truncation or a backoff, when the partition must not be subscribed. */
   paused: boolean
   /**
@@ -110,6 +112,7 @@ export class ReplicaFollower {
       subscription: 0,
       ackedOffset: -1,
       ackedLogStart: -1,
+      hasLeaderProducers: false,
       paused: false,
       dropping: false,
       backoffMs: FIRST_BACKOFF_MS
@@ -196,7 +199,8 @@ export class ReplicaFollower {
         lastFetchedEpoch: partition.log.lastLeaderEpoch,
         ackOffset: followed.ackedOffset,
         logStartOffset: followed.ackedLogStart,
-        purgedOffset: partition.log.compaction.purgedOffset
+        purgedOffset: partition.log.compaction.purgedOffset,
+        needsProducers: partition.log.needsProducers && !followed.hasLeaderProducers
       }
     })
     const acks = [...this.#toAcknowledge].filter(canAcknowledgeMore).map((followed) => {
@@ -308,7 +312,8 @@ export class ReplicaFollower {
     if (push.diverging !== null && push.diverging !== undefined) this.#handleDivergence(followed, push.diverging)
     else if (push.rebuildPurgedOffset !== undefined) {
       this.#rebuild(followed, push.rebuildPurgedOffset, push.logStartOffset)
-    } else if (code !== 0) this.#handleError(followed, code, push.logStartOffset)
+    } else if (push.producerSnapshot !== undefined) this.#adoptProducers(followed, push.producerSnapshot)
+    else if (code !== 0) this.#handleError(followed, code, push.logStartOffset)
     else this.#append(followed, push)
   }
 
@@ -459,8 +464,17 @@ export class ReplicaFollower {
     this.#rewrite(followed, () => log.clearForCopy(purgedOffset, leaderLogStart))
   }
 
+  #adoptProducers(followed: FollowedPartition, borrowed: Uint8Array): void {
+    const snapshot = new Uint8Array(borrowed)
+    this.#rewrite(followed, async () => {
+      await followed.partition.log.adoptProducers(snapshot)
+      followed.hasLeaderProducers = true
+    })
+  }
+
   #rewrite(followed: FollowedPartition, change: () => Promise<void>): void {
     const { partition } = followed
+    followed.hasLeaderProducers = false
     this.#unsubscribe(followed, true)
     followed.paused = true
     void partition.transitions.run(() =>

@@ -310,3 +310,27 @@ describe('stale leader that missed a transaction marker', () => {
     expect(state.check(of(1, 0), 0, 0)).to.have.nested.property('fault.code', ErrorCode.NOT_LEADER_OR_FOLLOWER)
   })
 })
+
+describe('producer state, snapshot for a new replica', () => {
+  function copyBefore(state: ProducerState, offset: number): ProducerState {
+    const copy = new ProducerState()
+    expect(copy.load(state.snapshotBefore(offset)!)).to.equal(undefined)
+    return copy
+  }
+
+  it('holds only the batches that end before the offset', () => {
+    const copy = copyBefore(stateAfter(...SIX), 107)
+    expect([verdict(copy, SIX[2]!), verdict(copy, SIX[3]!)]).to.deep.equal(['duplicate 104-105', 'append'])
+    expect(stateAfter(...SIX).snapshotBefore(100)).to.equal(undefined)
+  })
+
+  it('omits open transactions and aborted batches', () => {
+    const state = new ProducerState()
+    const producer = { producerId: 7, producerEpoch: 0 }
+    state.update(batch(0, { ...producer, baseSequence: 0, transactional: true }), 0)
+    const copy = copyBefore(state, 1)
+    expect([verdict(copy, { sequence: 0 }), copy.transactions.has(7)]).to.deep.equal(['duplicate 0-0', false])
+    state.aborted.add({ producerId: 7, firstOffset: 0, lastOffset: 1, lastStableOffset: 2 })
+    expect(state.snapshotBefore(1)).to.equal(undefined)
+  })
+})

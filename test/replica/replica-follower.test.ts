@@ -250,6 +250,31 @@ describe('replica follower', () => {
     await pair.stop()
   })
 
+  // Found by swarm simulation seeds 130028, 130159 and 131131.
+  for (const isAlreadyReset of [false, true]) {
+    const when = isAlreadyReset ? 'if its log was reset earlier' : 'when its log is reset'
+    it(`learns the producers of deleted batches ${when}, and detects their retries as the leader`, async () => {
+      const pair = await new ReplicaPair().start()
+      const sent = (baseSequence: number) => batch(0, { producerId: 7, producerEpoch: 0, baseSequence })
+      const { log } = pair.replica(2)
+      pair.network.cut('b1', 'b2')
+      await pair.elect(1, [1])
+      for (const sequence of [0, 1, 2]) pair.replica(1).leader!.append(sent(sequence))
+      await pair.time.advance(50)
+      pair.replica(1).log.deleteRecordsBefore(2)
+      if (isAlreadyReset) await pair.time.result(log.truncateFullyAndStartAt(2))
+      pair.network.healAll()
+      await pair.agree(3)
+      await pair.elect(2, [2])
+      // A truncation rebuilds the producer state from the files, as a restart does.
+      await pair.time.result(log.truncateTo(2))
+      const results = [0, 1].map((sequence) => pair.replica(2).leader!.append(sent(sequence)))
+      expect(results.map((result) => result.ok && result.value.baseOffset)).to.deep.equal([0, 1])
+      expect(log.logEndOffset).to.equal(2)
+      await pair.stop()
+    })
+  }
+
   for (const isr of [[1, 2], [2]]) {
     it(`keeps the producer state of deleted records that the leader also had, with ISR ${isr.join()}`, async () => {
       const pair = await new ReplicaPair().start()

@@ -147,7 +147,9 @@ function subscribeAll(
       return false
     }
     const rejection = subscribe(requested, follower, deps)
-    if (rejection !== undefined) rejections.push(rejection)
+    // Each snapshot is sent separately, because several of them could exceed the maximum message size.
+    if (rejection?.producerSnapshot !== undefined) incoming.send({ partitions: [rejection] })
+    else if (rejection !== undefined) rejections.push(rejection)
   }
   if (rejections.length > 0) incoming.send({ partitions: rejections })
   return true
@@ -169,6 +171,10 @@ function subscribe(
   if (rebuilds.value) {
     return { ...emptyPush(requested, undefined, partition), rebuildPurgedOffset: partition.log.compaction.purgedOffset }
   }
+  // A subscription counts as an acknowledgement, so accepting it now could add the follower to the ISR before it can
+  // detect retries of the deleted batches.
+  const producerSnapshot = requested.needsProducers ? partition.log.producersBefore(requested.fetchOffset) : undefined
+  if (producerSnapshot !== undefined) return { ...emptyPush(requested, undefined, partition), producerSnapshot }
   follower.subscribe(partition, requested)
   return undefined
 }

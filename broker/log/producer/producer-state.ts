@@ -358,6 +358,23 @@ export class ProducerState {
   }
 
   /**
+   * Encodes a snapshot of the remembered batches that end before `offset`, for a replica whose log starts there.
+   * Returns undefined if there are none. Open transactions are omitted, because that replica has none of their earlier
+   * records. An aborted batch and its predecessors are omitted, because their sequence numbers may be reused.
+   */
+  snapshotBefore(offset: number): Uint8Array | undefined {
+    const entries: ProducerEntry[] = []
+    for (const [id, { epoch, batches, coordinatorEpoch }] of this.#producers) {
+      const earlier = batches.filter((batch) => batch.lastOffset < offset)
+      const lastAborted = earlier.findLastIndex((batch) => this.aborted.has(id, batch.lastOffset))
+      for (const batch of earlier.slice(lastAborted + 1)) {
+        entries.push({ producerId: id, producerEpoch: epoch, ...batch, coordinatorEpoch, currentTxnFirstOffset: -1 })
+      }
+    }
+    return entries.length === 0 ? undefined : encodeProducers(entries)
+  }
+
+  /**
    * Replaces the state with the content of a snapshot file. A producer that was last seen before `seenMs` is treated as
    * seen at `seenMs`. If `bytes` is invalid, returns the reason and leaves the state empty.
    */

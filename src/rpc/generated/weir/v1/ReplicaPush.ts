@@ -13,7 +13,9 @@ export interface ReplicaPush {
   'batches'?: (Buffer | Uint8Array | string);
   'diverging'?: (_weir_v1_Divergence | null);
   'rebuildPurgedOffset'?: (number | string | Long);
+  'producerSnapshot'?: (Buffer | Uint8Array | string);
   '_rebuildPurgedOffset'?: "rebuildPurgedOffset";
+  '_producerSnapshot'?: "producerSnapshot";
 }
 
 export interface ReplicaPush__Output {
@@ -25,5 +27,7 @@ export interface ReplicaPush__Output {
   'batches': (Buffer);
   'diverging': (_weir_v1_Divergence__Output | null);
   'rebuildPurgedOffset'?: (number);
+  'producerSnapshot'?: (Buffer);
   '_rebuildPurgedOffset'?: "rebuildPurgedOffset";
+  '_producerSnapshot'?: "producerSnapshot";
 }

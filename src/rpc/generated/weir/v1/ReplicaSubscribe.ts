@@ -12,7 +12,9 @@ export interface ReplicaSubscribe {
   'ackOffset'?: (number | string | Long);
   'logStartOffset'?: (number | string | Long);
   'purgedOffset'?: (number | string | Long);
+  'needsProducers'?: (boolean);
   '_purgedOffset'?: "purgedOffset";
+  '_needsProducers'?: "needsProducers";
 }
 
 export interface ReplicaSubscribe__Output {
@@ -25,5 +27,7 @@ export interface ReplicaSubscribe__Output {
   'ackOffset': (number);
   'logStartOffset': (number);
   'purgedOffset'?: (number);
+  'needsProducers'?: (boolean);
   '_purgedOffset'?: "purgedOffset";
+  '_needsProducers'?: "needsProducers";
 }
