@@ -111,12 +111,12 @@ export class Durability {
   async #sync(sealed: readonly UnsyncedSegment[]): Promise<void> {
     const { active } = this.#segments
     for (const { segment } of sealed) await segment.seal()
-    await this.syncDirectory()
+    await this.#syncDirectory()
     await active.sync()
   }
 
   /** Makes the directory entries of all segments durable. Rejects with DiskError. */
-  async syncDirectory(): Promise<void> {
+  async #syncDirectory(): Promise<void> {
     if (!this.#isDirectoryDirty) return
     this.#isDirectoryDirty = false
     await this.#deps.disk.syncDir(this.#deps.dir)
@@ -140,28 +140,44 @@ export class Durability {
   }
 
   /**
-   * Called after retention has durably removed the segments before `start`. If the producer snapshot at `start` is
-   * pending, writes it now, because recovery can no longer derive it from an older snapshot.
+   * Call before retention removes the segments before `start`. If the producer snapshot at `start` is pending, writes
+   * it now, because recovery cannot derive it without those segments. Their batches need not be durable, because
+   * recovery deletes snapshots beyond the log end. If the disk is full, resolves with the unsaved snapshot.
    */
-  async segmentsRetired(start: number): Promise<void> {
-    const snapshot = this.#unsynced.find(({ segment }) => segment.nextOffset === start)?.snapshot
-    this.segmentsRemoved()
-    if (snapshot !== undefined) await this.saveStartSnapshot(start, snapshot)
+  async prepareRetirement(start: number): Promise<Uint8Array | undefined> {
+    // The first remaining segment may be new, and its name may be the only record of the log end offset.
+    await this.#syncDirectory()
+    const retiring = this.#unsynced.filter(({ segment }) => segment.baseOffset < start)
+    const snapshot = retiring.find(({ segment }) => segment.nextOffset === start)?.snapshot
+    if (snapshot === undefined) return undefined
+    const isSaved = await this.#saveIfSpace(async () => {
+      // The segments may survive a crash, and a snapshot implies that all earlier transaction indexes are complete.
+      for (const { segment } of retiring) {
+        await this.#producers.aborted.save(this.#deps, segment.baseOffset, segment.nextOffset)
+      }
+      await saveSnapshot(this.#deps, this.#producers, start, snapshot)
+    })
+    return isSaved ? undefined : snapshot
+  }
+
+  /** Writes the producer snapshot at `start`, the base offset of the first segment, unless the disk is full. */
+  async saveStartSnapshot(start: number, snapshot: Uint8Array): Promise<void> {
+    await this.#saveIfSpace(() => saveSnapshot(this.#deps, this.#producers, start, snapshot))
   }
 
   /**
-   * Writes the producer snapshot at `start`, the base offset of the first segment.
-   *
-   * Rejects with DiskError on an I/O failure. If the disk is too full for the snapshot, only a warning is logged,
+   * Rejects with DiskError on an I/O failure. If the disk is full, logs a warning and resolves with false instead,
    * because the log must stay online so that retention can free space.
    */
-  async saveStartSnapshot(start: number, snapshot: Uint8Array): Promise<void> {
+  async #saveIfSpace(save: () => Promise<void>): Promise<boolean> {
     const { logger, partition, topic } = this.#deps
     try {
-      await saveSnapshot(this.#deps, this.#producers, start, snapshot)
+      await save()
+      return true
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== 'ENOSPC') throw error
       logger.warn('not enough disk space for a producer snapshot', { topic, partition, path: error.path })
+      return false
     }
   }
 

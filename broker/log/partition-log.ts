@@ -765,14 +765,16 @@ export class PartitionLog {
       segments: count,
       logStartOffset: this.#logStartOffset
     })
-    // The first remaining segment may be new, and its name may be the only record of the log end offset.
-    await this.#durability.syncDirectory()
+    const unsavedSnapshot = await this.#durability.prepareRetirement(start)
     await removeOldSnapshots(this.#deps, start)
     // Remove the segments durably first. If a crash left them without their transaction indexes, aborted records would
     // become visible.
     await this.#segments.retire(count, this.#config.fileDeleteDelayMs)
     await this.#producers.aborted.deleteBefore(this.#deps, start)
-    await this.#durability.segmentsRetired(start)
+    this.#durability.segmentsRemoved()
+    if (unsavedSnapshot === undefined) return
+    await this.#segments.removeRetired()
+    await this.#durability.saveStartSnapshot(start, unsavedSnapshot)
   }
 
   // ---- close ----------------------------------------------------------------------------------------------

@@ -22,6 +22,11 @@ async function crashAfterRetention(lostFile?: string): Promise<DataDirFixture> {
   log.deleteRecordsBefore(2)
   await log.applyRetention()
   await log.flushNow()
+  return crashed(fixture, lostFile)
+}
+
+/** Loses power, and returns a fixture with a copy of the remaining files. */
+function crashed(fixture: DataDirFixture, lostFile?: string): DataDirFixture {
   fixture.disk.losePower()
   const restarted = createDataDirFixture()
   for (const { path } of fixture.disk.view()) {
@@ -56,13 +61,48 @@ describe('retention that deletes all segments', () => {
     expect(wasDurable).to.deep.equal([true])
   })
 
+  for (const [operation, path] of [
+    ['write', /txnindex/],
+    ['write', /snapshot/],
+    ['rename', /snapshot/],
+    ['rename', /0[.]log/]
+  ] as const) {
+    it(`keeps the producers and aborted transactions if it stops at the ${operation} of ${path.source}`, async () => {
+      const fixture = createDataDirFixture()
+      const log = await (await fixture.open()).open(orders())
+      const record = batch(0, { ...PRODUCER, baseSequence: 0, transactional: true })
+      const marker = buildControlBatch({ ...PRODUCER, type: 'ABORT', coordinatorEpoch: 7, timestamp: 1, baseOffset: 1 })
+      expect(log.appendReplicated(concat(record, marker)).ok).to.equal(true)
+      await log.flushNow()
+      log.deleteRecordsBefore(2)
+      fixture.disk.failNext(operation, path, 'EIO')
+      await log.applyRetention()
+      const recovered = await (await crashed(fixture, 'log-start-offset-checkpoint').open()).open(orders())
+      expect(recovered.producer(3)?.coordinatorEpoch).to.equal(7)
+      expect(recovered.aborted.within(0, 2)).to.have.length(recovered.logStartOffset === 0 ? 1 : 0)
+    })
+  }
+
+  it('writes the snapshot after freeing space if the disk was full', async () => {
+    const fixture = createDataDirFixture()
+    const log = await (await fixture.open()).open(orders())
+    expect(log.appendReplicated(batch(0, { ...PRODUCER, baseSequence: 0 })).ok).to.equal(true)
+    await log.flushNow()
+    log.deleteRecordsBefore(1)
+    fixture.disk.failNext('write', /snapshot/, 'ENOSPC')
+    await log.applyRetention()
+    expect(fixture.disk.view().filter(({ path }) => path.includes('0.log'))).to.deep.equal([])
+    const recovered = await (await crashed(fixture).open()).open(orders())
+    expect(recovered.producer(3)?.epoch).to.equal(0)
+  })
+
   it('keeps the log online and frees space when the disk has no room for the snapshot', async () => {
     const fixture = createDataDirFixture()
     const log = await (await fixture.open()).open(orders({ fileDeleteDelayMs: 0 }))
     expect(log.appendReplicated(batch(0, { ...PRODUCER, baseSequence: 0 })).ok).to.equal(true)
     await log.flushNow()
     log.deleteRecordsBefore(1)
-    fixture.disk.failNext('write', /snapshot/, 'ENOSPC')
+    for (let attempt = 0; attempt < 2; attempt++) fixture.disk.failNext('write', /snapshot/, 'ENOSPC')
     await log.applyRetention()
     await fixture.time.advance(1_000)
     const files = fixture.disk.view().map(({ path }) => path)
