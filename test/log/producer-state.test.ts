@@ -324,13 +324,26 @@ describe('producer state, snapshot for a new replica', () => {
     expect(stateAfter(...SIX).snapshotBefore(100)).to.equal(undefined)
   })
 
-  it('omits open transactions and aborted batches', () => {
+  const producer = { producerId: 7, producerEpoch: 0 }
+
+  it('detects retries in an open transaction, and accepts reused sequence numbers once it is aborted', () => {
     const state = new ProducerState()
-    const producer = { producerId: 7, producerEpoch: 0 }
-    state.update(batch(0, { ...producer, baseSequence: 0, transactional: true }), 0)
+    const record = batch(0, { ...producer, baseSequence: 0, transactional: true })
+    state.update(record, 0)
     const copy = copyBefore(state, 1)
-    expect([verdict(copy, { sequence: 0 }), copy.transactions.has(7)]).to.deep.equal(['duplicate 0-0', false])
-    state.aborted.add({ producerId: 7, firstOffset: 0, lastOffset: 1, lastStableOffset: 2 })
+    expect(copy.check(record, 0, 0)).to.have.nested.property('value.baseOffset', 0)
+    const abort = buildControlBatch({ ...producer, type: 'ABORT', coordinatorEpoch: 0, timestamp: 1, baseOffset: 1 })
+    for (const replica of [state, copy]) replica.update(abort, 0)
+    expect(verdict(copy, { sequence: 0 })).to.equal('append')
     expect(state.snapshotBefore(1)).to.equal(undefined)
+  })
+
+  it('omits a transaction that begins at the offset or whose marker may have been corrupt', () => {
+    const state = new ProducerState()
+    state.update(batch(0, { ...producer, baseSequence: 0 }), 0)
+    state.update(batch(1, { ...producer, baseSequence: 1, transactional: true }), 0)
+    expect([1, 2].map((offset) => copyBefore(state, offset).transactions.has(7))).to.deep.equal([false, true])
+    state.markIncomplete(2)
+    expect(copyBefore(state, 2).transactions.has(7)).to.equal(false)
   })
 })

@@ -359,16 +359,19 @@ export class ProducerState {
 
   /**
    * Encodes a snapshot of the remembered batches that end before `offset`, for a replica whose log starts there.
-   * Returns undefined if there are none. Open transactions are omitted, because that replica has none of their earlier
-   * records. An aborted batch and its predecessors are omitted, because their sequence numbers may be reused.
+   * Returns undefined if there are none. An aborted batch and its predecessors are omitted, because their sequence
+   * numbers may be reused. For the same reason, a transaction that began before `offset` and is known to be open stays
+   * open, so that its abort marker will cover those batches.
    */
   snapshotBefore(offset: number): Uint8Array | undefined {
     const entries: ProducerEntry[] = []
     for (const [id, { epoch, batches, coordinatorEpoch }] of this.#producers) {
       const earlier = batches.filter((batch) => batch.lastOffset < offset)
       const lastAborted = earlier.findLastIndex((batch) => this.aborted.has(id, batch.lastOffset))
+      const openSince = this.transactions.firstOffsetOf(id) ?? Infinity
+      const currentTxnFirstOffset = this.isComplete && openSince < offset ? openSince : -1
       for (const batch of earlier.slice(lastAborted + 1)) {
-        entries.push({ producerId: id, producerEpoch: epoch, ...batch, coordinatorEpoch, currentTxnFirstOffset: -1 })
+        entries.push({ producerId: id, producerEpoch: epoch, ...batch, coordinatorEpoch, currentTxnFirstOffset })
       }
     }
     return entries.length === 0 ? undefined : encodeProducers(entries)
