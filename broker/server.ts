@@ -26,6 +26,7 @@ import { GroupLagMetrics } from './wiring/group-lag.ts'
 import { openListeners, type BrokerListeners } from './wiring/listeners.ts'
 import { openLogs } from './wiring/logs.ts'
 import { createMembership, type ClusterMembership } from './wiring/membership.ts'
+import { VotersFile } from './wiring/voters-file.ts'
 import { createReplication, type Replication } from './wiring/replication.ts'
 import { createSecurity, type Security } from './wiring/security.ts'
 
@@ -128,7 +129,8 @@ async function createComponents(
   const { clock, disk, logger, metrics, onInternalError, timers } = ports
   const logs = await openLogs(live, ports, options.cleaning ?? new SegmentCleaner(ports))
   const lostFile = await createOwnershipCheck(disk, config['data.dir'])
-  const membership = createMembership(live, ports, options.controllers ?? (() => config.controllers))
+  const votersFile = await VotersFile.open(ports, config['data.dir'])
+  const membership = createMembership(live, ports, options.controllers ?? (() => config.controllers), votersFile)
   const { brokerCalls, brokerEpoch, brokerId, link, metadata } = membership
   const security = createSecurity(config, ports, metadata)
   const replication = createReplication(config, ports, membership, logs, options.recompress ?? recompressInline)
@@ -206,6 +208,7 @@ function shutdownOrder(components: BrokerComponents): readonly Closeable[] {
     membership.peers,
     { close: () => Promise.all([listeners.grpc.close(CLOSE_GRACE_MS), listeners.kafka.close(CLOSE_GRACE_MS)]) },
     membership.link,
+    membership.votersFile,
     membership.brokerCalls,
     { close: () => membership.metadata.idle() }
   ]

@@ -6,20 +6,28 @@
 // and index. The other controllers restart with empty stores. The seed store is marked as non-voting, so all
 // controllers bootstrap together as they do in a new cluster (see raft/bootstrap.ts). recovery-gate.ts prevents
 // communication between controllers with different recovery epochs.
+//
+// If the membership has ever changed, the `controllers` setting may be stale, and the other controllers run with
+// `quorum.join`, so they would not bootstrap. The seed then becomes the only voter, and the others are added to it.
 
+import { isWildcard } from '../src/base/address.ts'
 import { weirError } from '../src/base/error-code.ts'
 import { decodeRecord, splitRecords } from '../src/metadata/codec.ts'
 import { MetadataDelta } from '../src/metadata/delta.ts'
+import { checkFeatureLevel } from '../src/metadata/feature-level.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../src/metadata/image.ts'
 import { RECOVERY_GAP } from '../src/metadata/recovered-partition.ts'
 import { decodeSnapshot, encodeSnapshot } from '../src/metadata/snapshot.ts'
+import type { NodeEndpoint } from '../src/rpc/messages.ts'
+import { MEMBERSHIP_FEATURE_LEVEL } from './quorum-members.ts'
 import { recoveredImage } from './state/recovered-metadata.ts'
 import { identityPathIn } from './store/directory-identity.ts'
-import type { LoadedStore } from './store/load-store.ts'
+import { storedMembership, type LoadedStore } from './store/load-store.ts'
 import type { RaftStoreOptions } from './store/open-store.ts'
 import { RaftStore } from './store/raft-store.ts'
 
-export { votersHash } from './raft-transport.ts'
+export { ownAddress } from './quorum-members.ts'
+export { votersHash } from './raft-handshake.ts'
 
 /** The start of 2025, in seconds since the Unix epoch. */
 const CLOCK_ZERO = 1_735_689_600
@@ -31,12 +39,19 @@ const CLOCK_ZERO = 1_735_689_600
 const CLOCK_MAX = 1_000_000_000
 const EPOCH_MAX = 2_000_000_000
 
+export interface RecoveryOptions extends RaftStoreOptions {
+  /** The configured address of this controller. It is used if the stored membership has none. */
+  readonly address?: string
+}
+
 export interface RecoveryPlan {
   readonly lastIndex: number
   readonly lastTerm: number
   readonly recoveryEpoch: number
   /** The metadata that results from applying all entries in the log. */
   readonly image: MetadataImage
+  /** Set if this controller becomes the only voter of the new quorum. */
+  readonly soleVoter: NodeEndpoint | undefined
 }
 
 /**
@@ -47,7 +62,7 @@ export interface RecoveryPlan {
  * again. Rejects with the same errors as `RaftStore.open`, and with INVALID_REQUEST if the store has no metadata.
  */
 export async function recoverQuorum(
-  options: RaftStoreOptions,
+  options: RecoveryOptions,
   wallMs: number,
   confirm: (plan: RecoveryPlan) => Promise<boolean>
 ): Promise<RecoveryPlan & { readonly recovered: boolean }> {
@@ -65,13 +80,32 @@ export async function recoverQuorum(
     if (image.clusterId === '') throw empty
     const { index, term } = store.loaded.entries.at(-1) ?? store.loaded.snapshot!
     const epoch = nextEpoch(Math.max(index, store.saved.term, store.recoveryEpoch), wallMs)
-    const plan = { lastIndex: index, lastTerm: term, recoveryEpoch: epoch, image }
+    const soleVoter = soleVoterOf(options, store.loaded, image)
+    const plan = { lastIndex: index, lastTerm: term, recoveryEpoch: epoch, image, soleVoter }
     const recovered = await confirm(plan)
-    if (recovered) await store.becomeSeed(epoch, encodeSnapshot(recoveredImage(image, epoch)))
+    if (recovered) await store.becomeSeed(epoch, encodeSnapshot(recoveredImage(image, epoch)), soleVoter)
     return { ...plan, recovered }
   } finally {
     await store.close()
   }
+}
+
+/** Returns this controller if it must become the only voter, or undefined if the configured controllers bootstrap. */
+function soleVoterOf(options: RecoveryOptions, loaded: LoadedStore, image: MetadataImage): NodeEndpoint | undefined {
+  const { nodeId: id, join } = options
+  const membership = storedMembership(loaded)
+  if (membership === undefined && join !== true) return undefined
+  const tooOld = checkFeatureLevel(image, MEMBERSHIP_FEATURE_LEVEL, 'recovering with quorum.join')
+  if (membership === undefined && tooOld !== undefined) {
+    throw weirError('INVALID_CONFIG', tooOld.message, 'remove quorum.join from the configuration of every controller')
+  }
+  const address = membership?.members.find((member) => member.id === id)?.address ?? options.address ?? ''
+  if (address !== '' && !isWildcard(address)) return { id, address }
+  throw weirError(
+    'INVALID_CONFIG',
+    `the address of controller ${id} is unknown`,
+    'set `advertised` to the host:port at which the other nodes reach this controller'
+  )
 }
 
 /** Applies all entries, including those after the saved commit index, because they may have been committed too. */

@@ -1,7 +1,14 @@
 // Converts between Raft messages and their wire format. A snapshot is sent as ordered chunks on a single stream.
 
-import type { RaftMessage, RaftSnapshotChunk } from '../src/rpc/messages.ts'
-import { isMessageKind, type Message, type RaftMessageFields, type MessageKind, type Snapshot } from './raft/types.ts'
+import type { RaftEntry, RaftMessage, RaftSnapshotChunk } from '../src/rpc/messages.ts'
+import {
+  isMessageKind,
+  type LogEntry,
+  type Message,
+  type RaftMessageFields,
+  type MessageKind,
+  type Snapshot
+} from './raft/types.ts'
 
 const CHUNK_BYTES = 256 * 1024
 const SNAPSHOT_BYTES_MAX = 1024 * 1024 * 1024
@@ -14,7 +21,7 @@ const BOOTSTRAP_PROBE = 'census'
 /** Encodes a message. Only a snapshot yields more than one wire message. Entry data is not copied. */
 export function encodeMessage(message: Message): RaftMessage[] {
   if (message.kind !== 'snapshot') return [encodeFields(message.kind, message, null)]
-  const { index, term, data } = message.snapshot
+  const { index, term, data, membership } = message.snapshot
   const encoded: RaftMessage[] = []
   for (let position = 0; position === 0 || position < data.length; position += CHUNK_BYTES) {
     const end = Math.min(position + CHUNK_BYTES, data.length)
@@ -25,7 +32,8 @@ export function encodeMessage(message: Message): RaftMessage[] {
         position,
         totalBytes: data.length,
         data: data.subarray(position, end),
-        done: end === data.length
+        done: end === data.length,
+        ...(end === data.length && membership && { membership })
       })
     )
   }
@@ -72,7 +80,9 @@ export class SnapshotAssembly {
     if (!chunk.done) return undefined
     const data = this.#bytes === chunk.totalBytes ? joined(this.#parts, this.#bytes) : undefined
     this.#begin(undefined)
-    return data && { index: chunk.index, term: chunk.term, data }
+    return (
+      data && { index: chunk.index, term: chunk.term, data, ...(chunk.membership && { membership: chunk.membership }) }
+    )
   }
 
   #follows({ index, term, position, totalBytes, data }: RaftSnapshotChunk): boolean {
@@ -105,13 +115,18 @@ function joined(parts: readonly Uint8Array[], bytes: number): Uint8Array {
   return data
 }
 
+function copyEntry({ index, term, data, membership }: RaftEntry): LogEntry {
+  const entry = { index, term, data: new Uint8Array(data) }
+  return membership ? { ...entry, membership } : entry
+}
+
 /** Decodes a message and copies its entry data. Returns undefined for an incomplete snapshot or an unknown kind. */
 export function decodeMessage(encoded: RaftMessage, assembly: SnapshotAssembly): Message | undefined {
   const { from, to, term, index, logTerm, commit, reject, rejectHint, hintTerm, context } = encoded
   const kind = encoded.kind === BOOTSTRAP_PROBE ? 'bootstrap-probe' : encoded.kind
   if (!isMessageKind(kind)) return undefined
   // Copy the data, because the entries stay in the Raft log and a view would keep the entire receive buffer in memory.
-  const entries = encoded.entries.map((entry) => ({ ...entry, data: new Uint8Array(entry.data) }))
+  const entries = encoded.entries.map(copyEntry)
   // Define every property up front, because V8 is slow to add a property to an object created by a spread.
   const fields = {
     from,

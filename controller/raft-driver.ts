@@ -8,7 +8,16 @@ import type { Logger, Metrics, Random, Timers } from '../src/ports.ts'
 import type { CommittedEntry, LeaderAndTerm } from './active-controller.ts'
 import { HEARTBEAT_TICKS, RaftTicker } from './raft-ticker.ts'
 import { isFromLeader, RaftNode } from './raft/node.ts'
-import type { Message, Ready, Snapshot, SnapshotMeta } from './raft/types.ts'
+import { isVoter, votersOf } from './raft/state.ts'
+import type {
+  ChangeResult,
+  Membership,
+  MembershipChange,
+  Message,
+  Ready,
+  Snapshot,
+  SnapshotMeta
+} from './raft/types.ts'
 import type { RaftStore } from './store/raft-store.ts'
 
 const TUNING = {
@@ -24,7 +33,10 @@ const REMINDER_TICKS = 500
 
 export interface RaftDriverDependencies {
   readonly nodeId: number
+  /** See `RaftOptions` for `voters`, `addresses` and `join`. */
   readonly voters: readonly number[]
+  readonly addresses?: ReadonlyMap<number, string>
+  readonly join?: boolean
   readonly timers: Timers
   readonly random: Random
   readonly logger: Logger
@@ -58,6 +70,7 @@ export class RaftDriver {
   #lastRead = 0
   #nonVotingTicks = 0
   #leadership: LeaderAndTerm = { leaderId: -1, term: 0 }
+  #reportedMembership: Membership | undefined
   #applied: SnapshotMeta = { index: 0, term: 0 }
   #bytesSinceSnapshot = 0
   #snapshotIndex: number
@@ -83,6 +96,8 @@ export class RaftDriver {
     this.#node = new RaftNode({
       id: deps.nodeId,
       voters: deps.voters,
+      addresses: deps.addresses ?? new Map(),
+      join: deps.join ?? false,
       electionTicks: Math.max(HEARTBEAT_TICKS + 1, Math.ceil(deps.electionTimeoutMs / tickMs)),
       heartbeatTicks: HEARTBEAT_TICKS,
       ...this.#tuning,
@@ -111,7 +126,7 @@ export class RaftDriver {
     return this.#node.status()
   }
   /** The subset of `status` that is cheap to read. */
-  get raft(): Pick<RaftNode, 'term' | 'role' | 'commit'> {
+  get raft(): Pick<RaftNode, 'term' | 'role' | 'commit' | 'membership' | 'committedMembership' | 'origin'> {
     return this.#node
   }
 
@@ -154,6 +169,14 @@ export class RaftDriver {
     const begun = this.#orDie(() => this.#node.transfer(to))
     this.#schedule()
     return begun
+  }
+
+  /** Starts a membership change. It is committed asynchronously, and can be lost like a proposal. */
+  changeMembership(change: MembershipChange): ChangeResult {
+    if (this.#closed) return { ok: false, refusal: 'not-leader' }
+    const result = this.#orDie(() => this.#node.changeMembership(change))
+    this.#schedule()
+    return result
   }
 
   /** Processes messages from other controllers. */
@@ -259,13 +282,15 @@ export class RaftDriver {
     const waitsFor =
       leaderId > 0
         ? 'catching up with the leader'
-        : replaced.length > 0
-          ? "waiting for a leader, because another controller's data.dir was emptied. If this cluster has never had a " +
-            'leader, start over by emptying the data.dir of every controller. Otherwise, start the controllers that ' +
-            'still have their data. If those controllers are not a majority, run `weir quorum recover` on one of ' +
-            'them and empty the data.dir of every other controller'
-          : 'waiting for all controllers: a new cluster needs every controller for its first start, ' +
-            'but only a majority for later starts'
+        : this.#deps.join === true
+          ? 'waiting for the leader of an existing quorum, because quorum.join is set'
+          : replaced.length > 0
+            ? "waiting for a leader, because another controller's data.dir was emptied. If this cluster has never had a " +
+              'leader, start over by emptying the data.dir of every controller. Otherwise, start the controllers that ' +
+              'still have their data. If those controllers are not a majority, run `weir quorum recover` on one of ' +
+              'them and empty the data.dir of every other controller'
+            : 'waiting for all controllers: a new cluster needs every controller for its first start, ' +
+              'but only a majority for later starts'
     this.#deps.logger.warn('controller is not a voter yet', {
       waitsFor,
       unheard: unheard.join(),
@@ -299,7 +324,8 @@ export class RaftDriver {
   }
 
   async #handle(ready: Ready): Promise<void> {
-    if (ready.voterState?.canVote === true) this.#deps.logger.info('controller became a voter')
+    const isVoting = ready.voterState?.canVote === true && isVoter(this.#node.membership, this.#deps.nodeId)
+    if (isVoting) this.#deps.logger.info('controller became a voter')
     if (ready.immediate.length > 0) this.#deps.send(ready.immediate)
     this.#reportLeadership(ready)
     if (this.#needsSync(ready)) {
@@ -322,6 +348,7 @@ export class RaftDriver {
     if (ready.committed.length > 0) this.#apply(ready)
     for (const { context } of ready.reads) this.#reads.get(context)?.resolve()
     this.#node.advance(ready)
+    this.#reportMembership()
     this.#snapshotIfDue()
   }
 
@@ -332,6 +359,20 @@ export class RaftDriver {
     if (hardState === undefined) return false
     const { saved } = this.#deps.store
     return hardState.term !== saved.term || hardState.vote !== saved.vote
+  }
+
+  #reportMembership(): void {
+    const { logger, metrics, nodeId } = this.#deps
+    const membership = this.#node.committedMembership
+    if (membership === this.#reportedMembership) return
+    this.#reportedMembership = membership
+    const voters = votersOf(membership)
+    const learners = membership.members.map(({ id }) => id).filter((id) => !voters.includes(id))
+    metrics.gauge('weir_raft_voters', voters.length)
+    metrics.gauge('weir_raft_learners', learners.length)
+    if (membership.index === 0) return
+    const role = voters.includes(nodeId) ? 'voter' : learners.includes(nodeId) ? 'learner' : 'not a member'
+    logger.info('quorum membership changed', { voters: voters.join(), learners: learners.join(), role })
   }
 
   #reportLeadership(ready: Ready): void {
@@ -374,7 +415,13 @@ export class RaftDriver {
     const { index, data } = this.#stateMachine.takeSnapshot()
     this.#snapshotIndex = index
     this.#bytesSinceSnapshot = 0
-    this.#snapshotting = this.#saveSnapshot({ index, term: this.#applied.term, data })
+    const membership = this.#node.membershipAt(index)
+    this.#snapshotting = this.#saveSnapshot({
+      index,
+      term: this.#applied.term,
+      data,
+      ...(membership && { membership })
+    })
       .catch((error: unknown) => {
         this.#die(error)
       })

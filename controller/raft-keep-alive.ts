@@ -11,10 +11,9 @@ const STEPS = 128
 
 export interface RaftKeepAliveDependencies {
   readonly nodeId: number
-  readonly voters: readonly number[]
   readonly clock: Clock
   readonly heartbeatIntervalMs: number
-  raft(): Pick<RaftNode, 'role' | 'term'>
+  raft(): Pick<RaftNode, 'role' | 'term' | 'membership'>
   send(messages: readonly Message[]): void
 }
 
@@ -47,9 +46,11 @@ export class RaftKeepAlive {
    * ReadIndex round, and a follower repeats its last reply.
    */
   #messages(): readonly Message[] {
-    const { nodeId, voters } = this.#deps
-    const { role, term } = this.#deps.raft()
+    const { nodeId } = this.#deps
+    const { membership, role, term } = this.#deps.raft()
     if (role !== 'leader') return this.#lastReply?.term === term ? [this.#lastReply] : []
-    return voters.filter((id) => id !== nodeId).map((id) => plainMessage('heartbeat', nodeId, id, term, {}))
+    return membership.members
+      .filter(({ id }) => id !== nodeId)
+      .map(({ id }) => plainMessage('heartbeat', nodeId, id, term, {}))
   }
 }

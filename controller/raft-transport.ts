@@ -8,8 +8,8 @@ import type { RaftEnvelope, RaftHello, RaftMessage, RaftReceipt } from '../src/r
 import { methods } from '../src/rpc/protos.ts'
 import { OWN_RELEASE, reportedRelease } from './node-releases.ts'
 import { decodeMessage, encodeMessage, SnapshotAssembly } from './raft-codec.ts'
+import { checkHello, createHello, type HandshakeDependencies } from './raft-handshake.ts'
 import type { Message } from './raft/types.ts'
-import type { RecoveryGate } from './recovery-gate.ts'
 
 const RECONNECT_MS = 30
 /** The target size of the entries in one envelope, which is well below the maximum message size. */
@@ -21,20 +21,18 @@ const UNREACHABLE_LOG_MS = 30_000
  */
 const REJECTION_LOG_MS = 10_000
 const JOINED_RECOVERY = 'this controller has joined a recovered quorum'
-const CHECK_CONTROLLERS = 'check the `controllers` setting'
+/** The limit on controllers that this node keeps state for. Members are accepted regardless. */
+const PEERS_MAX = 64
+/** How long the connection to a controller that is not a member is kept after its last use. */
+const FORGET_AFTER_MS = 10_000
 
-export interface RaftTransportDependencies {
-  readonly nodeId: number
-  readonly clusterId: string
-  readonly voters: readonly number[]
+export interface RaftTransportDependencies extends HandshakeDependencies {
   readonly clock: Clock
   readonly network: Network
   readonly logger: Logger
-  /** If omitted, the recovery epoch is always 0. */
-  readonly recovery?: RecoveryGate
   /** True if the disk of `data.dir` is nearly full. The value is sent to the other controllers. */
   isNearlyFull(): boolean
-  /** Returns the host:port of a controller, or an empty string if it is not known yet. */
+  /** Returns the host:port of a member, or an empty string for any other controller. */
   addressOf(nodeId: number): string
   receive(messages: readonly Message[]): void
   unreachable(nodeId: number): void
@@ -59,6 +57,8 @@ interface PeerLink {
   nearlyFull: boolean
   /** The recovery epoch that was sent in this stream's hello message. */
   recoveryEpoch: number
+  /** The time of the last attempt to send, in monotonic milliseconds. */
+  usedMs: number
 }
 
 /** The replies from which a leader learns a follower's store id and whether the follower may vote. */
@@ -70,7 +70,8 @@ export class RaftTransport {
   readonly #unreachableLog = new LogThrottle<number>(UNREACHABLE_LOG_MS)
   readonly #lastContactMs = new Map<number, number>()
   readonly #nearlyFull = new Set<number>()
-  readonly #releases = new Map<number, NodeRelease>()
+  /** The latest accepted hello of each controller. */
+  readonly #hellos = new Map<number, RaftHello>()
   /** The open incoming streams. */
   readonly #accepted = new Set<MessageStream<RaftReceipt, RaftEnvelope>>()
   /**
@@ -79,24 +80,25 @@ export class RaftTransport {
    */
   readonly #following = new Map<number, MessageStream<RaftReceipt, RaftEnvelope>>()
   #lastRejection = { last: '', atMs: 0 }
+  #checkedPeersMs = -Infinity
+  /** This node's last address as a member. A leader that removes itself still needs replies. */
+  #ownAddress = ''
   #closed = false
 
   constructor(deps: RaftTransportDependencies) {
     this.#deps = deps
-    for (const to of deps.voters) {
-      if (to === deps.nodeId) continue
-      this.#links.set(to, {
-        to,
-        peer: undefined,
-        stream: undefined,
-        blocked: false,
-        chunks: [],
-        carriedSnapshot: false,
-        retryAtMs: -1,
-        nearlyFull: false,
-        recoveryEpoch: 0
-      })
-    }
+  }
+
+  /**
+   * Returns the host:port of a controller, or an empty string if it is unknown. The address from a controller's hello
+   * is used if that controller is unknown here, or if it has a newer membership.
+   */
+  addressOf(nodeId: number): string {
+    const known = this.#deps.addressOf(nodeId)
+    const { address = '', membershipIndex = 0 } = this.#hellos.get(nodeId) ?? {}
+    const isNewer = membershipIndex > this.#deps.raft().membership.index
+    if (address !== '' && (known === '' || isNewer)) return address
+    return known === '' ? (this.#links.get(nodeId)?.peer?.address ?? '') : known
   }
 
   /** Returns the time of the last message from a controller, in monotonic milliseconds. */
@@ -120,14 +122,37 @@ export class RaftTransport {
 
   /** Returns the release that a controller reported when it last connected, or undefined if it has not connected. */
   releaseOf(nodeId: number): NodeRelease | undefined {
-    return nodeId === this.#deps.nodeId ? OWN_RELEASE : this.#releases.get(nodeId)
+    const hello = this.#hellos.get(nodeId)
+    return nodeId === this.#deps.nodeId ? OWN_RELEASE : hello && reportedRelease(hello)
   }
 
   send(messages: readonly Message[]): void {
-    for (const link of this.#links.values()) {
-      const own = messages.filter(({ to }) => to === link.to)
-      if (own.length > 0) this.#sendOver(link, own)
+    this.#ownAddress = this.#deps.addressOf(this.#deps.nodeId) || this.#ownAddress
+    for (const id of [...new Set(messages.map(({ to }) => to))].sort((a, b) => a - b)) {
+      this.#sendOver(
+        this.#linkTo(id),
+        messages.filter(({ to }) => to === id)
+      )
     }
+    this.#forgetFormerPeers()
+  }
+
+  #linkTo(to: number): PeerLink {
+    const link = this.#links.get(to) ?? {
+      to,
+      peer: undefined,
+      stream: undefined,
+      blocked: false,
+      chunks: [],
+      carriedSnapshot: false,
+      retryAtMs: -1,
+      nearlyFull: false,
+      recoveryEpoch: 0,
+      usedMs: 0
+    }
+    link.usedMs = this.#deps.clock.monotonicMs()
+    this.#links.set(to, link)
+    return link
   }
 
   #sendOver(link: PeerLink, messages: readonly Message[]): void {
@@ -150,12 +175,12 @@ export class RaftTransport {
 
   #openStream(link: PeerLink): PeerLink['stream'] {
     if (link.recoveryEpoch !== this.#recoveryEpoch) {
-      link.stream?.destroy(JOINED_RECOVERY)
-      link.stream = undefined
+      closeStream(link, JOINED_RECOVERY)
       link.recoveryEpoch = this.#recoveryEpoch
     }
+    const address = this.addressOf(link.to)
+    if (link.peer?.address !== address) closeStream(link, 'the address of the controller has changed')
     if (link.stream !== undefined || this.#closed) return link.stream
-    const address = this.#deps.addressOf(link.to)
     if (address === '' || this.#deps.clock.monotonicMs() < link.retryAtMs) return undefined
     if (link.peer?.address !== address) {
       link.peer?.close()
@@ -191,7 +216,8 @@ export class RaftTransport {
         if (link.carriedSnapshot) this.#deps.snapshotSent(link.to, false)
       }
     })
-    stream.send({ hello: this.#hello(link.to), messages: [], nearlyFull: this.#deps.isNearlyFull() })
+    const hello = createHello(this.#deps, link.to, this.#ownAddress)
+    stream.send({ hello, messages: [], nearlyFull: this.#deps.isNearlyFull() })
     return stream
   }
 
@@ -199,23 +225,10 @@ export class RaftTransport {
     return this.#deps.recovery?.epoch ?? 0
   }
 
-  #hello(to: number): RaftHello {
-    const { nodeId, clusterId, recovery, voters } = this.#deps
-    const recoveryEpoch = this.#recoveryEpoch
-    return {
-      from: nodeId,
-      to,
-      clusterId,
-      votersHash: quorumName(voters, recoveryEpoch),
-      ...OWN_RELEASE,
-      ...(recoveryEpoch === 0 ? {} : { recoveryEpoch, canVote: recovery?.canVote === true })
-    }
-  }
-
   /** Accepts a stream that another controller has opened. */
   accept(stream: MessageStream<RaftReceipt, RaftEnvelope>): void {
     let from: number | undefined
-    let recoveryEpoch = 0
+    let accepted: RaftHello
     const assembly = new SnapshotAssembly()
     this.#accepted.add(stream)
     stream.handle({
@@ -228,15 +241,16 @@ export class RaftTransport {
             return
           }
           from = hello.from
-          this.#releases.set(from, reportedRelease(hello))
+          accepted = hello
+          this.#hellos.set(from, hello)
           // After a power loss, the stream of the previous process can stay half-open.
           this.#following.delete(from)
-          recoveryEpoch = hello.recoveryEpoch ?? 0
         }
-        if (recoveryEpoch !== this.#recoveryEpoch) {
+        if ((accepted.recoveryEpoch ?? 0) !== this.#recoveryEpoch) {
           stream.destroy(JOINED_RECOVERY)
           return
         }
+        if (!this.#hellos.has(from)) this.#hellos.set(from, accepted)
         this.#lastContactMs.set(from, this.#deps.clock.monotonicMs())
         if (nearlyFull) this.#nearlyFull.add(from)
         else this.#nearlyFull.delete(from)
@@ -261,16 +275,29 @@ export class RaftTransport {
   }
 
   #check(hello: RaftHello): string | undefined {
-    const { nodeId, clusterId, voters } = this.#deps
-    if (hello.clusterId !== clusterId) {
-      return `the connecting controller has cluster.id ${hello.clusterId}, expected ${clusterId}`
+    this.#forgetFormerPeers()
+    const isExtra = !this.#isMember(hello.from) && !this.#lastContactMs.has(hello.from)
+    if (isExtra && this.#lastContactMs.size >= PEERS_MAX) return `more than ${PEERS_MAX} controllers are connected`
+    return checkHello(this.#deps, hello)
+  }
+
+  #isMember(nodeId: number): boolean {
+    return this.#deps.raft().membership.members.some(({ id }) => id === nodeId)
+  }
+
+  /** Drops the connection and state of each controller that is not a member and has been idle for a while. */
+  #forgetFormerPeers(): void {
+    const nowMs = this.#deps.clock.monotonicMs()
+    if (nowMs - this.#checkedPeersMs < FORGET_AFTER_MS) return
+    this.#checkedPeersMs = nowMs
+    for (const id of new Set([...this.#links.keys(), ...this.#lastContactMs.keys()])) {
+      const link = this.#links.get(id)
+      const activeMs = Math.max(link?.usedMs ?? -Infinity, this.#lastContactMs.get(id) ?? -Infinity)
+      if (this.#isMember(id) || nowMs - activeMs < FORGET_AFTER_MS) continue
+      if (link !== undefined) closeStream(link, 'the controller is not a member')
+      link?.peer?.close()
+      for (const byId of [this.#links, this.#lastContactMs, this.#hellos, this.#nearlyFull]) byId.delete(id)
     }
-    if (hello.to !== nodeId)
-      return `the connecting controller expected node ${hello.to} but reached node ${nodeId}: ${CHECK_CONTROLLERS}`
-    if (hello.votersHash !== quorumName(voters, hello.recoveryEpoch ?? 0)) {
-      return `the connecting controller has a different list of controllers: ${CHECK_CONTROLLERS}`
-    }
-    return voters.includes(hello.from) ? this.#deps.recovery?.admit(hello) : `controller ${hello.from} is not a voter`
   }
 
   #logRejection(from: number | undefined, reason: string): void {
@@ -289,6 +316,12 @@ export class RaftTransport {
     }
     for (const stream of this.#accepted) stream.end()
   }
+}
+
+function closeStream(link: PeerLink, reason: string): void {
+  const { stream } = link
+  link.stream = undefined
+  stream?.destroy(reason)
 }
 
 /** Sends snapshot chunks, one per envelope, until the stream's buffer is full. */
@@ -314,17 +347,4 @@ function envelopes(messages: readonly Message[]): readonly RaftMessage[][] {
     remainingBytes -= bytes
   }
   return all
-}
-
-/**
- * Returns a string that identifies the quorum. It includes the recovery epoch, so that older releases, which do not
- * support quorum recovery, reject a recovered peer.
- */
-function quorumName(voters: readonly number[], recoveryEpoch: number): string {
-  return recoveryEpoch === 0 ? votersHash(voters) : `${votersHash(voters)}@${recoveryEpoch}`
-}
-
-/** Returns the sorted voter ids as a string. Controllers that have the same voters get the same string. */
-export function votersHash(voters: readonly number[]): string {
-  return [...voters].sort((a, b) => a - b).join(',')
 }

@@ -1,13 +1,15 @@
 // The composition root of a controller. It creates and wires the components, and starts and stops them in order.
 
-import { WeirError, weirError } from '../src/base/error-code.ts'
-import { CONTROLLER_KEYS, formatValue, type ControllerConfig, type NodeAddress } from '../src/config/keys.ts'
+import { noop } from '../src/base/async.ts'
+import { WeirError } from '../src/base/error-code.ts'
+import { CONTROLLER_KEYS, type ControllerConfig, type NodeAddress } from '../src/config/keys.ts'
 import { LiveConfig } from '../src/config/live-config.ts'
 import { createAuthorizer, createOpenAccess } from '../src/access/access.ts'
 import { AuditLog } from '../src/access/audit.ts'
 import type { Access, Authorizer } from '../src/access/authorizer.ts'
 import { Quotas } from '../src/access/quotas.ts'
 import { ErrorBoundary } from '../src/error-boundary.ts'
+import { NEWEST_FEATURE_LEVEL } from '../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'
 import { DataDirectoryMonitor } from '../src/observe/data-directory.ts'
 import { requireAuthentication } from '../src/authentication/grpc-authentication.ts'
@@ -20,12 +22,16 @@ import { forNodesOnly } from '../src/rpc/node-callers.ts'
 import { methods } from '../src/rpc/protos.ts'
 import { ActiveController } from './active-controller.ts'
 import type { BrokerSessions } from './broker-sessions.ts'
+import { MembershipChanges } from './membership-changes.ts'
 import { MetadataFeed } from './metadata-feed.ts'
 import { initialFeatureLevel } from './node-releases.ts'
-import { RaftDriver, type StateMachine } from './raft-driver.ts'
-import { RaftKeepAlive } from './raft-keep-alive.ts'
-import { RaftTransport, votersHash } from './raft-transport.ts'
-import { RecoveryGate } from './recovery-gate.ts'
+import { QuorumJoin } from './quorum-join.ts'
+import { openMemberStore, ownAddress, votersIn } from './quorum-members.ts'
+import type { RaftDriver, StateMachine } from './raft-driver.ts'
+import type { RaftTransport } from './raft-transport.ts'
+import { connectRaft } from './raft-wiring.ts'
+import type { Member } from './raft/types.ts'
+import type { RecoveryGate } from './recovery-gate.ts'
 import { accessService } from './service/access-service.ts'
 import { brokerService, type BrokerStream } from './service/broker-service.ts'
 import { clusterService } from './service/cluster-service.ts'
@@ -33,11 +39,12 @@ import { configService } from './service/config-service.ts'
 import { reassignmentService } from './service/reassignment-service.ts'
 import { Forwarder } from './service/forwarder.ts'
 import { CancellableDelays } from './service/cancellable-delays.ts'
+import { membershipService } from './service/membership-service.ts'
 import { nodeService } from './service/node-service.ts'
 import { raftService } from './service/raft-service.ts'
 import { topicService } from './service/topic-service.ts'
 import { userService } from './service/user-service.ts'
-import { RaftStore } from './store/raft-store.ts'
+import type { RaftStore } from './store/raft-store.ts'
 import { StrandedBrokers } from './stranded-brokers.ts'
 import { Maintenance } from './maintenance.ts'
 
@@ -48,7 +55,7 @@ const POLL_MS = 5
 
 export interface ControllerStatus {
   readonly active: boolean
-  /** The id of the Raft leader as far as this node knows, or -1 if it is unknown. */
+  /** The id of the Raft leader as far as this node knows, or -1 if it is unknown or this node is not a member. */
   readonly leaderId: number
   readonly term: number
   /** The last applied metadata offset. */
@@ -76,7 +83,7 @@ export interface ControllerOptions {
 
 /**
  * Starts a controller. Rejects if:
- * - this node is not one of the voters;
+ * - this node is not a member of the quorum, and `quorum.join` is not set;
  * - its data directory is in use, is corrupt, or belongs to another node;
  * - the listen address cannot be bound.
  */
@@ -87,25 +94,7 @@ export async function startController(
 ): Promise<RunningController> {
   const nodeId = config['node.id']
   const logger = ports.logger.with({ controller: nodeId })
-  const voters = config.controllers.map(({ id }) => id)
-  if (!voters.includes(nodeId)) {
-    throw weirError(
-      'INVALID_CONFIG',
-      `node.id=${nodeId} is not listed in controllers=${formatValue(config.controllers)}`,
-      'correct node.id or `controllers`; `controllers` must be the same on every controller'
-    )
-  }
-  const store = await RaftStore.open({
-    disk: ports.disk,
-    openKeyValueStore: ports.openKeyValueStore,
-    dir: config['data.dir'],
-    nodeId,
-    clusterId: config['cluster.id'],
-    votersHash: votersHash(voters),
-    logger,
-    timers: ports.timers,
-    random: ports.random
-  })
+  const store = await openMemberStore(config, { ...ports, logger })
   let components: ControllerComponents
   let listener: Listener
   try {
@@ -123,6 +112,9 @@ export async function startController(
   let closing: Promise<void> | undefined
   components.driver.start()
   void components.directory.start()
+  if (config['quorum.join']) {
+    new ErrorBoundary(ports, { task: 'quorum join' }).spawn(components.join.run(ownAddress(config, listener.address)))
+  }
   return {
     id: nodeId,
     address: listener.address,
@@ -130,7 +122,7 @@ export async function startController(
       const { leaderId, term } = components.controller.leadership
       return {
         active: components.controller.isActive,
-        leaderId,
+        leaderId: components.readiness.isReady() ? leaderId : -1,
         term,
         metadataOffset: components.controller.image.offset
       }
@@ -145,8 +137,9 @@ export async function startController(
 
 type ControllerComponents = ReturnType<typeof connect>
 
-/** Reports whether the controller is ready to serve. The controller is ready when it knows the Raft leader. */
+/** Reports whether the controller is ready to serve. It is ready if it is a member and knows the Raft leader. */
 interface Readiness {
+  isReady(): boolean
   onChange(ready: boolean): void
 }
 
@@ -155,8 +148,9 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
   const config = live.values
   const { clock, timers, network, logger } = ports
   const nodeId = config['node.id']
-  const controllers = options.controllers ?? (() => config.controllers)
-  const addressOf = (id: number) => controllers().find((one) => one.id === id)?.address ?? ''
+  const configured = options.controllers ?? (() => config.controllers)
+  const controllers = (): readonly Member[] => members()
+  const isMember = (): boolean => members().some(({ id }) => id === nodeId)
   const brokerStreams = new Set<BrokerStream>()
   const maintenance = createMaintenance(
     config,
@@ -176,7 +170,7 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     get queueMax() {
       return config['controller.queue.max']
     },
-    addressOf,
+    addressOf: (id): string => transport.addressOf(id),
     propose: (data) => driver.propose(data),
     lastIndex: () => driver.lastIndex,
     readBarrier: () => driver.readBarrier(),
@@ -202,20 +196,28 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
   })
   const feed = new MetadataFeed(controller.image)
   const readiness: Readiness = {
-    onChange: () => {
-      /* `startController` replaces this callback once the listener exists. */
-    }
+    isReady: () => controller.leadership.leaderId !== -1 && isMember(),
+    // `startController` replaces this callback once the listener exists.
+    onChange: noop
   }
   const directory = createDataDirectory(config, ports, store)
-  const { driver, keepAlive, recovery, transport } = connectRaft(config, ports, {
+  const { driver, keepAlive, members, recovery, transport } = connectRaft(config, ports, {
     store,
     machine: createStateMachine(controller, feed, readiness),
-    addressOf,
+    configured,
     isNearlyFull: () => directory.isNearlyFull
   })
   const delays = new CancellableDelays(timers)
   const { access, authorizer, authenticator } = createSecurity(config, ports, () => controller.image)
-  const forwarder = new Forwarder({ controller, network, clock, timers, delays, access })
+  const forwarder = new Forwarder({ controller, network, clock, timers, delays, access, isMember })
+  const join = new QuorumJoin({
+    nodeId,
+    network,
+    logger,
+    delays,
+    seeds: configured,
+    hasLog: () => driver.lastIndex > 0
+  })
   const services = {
     access,
     authorizer,
@@ -230,6 +232,7 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     forwarder,
     authenticator,
     quotas: new Quotas(clock, () => controller.image.quotas),
+    readiness,
     recovery,
     sessions,
     transport
@@ -241,6 +244,7 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     driver,
     transport,
     forwarder,
+    join,
     delays,
     brokerStreams,
     readiness,
@@ -289,11 +293,13 @@ function createStateMachine(controller: ActiveController, feed: MetadataFeed, re
   return {
     leadershipChanged: (leadership) => {
       controller.leadershipChanged(leadership)
-      readiness.onChange(leadership.leaderId !== -1)
+      readiness.onChange(readiness.isReady())
     },
     committed: (entries) => {
       controller.committed(entries)
       feed.flush()
+      // An entry without data may have changed the membership.
+      if (entries.some(({ data }) => data.length === 0)) readiness.onChange(readiness.isReady())
     },
     takeSnapshot: () => controller.takeSnapshot(),
     restore: (index, data) => {
@@ -313,88 +319,6 @@ function createSecurity(config: ControllerConfig, ports: Ports, image: () => Met
   return { access, authorizer, authenticator }
 }
 
-/** Creates the Raft driver and wires it to a new transport, keep-alive sender and recovery gate. */
-function connectRaft(
-  config: ControllerConfig,
-  ports: Ports,
-  {
-    addressOf,
-    isNearlyFull,
-    machine,
-    store
-  }: {
-    readonly store: RaftStore
-    readonly machine: StateMachine
-    readonly addressOf: (id: number) => string
-    readonly isNearlyFull: () => boolean
-  }
-) {
-  const { clock, die, logger, metrics, network, timers } = ports
-  const nodeId = config['node.id']
-  const voters = config.controllers.map(({ id }) => id)
-  const heartbeatIntervalMs = config['raft.heartbeat.interval.ms']
-  const recovery: RecoveryGate = new RecoveryGate({ store, logger, status: () => driver.status(), die })
-  const transport: RaftTransport = new RaftTransport({
-    nodeId,
-    clusterId: config['cluster.id'],
-    voters,
-    clock,
-    network,
-    recovery,
-    logger,
-    addressOf,
-    isNearlyFull,
-    receive: (messages) => {
-      driver.step(messages)
-    },
-    unreachable: (id) => {
-      driver.unreachable(id)
-    },
-    connectionLost: (id) => {
-      driver.connectionLost(id)
-    },
-    snapshotSent: (id, ok) => {
-      driver.snapshotSent(id, ok)
-    }
-  })
-  const keepAlive: RaftKeepAlive = new RaftKeepAlive({
-    nodeId,
-    voters,
-    clock,
-    heartbeatIntervalMs,
-    raft: () => driver.raft,
-    send: (messages) => {
-      transport.send(messages)
-    }
-  })
-  const driver: RaftDriver = new RaftDriver(
-    {
-      nodeId,
-      voters,
-      timers,
-      random: ports.random.fork('raft'),
-      logger,
-      metrics,
-      store,
-      heartbeatIntervalMs,
-      die,
-      electionTimeoutMs: config['raft.election.timeout.ms'],
-      get snapshotBytes() {
-        return config['raft.snapshot.bytes']
-      },
-      get snapshotEntries() {
-        return config['raft.snapshot.entries']
-      },
-      send: (messages) => {
-        keepAlive.sent(messages)
-        transport.send(messages)
-      }
-    },
-    machine
-  )
-  return { driver, keepAlive, recovery, transport }
-}
-
 interface ServiceDependencies {
   readonly access: Access
   readonly authorizer: Authorizer | undefined
@@ -402,7 +326,9 @@ interface ServiceDependencies {
   readonly config: ControllerConfig
   readonly live: LiveConfig<typeof CONTROLLER_KEYS>
   readonly controller: ActiveController
-  readonly controllers: () => readonly NodeAddress[]
+  /** Returns the voters and the learners. */
+  readonly controllers: () => readonly Member[]
+  readonly readiness: Readiness
   readonly delays: CancellableDelays
   readonly driver: RaftDriver
   readonly feed: MetadataFeed
@@ -420,6 +346,8 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
     services
   const nodeId = config['node.id']
   const stranded = createStrandedBrokers(ports, services)
+  const { 'cluster.id': clusterId, 'raft.election.timeout.ms': electionTimeoutMs } = config
+  const changes = new MembershipChanges({ ...services, nodeId, clusterId, electionTimeoutMs, clock, network })
   return [
     ...forNodesOnly('controller', ({ hello }: RaftEnvelope) => hello?.from, raftService(transport)),
     ...forNodesOnly(
@@ -433,7 +361,20 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
       ...reassignmentService({ controller, forwarder, random }),
       ...userService({ controller, forwarder }),
       ...accessService(services),
-      ...nodeService({ access, nodeId, controller, controllers }),
+      ...membershipService(forwarder, changes),
+      ...nodeService({
+        access,
+        nodeId,
+        controller,
+        isReady: () => services.readiness.isReady(),
+        voters: () => votersIn(controllers()),
+        joinStatus: () => ({
+          clusterId,
+          featureLevel: NEWEST_FEATURE_LEVEL,
+          enabled: config['quorum.join'],
+          origin: driver.raft.origin
+        })
+      }),
       ...clusterService({
         access,
         nodeId,
@@ -445,7 +386,7 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
         delays,
         controllers,
         isOpen: config['tls.mode'] !== 'required',
-        electionTimeoutMs: config['raft.election.timeout.ms'],
+        electionTimeoutMs,
         isFollowing: (id) => transport.isFollowing(id),
         lastContactMs: (id) => transport.lastContactMs(id),
         isNearlyFull: (id) => transport.isNearlyFull(id)
@@ -456,12 +397,13 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
 
 function createStrandedBrokers(
   ports: Ports,
-  { config, controller, controllers }: ServiceDependencies
+  { config, controller, controllers, transport }: ServiceDependencies
 ): StrandedBrokers {
   const { clock, logger, network } = ports
   const boundary = new ErrorBoundary(ports, { task: 'controller takeover' })
   const takeOver = async (leaderId: number) => {
-    const peer = network.dial(controllers().find(({ id }) => id === leaderId)!.address)
+    if (!controllers().some(({ id, voter }) => voter && id === config['node.id'])) return
+    const peer = network.dial(transport.addressOf(leaderId))
     try {
       await peer.call(methods.admin.transferLeadership, { to: config['node.id'] }, TAKEOVER_TIMEOUT_MS)
     } catch (error) {
@@ -512,6 +454,7 @@ async function stop(
   for (const stream of [...components.brokerStreams]) stream.redirect()
   components.controller.close()
   components.delays.close()
+  components.join.close()
   components.transport.close()
   await components.driver.close()
   await listener.close(CLOSE_GRACE_MS)
@@ -532,7 +475,9 @@ async function handOver(
   const sinceMs = clock.monotonicMs() - config['raft.election.timeout.ms']
   const [next] = driver
     .status()
-    .followers.filter(({ id, canVote }) => canVote && (transport.lastContactMs(id) ?? -Infinity) >= sinceMs)
+    .followers.filter(
+      ({ id, canVote, role }) => canVote && role === 'voter' && (transport.lastContactMs(id) ?? -Infinity) >= sinceMs
+    )
     .sort((a, b) => b.match - a.match)
   if (next === undefined || !driver.transfer(next.id)) return
   const deadlineMs = clock.monotonicMs() + HANDOVER_WAIT_MS

@@ -221,6 +221,7 @@ export class BrokerLifecycle {
     return new Promise((resolve) => {
       stream.handle({
         message: (message) => {
+          const isFirst = !responded
           responded = true
           this.#unansweredHeartbeats = 0
           const code = message.status?.code ?? 0
@@ -229,6 +230,7 @@ export class BrokerLifecycle {
           if (code === ErrorCode.NOT_CONTROLLER) hint = message.status?.leader?.address || undefined
           worked = code === 0 && metadata.accept(message)
           if (worked) {
+            if (isFirst || message.voters) link.learnVoters(peer, message.voters?.endpoints ?? [])
             this.#handleResponse(message)
             void this.#reportPublished()
           } else stream.destroy(code === 0 ? 'the metadata feed is stale or has a gap' : errorName(code))

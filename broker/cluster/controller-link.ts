@@ -1,5 +1,6 @@
 // Finds the active controller and keeps a connection to it. It follows leader hints, or else tries each controller in
-// turn.
+// turn. Once the quorum's membership has changed, the configured controllers are only seeds, and the voters are learned
+// from the active controller.
 
 import { ErrorCode, WeirError, weirError } from '../../src/base/error-code.ts'
 import { sleep } from '../../src/base/async.ts'
@@ -14,9 +15,15 @@ import {
   type Peer,
   type Timers
 } from '../../src/ports.ts'
+import type { NodeEndpoint } from '../../src/rpc/messages.ts'
 
 const RETRY_MS = 25
 const LOG_INTERVAL_MS = 30_000
+/**
+ * The seeds are tried in addition to the learned voters after this many failed attempts in a row. This takes longer
+ * than an election, so seeds that no longer exist do not delay a failover.
+ */
+const SEEDS_AFTER_ATTEMPTS = 40
 
 export interface ControllerLinkDependencies {
   readonly clock: Clock
@@ -24,10 +31,15 @@ export interface ControllerLinkDependencies {
   readonly network: Network
   readonly logger: Logger
   /**
-   * Returns all controllers, in any order. It is called for each attempt, because a test cluster learns its ports after
-   * startup.
+   * Returns the configured controllers, in any order. It is called for each attempt, because a test cluster learns its
+   * ports after startup.
    */
-  controllers(): readonly { readonly id: number; readonly address: string }[]
+  controllers(): readonly NodeEndpoint[]
+  /** Keeps the learned voters across restarts. */
+  readonly votersStore?: {
+    readonly loaded: readonly NodeEndpoint[]
+    save(voters: readonly NodeEndpoint[]): Promise<void>
+  }
 }
 
 export class ControllerLink {
@@ -36,16 +48,48 @@ export class ControllerLink {
   readonly #logThrottle = new LogThrottle<string>(LOG_INTERVAL_MS)
   #position = 0
   #hinted: string | undefined
+  /** The voters that the active controller has reported. Empty if the quorum's membership has never changed. */
+  #learned: readonly NodeEndpoint[]
+  #failedAttempts = SEEDS_AFTER_ATTEMPTS
   #closed = false
 
   constructor(deps: ControllerLinkDependencies) {
     this.#deps = deps
+    this.#learned = deps.votersStore?.loaded ?? []
+  }
+
+  /** The voters of the controller quorum, as far as this broker knows. */
+  get voters(): readonly NodeEndpoint[] {
+    return this.#learned.length > 0 ? this.#learned : this.#deps.controllers()
+  }
+
+  /** Adopts the voters that the active controller reported. An empty list means that the configured list is valid. */
+  learnVoters(active: Peer, voters: readonly NodeEndpoint[]): void {
+    if (this.#closed || (voters.length === 0 && this.#learned.length === 0)) return
+    this.#learned = voters
+    this.#hinted = active.address
+    this.#failedAttempts = 0
+    for (const [address, peer] of this.#peers) {
+      if (peer === active || this.voters.some((voter) => voter.address === address)) continue
+      peer.close()
+      this.#peers.delete(address)
+    }
+    void this.#deps.votersStore?.save(voters)
+  }
+
+  /** Returns the addresses to try, in order. */
+  #candidates(): readonly string[] {
+    const needsSeeds = this.#learned.length > 0 && this.#failedAttempts >= SEEDS_AFTER_ATTEMPTS
+    const addresses = this.voters.map(({ address }) => address)
+    return needsSeeds
+      ? [...new Set([...addresses, ...this.#deps.controllers().map(({ address }) => address)])]
+      : addresses
   }
 
   /** Returns the connection to the controller that should be tried next. */
   current(): Peer {
-    const controllers = this.#deps.controllers()
-    const address = this.#hinted ?? controllers[this.#position % controllers.length]!.address
+    const candidates = this.#candidates()
+    const address = this.#hinted ?? candidates[this.#position % candidates.length]!
     let peer = this.#peers.get(address)
     if (peer === undefined) {
       peer = this.#deps.network.dial(address)
@@ -63,10 +107,12 @@ export class ControllerLink {
       this.#hinted = hint
       return
     }
-    const controllers = this.#deps.controllers()
-    const at = controllers.findIndex(({ address }) => address === failed.address)
+    this.#failedAttempts++
+    const candidates = this.#candidates()
     this.#hinted = undefined
-    this.#position = (at + 1) % controllers.length
+    // A hinted address may not be in the list. Advance anyway, or the same controller would repeat its stale hint.
+    const at = candidates.indexOf(failed.address)
+    this.#position = ((at === -1 ? this.#position : at) + 1) % candidates.length
   }
 
   /** Logs a failure to reach a controller, at most once per `LOG_INTERVAL_MS` for each address. */

@@ -66,7 +66,11 @@ export async function openListeners(
         kafka: await bindKafkaListener(config, kafka),
         http: httpAddress
       },
-      { controllers: config.controllers.map(({ address }) => address), logger: ports.logger, findLocalHost }
+      {
+        controllers: backends.membership.controllers().map(({ address }) => address),
+        logger: ports.logger,
+        findLocalHost
+      }
     )
     grpc.setServing(false)
     return { grpc, kafka, advertised }

@@ -13,6 +13,7 @@ import { BrokerReadiness } from '../cluster/broker-readiness.ts'
 import { ControllerLink } from '../cluster/controller-link.ts'
 import { MetadataLoader } from '../cluster/metadata-loader.ts'
 import { PeerMonitor } from '../cluster/peer-monitor.ts'
+import type { VotersFile } from './voters-file.ts'
 
 export interface ClusterMembership {
   readonly brokerId: number
@@ -22,7 +23,9 @@ export interface ClusterMembership {
   readonly brokerEpoch: () => number
   /** Returns the latest metadata image. */
   readonly image: () => MetadataImage
+  /** Returns the voters of the controller quorum, as far as this broker knows. */
   readonly controllers: () => readonly NodeAddress[]
+  readonly votersFile: VotersFile
   /** The broker's configuration, which follows the metadata. */
   readonly live: LiveConfig<typeof BROKER_KEYS>
   readonly metadata: MetadataLoader
@@ -37,7 +40,8 @@ export interface ClusterMembership {
 export function createMembership(
   live: LiveConfig<typeof BROKER_KEYS>,
   ports: Ports,
-  controllers: ClusterMembership['controllers']
+  seeds: ClusterMembership['controllers'],
+  votersFile: VotersFile
 ): ClusterMembership {
   const { clock, logger, metrics, network, random, timers } = ports
   const config = live.values
@@ -47,7 +51,7 @@ export function createMembership(
   const image = () => metadata.image
   // This is the first subscriber, so that all others see the settings of the image that they apply.
   metadata.subscribe(() => Promise.resolve(live.update(image(), brokerId)))
-  const link = new ControllerLink({ clock, timers, network, logger, controllers })
+  const link = new ControllerLink({ clock, timers, network, logger, controllers: seeds, votersStore: votersFile })
   const lifecycle = new BrokerLifecycle({ clock, timers, logger, link, metadata, heartbeatMs })
   const brokerEpoch = () => lifecycle.brokerEpoch
   // `readiness` and the peer monitor depend on each other, because brokers tell their peers whether they can reach a
@@ -75,7 +79,8 @@ export function createMembership(
     incarnationId: random.id(),
     brokerEpoch,
     image,
-    controllers,
+    controllers: () => link.voters,
+    votersFile,
     live,
     metadata,
     link,

@@ -87,6 +87,12 @@ export const ADMIN_CHANGES: ReadonlyMap<string, SplitChanges<unknown, unknown>> 
   row(admin.drainBroker, ofBroker),
   row(admin.resumeBroker, ofBroker),
   row(admin.decommissionBroker, ofBroker),
+  row(admin.addController, ({ id, address }, response) =>
+    response?.changed === false ? [] : [{ resource: `CONTROLLER:${id}`, request: { address, voter: response?.voter } }]
+  ),
+  row(admin.removeController, ({ id }, response) =>
+    response?.changed === false ? [] : [{ resource: `CONTROLLER:${id}` }]
+  ),
   row(admin.transferLeadership, ({ to }, _response, { activeControllerId }) =>
     to === activeControllerId ? [] : [{ resource: `CONTROLLER:${to}` }]
   ),

@@ -19,6 +19,7 @@ import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../broker-sessions.ts'
 import { LogEndElections } from '../log-end-elections.ts'
 import { PART_BYTES, type FeedPart, type FeedReader, type MetadataFeed } from '../metadata-feed.ts'
+import type { RaftDriver } from '../raft-driver.ts'
 import { canTransferAny } from '../state/commands.ts'
 import type { StrandedBrokers } from '../stranded-brokers.ts'
 
@@ -38,6 +39,7 @@ export interface BrokerServiceDependencies extends BoundaryDependencies {
   readonly brokerStreams: Set<BrokerStream>
   /** The recovery epoch. Metadata offsets below it belong to the quorum that was lost. */
   readonly recovery: { readonly epoch: number }
+  readonly driver: Pick<RaftDriver, 'raft'>
 }
 
 export function brokerService(deps: BrokerServiceDependencies): readonly Handler[] {
@@ -130,6 +132,8 @@ export class BrokerStream {
   /** True while a command for this broker is in flight. Only one runs at a time. */
   #submitting = false
   #shouldShutdown = false
+  /** The index of the membership whose voters the broker has. The initial voters, at index 0, are never sent. */
+  #membershipIndex = 0
 
   constructor(deps: BrokerServiceDependencies, incoming: MessageStream<WatchResponse, WatchRequest>) {
     this.#deps = deps
@@ -293,8 +297,16 @@ export class BrokerStream {
       status: okStatus,
       ...part,
       shouldShutdown: this.#shouldShutdown,
-      fenced: controller.image.brokers.get(this.#broker!.id)?.fenced ?? true
+      fenced: controller.image.brokers.get(this.#broker!.id)?.fenced ?? true,
+      ...this.#changedVoters()
     }
+  }
+
+  #changedVoters(): Pick<WatchResponse, 'voters'> {
+    const { index, members } = this.#deps.driver.raft.committedMembership
+    if (index === this.#membershipIndex) return {}
+    this.#membershipIndex = index
+    return { voters: { endpoints: members.filter(({ voter }) => voter).map(({ id, address }) => ({ id, address })) } }
   }
 
   #rejectStale(brokerId: number, brokerEpoch: number): void {

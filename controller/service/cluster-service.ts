@@ -15,7 +15,8 @@ import type {
   ClusterHealth,
   DescribeClusterResponse,
   DescribeQuorumResponse,
-  PartitionListing
+  PartitionListing,
+  QuorumVoter
 } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { partitionMetadata } from '../../src/rpc/topic-metadata.ts'
@@ -55,7 +56,8 @@ export interface ClusterServiceDependencies {
   readonly electionTimeoutMs: number
   /** True if nodes accept connections without authentication. */
   readonly isOpen: boolean
-  controllers(): readonly NodeAddress[]
+  /** Returns the voters and the learners. */
+  controllers(): readonly (NodeAddress & { readonly voter: boolean })[]
   isFollowing(nodeId: number): boolean
   /** Returns the time of the last message from a controller in monotonic ms, or undefined if there was none. */
   lastContactMs(nodeId: number): number | undefined
@@ -132,7 +134,13 @@ function describeCluster(
       ),
     controllers: deps
       .controllers()
-      .map(({ id, address }) => ({ id, address, active: id === leaderId, nearlyFull: deps.isNearlyFull(id) })),
+      .map(({ id, address, voter }) => ({
+        id,
+        address,
+        active: id === leaderId,
+        nearlyFull: deps.isNearlyFull(id),
+        ...(voter ? {} : { learner: true })
+      })),
     health: { ...health, unavailableInternalTopics: [...unavailableInternal] } satisfies ClusterHealth
   }
 }
@@ -178,23 +186,26 @@ function listPartitions(topics: readonly TopicImage[], onlyUnhealthy: boolean): 
 function describeQuorum(deps: ClusterServiceDependencies): DescribeQuorumResponse {
   const { term, commit, last, followers } = deps.quorum.status()
   const nowMs = deps.clock.monotonicMs()
+  const describe = ({ id, address }: NodeAddress, role: string): QuorumVoter => {
+    if (id === deps.nodeId) return { id, address, role: 'leader', matchIndex: last, lastContactMs: 0 }
+    const silentMs = nowMs - (deps.lastContactMs(id) ?? -Infinity)
+    const follower = followers.find((one) => one.id === id)
+    return {
+      id,
+      address,
+      role: deps.isFollowing(id) && silentMs <= deps.electionTimeoutMs ? role : 'unknown',
+      matchIndex: follower?.match ?? 0,
+      ...(follower?.canVote === false || role === 'learner' ? { nonVoting: true } : {}),
+      lastContactMs: silentMs === Infinity ? -1 : Math.round(silentMs)
+    }
+  }
+  const members = deps.controllers()
   return {
     leaderId: deps.nodeId,
     term,
     commitIndex: commit,
-    voters: deps.controllers().map(({ id, address }) => {
-      if (id === deps.nodeId) return { id, address, role: 'leader', matchIndex: last, lastContactMs: 0 }
-      const silentMs = nowMs - (deps.lastContactMs(id) ?? -Infinity)
-      const follower = followers.find((one) => one.id === id)
-      return {
-        id,
-        address,
-        role: deps.isFollowing(id) && silentMs <= deps.electionTimeoutMs ? 'follower' : 'unknown',
-        matchIndex: follower?.match ?? 0,
-        ...(follower?.canVote === false ? { nonVoting: true } : {}),
-        lastContactMs: silentMs === Infinity ? -1 : Math.round(silentMs)
-      }
-    })
+    voters: members.filter(({ voter }) => voter).map((member) => describe(member, 'follower')),
+    learners: members.filter(({ voter }) => !voter).map((member) => describe(member, 'learner'))
   }
 }
 
@@ -206,7 +217,7 @@ async function transfer(
 ): Promise<{ leaderId: number }> {
   const { nodeId, controller, quorum, clock, delays } = deps
   if (to === nodeId) return { leaderId: to }
-  if (!deps.controllers().some(({ id }) => id === to)) {
+  if (!deps.controllers().some(({ id, voter }) => id === to && voter)) {
     throw weirError(
       'INVALID_REQUEST',
       `controller ${to} is not one of the voters`,

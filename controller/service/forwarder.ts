@@ -44,6 +44,8 @@ export interface ForwardDependencies {
   readonly access: Access
   /** Shutdown cancels these delays before it closes the listener, so that no request keeps waiting for an election. */
   readonly delays: CancellableDelays
+  /** False if this controller has been removed from the quorum, or has not joined it yet. */
+  isMember(): boolean
 }
 
 interface WithRequestId {
@@ -91,6 +93,14 @@ export class Forwarder {
       const { clock, delays } = this.#deps
       const deadlineMs = clock.monotonicMs() + Math.max(caller.timeoutMs - MARGIN_MS, MARGIN_MS)
       for (;;) {
+        // A controller outside the quorum would never learn of the next election, so the caller must ask another node.
+        if (!this.#deps.controller.isActive && !this.#deps.isMember()) {
+          throw weirError(
+            'NOT_CONTROLLER',
+            'this controller is not a member of the quorum',
+            'send the request to a broker or to another controller'
+          )
+        }
         const result = await this.#attempt(method, request, caller, run, deadlineMs).catch((error: unknown) => {
           if (!isResultUnknown(error)) throw error
           if (!mayRepeat) throw resultUnknownError(error)

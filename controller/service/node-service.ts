@@ -2,9 +2,8 @@
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { WeirError } from '../../src/base/error-code.ts'
-import type { NodeAddress } from '../../src/config/keys.ts'
 import { unary, type Handler } from '../../src/ports.ts'
-import type { DescribeNodeResponse } from '../../src/rpc/messages.ts'
+import type { DescribeNodeResponse, JoinStatus, NodeEndpoint } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 
@@ -12,7 +11,9 @@ export interface NodeServiceDependencies {
   readonly access: Access
   readonly nodeId: number
   readonly controller: ActiveController
-  readonly controllers: () => readonly NodeAddress[]
+  readonly isReady: () => boolean
+  readonly voters: () => readonly NodeEndpoint[]
+  readonly joinStatus: () => JoinStatus
 }
 
 export function nodeService(deps: NodeServiceDependencies): readonly Handler[] {
@@ -24,18 +25,25 @@ export function nodeService(deps: NodeServiceDependencies): readonly Handler[] {
   ]
 }
 
-function describeNode({ controller, controllers, nodeId }: NodeServiceDependencies): DescribeNodeResponse {
-  const ready = controller.leadership.leaderId !== -1
+function describeNode({
+  controller,
+  isReady,
+  joinStatus,
+  nodeId,
+  voters
+}: NodeServiceDependencies): DescribeNodeResponse {
+  const ready = isReady()
   return {
     kind: 'controller',
     id: nodeId,
     state: controller.isActive ? 'active' : ready ? 'standby' : 'disconnected',
     ready,
-    controllers: controllers(),
+    controllers: voters(),
     brokers: [...controller.image.brokers.values()].map(({ id, address }) => ({ id, address })),
     disconnectedBrokers: [],
     stalledPartitions: 0,
     metadataStalled: false,
-    unavailableCoordinators: 0
+    unavailableCoordinators: 0,
+    join: joinStatus()
   }
 }

@@ -10,7 +10,7 @@ import { readSmallFile, writeSmallFile } from '../../src/storage/small-file.ts'
 export interface ControllerIdentity {
   readonly clusterId: string
   readonly nodeId: number
-  /** Identifies the set of voters, which never changes during the lifetime of a cluster. */
+  /** Identifies the controllers that were configured when the directory was created. */
   readonly votersHash: string
   /** A random id, generated when the directory is created. */
   readonly directoryId: string
@@ -40,8 +40,8 @@ export async function lockDirectory(disk: Disk, dir: string): Promise<DiskLock> 
 
 /**
  * Reads the identity file, or returns undefined if `dir` has none yet. Rejects with INCONSISTENT_CLUSTER_ID if `dir`
- * belongs to another cluster. Rejects with KAFKA_STORAGE_ERROR if it belongs to another node, role or set of voters, or
- * if the file is corrupt.
+ * belongs to another cluster. Rejects with KAFKA_STORAGE_ERROR if it belongs to another node or role, or if the file is
+ * corrupt.
  */
 export async function readIdentity(
   disk: Disk,
@@ -53,6 +53,7 @@ export async function readIdentity(
   if (text === undefined) return undefined
   const found = new Map(parseProperties(text))
   const directoryId = found.get('directory.id')
+  const votersHash = found.get('voters.hash')
   const recoveryEpoch = Number(found.get('recovery.epoch') ?? 0)
   // `directory.check` is optional because older releases did not write it. The remaining properties are validated
   // against the configuration below.
@@ -71,13 +72,17 @@ export async function readIdentity(
   const properties = [
     ['cluster.id', configured.clusterId],
     ['node.id', String(configured.nodeId)],
-    ['role', ROLE],
-    ['voters.hash', configured.votersHash]
+    ['role', ROLE]
   ] as const
   for (const [name, value] of properties) {
     if (found.get(name) !== value) throw mismatch(path, name, found.get(name), value)
   }
-  return { ...configured, directoryId, recoveryEpoch }
+  if (votersHash === undefined) throw votersMismatch(dir, votersHash, configured.votersHash)
+  return { clusterId: configured.clusterId, nodeId: configured.nodeId, votersHash, directoryId, recoveryEpoch }
+}
+
+export function votersMismatch(dir: string, found: string | undefined, configured: string): WeirError {
+  return mismatch(identityPathIn(dir), 'voters.hash', found, configured)
 }
 
 /** Writes the identity file and resolves when it is durable. */
@@ -120,7 +125,8 @@ function mismatch(path: string, name: string, found: string | undefined, configu
       return weirError(
         'KAFKA_STORAGE_ERROR',
         reason,
-        'the set of controllers cannot change after the first start; restore the original value of `controllers`'
+        'editing `controllers` does not change the quorum: restore the original value and use `weir quorum add` or ' +
+          '`weir quorum remove`. If the quorum was changed while this controller was down, set quorum.join=true'
       )
     default:
       return weirError('KAFKA_STORAGE_ERROR', reason, `correct ${name === 'role' ? 'data.dir' : `${name} or data.dir`}`)

@@ -6,7 +6,7 @@
 
 import { err, ok, type Result } from '../../src/base/error-code.ts'
 import type { KeyValueStore, Logger } from '../../src/ports.ts'
-import type { LogEntry, HardState, Snapshot, VoterState } from '../raft/types.ts'
+import type { LogEntry, HardState, Membership, Snapshot, VoterState } from '../raft/types.ts'
 import { END_KEY, STATE_KEY, decodeEntry, decodeState, entryKey, indexOfKey, type StoreState } from './log-codec.ts'
 import type { SnapshotFiles } from './snapshot-files.ts'
 import type { GuardRecord } from './rollback-guard.ts'
@@ -17,6 +17,11 @@ export interface LoadedStore {
   readonly snapshot: Snapshot | undefined
   /** All stored entries, without gaps. The oldest entries may also be covered by the snapshot. */
   readonly entries: readonly LogEntry[]
+}
+
+/** Returns the latest membership in the store, or undefined if the quorum's membership has never changed. */
+export function storedMembership({ snapshot, entries }: Omit<LoadedStore, 'voterState'>): Membership | undefined {
+  return entries.findLast(({ membership }) => membership !== undefined)?.membership ?? snapshot?.membership
 }
 
 /** The number of entries per LevelDB read, which bounds memory use. */

@@ -4,6 +4,7 @@
 import { err, ok, type Result } from '../../src/base/error-code.ts'
 import { readInt64, readUint32, writeInt32, writeInt64 } from '../../src/base/int64.ts'
 import { crc32c } from '../../src/records/crc32c.ts'
+import { decodeMembership, encodeMembership } from '../../src/storage/quorum-membership.ts'
 import type { LogEntry, InitialVoter, HardState, SnapshotMeta, VoterState } from '../raft/types.ts'
 
 /**
@@ -29,6 +30,8 @@ const ENTRY_KIND = 2
 const KEY_BYTES = 9
 
 const VERSION = 1
+/** The version of an entry that holds a membership instead of data. It is not written below feature level 2. */
+const MEMBERSHIP_VERSION = 2
 const HEADER_BYTES = 5
 const STATE_FIELDS = 11
 const STATE_BYTES = HEADER_BYTES + STATE_FIELDS * 8
@@ -62,23 +65,29 @@ export interface StoredEntry {
 
 /** Encodes an entry as a LevelDB value. Copies `entry.data`. */
 export function encodeEntry({ entry, previousTerm }: StoredEntry): Uint8Array {
-  const value = new Uint8Array(ENTRY_OVERHEAD_BYTES + entry.data.length)
+  const payload = entry.membership === undefined ? entry.data : encodeMembership(entry.membership)
+  const value = new Uint8Array(ENTRY_OVERHEAD_BYTES + payload.length)
   writeInt64(value, entry.index, HEADER_BYTES)
   writeInt64(value, entry.term, HEADER_BYTES + 8)
   writeInt64(value, previousTerm, HEADER_BYTES + 16)
-  value.set(entry.data, ENTRY_OVERHEAD_BYTES)
-  return withChecksum(value)
+  value.set(payload, ENTRY_OVERHEAD_BYTES)
+  return withChecksum(value, entry.membership === undefined ? VERSION : MEMBERSHIP_VERSION)
 }
 
 /** Decodes the entry stored under `index`. Its data is a view of `value`. */
 export function decodeEntry(index: number, value: Uint8Array): Result<StoredEntry> {
-  const problem = valueFault(value, ENTRY_OVERHEAD_BYTES)
+  const problem = valueFault(value, ENTRY_OVERHEAD_BYTES, MEMBERSHIP_VERSION)
   if (problem !== undefined) return err('KAFKA_STORAGE_ERROR', `entry ${index} ${problem}`)
   const found = readInt64(value, HEADER_BYTES)
   if (found !== index)
     return err('KAFKA_STORAGE_ERROR', `the entry stored under index ${index} has the wrong index ${found}`)
+  const term = readInt64(value, HEADER_BYTES + 8)
+  const payload = value.subarray(ENTRY_OVERHEAD_BYTES)
   return ok({
-    entry: { index, term: readInt64(value, HEADER_BYTES + 8), data: value.subarray(ENTRY_OVERHEAD_BYTES) },
+    entry:
+      value[4] === MEMBERSHIP_VERSION
+        ? { index, term, data: new Uint8Array(), membership: decodeMembership(payload) }
+        : { index, term, data: payload },
     previousTerm: readInt64(value, HEADER_BYTES + 16)
   })
 }
@@ -108,11 +117,11 @@ export function encodeState(state: StoreState): Uint8Array {
   fields.forEach((field, at) => {
     writeInt64(value, field, HEADER_BYTES + at * 8)
   })
-  return withChecksum(value)
+  return withChecksum(value, VERSION)
 }
 
 export function decodeState(value: Uint8Array): Result<StoreState> {
-  const problem = valueFault(value, STATE_BYTES)
+  const problem = valueFault(value, STATE_BYTES, VERSION)
   if (problem !== undefined) return err('KAFKA_STORAGE_ERROR', `the hard state ${problem}`)
   const field = (at: number): number => readInt64(value, HEADER_BYTES + at * 8)
   const initialVoters = Array.from(
@@ -137,16 +146,18 @@ export function decodeState(value: Uint8Array): Result<StoreState> {
 }
 
 /** Writes the version and the checksum into the header of `value`. */
-function withChecksum(value: Uint8Array): Uint8Array {
-  value[4] = VERSION
+function withChecksum(value: Uint8Array, version: number): Uint8Array {
+  value[4] = version
   writeInt32(value, crc32c(value.subarray(4)), 0)
   return value
 }
 
-function valueFault(value: Uint8Array, minBytes: number): string | undefined {
+function valueFault(value: Uint8Array, minBytes: number, newestVersion: number): string | undefined {
   if (value.length < minBytes) return `has ${value.length} bytes, expected at least ${minBytes}`
   const expected = readUint32(value, 0)
   const found = crc32c(value.subarray(4))
   if (expected !== found) return `has CRC-32C ${found.toString(16)}, expected ${expected.toString(16)}`
-  return value[4] === VERSION ? undefined : `has version ${value[4]}, but this release supports only version ${VERSION}`
+  const version = value[4]!
+  if (version >= VERSION && version <= newestVersion) return undefined
+  return `has version ${version}, but this release supports only versions up to ${newestVersion}`
 }

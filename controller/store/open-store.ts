@@ -16,10 +16,18 @@ import {
 } from '../../src/ports.ts'
 import { rejectKafkaDirectory } from '../../src/storage/kafka-directory.ts'
 import { FullVolume } from './full-volume.ts'
-import { lockDirectory, lockPathIn, readIdentity, writeIdentity } from './directory-identity.ts'
+import { lockDirectory, lockPathIn, readIdentity, votersMismatch, writeIdentity } from './directory-identity.ts'
 import { ReopeningStore } from './reopening-store.ts'
 import { quarantineCorruptTables } from './level-tables.ts'
-import { EMPTY_STATE, loadEntries, loadSnapshot, loadState, guardRecordOf, type LoadedStore } from './load-store.ts'
+import {
+  EMPTY_STATE,
+  loadEntries,
+  loadSnapshot,
+  loadState,
+  guardRecordOf,
+  storedMembership,
+  type LoadedStore
+} from './load-store.ts'
 import { STATE_KEY, encodeState, entryKey, type StoreState } from './log-codec.ts'
 import { SnapshotFiles } from './snapshot-files.ts'
 import { corruptStateError } from './corrupt-state.ts'
@@ -32,8 +40,13 @@ export interface RaftStoreOptions {
   readonly dir: string
   readonly nodeId: number
   readonly clusterId: string
-  /** A single line of text that identifies the set of voters. */
+  /** A single line of text that identifies the configured controllers. */
   readonly votersHash: string
+  /**
+   * The value of `quorum.join`. If it is set, or if the store records a membership, `votersHash` may differ from the
+   * one with which the directory was created.
+   */
+  readonly join?: boolean
   readonly logger: Logger
   readonly timers: Timers
   /** Generates the id of a new directory. */
@@ -57,6 +70,7 @@ export interface OpenedStore {
   readonly parts: StoreComponents
   readonly directoryId: string
   readonly recoveryEpoch: number
+  readonly votersHash: string
   readonly state: StoreState
   readonly loaded: LoadedStore
 }
@@ -99,7 +113,10 @@ export async function openStore(options: RaftStoreOptions): Promise<OpenedStore>
     undo.push(() => kv.close())
     const snapshots = await SnapshotFiles.open(disk, `${dir}/snapshots`)
     const { state, loaded } = await checkStore(options, { kv, guard, snapshots })
-    const recoveryEpoch = identity?.recoveryEpoch ?? 0
+    const { recoveryEpoch = 0, votersHash = options.votersHash } = identity ?? {}
+    if (votersHash !== options.votersHash && options.join !== true && storedMembership(loaded) === undefined) {
+      throw votersMismatch(dir, votersHash, options.votersHash)
+    }
     if (state.lastIndex > 0 && state.lastTerm < recoveryEpoch && options.forRecovery !== true) {
       throw weirError(
         'KAFKA_STORAGE_ERROR',
@@ -112,7 +129,7 @@ export async function openStore(options: RaftStoreOptions): Promise<OpenedStore>
     await disk.syncDir(dir)
     const voterState = { storeId: storeIdOf(directoryId), ...state.voterState }
     const parts = { kv, guard, snapshots, lock, volume, openFiles: await identities(disk, dir) }
-    return { parts, directoryId, recoveryEpoch, state, loaded: { ...loaded, voterState } }
+    return { parts, directoryId, recoveryEpoch, votersHash, state, loaded: { ...loaded, voterState } }
   } catch (error) {
     for (const step of undo.toReversed()) await step()
     // LevelDB reports inconsistent files as EBADMSG, which means that the state is corrupt.

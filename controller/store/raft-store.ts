@@ -5,7 +5,7 @@ import { assert } from '../../src/base/assert.ts'
 import { SerialQueue } from '../../src/base/async.ts'
 import { WeirError, fault, weirError } from '../../src/base/error-code.ts'
 import type { Disk, DiskSpace, KvOp } from '../../src/ports.ts'
-import type { LogEntry, HardState, Snapshot, SnapshotMeta, VoterState } from '../raft/types.ts'
+import type { LogEntry, HardState, Member, Snapshot, SnapshotMeta, VoterState } from '../raft/types.ts'
 import { isDiskFullError } from './full-volume.ts'
 import { identityPathIn, writeIdentity, type ControllerIdentity } from './directory-identity.ts'
 import { guardRecordOf, type LoadedStore } from './load-store.ts'
@@ -47,9 +47,9 @@ export class RaftStore {
   #failure: unknown
   #closed = false
 
-  private constructor({ disk, dir, clusterId, nodeId, votersHash }: RaftStoreOptions, opened: OpenedStore) {
+  private constructor({ disk, dir, clusterId, nodeId }: RaftStoreOptions, opened: OpenedStore) {
     this.loaded = opened.loaded
-    const { directoryId, recoveryEpoch } = opened
+    const { directoryId, recoveryEpoch, votersHash } = opened
     this.directoryId = directoryId
     this.#identity = { clusterId, nodeId, votersHash, directoryId, recoveryEpoch }
     this.#disk = disk
@@ -90,6 +90,11 @@ export class RaftStore {
     return this.#writes.run(() => this.#guarded(() => this.#save(change)))
   }
 
+  /** Identifies the controllers that were configured when the directory was created. */
+  get votersHash(): string {
+    return this.#identity.votersHash
+  }
+
   /** The recovery epoch (see controller/quorum-recovery.ts), or 0 if the quorum has never been recovered. */
   get recoveryEpoch(): number {
     return this.#identity.recoveryEpoch
@@ -105,14 +110,17 @@ export class RaftStore {
    * Atomically replaces the log with a snapshot of `data` and makes the store non-voting. The recovery epoch is
    * persisted first, so that this log can never be replicated to the old quorum. The store must not be in use by a Raft
    * node. Rejects as `save` does.
+   *
+   * With `soleVoter`, no bootstrap follows: the store may vote, and the snapshot makes that node the only member.
    */
-  async becomeSeed(epoch: number, data: Uint8Array): Promise<void> {
+  async becomeSeed(epoch: number, data: Uint8Array, soleVoter?: Omit<Member, 'voter'>): Promise<void> {
     await this.joinRecovery(epoch)
-    this.#state = { ...this.#state, voterState: { canVote: false, initialVoters: [] } }
+    this.#state = { ...this.#state, voterState: { canVote: soleVoter !== undefined, initialVoters: [] } }
+    const membership = soleVoter && { index: epoch, origin: epoch, members: [{ ...soleVoter, voter: true }] }
     await this.save({
       hardState: { term: epoch, vote: 0, commit: epoch },
       entries: [],
-      snapshot: { index: epoch, term: epoch, data }
+      snapshot: { index: epoch, term: epoch, data, ...(membership && { membership }) }
     })
   }
 

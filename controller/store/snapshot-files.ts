@@ -4,7 +4,7 @@
 import { err, ok, type Result } from '../../src/base/error-code.ts'
 import { DiskError, type Disk } from '../../src/ports.ts'
 import { TEMPORARY_SUFFIX } from '../../src/storage/file-names.ts'
-import { decodeSnapshot, encodeSnapshotHeader } from '../../src/storage/metadata-snapshot.ts'
+import { decodeSnapshot, encodeSnapshotFile } from '../../src/storage/metadata-snapshot.ts'
 import { readSmallBytes, writeSmallFile } from '../../src/storage/small-file.ts'
 import type { Snapshot, SnapshotMeta } from '../raft/types.ts'
 
@@ -36,7 +36,7 @@ export class SnapshotFiles {
   async write(snapshot: Snapshot): Promise<void> {
     const path = this.pathOf(snapshot)
     try {
-      await writeSmallFile(this.#disk, path, encodeSnapshotHeader(snapshot), snapshot.data)
+      await writeSmallFile(this.#disk, path, ...encodeSnapshotFile(snapshot))
     } catch (error) {
       // Remove the partial file, because smaller writes may need the remaining free space.
       if (error instanceof DiskError) await this.#disk.remove(path + TEMPORARY_SUFFIX)
@@ -49,10 +49,11 @@ export class SnapshotFiles {
     const path = this.pathOf(meta)
     const bytes = await readSmallBytes(this.#disk, path, FILE_BYTES_MAX)
     if (bytes === undefined) return err('KAFKA_STORAGE_ERROR', `snapshot ${path} is missing`)
-    const { index, term, data, problem } = decodeSnapshot(bytes)
+    const { problem, ...snapshot } = decodeSnapshot(bytes)
+    const { index, term } = snapshot
     const wrong =
       problem ?? (index === meta.index && term === meta.term ? undefined : `contains snapshot ${index}-${term}`)
-    return wrong === undefined ? ok({ index, term, data }) : err('KAFKA_STORAGE_ERROR', `snapshot ${path} ${wrong}`)
+    return wrong === undefined ? ok(snapshot) : err('KAFKA_STORAGE_ERROR', `snapshot ${path} ${wrong}`)
   }
 
   /** Lists the stored snapshots, newest first. */

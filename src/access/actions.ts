@@ -128,6 +128,8 @@ export const ACTIONS = {
     'Admin/DrainBroker',
     'Admin/ResumeBroker',
     'Admin/DecommissionBroker',
+    'Admin/AddController',
+    'Admin/RemoveController',
     'Admin/TransferLeadership',
     'Admin/CreateAcls',
     'Admin/DeleteAcls',

@@ -103,6 +103,8 @@ const TABLE = {
   MISMATCHED_ENDPOINT_TYPE: [114, false],
   UNSUPPORTED_ENDPOINT_TYPE: [115, false],
   TRANSACTION_ABORTABLE: [120, false],
+  DUPLICATE_VOTER: [126, false],
+  VOTER_NOT_FOUND: [127, false],
   INVALID_REGULAR_EXPRESSION: [128, false]
 } as const satisfies Record<string, readonly [number, boolean]>
 

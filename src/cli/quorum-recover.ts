@@ -1,7 +1,7 @@
 // Implements `weir quorum recover`. It shows the metadata of a stopped controller and asks for confirmation. That
 // controller then becomes the seed of a new quorum, from which the other controllers copy the metadata.
 
-import { recoverQuorum, votersHash, type RecoveryPlan } from '../../controller/quorum-recovery.ts'
+import { ownAddress, recoverQuorum, votersHash, type RecoveryPlan } from '../../controller/quorum-recovery.ts'
 import { ConfigError, loadConfig } from '../config/config.ts'
 import { CONTROLLER_KEYS, type ControllerConfig } from '../config/keys.ts'
 import { createLogger } from '../observe/logger.ts'
@@ -20,6 +20,10 @@ const MAY_BE_LOST = [
   'changes to users, passwords, ACLs and quotas (if these are lost, users may regain access that was revoked)',
   'topic deletions (if these are lost, the deleted topics reappear empty)'
 ]
+const BOOTSTRAP_STEP = 'start this controller, then start the other controllers with an empty data.dir'
+const JOIN_STEP =
+  'start this controller, which is now the only voter; then start each other controller with an empty data.dir and ' +
+  'quorum.join=true, and run `weir quorum add` for it'
 
 export interface RecoverOptions {
   readonly config?: string
@@ -36,6 +40,8 @@ export async function recover(run: CommandRun, options: RecoverOptions): Promise
       nodeId,
       clusterId,
       votersHash: votersHash(config.controllers.map(({ id }) => id)),
+      join: config['quorum.join'],
+      address: ownAddress(config, config.listen),
       disk: nodeDisk(),
       openKeyValueStore: levelStore,
       timers: systemTimers(),
@@ -71,7 +77,7 @@ export async function recover(run: CommandRun, options: RecoverOptions): Promise
         : `
 created a new quorum from the data of controller ${nodeId}; its Raft log starts at index ${result.recoveryEpoch}
   1. stop the brokers and all other controllers
-  2. start this controller, then start the other controllers with an empty data.dir
+  2. ${result.soleVoter === undefined ? BOOTSTRAP_STEP : JOIN_STEP}
   3. reapply any lost configuration and ACL changes
   4. start all brokers
 `

@@ -69,13 +69,14 @@ async function runOnTemporaryCluster(
 ): Promise<DrillReport> {
   const volume = script.fillsDisk === true ? await chooseVolume(nodeDisk(), VOLUME_CANDIDATES) : undefined
   const proxies = script.isolatesLeader === true ? await BrokerProxies.listen(3) : undefined
-  run.note('starting 3 controllers and 3 brokers')
+  const controllers = script.replacesControllers === true ? 1 : 3
+  run.note(`starting ${controllers === 1 ? '1 controller' : `${controllers} controllers`} and 3 brokers`)
   const stop = new AbortController()
   const removeHandler = run.io.onInterrupt(() => {
     stop.abort()
   }, 'withParent')
   const cluster = await LocalCluster.start({
-    controllers: 3,
+    controllers,
     brokers: 3,
     port: 'free',
     signal: stop.signal,
@@ -113,6 +114,7 @@ async function runOnTemporaryCluster(
       ...options,
       cluster,
       onTrial,
+      ...(script.replacesControllers && { replaceable: cluster }),
       disk: nodeDisk(),
       ...(proxies && { network: proxies }),
       startMember: (topic, group, report) => startDrillMember(cluster.bootstrap, topic, group, report),
@@ -138,6 +140,11 @@ async function runTrials(
   } finally {
     await weir.close()
   }
+}
+
+function measurementName({ replacement, rot }: DrillReport): string {
+  if (replacement !== undefined) return 'metadata outage during a change without a kill'
+  return rot === undefined ? 'unavailable' : 'time from restart to repair'
 }
 
 function reportText(report: DrillReport): string {
@@ -168,6 +175,14 @@ function reportText(report: DrillReport): string {
           ['duplicated when copied to a second topic', String(report.copy.duplicated)] as const,
           ['reordered when copied to a second topic', String(report.copy.reordered)] as const
         ]),
+    ...(report.replacement === undefined
+      ? []
+      : [
+          ['controllers added or removed', String(report.replacement.changes)] as const,
+          ['controllers killed during a change', String(report.replacement.kills)] as const,
+          ['changes with a wrong result', String(report.replacement.wrongVoters)] as const,
+          ['metadata changes lost', String(report.replacement.metadataLost)] as const
+        ]),
     ...(report.rot === undefined
       ? []
       : [
@@ -177,7 +192,7 @@ function reportText(report: DrillReport): string {
           ['consumer error with all replicas corrupt', report.rot.withoutGoodCopy] as const
         ]),
     ...(report.isolation === undefined ? [] : [['unstable partitions', String(report.isolation.unstable)] as const]),
-    [report.rot === undefined ? 'unavailable' : 'time from restart to repair', formatSpread(unavailableMs)],
+    [measurementName(report), formatSpread(unavailableMs)],
     ...(metadataCommitMs === undefined
       ? []
       : [['time from fault to metadata commit', formatSpread(metadataCommitMs)] as const]),

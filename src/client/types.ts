@@ -15,7 +15,12 @@ import type {
   Position
 } from './consumer/consumer-types.ts'
 import type { GroupDescription, GroupListing, GroupReset, GroupResetOptions, ResetTarget } from './group/group-types.ts'
-import type { ClusterDescription, QuorumDescription } from './admin/cluster-types.ts'
+import type {
+  AddControllerOptions,
+  ClusterDescription,
+  ControllerAddress,
+  QuorumDescription
+} from './admin/cluster-types.ts'
 import type { HealthReport } from './admin/health-types.ts'
 import type { Producer, ProducerOptions } from './producer/producer-types.ts'
 import type { TopicPartition } from '../base/topic-partition.ts'
@@ -357,6 +362,16 @@ export interface Admin extends AccessAdmin {
   describeProducers(partition: TopicPartition): Promise<readonly ActiveProducer[]>
   /** Returns the state of the controller quorum and the replication progress of each controller. */
   describeQuorum(): Promise<QuorumDescription>
+  /**
+   * Adds a controller that runs with `quorum.join` to the quorum. Waits up to `timeoutMs` for it to catch up, promotes
+   * it to voter, and resolves with the new quorum. If it does not catch up, it is removed again.
+   */
+  addController(controller: ControllerAddress, options?: AddControllerOptions): Promise<QuorumDescription>
+  /**
+   * Removes a controller from the quorum, even if it is active or down, and resolves with the new quorum. Rejects with
+   * INVALID_REQUEST if a majority of the remaining voters would not be running.
+   */
+  removeController(id: number): Promise<QuorumDescription>
   /** Lists the users that have password credentials. */
   listUsers(): Promise<readonly User[]>
   /** Creates a user or replaces the user's password. Only the derived SCRAM credentials are sent to the cluster. */

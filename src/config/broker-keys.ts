@@ -13,7 +13,14 @@ const KAFKA_SECURITY = new RegExp('^$|^P( *, *P)*$'.replaceAll('P', '[A-Za-z0-9_
 
 export const BROKER_KEYS = {
   ...NODE_KEYS,
-  controllers: { type: 'nodes', default: '', required: true, doc: 'The list of all controllers, as id@host:port,…' },
+  controllers: {
+    type: 'nodes',
+    default: '',
+    required: true,
+    doc:
+      'The controllers, as id@host:port,…. After a controller has been added or removed, they are only seeds: ' +
+      'the broker learns the voters from the cluster and stores them in `data.dir`'
+  },
   rack: {
     type: 'text',
     default: '',

@@ -13,15 +13,25 @@ export const CONTROLLER_KEYS = {
     max: NODE_ID_MAX,
     default: 1,
     required: true,
-    doc: 'The id of this controller. It must be unique among the controllers, at least 1, and listed in `controllers`'
+    doc:
+      'The id of this controller. It must be unique among the controllers, at least 1, and listed in `controllers` ' +
+      'unless `quorum.join` is set'
   },
   controllers: {
     type: 'nodes',
     default: '',
     required: true,
     doc:
-      'The voters of the controller quorum, as id@host:port,…. The list must be the same on every controller ' +
-      'and cannot change during the life of the cluster'
+      'The voters of a new controller quorum, as id@host:port,…. The list must be the same on every controller. ' +
+      'After a controller has been added or removed, the voters are stored in the metadata log instead. ' +
+      'With `quorum.join`, the list names the seeds: controllers of the quorum to join'
+  },
+  'quorum.join': {
+    type: 'bool',
+    default: false,
+    doc:
+      'If `data.dir` is empty, join the existing quorum as a learner instead of forming a new quorum. ' +
+      '`weir quorum add` then makes this controller a voter'
   },
   'initial.feature.level': {
     type: 'int',

@@ -41,8 +41,8 @@ export const NODE_KEYS = {
     expected: 'auto or host:port',
     doc:
       'The gRPC address that a broker advertises to clients and other nodes. `auto` uses the listen address, or ' +
-      "one of the machine's addresses when listening on 0.0.0.0 or [::]. Controllers are always reached at " +
-      'their address in `controllers`'
+      "one of the machine's addresses when listening on 0.0.0.0 or [::]. A controller uses it only to " +
+      'introduce itself with `quorum.join`'
   },
   http: {
     type: 'text',

@@ -8,6 +8,7 @@ import type { PartitionListing, Weir } from '../client/types.ts'
 import type { Clock, Disk, Random, Timers } from '../ports.ts'
 import { RotDrill, type RotVerdict } from './bit-rot.ts'
 import { fillAndFree, type Volume } from './disk-full.ts'
+import { ReplacementDrill, type ReplaceableCluster, type ReplacementVerdict } from './controller-replacement.ts'
 import { Copiers } from './copiers.ts'
 import { IsolationDrill, type BrokerNetwork, type IsolationVerdict } from './isolation.ts'
 import { isGreen, hasNoViolations, Ledger, type LedgerVerdict } from './ledger.ts'
@@ -54,6 +55,8 @@ export interface DrillOptions {
   readonly clock: Clock
   readonly timers: Timers
   readonly disk: Disk
+  /** The same cluster. Required by the `replace-controllers` drill. */
+  readonly replaceable?: ReplaceableCluster
   /** The volume shared by all brokers. Required by the `disk-full` drill. */
   readonly volume?: Volume
   /** The network between the brokers. Required by the `isolate-leader` drill. */
@@ -68,6 +71,7 @@ interface DrillFindings extends LedgerVerdict {
   readonly group?: GroupVerdict
   /** The violations found in the transactional copy of the topic. */
   readonly copy?: ViolationCounts
+  readonly replacement?: ReplacementVerdict
   readonly rot?: RotVerdict
   readonly isolation?: IsolationVerdict
 }
@@ -104,6 +108,8 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   const workload = new Workload({ topic: TOPIC, producer, ledger, rate, clock, timers })
   const group = groupOf(options)
   const copiers = options.script.copies === true ? await startCopiers(options) : undefined
+  const replacing =
+    options.replaceable && new ReplacementDrill({ ...options, cluster: options.replaceable, topic: TOPIC })
   const bitRot = options.script.flipsBits === true ? rotDrill(options) : undefined
   const { network } = options
   const isolating = network && new IsolationDrill({ ...options, network, topic: TOPIC, ackGaps: ledger.ackGaps })
@@ -113,7 +119,8 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
     const measured = await runTrials(
       options,
       ledger,
-      bitRot ??
+      replacing ??
+        bitRot ??
         isolating ??
         (group && {
           runTrial: (random) => group.runTrial(options.script.groupTarget!, random)
@@ -134,6 +141,7 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
       ...found,
       ...(groupVerdict && { group: groupVerdict }),
       ...(copy && { copy }),
+      ...(replacing && { replacement: replacing.verdict }),
       ...(rot && { rot }),
       ...(isolating && { isolation: isolating.verdict })
     }
@@ -220,6 +228,8 @@ function buildReport(
     ...((found.group?.unread ?? 0) === 0 ? [] : ['some records were never consumed']),
     ...((found.group?.crashed ?? 0) === 0 ? [] : ['group members exited unexpectedly']),
     ...((found.group?.wentBack ?? 0) === 0 ? [] : ['committed offsets moved backwards']),
+    ...((found.replacement?.wrongVoters ?? 0) === 0 ? [] : ['the quorum did not have the expected members']),
+    ...((found.replacement?.metadataLost ?? 0) === 0 ? [] : ['acknowledged metadata changes were lost']),
     ...((found.rot?.served ?? 0) === 0 ? [] : ['corruption was visible to a consumer']),
     ...(found.rot?.withoutGoodCopy === '' ? ['corruption of all replicas was not reported to the consumer'] : []),
     ...((found.isolation?.unstable ?? 0) === 0

@@ -45,6 +45,8 @@ export interface DrillScript {
   readonly flipsBits?: true
   /** Disconnects a partition leader from the other brokers without killing any process. */
   readonly isolatesLeader?: true
+  /** Starts with one controller, and adds and removes controllers. Measures the longest gap in metadata commits. */
+  readonly replacesControllers?: true
   faults(roles: ClusterRoles): readonly FaultAction[]
 }
 
@@ -98,6 +100,13 @@ export const DRILLS: readonly DrillScript[] = [
       ...controllers.map((id): FaultAction => ({ kind: 'controller', id, signal: 'SIGKILL' })),
       ...brokers.map((id): FaultAction => ({ kind: 'broker', id, signal: 'SIGKILL' }))
     ]
+  },
+  {
+    name: 'replace-controllers',
+    about: 'go from 1 to 3, 5 and 3 controllers with kills in between, and measure the metadata outage without a kill',
+    limitMs: 1_000,
+    replacesControllers: true,
+    faults: () => []
   },
   {
     name: 'disk-full',

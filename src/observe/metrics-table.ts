@@ -137,6 +137,12 @@ export const METRICS: readonly MetricRow[] = [
       'Total number of log lines dropped because stderr was not writable, for example due to a stalled reader ' +
       'or a full disk.'
   },
+  { name: 'weir_raft_voters', kind: 'gauge', help: 'Voters in the controller quorum.' },
+  {
+    name: 'weir_raft_learners',
+    kind: 'gauge',
+    help: 'Controllers that replicate the metadata log but are not voters.'
+  },
   { name: 'weir_raft_term', kind: 'gauge', help: 'Current Raft term of this controller.' },
   {
     name: 'weir_raft_commit_index',

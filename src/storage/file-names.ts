@@ -15,6 +15,8 @@ export const PURGED_OFFSETS_FILE = 'purged-offset-checkpoint'
 export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
 /** Stores a summary of every log. It is valid only if the same broker process also wrote the clean-shutdown file. */
 export const LOG_SUMMARIES_FILE = 'log-summaries'
+/** Lists the voters of the controller quorum that a broker has learned, if the quorum's membership has changed. */
+export const VOTERS_FILE = 'quorum-voters'
 /** A file that reserves disk space. When the volume is full, the broker deletes the file to free that space. */
 export const RESERVE_FILE = '.reserve'
 

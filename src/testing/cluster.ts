@@ -35,6 +35,10 @@ export interface Cluster extends AsyncDisposable {
   broker(id: number): TestNode
   /** Returns the controller with this id. Ids start at 1. */
   controller(id: number): TestNode
+  /** Starts a controller with the next unused id, and resolves with it once it is a voter. */
+  addController(): Promise<TestNode>
+  /** Removes a controller from the quorum and from `controllers`, and stops it. */
+  removeController(id: number): Promise<void>
   /**
    * Resolves with the broker id of a partition's current leader, waiting for an election if necessary. Rejects with
    * UNKNOWN_TOPIC_OR_PARTITION if the partition still does not exist after 15 s.
@@ -81,15 +85,18 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
 }
 
 class RunningCluster implements Cluster {
-  readonly controllers: readonly TestNode[]
+  controllers: readonly TestNode[]
   readonly brokers: readonly TestNode[]
+  readonly #shared: SharedClusterState
   readonly #clients = new Set<Weir>()
   readonly #ports = new PortReservations()
   readonly #onClose: () => void
   #internalClient: Promise<Weir> | undefined
   #closing: Promise<void> | undefined
 
-  constructor({ nodes }: SharedClusterState, onClose: () => void) {
+  constructor(shared: SharedClusterState, onClose: () => void) {
+    const { nodes } = shared
+    this.#shared = shared
     this.#onClose = onClose
     this.controllers = nodes.filter(({ kind }) => kind === 'controller')
     this.brokers = nodes.filter(({ kind }) => kind === 'broker')
@@ -114,6 +121,35 @@ class RunningCluster implements Cluster {
     const weir = await connect({ bootstrap: this.bootstrap })
     this.#clients.add(weir)
     return weir
+  }
+
+  async addController(): Promise<TestNode> {
+    const { nodes } = this.#shared
+    const address = await this.#reserveAddress()
+    const id = nodes.filter(({ kind }) => kind === 'controller').length + 1
+    const node = new TestNode('controller', id, this.#shared, this.controllers)
+    node.address = address
+    nodes.push(node)
+    await node.start()
+    await this.#withAdmin((admin) => admin.addController({ id, address })).catch(async (error: unknown) => {
+      await node.kill()
+      throw error
+    })
+    this.controllers = [...this.controllers, node]
+    await this.#resetClient()
+    return node
+  }
+
+  async removeController(id: number): Promise<void> {
+    const node = this.controller(id)
+    await this.#withAdmin((admin) => admin.removeController(id))
+    this.controllers = this.controllers.filter((other) => other !== node)
+    await node.stop()
+  }
+
+  async #withAdmin(call: (admin: Weir['admin']) => Promise<unknown>): Promise<void> {
+    const weir = await connect({ bootstrap: [...this.controllers, ...this.brokers].map(({ address }) => address) })
+    await call(weir.admin).finally(() => weir.close())
   }
 
   async leaderOf(topic: string, partition: number): Promise<number> {
@@ -148,9 +184,12 @@ class RunningCluster implements Cluster {
    * node keeps its ports across restarts.
    */
   async reservePorts(): Promise<void> {
-    const address = async () => `127.0.0.1:${await this.#ports.reserve()}`
-    for (const node of [...this.controllers, ...this.brokers]) node.address = await address()
-    for (const node of this.brokers) node.kafkaAddress = await address()
+    for (const node of [...this.controllers, ...this.brokers]) node.address = await this.#reserveAddress()
+    for (const node of this.brokers) node.kafkaAddress = await this.#reserveAddress()
+  }
+
+  async #reserveAddress(): Promise<string> {
+    return `127.0.0.1:${await this.#ports.reserve()}`
   }
 
   async createTopics(topics: readonly NewTopic[]): Promise<void> {
@@ -204,6 +243,13 @@ class RunningCluster implements Cluster {
     return this.#internalClient
   }
 
+  /** Closes the internal client, so that the next one is bootstrapped with the current nodes. */
+  async #resetClient(): Promise<void> {
+    const client = this.#internalClient
+    this.#internalClient = undefined
+    await (await client?.catch(noop))?.close()
+  }
+
   close(): Promise<void> {
     this.#closing ??= this.#close()
     return this.#closing
@@ -211,11 +257,10 @@ class RunningCluster implements Cluster {
 
   async #close(): Promise<void> {
     this.#onClose()
-    const internalClient = await this.#internalClient?.catch(noop)
+    await Promise.all([this.#resetClient(), ...[...this.#clients].map((weir) => weir.close())])
     await Promise.all(
-      [...this.#clients, ...(internalClient === undefined ? [] : [internalClient])].map((weir) => weir.close())
+      [...this.brokers, ...this.#shared.nodes.filter(({ kind }) => kind === 'controller')].map((node) => node.kill())
     )
-    await Promise.all([...this.brokers, ...this.controllers].map((node) => node.kill()))
     await this.#ports.release()
   }
 
@@ -224,8 +269,13 @@ class RunningCluster implements Cluster {
   }
 }
 
+function validIds(nodes: readonly TestNode[]): string {
+  const ids = nodes.map(({ id }) => id)
+  return ids.every((id, index) => id === index + 1) ? `1 to ${ids.length}` : ids.join(', ')
+}
+
 function findNode(nodes: readonly TestNode[], id: number): TestNode {
   const node = nodes.find((candidate) => candidate.id === id)
   if (node !== undefined) return node
-  throw weirError('INVALID_REQUEST', `node ${id} does not exist`, `valid ids are 1 to ${nodes.length}`)
+  throw weirError('INVALID_REQUEST', `node ${id} does not exist`, `valid ids are ${validIds(nodes)}`)
 }

@@ -66,11 +66,14 @@ export class TestNode {
   kafkaAddress = ''
   readonly #shared: SharedClusterState
   readonly #storage: NodeStorage
+  readonly #seeds: readonly TestNode[] | undefined
   #state: NodeState = 'stopped'
   #incarnation: NodeIncarnation | undefined
   #failure: string | undefined
 
-  constructor(kind: TestNode['kind'], id: number, shared: SharedClusterState) {
+  /** `seeds` is set for a controller that joins a running cluster. */
+  constructor(kind: TestNode['kind'], id: number, shared: SharedClusterState, seeds?: readonly TestNode[]) {
+    this.#seeds = seeds
     this.kind = kind
     this.id = id
     this.#shared = shared
@@ -155,13 +158,14 @@ export class TestNode {
     start(ports: Ports): Promise<RunningBroker | RunningController>
   } {
     const { clusterId, nodes, options } = this.#shared
-    const controllers = nodes.filter(({ kind }) => kind === 'controller')
+    const controllers = this.#seeds ?? nodes.filter((node) => node.kind === 'controller' && node.#seeds === undefined)
     const flags = {
       'node.id': String(this.id),
       'cluster.id': clusterId,
       listen: this.address,
       'data.dir': this.directory,
-      controllers: controllers.map(({ id, address }) => `${id}@${address}`).join(',')
+      controllers: controllers.map(({ id, address }) => `${id}@${address}`).join(','),
+      ...(this.#seeds === undefined ? {} : { 'quorum.join': 'true' })
     }
     if (this.kind === 'broker') {
       const config = loadConfig(BROKER_KEYS, 'broker', {

@@ -126,6 +126,8 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Admin/DrainBroker': of({ id: 99, ...change }),
   'Admin/ResumeBroker': of({ id: 99, ...change }),
   'Admin/DecommissionBroker': of({ id: 99, ...change }),
+  'Admin/AddController': of({ id: 99, address: '', learnerOnly: false }),
+  'Admin/RemoveController': of({ id: 99, learnerOnly: false }),
   'Admin/TransferLeadership': of({ to: 99 }),
   'Admin/AlterUsers': of({ users: [], ...change }),
   'Admin/ListUsers': of({}),

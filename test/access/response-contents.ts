@@ -197,6 +197,8 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'Admin/DrainBroker',
   'Admin/ResumeBroker',
   'Admin/DecommissionBroker',
+  'Admin/AddController',
+  'Admin/RemoveController',
   'Admin/TransferLeadership',
   'Admin/AlterUsers',
   'Admin/CreateAcls',

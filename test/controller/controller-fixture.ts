@@ -90,11 +90,12 @@ export class ControllerNode {
   readonly id: number
   readonly name: string
   readonly address: string
-  readonly data: FakeData
+  data: FakeData
   ports!: FakePorts
   server: RunningController | undefined
   readonly #fixture: ControllerFixture
-  readonly #settings: Settings
+  /** The configuration for the next start. */
+  settings: Settings
   #runs = 0
 
   constructor(fixture: ControllerFixture, id: number, controllers: string, settings: Settings) {
@@ -103,7 +104,7 @@ export class ControllerNode {
     this.address = `c${id}:1`
     this.data = fakeData(fixture.time)
     this.#fixture = fixture
-    this.#settings = {
+    this.settings = {
       'node.id': String(id),
       'cluster.id': 'c',
       listen: this.address,
@@ -125,7 +126,7 @@ export class ControllerNode {
   async start(): Promise<void> {
     const { time, network } = this.#fixture
     this.ports = fakePorts({ time, network, name: this.name, data: this.data, seed: this.id * 1000 + this.#runs++ })
-    const config = loadConfig(CONTROLLER_KEYS, 'controller', { flags: this.#settings })
+    const config = loadConfig(CONTROLLER_KEYS, 'controller', { flags: this.settings })
     this.server = await time.result(startController(config, this.ports))
   }
 

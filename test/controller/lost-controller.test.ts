@@ -69,6 +69,7 @@ describe('a controller lost during a request', () => {
       })
     }
     const forwarder = new Forwarder({
+      isMember: () => true,
       controller: controller as unknown as ActiveController,
       network: network.node('standby'),
       clock: time,

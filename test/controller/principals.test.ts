@@ -72,6 +72,7 @@ describe('the principal of an admin request', () => {
       })
     } as unknown as ActiveController
     const forwarder = new Forwarder({
+      isMember: () => true,
       controller,
       network: network.node(name),
       clock: time,

@@ -141,6 +141,8 @@ export class Voter {
       network: this.ports.network,
       logger,
       addressOf: (id) => `c${id}:1`,
+      raft: () => this.driver.raft,
+      die: this.ports.die,
       isNearlyFull: () => false,
       receive: (messages) => {
         this.driver.step(messages)

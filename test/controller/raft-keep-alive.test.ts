@@ -4,6 +4,7 @@ import { expect } from 'chai'
 
 import { RaftKeepAlive } from '../../controller/raft-keep-alive.ts'
 import { plainMessage, type Message, type RaftRole } from '../../controller/raft/types.ts'
+import { initialMembership } from './initial-membership.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
 function sentDuringWork(role: RaftRole, before: readonly Message[] = []): readonly (readonly Message[])[] {
@@ -11,10 +12,9 @@ function sentDuringWork(role: RaftRole, before: readonly Message[] = []): readon
   const sent: (readonly Message[])[] = []
   const keepAlive = new RaftKeepAlive({
     nodeId: 1,
-    voters: [1, 2, 3],
     clock,
     heartbeatIntervalMs: 60,
-    raft: () => ({ role, term: 5 }),
+    raft: () => ({ role, term: 5, membership: initialMembership([1, 2, 3]) }),
     send: (messages) => {
       sent.push(messages)
     }

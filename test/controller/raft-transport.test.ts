@@ -2,11 +2,13 @@
 
 import { expect } from 'chai'
 
-import { RaftTransport, votersHash, type RaftTransportDependencies } from '../../controller/raft-transport.ts'
+import { votersHash } from '../../controller/raft-handshake.ts'
+import { RaftTransport, type RaftTransportDependencies } from '../../controller/raft-transport.ts'
 import { plainMessage, snapshotMessage, type Message } from '../../controller/raft/types.ts'
 import { raftService } from '../../controller/service/raft-service.ts'
 import type { Listener } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
+import { initialMembership } from './initial-membership.ts'
 import { FakeNetwork } from '../support/fake-network.ts'
 import { FakeLogger } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
@@ -50,6 +52,10 @@ describe('raft transport', () => {
       network: network.node(`c${nodeId}`),
       logger,
       addressOf: (id) => `c${id}:1`,
+      raft: () => ({ membership: initialMembership([1, 2, 3]), origin: 0 }),
+      die: (reason) => {
+        events.push(`died: ${reason}`)
+      },
       isNearlyFull: () => false,
       receive: (messages) => {
         received.push(...messages)

@@ -234,6 +234,9 @@ const CLUSTER_STEPS: readonly Step[] = [
     },
     'failed MovePartitions TOPIC:t NO_REASSIGNMENT_IN_PROGRESS'
   ],
+  ['Admin/AddController', { id: 9, address: '' }, 'failed AddController CONTROLLER:9 INVALID_REQUEST'],
+  ['Admin/RemoveController', { id: 9 }],
+  ['Admin/RemoveController', { id: 1 }, 'failed RemoveController CONTROLLER:1 INVALID_REQUEST'],
   ['Admin/TransferLeadership', { to: 1 }],
   ['Admin/TransferLeadership', { to: 9 }, 'failed TransferLeadership CONTROLLER:9 INVALID_REQUEST'],
   ['Admin/DecommissionBroker', { id: 9, ...id }, 'failed DecommissionBroker BROKER:9 BROKER_ID_NOT_REGISTERED'],

@@ -41,7 +41,7 @@ for (const [backend, make] of STORE_FIXTURES) {
         'KAFKA_STORAGE_ERROR',
         'contains voters.hash=abc, ',
         'voters.hash=abd',
-        /set of controllers cannot change/
+        /editing `controllers` does not change the quorum/
       ]
     ] as const
     for (const [what, options, name, found, expected, hint] of cases) {

@@ -1,4 +1,4 @@
-// The DescribeQuorum handler. It reports controllers as the voters of the metadata log, and brokers as its observers.
+// The DescribeQuorum handler. It reports the voters of the metadata log, and learners and brokers as its observers.
 
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { bareHost, parseAddress } from '../../../src/base/address.ts'
@@ -69,19 +69,19 @@ function replicaState(replicaId: number, lastIndex: number, lastFetchMs: number)
 }
 
 function metadataLog(
-  { leaderId, term, commitIndex, voters }: QuorumStatus,
-  observers: readonly QuorumReplicaState[],
+  { leaderId, term, commitIndex, voters, learners }: QuorumStatus,
+  brokers: readonly QuorumReplicaState[],
   nowMs: number
 ) {
+  const stateOf = ({ id, matchIndex, lastContactMs }: QuorumStatus['voters'][number]) =>
+    replicaState(id, matchIndex, lastContactMs < 0 ? -1 : Math.floor(nowMs - lastContactMs))
   return {
     partitionIndex: 0,
     errorCode: 0,
     leaderId,
     leaderEpoch: term,
     highWatermark: commitIndex + 1,
-    observers,
-    currentVoters: voters.map(({ id, matchIndex, lastContactMs }) =>
-      replicaState(id, matchIndex, lastContactMs < 0 ? -1 : Math.floor(nowMs - lastContactMs))
-    )
+    observers: [...learners.map(stateOf), ...brokers],
+    currentVoters: voters.map(stateOf)
   }
 }

@@ -49,12 +49,12 @@ async function info(run: CommandRun): Promise<void> {
       table(
         ['node', 'address', 'kafka', 'http', 'state'],
         [
-          ...cluster.controllers.map(({ id, address, active }) => [
+          ...cluster.controllers.map(({ id, address, active, learner }) => [
             `controller ${id}`,
             address,
             '',
             '',
-            active ? 'active' : 'standby'
+            active ? 'active' : learner === true ? 'learner' : 'standby'
           ]),
           ...cluster.brokers.map(({ id, address, kafkaAddress, httpAddress, state }) => [
             `broker ${id}`,

@@ -1,11 +1,16 @@
-// `weir quorum`: shows the state of the controller quorum, transfers its leadership, and recovers it.
+// `weir quorum`: shows the state of the controller quorum, changes its members and its leader, and recovers it.
 
 import type { Command } from 'commander'
 
-import { integer } from '../parse.ts'
+import { parseAddress } from '../../base/address.ts'
+import type { ControllerAddress, QuorumDescription } from '../../client/types.ts'
+import { integer, UsageError } from '../parse.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
 import type { RecoverOptions } from '../quorum-recover.ts'
+import { startProgress } from '../output/progress-bar.ts'
 import { keyValueTable, table } from '../output/table.ts'
+
+const controllerId = integer(1, 2 ** 31 - 1)
 
 export function addQuorum(program: Command, cli: CommandLine): void {
   const quorum = program.command('quorum').description('manage the controller quorum')
@@ -13,6 +18,21 @@ export function addQuorum(program: Command, cli: CommandLine): void {
     .command('status')
     .description('show the Raft leader, the current term, and how far each controller lags behind')
     .action(cli.action(status))
+  quorum
+    .command('add')
+    .argument(
+      '<id@host:port>',
+      'id and gRPC address of a controller that runs with quorum.join',
+      option(parseController)
+    )
+    .description('add a controller to the quorum; waits until it has caught up, and then makes it a voter')
+    .action(cli.action(add))
+  quorum
+    .command('remove')
+    .argument('<id>', 'controller id', option(controllerId))
+    .description('remove a controller from the quorum, even if it is the active controller or is down')
+    .option('-y, --yes', 'skip the confirmation prompt')
+    .action(cli.action(remove))
   quorum
     .command('transfer')
     .argument('<id>', 'controller id', option(integer(0, 2 ** 31 - 1)))
@@ -48,7 +68,7 @@ async function status(run: CommandRun): Promise<void> {
       '\n' +
       table(
         ['id', 'role', 'address', 'match index', 'lag', 'last contact'],
-        quorum.voters.map((voter) => [
+        [...quorum.voters, ...(quorum.learners ?? [])].map((voter) => [
           voter.id,
           voter.role,
           voter.address,
@@ -58,6 +78,62 @@ async function status(run: CommandRun): Promise<void> {
         ])
       )
   )
+}
+
+function parseController(text: string): ControllerAddress {
+  const [, id, address = ''] = /^(\d+)@(.+)$/.exec(text) ?? []
+  if (id === undefined || parseAddress(address) === undefined) {
+    throw new UsageError(`invalid controller ${JSON.stringify(text)}`, 'expected ID@HOST:PORT, such as 4@10.0.0.4:7101')
+  }
+  return { id: controllerId(id), address }
+}
+
+async function add(run: CommandRun, controller: ControllerAddress): Promise<void> {
+  const { admin } = await run.connect()
+  const { id } = controller
+  const { commitIndex: total } = await admin.describeQuorum()
+  const progress = await startProgress({
+    total,
+    what: `controller ${id}`,
+    show: (done) => `${done} log entries`,
+    terminal: run.io.isErrTerminal,
+    nowMs: run.io.nowMs,
+    write: run.io.note
+  })
+  const quorum = await admin
+    .addController(controller, { onProgress: ({ matchIndex }) => progress.update(Math.min(matchIndex, total)) })
+    .finally(() => progress.stop())
+  await printChange(run, id, quorum, `controller ${id} is a voter`)
+}
+
+async function remove(run: CommandRun, id: number, options: { readonly yes?: boolean }): Promise<void> {
+  const { admin } = await run.connect()
+  const { voters, learners = [] } = await admin.describeQuorum()
+  const member = [...voters, ...learners].find((one) => one.id === id)
+  const remaining = voters.filter((one) => one !== member).length
+  // If the removal is certain to be rejected, report that error instead of asking.
+  if (member !== undefined && remaining > 0) {
+    const effect = `this removes controller ${id} (${member.address}) from the quorum, leaving ${toleranceText(remaining)}`
+    if (!(await run.confirm(effect, options.yes))) return
+  }
+  await printChange(run, id, await admin.removeController(id), `removed controller ${id}; you can stop it now`)
+}
+
+function printChange(run: CommandRun, id: number, quorum: QuorumDescription, summary: string): Promise<void> {
+  const controllers = quorum.voters.map((voter) => `${voter.id}@${voter.address}`).join(',')
+  return run.print(
+    { id, controllers, ...quorum },
+    () =>
+      `${summary}\nthe quorum has ${toleranceText(quorum.voters.length)}\n` +
+      'update the configuration files (no restart is needed):\n' +
+      `  controllers: ${controllers}\n  quorum.join: true    # on controllers only\n`
+  )
+}
+
+function toleranceText(voters: number): string {
+  const failures = Math.floor((voters - 1) / 2)
+  const tolerated = failures === 0 ? 'no failure' : `${failures} failure${failures === 1 ? '' : 's'}`
+  return voters === 1 ? `1 voter, which tolerates ${tolerated}` : `${voters} voters, which tolerate ${tolerated}`
 }
 
 async function transfer(run: CommandRun, id: number): Promise<void> {

@@ -123,6 +123,11 @@ export class LocalCluster {
     return this.brokers.map(({ kafka }) => kafka)
   }
 
+  /** Starts a controller with `quorum.join` and the next unused id. It is not added to `controllers`. */
+  startController(seeds: readonly { readonly id: number; readonly grpc: string }[]): Promise<LocalNode> {
+    return this.#nodes.startJoining(seeds.map(({ id, grpc }) => `${id}@${grpc}`).join(','))
+  }
+
   /** Stops all nodes gracefully, brokers first, and removes the data directory if it is temporary. */
   close(): Promise<void> {
     this.#closing ??= this.#nodes.close()
@@ -139,6 +144,8 @@ class NodeSupervisor {
   readonly data: string
   readonly controllers: readonly LocalNode[]
   readonly brokers: readonly LocalNode[]
+  /** The controllers that were started with `quorum.join`. */
+  readonly #joined: LocalNode[] = []
   readonly #options: LocalClusterOptions
   readonly #temporary: boolean
   readonly #release: () => Promise<void>
@@ -163,38 +170,47 @@ class NodeSupervisor {
     this.#temporary = options.data === undefined
     this.data =
       options.data === undefined ? mkdtempSync(join(options.temporaryRoot ?? tmpdir(), 'weir-')) : resolve(options.data)
-    const clusterId = loadOrCreateClusterId(this.data, options)
-    this.#clusterId = clusterId
-    const env = this.#environment()
+    this.#clusterId = loadOrCreateClusterId(this.data, options)
     const controllers = ports.controllers.map(({ grpc }, index) => `${index + 1}@${HOST}:${grpc}`).join(',')
-    const node = (kind: 'controller' | 'broker', own: NodePorts & { kafka?: number }, index: number) => {
-      const { grpc, http, kafka } = own
-      const id = index + 1
-      const nodeOptions = {
-        kind,
-        id,
-        env,
-        ca: () => this.#secured.get(`${kind}-${id}`)?.['tls.ca.file'],
-        grpc: `${HOST}:${grpc}`,
-        http: `${HOST}:${http}`,
-        kafka: kafka === undefined ? '' : `${HOST}:${kafka}`,
-        dir: join(this.data, `${kind}-${id}`),
-        onUnexpectedExit: (dead: LocalNode, code: number | NodeJS.Signals) => {
-          this.#onNodeExit(dead, code)
-        }
-      }
-      const created = new LocalNode(nodeOptions)
-      this.#configure.set(created, () => {
-        writeConfig(created, { clusterId, controllers, options, secured: this.#secured.get(`${kind}-${id}`) })
-      })
-      this.#configure.get(created)!()
-      return created
-    }
-    this.controllers = ports.controllers.map((one, index) => node('controller', one, index))
-    this.brokers = ports.brokers.map((one, index) => node('broker', one, index))
+    this.controllers = ports.controllers.map((one, index) =>
+      this.#createNode('controller', one, index + 1, controllers)
+    )
+    this.brokers = ports.brokers.map((one, index) => this.#createNode('broker', one, index + 1, controllers))
     process.once('exit', this.#onExit)
     // Prevent an unhandled rejection if a node fails after startup. During startup, `start` reports the error.
     this.#failed.promise.catch(noop)
+  }
+
+  /** Creates a node and writes its configuration file. `controllers` is the value of that setting. */
+  #createNode(
+    kind: LocalNode['kind'],
+    ports: NodePorts & { kafka?: number },
+    id: number,
+    controllers: string
+  ): LocalNode {
+    const { grpc, http, kafka } = ports
+    const name = `${kind}-${id}`
+    const node = new LocalNode({
+      kind,
+      id,
+      env: this.#environment(),
+      ca: () => this.#secured.get(name)?.['tls.ca.file'],
+      grpc: `${HOST}:${grpc}`,
+      http: `${HOST}:${http}`,
+      kafka: kafka === undefined ? '' : `${HOST}:${kafka}`,
+      dir: join(this.data, name),
+      onUnexpectedExit: (dead, code) => {
+        this.#onNodeExit(dead, code)
+      }
+    })
+    const options = this.#options
+    const joins = kind === 'controller' && id > options.controllers
+    const configure = () => {
+      writeConfig(node, { clusterId: this.#clusterId, controllers, joins, options, secured: this.#secured.get(name) })
+    }
+    this.#configure.set(node, configure)
+    configure()
+    return node
   }
 
   #environment(): Readonly<Record<string, string | undefined>> {
@@ -228,7 +244,16 @@ class NodeSupervisor {
   }
 
   get #all(): readonly LocalNode[] {
-    return [...this.controllers, ...this.brokers]
+    return [...this.controllers, ...this.#joined, ...this.brokers]
+  }
+
+  async startJoining(seeds: string): Promise<LocalNode> {
+    const [ports] = (await freePorts({ controllers: 1, brokers: 0 })).controllers
+    if (this.#state === 'stopping') throw weirError('BROKER_NOT_AVAILABLE', 'the cluster is shutting down')
+    const node = this.#createNode('controller', ports!, this.controllers.length + this.#joined.length + 1, seeds)
+    this.#joined.push(node)
+    await node.start()
+    return node
   }
 
   async start(): Promise<void> {
@@ -293,7 +318,7 @@ class NodeSupervisor {
   async close(): Promise<void> {
     this.#state = 'stopping'
     await Promise.all(this.brokers.map(stop))
-    await Promise.all(this.controllers.map(stop))
+    await Promise.all([...this.controllers, ...this.#joined].map(stop))
     process.off('exit', this.#onExit)
     if (this.#temporary) removeEphemeral(this.data)
     await this.#release()
@@ -400,6 +425,7 @@ function writeConfig(
   of: {
     readonly clusterId: string
     readonly controllers: string
+    readonly joins: boolean
     readonly options: LocalClusterOptions
     readonly secured: Readonly<Record<string, string>> | undefined
   }
@@ -414,6 +440,7 @@ function writeConfig(
     http: node.http,
     'data.dir': node.dir,
     controllers,
+    ...(of.joins ? { 'quorum.join': true } : {}),
     'log.level': options.logLevel ?? 'info',
     ...(node.kind !== 'broker'
       ? {}

@@ -6,6 +6,7 @@ import {
   BOOLEAN,
   CHECKED_ON_USE,
   dictionaryOf,
+  FUNCTION,
   INTEGER,
   listOf,
   NUMBER,
@@ -19,9 +20,11 @@ import { POSITION } from '../arguments/arguments.ts'
 import type {
   AccessQuestion,
   Acl,
+  AddControllerOptions,
   Admin,
   ConfigChange,
   ConfigResource,
+  ControllerAddress,
   CreateTopicOptions,
   GroupResetOptions,
   NewTopic,
@@ -234,6 +237,11 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
     ['password', required(CHECKED_ON_USE)]
   ],
   removeUser: [['name', NAME]],
+  addController: [
+    ['controller', required(shape<ControllerAddress>({ id: ID, address: NAME }))],
+    ['options', shape<AddControllerOptions>({ onProgress: FUNCTION }, { aliases: NO_DRY_RUN })]
+  ],
+  removeController: [['id', ID]],
   transferLeadership: [['to', ID]],
   offsets: [
     ['topic', NAME],

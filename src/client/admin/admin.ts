@@ -15,6 +15,7 @@ import { assessHealth } from './health-assessment.ts'
 import { HealthObserver } from './health-observer.ts'
 import { callLeader } from '../cluster/leader-call.ts'
 import { resolvePositions } from '../consumer/offset-lookup.ts'
+import { QuorumAdmin } from './quorum-admin.ts'
 import { TransactionAdmin } from './transaction-admin.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type {
@@ -23,11 +24,13 @@ import type {
   Acl,
   AclFilter,
   ActiveProducer,
+  AddControllerOptions,
   Admin,
   ClusterDescription,
   ConfigChange,
   ConfigResource,
   ConfigValue,
+  ControllerAddress,
   CreatedTopic,
   CreateTopicOptions,
   Decommission,
@@ -65,12 +68,14 @@ const MECHANISMS = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const
 export class WeirAdmin implements Admin {
   readonly #cluster: ClusterClient
   readonly #groups: GroupAdmin
+  readonly #quorum: QuorumAdmin
   readonly #transactions: TransactionAdmin
   readonly #access: WeirAccessAdmin
 
   constructor(cluster: ClusterClient) {
     this.#cluster = cluster
     this.#groups = new GroupAdmin(cluster)
+    this.#quorum = new QuorumAdmin(cluster)
     this.#transactions = new TransactionAdmin(cluster)
     this.#access = new WeirAccessAdmin({
       call: (method, request) => this.#call(method, request),
@@ -294,7 +299,15 @@ export class WeirAdmin implements Admin {
   }
 
   describeQuorum(): Promise<QuorumDescription> {
-    return this.#call(methods.admin.describeQuorum, {})
+    return this.#quorum.describe()
+  }
+
+  addController(controller: ControllerAddress, options?: AddControllerOptions): Promise<QuorumDescription> {
+    return this.#quorum.add(controller, options)
+  }
+
+  removeController(id: number): Promise<QuorumDescription> {
+    return this.#quorum.remove(id)
   }
 
   async transferLeadership(to: number): Promise<{ readonly leaderId: number }> {

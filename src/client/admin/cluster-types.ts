@@ -39,6 +39,8 @@ export interface ControllerDescription {
   readonly active: boolean
   /** True if the volume that holds `data.dir` is nearly full. Once it is full, the controller rejects changes. */
   readonly nearlyFull: boolean
+  /** True if the controller replicates the metadata but is not a voter. */
+  readonly learner?: boolean | undefined
 }
 
 export interface ClusterHealth {
@@ -69,7 +71,7 @@ export interface ClusterDescription {
 export interface QuorumVoter {
   readonly id: number
   readonly address: string
-  /** The controller's Raft role: `leader`, `follower`, `candidate` or `unknown`. */
+  /** The controller's Raft role: `leader`, `follower`, `candidate`, `learner` or `unknown`. */
   readonly role: string
   /** The highest log index that the leader knows to be stored on this controller. */
   readonly matchIndex: number
@@ -84,4 +86,23 @@ export interface QuorumDescription {
   readonly term: number
   readonly commitIndex: number
   readonly voters: readonly QuorumVoter[]
+  /** The controllers that replicate the metadata but do not vote. */
+  readonly learners?: readonly QuorumVoter[]
+}
+
+export interface ControllerAddress {
+  readonly id: number
+  /** The `host:port` address at which all other nodes can reach the controller. */
+  readonly address: string
+}
+
+/** The progress of a new controller. It is promoted to voter when `matchIndex` reaches `commitIndex`. */
+export interface CatchUpProgress {
+  readonly matchIndex: number
+  readonly commitIndex: number
+}
+
+export interface AddControllerOptions {
+  /** Called repeatedly while the new controller catches up. */
+  readonly onProgress?: (progress: CatchUpProgress) => void
 }

@@ -206,6 +206,14 @@ function warningsOf({
         message: `the volume of controller ${id} is nearly full: free up disk space`
       })
     )
+  for (const { id, address } of cluster.controllers.filter(({ learner }) => learner === true)) {
+    warnings.push({
+      code: 'controller-learner',
+      message:
+        `controller ${id} is a learner and does not vote: ` +
+        `run \`weir quorum add ${id}@${address}\` or \`weir quorum remove ${id}\``
+    })
+  }
   if (cluster.health.open === true) {
     warnings.push({
       code: 'open-access',

@@ -5,7 +5,7 @@
 // - A new topic is looked up separately from the known topics, which may have thousands of partitions.
 // - A leader hint in an error response is applied immediately.
 
-import { weirError, type LeaderHint, type WeirError } from '../../base/error-code.ts'
+import { ErrorCode, WeirError, weirError, type LeaderHint } from '../../base/error-code.ts'
 import { backoffMs, noop } from '../../base/async.ts'
 import { NetworkError, type Method, type Peer } from '../../ports.ts'
 import type { GetMetadataResponse } from '../../rpc/messages.ts'
@@ -45,6 +45,8 @@ export class ClusterClient {
   readonly #controllers = new Set<string>()
   /** The monotonic time at which each address last failed to respond. Failed nodes are tried last. */
   readonly #failedMs = new Map<string, number>()
+  /** The addresses of the voters, as last reported by the cluster. See `learnVoters`. */
+  #voters: readonly string[] = []
   #round: Promise<void> | undefined
   #lookup: Promise<void> | undefined
   #refreshedMs: number
@@ -74,9 +76,17 @@ export class ClusterClient {
     return this.#sortByHealth(this.#view.brokerAddresses())[0]
   }
 
-  /** The addresses of the known brokers and the bootstrap nodes. The most recently failed nodes come last. */
+  /** The addresses of the known brokers, bootstrap nodes and voters. The most recently failed nodes come last. */
   get knownAddresses(): readonly string[] {
-    return this.#sortByHealth([...this.#view.brokerAddresses(), ...this.#bootstrap])
+    return this.#sortByHealth([...this.#view.brokerAddresses(), ...this.#bootstrap, ...this.#voters])
+  }
+
+  /**
+   * Remembers the voters, because the bootstrap controllers may be removed from the quorum. A client that was
+   * bootstrapped with brokers ignores them, because it may have no route to the controllers.
+   */
+  learnVoters(voters: readonly { readonly address: string }[]): void {
+    if (this.#controllers.size > 0) this.#voters = voters.map(({ address }) => address)
   }
 
   topic(name: string): TopicView | undefined {
@@ -243,7 +253,8 @@ export class ClusterClient {
       this.#failedMs.delete(address)
       return response
     } catch (error) {
-      if (error instanceof NetworkError) this.markSuspect(address)
+      const isRemoved = error instanceof WeirError && error.code === ErrorCode.NOT_CONTROLLER
+      if (error instanceof NetworkError || isRemoved) this.markSuspect(address)
       throw error
     }
   }
@@ -346,6 +357,7 @@ export class ClusterClient {
     const cluster = await this.callAt(address, methods.admin.describeCluster, {}, METADATA_TIMEOUT_MS)
     if (!this.#view.matchesCluster(cluster.clusterId)) throw this.#wrongClusterError(address, cluster.clusterId)
     this.#controllers.add(address)
+    this.learnVoters(cluster.controllers.filter(({ learner }) => learner !== true))
     this.#view.updateBrokers(
       cluster.metadataOffset,
       cluster.brokers.map((broker) => ({

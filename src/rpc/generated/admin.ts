@@ -3,6 +3,8 @@ import type { EnumTypeDefinition, MessageTypeDefinition } from '@grpc/proto-load
 
 import type { Acl as _weir_v1_Acl, Acl__Output as _weir_v1_Acl__Output } from './weir/v1/Acl.ts';
 import type { ActiveProducer as _weir_v1_ActiveProducer, ActiveProducer__Output as _weir_v1_ActiveProducer__Output } from './weir/v1/ActiveProducer.ts';
+import type { AddControllerRequest as _weir_v1_AddControllerRequest, AddControllerRequest__Output as _weir_v1_AddControllerRequest__Output } from './weir/v1/AddControllerRequest.ts';
+import type { AddControllerResponse as _weir_v1_AddControllerResponse, AddControllerResponse__Output as _weir_v1_AddControllerResponse__Output } from './weir/v1/AddControllerResponse.ts';
 import type { AddPartitionsRequest as _weir_v1_AddPartitionsRequest, AddPartitionsRequest__Output as _weir_v1_AddPartitionsRequest__Output } from './weir/v1/AddPartitionsRequest.ts';
 import type { AddPartitionsResponse as _weir_v1_AddPartitionsResponse, AddPartitionsResponse__Output as _weir_v1_AddPartitionsResponse__Output } from './weir/v1/AddPartitionsResponse.ts';
 import type { AddPartitionsTopic as _weir_v1_AddPartitionsTopic, AddPartitionsTopic__Output as _weir_v1_AddPartitionsTopic__Output } from './weir/v1/AddPartitionsTopic.ts';
@@ -113,6 +115,8 @@ import type { QuotaPart as _weir_v1_QuotaPart, QuotaPart__Output as _weir_v1_Quo
 import type { Record as _weir_v1_Record, Record__Output as _weir_v1_Record__Output } from './weir/v1/Record.ts';
 import type { RecordError as _weir_v1_RecordError, RecordError__Output as _weir_v1_RecordError__Output } from './weir/v1/RecordError.ts';
 import type { RecordList as _weir_v1_RecordList, RecordList__Output as _weir_v1_RecordList__Output } from './weir/v1/RecordList.ts';
+import type { RemoveControllerRequest as _weir_v1_RemoveControllerRequest, RemoveControllerRequest__Output as _weir_v1_RemoveControllerRequest__Output } from './weir/v1/RemoveControllerRequest.ts';
+import type { RemoveControllerResponse as _weir_v1_RemoveControllerResponse, RemoveControllerResponse__Output as _weir_v1_RemoveControllerResponse__Output } from './weir/v1/RemoveControllerResponse.ts';
 import type { ReplicaList as _weir_v1_ReplicaList, ReplicaList__Output as _weir_v1_ReplicaList__Output } from './weir/v1/ReplicaList.ts';
 import type { ReplicaSize as _weir_v1_ReplicaSize, ReplicaSize__Output as _weir_v1_ReplicaSize__Output } from './weir/v1/ReplicaSize.ts';
 import type { ResumeBrokerRequest as _weir_v1_ResumeBrokerRequest, ResumeBrokerRequest__Output as _weir_v1_ResumeBrokerRequest__Output } from './weir/v1/ResumeBrokerRequest.ts';
@@ -142,6 +146,8 @@ export interface ProtoGrpcType {
     v1: {
       Acl: MessageTypeDefinition<_weir_v1_Acl, _weir_v1_Acl__Output>
       ActiveProducer: MessageTypeDefinition<_weir_v1_ActiveProducer, _weir_v1_ActiveProducer__Output>
+      AddControllerRequest: MessageTypeDefinition<_weir_v1_AddControllerRequest, _weir_v1_AddControllerRequest__Output>
+      AddControllerResponse: MessageTypeDefinition<_weir_v1_AddControllerResponse, _weir_v1_AddControllerResponse__Output>
       AddPartitionsRequest: MessageTypeDefinition<_weir_v1_AddPartitionsRequest, _weir_v1_AddPartitionsRequest__Output>
       AddPartitionsResponse: MessageTypeDefinition<_weir_v1_AddPartitionsResponse, _weir_v1_AddPartitionsResponse__Output>
       AddPartitionsTopic: MessageTypeDefinition<_weir_v1_AddPartitionsTopic, _weir_v1_AddPartitionsTopic__Output>
@@ -255,6 +261,8 @@ export interface ProtoGrpcType {
       Record: MessageTypeDefinition<_weir_v1_Record, _weir_v1_Record__Output>
       RecordError: MessageTypeDefinition<_weir_v1_RecordError, _weir_v1_RecordError__Output>
       RecordList: MessageTypeDefinition<_weir_v1_RecordList, _weir_v1_RecordList__Output>
+      RemoveControllerRequest: MessageTypeDefinition<_weir_v1_RemoveControllerRequest, _weir_v1_RemoveControllerRequest__Output>
+      RemoveControllerResponse: MessageTypeDefinition<_weir_v1_RemoveControllerResponse, _weir_v1_RemoveControllerResponse__Output>
       ReplicaList: MessageTypeDefinition<_weir_v1_ReplicaList, _weir_v1_ReplicaList__Output>
       ReplicaSize: MessageTypeDefinition<_weir_v1_ReplicaSize, _weir_v1_ReplicaSize__Output>
       ResumeBrokerRequest: MessageTypeDefinition<_weir_v1_ResumeBrokerRequest, _weir_v1_ResumeBrokerRequest__Output>

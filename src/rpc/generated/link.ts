@@ -11,13 +11,18 @@ import type { BrokerFile as _weir_v1_BrokerFile, BrokerFile__Output as _weir_v1_
 import type { BrokerLinkClient as _weir_v1_BrokerLinkClient, BrokerLinkDefinition as _weir_v1_BrokerLinkDefinition } from './weir/v1/BrokerLink.ts';
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from './weir/v1/ConfigEntry.ts';
 import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from './weir/v1/DamagedRange.ts';
+import type { DescribeNodeRequest as _weir_v1_DescribeNodeRequest, DescribeNodeRequest__Output as _weir_v1_DescribeNodeRequest__Output } from './weir/v1/DescribeNodeRequest.ts';
+import type { DescribeNodeResponse as _weir_v1_DescribeNodeResponse, DescribeNodeResponse__Output as _weir_v1_DescribeNodeResponse__Output } from './weir/v1/DescribeNodeResponse.ts';
 import type { FailReplicasRequest as _weir_v1_FailReplicasRequest, FailReplicasRequest__Output as _weir_v1_FailReplicasRequest__Output } from './weir/v1/FailReplicasRequest.ts';
 import type { FailReplicasResponse as _weir_v1_FailReplicasResponse, FailReplicasResponse__Output as _weir_v1_FailReplicasResponse__Output } from './weir/v1/FailReplicasResponse.ts';
 import type { FailedReplica as _weir_v1_FailedReplica, FailedReplica__Output as _weir_v1_FailedReplica__Output } from './weir/v1/FailedReplica.ts';
 import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Output } from './weir/v1/Header.ts';
 import type { IsrMember as _weir_v1_IsrMember, IsrMember__Output as _weir_v1_IsrMember__Output } from './weir/v1/IsrMember.ts';
+import type { JoinStatus as _weir_v1_JoinStatus, JoinStatus__Output as _weir_v1_JoinStatus__Output } from './weir/v1/JoinStatus.ts';
 import type { Leader as _weir_v1_Leader, Leader__Output as _weir_v1_Leader__Output } from './weir/v1/Leader.ts';
 import type { LogEnd as _weir_v1_LogEnd, LogEnd__Output as _weir_v1_LogEnd__Output } from './weir/v1/LogEnd.ts';
+import type { NodeClient as _weir_v1_NodeClient, NodeDefinition as _weir_v1_NodeDefinition } from './weir/v1/Node.ts';
+import type { NodeEndpoint as _weir_v1_NodeEndpoint, NodeEndpoint__Output as _weir_v1_NodeEndpoint__Output } from './weir/v1/NodeEndpoint.ts';
 import type { Record as _weir_v1_Record, Record__Output as _weir_v1_Record__Output } from './weir/v1/Record.ts';
 import type { RegisterBrokerRequest as _weir_v1_RegisterBrokerRequest, RegisterBrokerRequest__Output as _weir_v1_RegisterBrokerRequest__Output } from './weir/v1/RegisterBrokerRequest.ts';
 import type { RegisterBrokerResponse as _weir_v1_RegisterBrokerResponse, RegisterBrokerResponse__Output as _weir_v1_RegisterBrokerResponse__Output } from './weir/v1/RegisterBrokerResponse.ts';
@@ -25,6 +30,7 @@ import type { ReportLogEndsRequest as _weir_v1_ReportLogEndsRequest, ReportLogEn
 import type { ReportLogEndsResponse as _weir_v1_ReportLogEndsResponse, ReportLogEndsResponse__Output as _weir_v1_ReportLogEndsResponse__Output } from './weir/v1/ReportLogEndsResponse.ts';
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from './weir/v1/Status.ts';
 import type { Transaction as _weir_v1_Transaction, Transaction__Output as _weir_v1_Transaction__Output } from './weir/v1/Transaction.ts';
+import type { VoterList as _weir_v1_VoterList, VoterList__Output as _weir_v1_VoterList__Output } from './weir/v1/VoterList.ts';
 import type { WatchRequest as _weir_v1_WatchRequest, WatchRequest__Output as _weir_v1_WatchRequest__Output } from './weir/v1/WatchRequest.ts';
 import type { WatchResponse as _weir_v1_WatchResponse, WatchResponse__Output as _weir_v1_WatchResponse__Output } from './weir/v1/WatchResponse.ts';
 
@@ -45,14 +51,19 @@ export interface ProtoGrpcType {
       BrokerLink: SubtypeConstructor<typeof grpc.Client, _weir_v1_BrokerLinkClient> & { service: _weir_v1_BrokerLinkDefinition }
       ConfigEntry: MessageTypeDefinition<_weir_v1_ConfigEntry, _weir_v1_ConfigEntry__Output>
       DamagedRange: MessageTypeDefinition<_weir_v1_DamagedRange, _weir_v1_DamagedRange__Output>
+      DescribeNodeRequest: MessageTypeDefinition<_weir_v1_DescribeNodeRequest, _weir_v1_DescribeNodeRequest__Output>
+      DescribeNodeResponse: MessageTypeDefinition<_weir_v1_DescribeNodeResponse, _weir_v1_DescribeNodeResponse__Output>
       FailReplicasRequest: MessageTypeDefinition<_weir_v1_FailReplicasRequest, _weir_v1_FailReplicasRequest__Output>
       FailReplicasResponse: MessageTypeDefinition<_weir_v1_FailReplicasResponse, _weir_v1_FailReplicasResponse__Output>
       FailedReplica: MessageTypeDefinition<_weir_v1_FailedReplica, _weir_v1_FailedReplica__Output>
       Header: MessageTypeDefinition<_weir_v1_Header, _weir_v1_Header__Output>
       Isolation: EnumTypeDefinition
       IsrMember: MessageTypeDefinition<_weir_v1_IsrMember, _weir_v1_IsrMember__Output>
+      JoinStatus: MessageTypeDefinition<_weir_v1_JoinStatus, _weir_v1_JoinStatus__Output>
       Leader: MessageTypeDefinition<_weir_v1_Leader, _weir_v1_Leader__Output>
       LogEnd: MessageTypeDefinition<_weir_v1_LogEnd, _weir_v1_LogEnd__Output>
+      Node: SubtypeConstructor<typeof grpc.Client, _weir_v1_NodeClient> & { service: _weir_v1_NodeDefinition }
+      NodeEndpoint: MessageTypeDefinition<_weir_v1_NodeEndpoint, _weir_v1_NodeEndpoint__Output>
       Record: MessageTypeDefinition<_weir_v1_Record, _weir_v1_Record__Output>
       RegisterBrokerRequest: MessageTypeDefinition<_weir_v1_RegisterBrokerRequest, _weir_v1_RegisterBrokerRequest__Output>
       RegisterBrokerResponse: MessageTypeDefinition<_weir_v1_RegisterBrokerResponse, _weir_v1_RegisterBrokerResponse__Output>
@@ -60,6 +71,7 @@ export interface ProtoGrpcType {
       ReportLogEndsResponse: MessageTypeDefinition<_weir_v1_ReportLogEndsResponse, _weir_v1_ReportLogEndsResponse__Output>
       Status: MessageTypeDefinition<_weir_v1_Status, _weir_v1_Status__Output>
       Transaction: MessageTypeDefinition<_weir_v1_Transaction, _weir_v1_Transaction__Output>
+      VoterList: MessageTypeDefinition<_weir_v1_VoterList, _weir_v1_VoterList__Output>
       WatchRequest: MessageTypeDefinition<_weir_v1_WatchRequest, _weir_v1_WatchRequest__Output>
       WatchResponse: MessageTypeDefinition<_weir_v1_WatchResponse, _weir_v1_WatchResponse__Output>
     }

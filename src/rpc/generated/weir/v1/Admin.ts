@@ -2,6 +2,8 @@
 
 import type * as grpc from '@grpc/grpc-js'
 import type { MethodDefinition } from '@grpc/proto-loader'
+import type { AddControllerRequest as _weir_v1_AddControllerRequest, AddControllerRequest__Output as _weir_v1_AddControllerRequest__Output } from '../../weir/v1/AddControllerRequest.ts';
+import type { AddControllerResponse as _weir_v1_AddControllerResponse, AddControllerResponse__Output as _weir_v1_AddControllerResponse__Output } from '../../weir/v1/AddControllerResponse.ts';
 import type { AddPartitionsRequest as _weir_v1_AddPartitionsRequest, AddPartitionsRequest__Output as _weir_v1_AddPartitionsRequest__Output } from '../../weir/v1/AddPartitionsRequest.ts';
 import type { AddPartitionsResponse as _weir_v1_AddPartitionsResponse, AddPartitionsResponse__Output as _weir_v1_AddPartitionsResponse__Output } from '../../weir/v1/AddPartitionsResponse.ts';
 import type { AlterConfigsRequest as _weir_v1_AlterConfigsRequest, AlterConfigsRequest__Output as _weir_v1_AlterConfigsRequest__Output } from '../../weir/v1/AlterConfigsRequest.ts';
@@ -48,12 +50,23 @@ import type { ListUsersRequest as _weir_v1_ListUsersRequest, ListUsersRequest__O
 import type { ListUsersResponse as _weir_v1_ListUsersResponse, ListUsersResponse__Output as _weir_v1_ListUsersResponse__Output } from '../../weir/v1/ListUsersResponse.ts';
 import type { MovePartitionsRequest as _weir_v1_MovePartitionsRequest, MovePartitionsRequest__Output as _weir_v1_MovePartitionsRequest__Output } from '../../weir/v1/MovePartitionsRequest.ts';
 import type { MovePartitionsResponse as _weir_v1_MovePartitionsResponse, MovePartitionsResponse__Output as _weir_v1_MovePartitionsResponse__Output } from '../../weir/v1/MovePartitionsResponse.ts';
+import type { RemoveControllerRequest as _weir_v1_RemoveControllerRequest, RemoveControllerRequest__Output as _weir_v1_RemoveControllerRequest__Output } from '../../weir/v1/RemoveControllerRequest.ts';
+import type { RemoveControllerResponse as _weir_v1_RemoveControllerResponse, RemoveControllerResponse__Output as _weir_v1_RemoveControllerResponse__Output } from '../../weir/v1/RemoveControllerResponse.ts';
 import type { ResumeBrokerRequest as _weir_v1_ResumeBrokerRequest, ResumeBrokerRequest__Output as _weir_v1_ResumeBrokerRequest__Output } from '../../weir/v1/ResumeBrokerRequest.ts';
 import type { ResumeBrokerResponse as _weir_v1_ResumeBrokerResponse, ResumeBrokerResponse__Output as _weir_v1_ResumeBrokerResponse__Output } from '../../weir/v1/ResumeBrokerResponse.ts';
 import type { TransferLeadershipRequest as _weir_v1_TransferLeadershipRequest, TransferLeadershipRequest__Output as _weir_v1_TransferLeadershipRequest__Output } from '../../weir/v1/TransferLeadershipRequest.ts';
 import type { TransferLeadershipResponse as _weir_v1_TransferLeadershipResponse, TransferLeadershipResponse__Output as _weir_v1_TransferLeadershipResponse__Output } from '../../weir/v1/TransferLeadershipResponse.ts';
 
 export interface AdminClient extends grpc.Client {
+  AddController(argument: _weir_v1_AddControllerRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AddControllerResponse__Output>): grpc.ClientUnaryCall;
+  AddController(argument: _weir_v1_AddControllerRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AddControllerResponse__Output>): grpc.ClientUnaryCall;
+  AddController(argument: _weir_v1_AddControllerRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AddControllerResponse__Output>): grpc.ClientUnaryCall;
+  AddController(argument: _weir_v1_AddControllerRequest, callback: grpc.requestCallback<_weir_v1_AddControllerResponse__Output>): grpc.ClientUnaryCall;
+  addController(argument: _weir_v1_AddControllerRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AddControllerResponse__Output>): grpc.ClientUnaryCall;
+  addController(argument: _weir_v1_AddControllerRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AddControllerResponse__Output>): grpc.ClientUnaryCall;
+  addController(argument: _weir_v1_AddControllerRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AddControllerResponse__Output>): grpc.ClientUnaryCall;
+  addController(argument: _weir_v1_AddControllerRequest, callback: grpc.requestCallback<_weir_v1_AddControllerResponse__Output>): grpc.ClientUnaryCall;
+  
   AddPartitions(argument: _weir_v1_AddPartitionsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AddPartitionsResponse__Output>): grpc.ClientUnaryCall;
   AddPartitions(argument: _weir_v1_AddPartitionsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AddPartitionsResponse__Output>): grpc.ClientUnaryCall;
   AddPartitions(argument: _weir_v1_AddPartitionsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AddPartitionsResponse__Output>): grpc.ClientUnaryCall;
@@ -261,6 +274,15 @@ export interface AdminClient extends grpc.Client {
   movePartitions(argument: _weir_v1_MovePartitionsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_MovePartitionsResponse__Output>): grpc.ClientUnaryCall;
   movePartitions(argument: _weir_v1_MovePartitionsRequest, callback: grpc.requestCallback<_weir_v1_MovePartitionsResponse__Output>): grpc.ClientUnaryCall;
   
+  RemoveController(argument: _weir_v1_RemoveControllerRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RemoveControllerResponse__Output>): grpc.ClientUnaryCall;
+  RemoveController(argument: _weir_v1_RemoveControllerRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_RemoveControllerResponse__Output>): grpc.ClientUnaryCall;
+  RemoveController(argument: _weir_v1_RemoveControllerRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RemoveControllerResponse__Output>): grpc.ClientUnaryCall;
+  RemoveController(argument: _weir_v1_RemoveControllerRequest, callback: grpc.requestCallback<_weir_v1_RemoveControllerResponse__Output>): grpc.ClientUnaryCall;
+  removeController(argument: _weir_v1_RemoveControllerRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RemoveControllerResponse__Output>): grpc.ClientUnaryCall;
+  removeController(argument: _weir_v1_RemoveControllerRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_RemoveControllerResponse__Output>): grpc.ClientUnaryCall;
+  removeController(argument: _weir_v1_RemoveControllerRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RemoveControllerResponse__Output>): grpc.ClientUnaryCall;
+  removeController(argument: _weir_v1_RemoveControllerRequest, callback: grpc.requestCallback<_weir_v1_RemoveControllerResponse__Output>): grpc.ClientUnaryCall;
+  
   ResumeBroker(argument: _weir_v1_ResumeBrokerRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ResumeBrokerResponse__Output>): grpc.ClientUnaryCall;
   ResumeBroker(argument: _weir_v1_ResumeBrokerRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ResumeBrokerResponse__Output>): grpc.ClientUnaryCall;
   ResumeBroker(argument: _weir_v1_ResumeBrokerRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ResumeBrokerResponse__Output>): grpc.ClientUnaryCall;
@@ -282,6 +304,8 @@ export interface AdminClient extends grpc.Client {
 }
 
 export interface AdminHandlers extends grpc.UntypedServiceImplementation {
+  AddController: grpc.handleUnaryCall<_weir_v1_AddControllerRequest__Output, _weir_v1_AddControllerResponse>;
+  
   AddPartitions: grpc.handleUnaryCall<_weir_v1_AddPartitionsRequest__Output, _weir_v1_AddPartitionsResponse>;
   
   AlterConfigs: grpc.handleUnaryCall<_weir_v1_AlterConfigsRequest__Output, _weir_v1_AlterConfigsResponse>;
@@ -328,6 +352,8 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   
   MovePartitions: grpc.handleUnaryCall<_weir_v1_MovePartitionsRequest__Output, _weir_v1_MovePartitionsResponse>;
   
+  RemoveController: grpc.handleUnaryCall<_weir_v1_RemoveControllerRequest__Output, _weir_v1_RemoveControllerResponse>;
+  
   ResumeBroker: grpc.handleUnaryCall<_weir_v1_ResumeBrokerRequest__Output, _weir_v1_ResumeBrokerResponse>;
   
   TransferLeadership: grpc.handleUnaryCall<_weir_v1_TransferLeadershipRequest__Output, _weir_v1_TransferLeadershipResponse>;
@@ -335,6 +361,7 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
 }
 
 export interface AdminDefinition extends grpc.ServiceDefinition {
+  AddController: MethodDefinition<_weir_v1_AddControllerRequest, _weir_v1_AddControllerResponse, _weir_v1_AddControllerRequest__Output, _weir_v1_AddControllerResponse__Output>
   AddPartitions: MethodDefinition<_weir_v1_AddPartitionsRequest, _weir_v1_AddPartitionsResponse, _weir_v1_AddPartitionsRequest__Output, _weir_v1_AddPartitionsResponse__Output>
   AlterConfigs: MethodDefinition<_weir_v1_AlterConfigsRequest, _weir_v1_AlterConfigsResponse, _weir_v1_AlterConfigsRequest__Output, _weir_v1_AlterConfigsResponse__Output>
   AlterQuotas: MethodDefinition<_weir_v1_AlterQuotasRequest, _weir_v1_AlterQuotasResponse, _weir_v1_AlterQuotasRequest__Output, _weir_v1_AlterQuotasResponse__Output>
@@ -358,6 +385,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   ListTopics: MethodDefinition<_weir_v1_ListTopicsRequest, _weir_v1_ListTopicsResponse, _weir_v1_ListTopicsRequest__Output, _weir_v1_ListTopicsResponse__Output>
   ListUsers: MethodDefinition<_weir_v1_ListUsersRequest, _weir_v1_ListUsersResponse, _weir_v1_ListUsersRequest__Output, _weir_v1_ListUsersResponse__Output>
   MovePartitions: MethodDefinition<_weir_v1_MovePartitionsRequest, _weir_v1_MovePartitionsResponse, _weir_v1_MovePartitionsRequest__Output, _weir_v1_MovePartitionsResponse__Output>
+  RemoveController: MethodDefinition<_weir_v1_RemoveControllerRequest, _weir_v1_RemoveControllerResponse, _weir_v1_RemoveControllerRequest__Output, _weir_v1_RemoveControllerResponse__Output>
   ResumeBroker: MethodDefinition<_weir_v1_ResumeBrokerRequest, _weir_v1_ResumeBrokerResponse, _weir_v1_ResumeBrokerRequest__Output, _weir_v1_ResumeBrokerResponse__Output>
   TransferLeadership: MethodDefinition<_weir_v1_TransferLeadershipRequest, _weir_v1_TransferLeadershipResponse, _weir_v1_TransferLeadershipRequest__Output, _weir_v1_TransferLeadershipResponse__Output>
 }

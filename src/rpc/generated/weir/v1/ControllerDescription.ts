@@ -6,6 +6,8 @@ export interface ControllerDescription {
   'address'?: (string);
   'active'?: (boolean);
   'nearlyFull'?: (boolean);
+  'learner'?: (boolean);
+  '_learner'?: "learner";
 }
 
 export interface ControllerDescription__Output {
@@ -13,4 +15,6 @@ export interface ControllerDescription__Output {
   'address': (string);
   'active': (boolean);
   'nearlyFull': (boolean);
+  'learner'?: (boolean);
+  '_learner'?: "learner";
 }

@@ -1,6 +1,7 @@
 // Original file: proto/node.proto
 
 import type { NodeEndpoint as _weir_v1_NodeEndpoint, NodeEndpoint__Output as _weir_v1_NodeEndpoint__Output } from '../../weir/v1/NodeEndpoint.ts';
+import type { JoinStatus as _weir_v1_JoinStatus, JoinStatus__Output as _weir_v1_JoinStatus__Output } from '../../weir/v1/JoinStatus.ts';
 
 export interface DescribeNodeResponse {
   'kind'?: (string);
@@ -13,6 +14,8 @@ export interface DescribeNodeResponse {
   'stalledPartitions'?: (number);
   'metadataStalled'?: (boolean);
   'unavailableCoordinators'?: (number);
+  'join'?: (_weir_v1_JoinStatus | null);
+  '_join'?: "join";
 }
 
 export interface DescribeNodeResponse__Output {
@@ -26,4 +29,6 @@ export interface DescribeNodeResponse__Output {
   'stalledPartitions': (number);
   'metadataStalled': (boolean);
   'unavailableCoordinators': (number);
+  'join'?: (_weir_v1_JoinStatus__Output | null);
+  '_join'?: "join";
 }

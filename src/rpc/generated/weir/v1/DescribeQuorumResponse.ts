@@ -8,6 +8,7 @@ export interface DescribeQuorumResponse {
   'term'?: (number | string | Long);
   'commitIndex'?: (number | string | Long);
   'voters'?: (_weir_v1_QuorumVoter)[];
+  'learners'?: (_weir_v1_QuorumVoter)[];
 }
 
 export interface DescribeQuorumResponse__Output {
@@ -15,4 +16,5 @@ export interface DescribeQuorumResponse__Output {
   'term': (number);
   'commitIndex': (number);
   'voters': (_weir_v1_QuorumVoter__Output)[];
+  'learners': (_weir_v1_QuorumVoter__Output)[];
 }

@@ -11,10 +11,16 @@ export interface RaftHello {
   'canVote'?: (boolean);
   'version'?: (string);
   'featureLevel'?: (number);
+  'membershipIndex'?: (number | string | Long);
+  'origin'?: (number | string | Long);
+  'address'?: (string);
   '_recoveryEpoch'?: "recoveryEpoch";
   '_canVote'?: "canVote";
   '_version'?: "version";
   '_featureLevel'?: "featureLevel";
+  '_membershipIndex'?: "membershipIndex";
+  '_origin'?: "origin";
+  '_address'?: "address";
 }
 
 export interface RaftHello__Output {
@@ -26,8 +32,14 @@ export interface RaftHello__Output {
   'canVote'?: (boolean);
   'version'?: (string);
   'featureLevel'?: (number);
+  'membershipIndex'?: (number);
+  'origin'?: (number);
+  'address'?: (string);
   '_recoveryEpoch'?: "recoveryEpoch";
   '_canVote'?: "canVote";
   '_version'?: "version";
   '_featureLevel'?: "featureLevel";
+  '_membershipIndex'?: "membershipIndex";
+  '_origin'?: "origin";
+  '_address'?: "address";
 }

@@ -1,5 +1,6 @@
 // Original file: proto/raft.proto
 
+import type { RaftMembership as _weir_v1_RaftMembership, RaftMembership__Output as _weir_v1_RaftMembership__Output } from '../../weir/v1/RaftMembership.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface RaftSnapshotChunk {
@@ -9,6 +10,8 @@ export interface RaftSnapshotChunk {
   'totalBytes'?: (number | string | Long);
   'data'?: (Buffer | Uint8Array | string);
   'done'?: (boolean);
+  'membership'?: (_weir_v1_RaftMembership | null);
+  '_membership'?: "membership";
 }
 
 export interface RaftSnapshotChunk__Output {
@@ -18,4 +21,6 @@ export interface RaftSnapshotChunk__Output {
   'totalBytes': (number);
   'data': (Buffer);
   'done': (boolean);
+  'membership'?: (_weir_v1_RaftMembership__Output | null);
+  '_membership'?: "membership";
 }

@@ -1,6 +1,7 @@
 // Original file: proto/link.proto
 
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from '../../weir/v1/Status.ts';
+import type { VoterList as _weir_v1_VoterList, VoterList__Output as _weir_v1_VoterList__Output } from '../../weir/v1/VoterList.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface WatchResponse {
@@ -15,6 +16,8 @@ export interface WatchResponse {
   'shouldShutdown'?: (boolean);
   'hasMore'?: (boolean);
   'recordsBefore'?: (number);
+  'voters'?: (_weir_v1_VoterList | null);
+  '_voters'?: "voters";
 }
 
 export interface WatchResponse__Output {
@@ -29,4 +32,6 @@ export interface WatchResponse__Output {
   'shouldShutdown': (boolean);
   'hasMore': (boolean);
   'recordsBefore': (number);
+  'voters'?: (_weir_v1_VoterList__Output | null);
+  '_voters'?: "voters";
 }

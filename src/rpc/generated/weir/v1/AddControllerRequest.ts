@@ -1,0 +1,14 @@
+// Original file: proto/admin.proto
+
+
+export interface AddControllerRequest {
+  'id'?: (number);
+  'address'?: (string);
+  'learnerOnly'?: (boolean);
+}
+
+export interface AddControllerRequest__Output {
+  'id': (number);
+  'address': (string);
+  'learnerOnly': (boolean);
+}

@@ -1,0 +1,14 @@
+// Original file: proto/raft.proto
+
+
+export interface RaftMember {
+  'id'?: (number);
+  'address'?: (string);
+  'voter'?: (boolean);
+}
+
+export interface RaftMember__Output {
+  'id': (number);
+  'address': (string);
+  'voter': (boolean);
+}

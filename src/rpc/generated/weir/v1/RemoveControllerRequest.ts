@@ -1,0 +1,12 @@
+// Original file: proto/admin.proto
+
+
+export interface RemoveControllerRequest {
+  'id'?: (number);
+  'learnerOnly'?: (boolean);
+}
+
+export interface RemoveControllerRequest__Output {
+  'id': (number);
+  'learnerOnly': (boolean);
+}
