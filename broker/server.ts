@@ -246,7 +246,9 @@ function createLifecycleHooks(config: BrokerConfig, ports: Ports, components: Br
       full: logs.isFull,
       replicasMax: config['max.replicas'],
       failedReplicas: replication.failedReplicas.count,
-      damaged: replication.repairs.ranges
+      damaged: replication.repairs.ranges,
+      ...replication.moveReports.take(),
+      ...(!logs.hasSpaceForMoves && { lacksSpaceForMoves: true })
     }),
     unpublishedFile: createFilePublication(membership, ports.logger),
     disconnectedPeers: () => membership.peers.disconnected,

@@ -9,6 +9,7 @@
 
 import type { Clock, Logger, Timer, Timers } from '../src/ports.ts'
 import type { DamagedRange } from '../src/rpc/messages.ts'
+import { MoveTracker } from './move-progress.ts'
 import type { BrokerLimits } from './state/replica-capacity.ts'
 
 /** The interval between session checks. A check that is late by more than this means that the process stalled. */
@@ -80,6 +81,8 @@ interface OffsetWaiter {
 }
 
 export class BrokerSessions {
+  /** The progress of moves, as reported in heartbeats. */
+  readonly moves: MoveTracker
   readonly #deps: SessionsDependencies
   readonly #sessions = new Map<number, BrokerSession>()
   readonly #waiters = new Set<OffsetWaiter>()
@@ -96,6 +99,7 @@ export class BrokerSessions {
 
   constructor(deps: SessionsDependencies) {
     this.#deps = deps
+    this.moves = new MoveTracker(deps.clock)
   }
 
   /** Called when this controller becomes active. */
@@ -112,6 +116,7 @@ export class BrokerSessions {
     this.#timer = undefined
     for (const timer of this.#scheduledChecks) this.#deps.timers.cancel(timer)
     this.#scheduledChecks.clear()
+    for (const brokerId of this.#sessions.keys()) this.moves.forget(brokerId)
     this.#sessions.clear()
     for (const waiter of this.#waiters) waiter.done()
     this.#waiters.clear()
@@ -143,6 +148,7 @@ export class BrokerSessions {
   /** Removes the session of a broker that was unregistered. */
   removeSession(brokerId: number): void {
     this.#sessions.delete(brokerId)
+    this.moves.forget(brokerId)
     this.#checkWaiters()
   }
 

@@ -86,7 +86,7 @@ export class Maintenance {
       metrics: deps.metrics,
       image: () => deps.controller().image,
       concurrentMax: () => deps.concurrentMovesMax(),
-      fullBrokers: () => this.sessions.fullFor(0),
+      fullBrokers: () => this.sessions.moves.lowOnSpace,
       submit
     })
     this.#disconnections = new DisconnectionMonitor({

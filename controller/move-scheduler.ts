@@ -17,7 +17,7 @@ export interface MoveSchedulerDependencies {
   image(): MetadataImage
   /** Returns the value of move.max.concurrent. */
   concurrentMax(): number
-  /** Returns the brokers whose disks are full. */
+  /** Returns the brokers that have too little disk space to receive replicas. */
   fullBrokers(): readonly number[]
   submit(command: StartQueuedMoves): void
 }

@@ -358,7 +358,7 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
     ...requireAuthentication(ports, authenticator, [
       ...topicService({ ...services, random }),
       ...configService({ ...services, network }),
-      ...reassignmentService({ controller, forwarder, random }),
+      ...reassignmentService({ controller, forwarder, tracker: sessions.moves, random }),
       ...userService({ controller, forwarder }),
       ...accessService(services),
       ...membershipService(forwarder, changes),

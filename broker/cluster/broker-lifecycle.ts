@@ -40,7 +40,7 @@ export interface BrokerLifecycleHooks {
   /** The contents of the data directory when this process started. */
   readonly stored: { readonly hasReplicas: boolean; readonly topicIds: readonly string[] }
   /** Returns the state of the data directory, which is sent with each heartbeat. */
-  storage(): Pick<WatchRequest, 'full' | 'replicasMax' | 'failedReplicas' | 'damaged'>
+  storage(): Pick<WatchRequest, 'full' | 'replicasMax' | 'failedReplicas' | 'damaged' | 'moves' | 'lacksSpaceForMoves'>
   /** Returns the settings of the configuration file, if the metadata does not contain them yet. */
   unpublishedFile(): WatchRequest['file']
   /** Returns the IDs of the brokers that `PeerMonitor` reports as disconnected. */

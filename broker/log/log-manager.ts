@@ -215,6 +215,10 @@ export class LogManager {
   get isFull(): boolean {
     return this.#opened.space.isFull
   }
+  /** See `FreeSpace.hasSpaceForMoves`. */
+  get hasSpaceForMoves(): boolean {
+    return this.#opened.space.hasSpaceForMoves
+  }
 
   /**
    * Returns the log of a partition, creating it if necessary. An offline log is closed and recovered from its files, as

@@ -234,6 +234,11 @@ export class PartitionLog {
     return this.#producers.find(id)
   }
 
+  /** See `SegmentList.estimateBytesFrom`. */
+  estimateBytesFrom(offset: number): number {
+    return this.#segments.estimateBytesFrom(offset)
+  }
+
   setConfig(config: LogConfig): void {
     this.#config = config
     this.compaction.configChanged()

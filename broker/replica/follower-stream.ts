@@ -1,11 +1,12 @@
 // The leader's side of a follower's replication stream. It validates the position of each subscription, limits the
-// amount of unacknowledged data, and passes acknowledgements to the partitions.
+// amount of unacknowledged data, applies the throttles of both brokers, and passes acknowledgements to the partitions.
 
 import { errFrom, ErrorCode, errorName, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import { Fifo } from '../../src/base/fifo.ts'
 import type { ErrorBoundary } from '../../src/error-boundary.ts'
 import type { Partition } from './partition.ts'
 import { PushStream, type PushPolicy, type PushSubscription } from './push-stream.ts'
+import type { ReplicationThrottle, ThrottleShare } from './replication-throttle.ts'
 
 /** The maximum number of unacknowledged pushes per subscription. The byte limit is normally reached much earlier. */
 const UNACKED_MAX = 65_536
@@ -39,12 +40,24 @@ class InflightWindow {
   }
 }
 
+/** The state that limits how much is sent for one subscription. */
+interface FlowControl {
+  readonly window: InflightWindow
+  /** The subscription's share of this broker's throttle. */
+  readonly share: ThrottleShare
+  sentBytes: number
+  /** See `FollowerProgress.sendLimit`. */
+  sendLimit: number
+}
+
 /**
  * The progress that a follower reports. Its log is durable up to `ackOffset`, and starts at or after `logStartOffset`.
  */
 export interface FollowerProgress {
   readonly ackOffset: number
   readonly logStartOffset: number
+  /** The total number of bytes that the follower's throttle allows for the subscription. Undefined if unlimited. */
+  readonly sendLimit?: number | undefined
 }
 
 export interface FollowRequest extends FollowerProgress {
@@ -143,7 +156,10 @@ export class FollowerStream {
   readonly replicaId: number
   readonly #brokerEpoch: number
   readonly #pushes: PushStream
-  readonly #windows = new Map<number, InflightWindow>()
+  readonly #windowBytes: () => number
+  readonly #throttle: ReplicationThrottle
+  readonly #boundary: ErrorBoundary
+  readonly #flows = new Map<number, FlowControl>()
 
   constructor(of: {
     readonly replicaId: number
@@ -151,21 +167,22 @@ export class FollowerStream {
     readonly brokerEpoch: number
     /** The maximum number of unacknowledged bytes per subscription. */
     readonly windowBytes: number
+    readonly throttle: ReplicationThrottle
     readonly boundary: ErrorBoundary
     readonly emit: PushPolicy['emit']
   }) {
     this.replicaId = of.replicaId
     this.#brokerEpoch = of.brokerEpoch
+    this.#windowBytes = () => of.windowBytes
+    this.#throttle = of.throttle
+    this.#boundary = of.boundary
     this.#pushes = new PushStream(
       {
         bound: (partition) => partition.log.logEndOffset,
         followsAppends: true,
-        budget: ({ id }) => {
-          const window = this.#windows.get(id)
-          return window === undefined || window.full ? 0 : Math.max(of.windowBytes - window.bytes, 0)
-        },
-        spent: ({ id, offset }, bytes) => {
-          this.#windows.get(id)?.sent(offset, bytes)
+        budget: (subscription) => this.#budget(subscription),
+        spent: (subscription, bytes) => {
+          this.#spent(subscription, bytes)
         },
         highWatermarkDelayMs: HIGH_WATERMARK_DELAY_MS,
         emit: of.emit
@@ -186,21 +203,33 @@ export class FollowerStream {
   subscribe(partition: Partition, request: FollowRequest): void {
     const { subscription: id, leaderEpoch, fetchOffset: offset, ackOffset, logStartOffset } = request
     const subscription = { id, partition, leaderEpoch, offset, sentHighWatermark: -1, sentLogStart: -1 }
-    this.#windows.set(id, new InflightWindow())
+    const wake = this.#boundary.guard(() => {
+      this.#pushes.replenished(id)
+    })
+    this.#flows.get(id)?.share.close()
+    this.#flows.set(id, {
+      window: new InflightWindow(),
+      share: this.#throttle.open(partition, this.replicaId, wake),
+      sentBytes: 0,
+      sendLimit: request.sendLimit ?? Infinity
+    })
     this.#pushes.add(subscription)
     this.#report(subscription, Math.min(ackOffset, offset), logStartOffset)
   }
 
   unsubscribe(id: number): void {
-    this.#windows.delete(id)
+    this.#flows.get(id)?.share.close()
+    this.#flows.delete(id)
     this.#pushes.remove(id)
   }
 
-  acknowledge(id: number, { ackOffset, logStartOffset }: FollowerProgress): void {
+  acknowledge(id: number, { ackOffset, logStartOffset, sendLimit }: FollowerProgress): void {
     const subscription = this.#pushes.find(id)
     // Records that were not sent cannot be acknowledged.
     if (subscription === undefined || ackOffset > subscription.offset) return
-    this.#windows.get(id)?.acknowledged(ackOffset)
+    const flow = this.#flows.get(id)!
+    flow.window.acknowledged(ackOffset)
+    flow.sendLimit = sendLimit ?? Infinity
     this.#report(subscription, ackOffset, logStartOffset)
     this.#pushes.replenished(id)
   }
@@ -210,6 +239,25 @@ export class FollowerStream {
   }
   close(): void {
     this.#pushes.close()
+    for (const { share } of this.#flows.values()) share.close()
+  }
+
+  #budget({ id, partition }: PushSubscription): number {
+    const { sendLimit, sentBytes, share, window } = this.#flows.get(id)!
+    const windowBytes = window.full ? 0 : this.#windowBytes() - window.bytes
+    // The follower learns that it is in sync later than the leader does, so its limit may be out of date.
+    if (windowBytes <= 0 || partition.isInSync(this.replicaId)) return windowBytes
+    const allowed = sentBytes < sendLimit ? Math.min(sendLimit - sentBytes, share.allowance()) : 0
+    if (allowed === 0) partition.leader?.recordThrottled(this.replicaId)
+    return Math.min(windowBytes, allowed)
+  }
+
+  #spent({ id, offset, partition }: PushSubscription, bytes: number): void {
+    const flow = this.#flows.get(id)!
+    flow.window.sent(offset, bytes)
+    flow.sentBytes += bytes
+    flow.share.spend(bytes)
+    partition.leader?.recordSent(this.replicaId, bytes)
   }
 
   #report({ leaderEpoch, partition }: PushSubscription, offset: number, logStartOffset: number): void {

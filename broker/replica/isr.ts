@@ -27,6 +27,10 @@ export interface FollowerSyncState {
   closeSinceMs: number | undefined
   /** True if the follower was found to be lagging and has not sent an acknowledgement since. */
   isSilent: boolean
+  /** The last monotonic time at which a throttle held back records for the follower. See `isAwaited`. */
+  throttledMs: number
+  /** The total size of the batches that were sent to the follower. */
+  sentBytes: number
 }
 
 /**
@@ -43,7 +47,9 @@ export function newFollower(id: number, caughtUpMs: number): FollowerSyncState {
     sampleEnd: 0,
     sampleMs: 0,
     closeSinceMs: undefined,
-    isSilent: false
+    isSilent: false,
+    throttledMs: -Infinity,
+    sentBytes: 0
   }
 }
 
@@ -185,12 +191,15 @@ const WAIT_DELAY_FRACTION = 1 / 20
  * Under steady writes, a follower with slower fsyncs than the ISR members would never reach the advancing high
  * watermark. Pausing the high watermark lets the follower catch up and join the ISR. Each wait lasts at most half of
  * `lagMaxMs`, and there is at most one wait per `lagMaxMs`.
+ *
+ * A follower that has not caught up since it was last throttled is not awaited, because the throttle would then also
+ * delay producers.
  */
 export function isAwaited(
   follower: FollowerSyncState,
   { lagMaxMs, nowMs }: { readonly nowMs: number; readonly lagMaxMs: number }
 ): boolean {
-  if (nowMs - follower.lastCaughtUpMs > lagMaxMs * CLOSE_FRACTION) {
+  if (nowMs - follower.lastCaughtUpMs > lagMaxMs * CLOSE_FRACTION || follower.lastCaughtUpMs <= follower.throttledMs) {
     follower.closeSinceMs = undefined
     return false
   }

@@ -73,6 +73,7 @@ export class PartitionLeader {
   /** The requests that are waiting for all in-sync replicas to delete old records. */
   readonly #deletions: Purgatory
   #proposedIsr: readonly number[] | undefined
+  #appendedBytes = 0
   /** The lagging followers that are kept in the ISR to remain eligible for leader election. See `checkIsr`. */
   #retained = NO_REPLICAS
 
@@ -93,6 +94,10 @@ export class PartitionLeader {
 
   get followers(): ReadonlyMap<number, FollowerSyncState> {
     return this.#followers
+  }
+  /** The total size of the batches that were appended in this epoch. */
+  get appendedBytes(): number {
+    return this.#appendedBytes
   }
   /** The ISR that was proposed to the controller and has not been accepted or rejected yet. */
   get proposedIsr(): readonly number[] | undefined {
@@ -174,6 +179,7 @@ export class PartitionLeader {
     const endBefore = log.logEndOffset
     const result = log.append(batch, image.leaderEpoch)
     if (log.logEndOffset !== endBefore) {
+      this.#appendedBytes += batch.length
       const nowMs = this.#deps.clock.monotonicMs()
       for (const follower of this.#followers.values()) {
         if (follower.ackOffset === endBefore) follower.lastCaughtUpMs = nowMs
@@ -281,6 +287,17 @@ export class PartitionLeader {
   hasKeptFor(replicaId: number, offset: number): boolean {
     const ackOffset = this.#followers.get(replicaId)?.ackOffset ?? -1
     return ackOffset >= 0 && ackOffset <= offset
+  }
+
+  recordSent(replicaId: number, bytes: number): void {
+    const follower = this.#followers.get(replicaId)
+    if (follower !== undefined) follower.sentBytes += bytes
+  }
+
+  /** Notes that a throttle is holding back records for the follower. */
+  recordThrottled(replicaId: number): void {
+    const follower = this.#followers.get(replicaId)
+    if (follower !== undefined) follower.throttledMs = this.#deps.clock.monotonicMs()
   }
 
   /** Resets the progress of a follower that is about to clear its log. The follower must not be in the ISR. */

@@ -125,6 +125,11 @@ export class Partition {
     return Math.max(this.#leaderHighWatermark - this.log.logEndOffset, 0)
   }
 
+  /** True if the replica is in the ISR, or if this leader has proposed to add it. */
+  isInSync(replicaId: number): boolean {
+    return this.#image.isr.includes(replicaId) || this.#leader?.proposedIsr?.includes(replicaId) === true
+  }
+
   setConfig(config: TopicConfig): void {
     this.#config = config
     this.#leader?.advanceHighWatermark()

@@ -67,7 +67,7 @@ export interface PushPolicy {
   /** Returns the number of bytes that may be sent to this subscription now. Nothing is sent if it is 0 or less. */
   budget(subscription: PushSubscription): number
   spent(subscription: PushSubscription, bytes: number): void
-  /** The reader's quota. Followers have none, because replication is never throttled. */
+  /** The reader's quota. Followers have none, because their `budget` includes the replication throttle. */
   readonly quota?: {
     /** Returns the maximum size of one read, or Infinity if no quota is set. */
     bytesMax(): number
@@ -309,8 +309,9 @@ export class PushStream {
     if (lost !== 0) return this.#lastPush(entry, lost)
     if (subscription.offset < partition.log.logStartOffset) return this.#lastPush(entry, ErrorCode.OFFSET_OUT_OF_RANGE)
     const endOffset = this.#policy.bound(partition)
+    if (subscription.offset >= endOffset) return undefined
     const budget = this.#policy.budget(subscription)
-    if (subscription.offset >= endOffset || budget <= 0) return undefined
+    if (budget <= 0) return undefined
     const read = this.#withDecoded(
       entry,
       partition.log.read({

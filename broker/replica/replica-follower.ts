@@ -18,6 +18,7 @@ import {
 import type { Divergence, ReplicaPush, ReplicaRequest, ReplicaResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { Partition } from './partition.ts'
+import type { ReplicationThrottle, ThrottleShare } from './replication-throttle.ts'
 
 export interface ReplicaFollowerDependencies {
   readonly brokerId: number
@@ -26,6 +27,9 @@ export interface ReplicaFollowerDependencies {
   readonly network: Network
   readonly logger: Logger
   readonly metrics: Metrics
+  readonly throttle: ReplicationThrottle
+  /** See `FreeSpace.hasSpaceForMoves`. */
+  hasSpaceForMoves(): boolean
   readonly backoffMs: number
   /** Returns the leader's address from the latest metadata, or undefined if the leader is not registered. */
   address(): string | undefined
@@ -66,6 +70,12 @@ interface FollowedPartition {
   ackedLogStart: number
   /** True if the leader has sent its producer snapshot since the log was last truncated or reset. */
   hasLeaderProducers: boolean
+  /** The partition's share of this broker's throttle. */
+  readonly share: ThrottleShare
+  /** The total size of the batches that were appended in the current subscription. */
+  receivedBytes: number
+  /** The `sendLimit` that was last sent to the leader. */
+  sendLimit: number | undefined
   /** True during a truncation or a backoff, when the partition must not be subscribed. */
   paused: boolean
   /**
@@ -113,6 +123,11 @@ export class ReplicaFollower {
       ackedOffset: -1,
       ackedLogStart: -1,
       hasLeaderProducers: false,
+      share: this.#deps.throttle.open(partition, this.#deps.brokerId, () => {
+        this.#acknowledgeSoon(followed)
+      }),
+      receivedBytes: 0,
+      sendLimit: undefined,
       paused: false,
       dropping: false,
       backoffMs: FIRST_BACKOFF_MS
@@ -129,6 +144,7 @@ export class ReplicaFollower {
     if (followed === undefined) return
     this.#byPartition.delete(partition)
     partition.onAckable = undefined
+    followed.share.close()
     this.#toSubscribe.delete(followed)
     this.#unsubscribe(followed, true)
   }
@@ -189,6 +205,8 @@ export class ReplicaFollower {
       followed.subscription = ++this.#lastSubscription
       followed.ackedOffset = partition.ackableEnd
       followed.ackedLogStart = partition.log.savedLogStart
+      followed.receivedBytes = 0
+      followed.sendLimit = sendLimitOf(followed)
       this.#bySubscription.set(followed.subscription, followed)
       return {
         subscription: followed.subscription,
@@ -200,17 +218,21 @@ export class ReplicaFollower {
         ackOffset: followed.ackedOffset,
         logStartOffset: followed.ackedLogStart,
         purgedOffset: partition.log.compaction.purgedOffset,
-        needsProducers: partition.log.needsProducers && !followed.hasLeaderProducers
+        needsProducers: partition.log.needsProducers && !followed.hasLeaderProducers,
+        ...limitField(followed)
       }
     })
-    const acks = [...this.#toAcknowledge].filter(canAcknowledgeMore).map((followed) => {
+    // Computing a limit can wake other partitions, which adds them to the set again.
+    const due = [...this.#toAcknowledge]
+    this.#toAcknowledge.clear()
+    const acks = due.filter(canAcknowledgeMore).map((followed) => {
       const { partition, subscription } = followed
       followed.ackedOffset = partition.ackableEnd
       followed.ackedLogStart = partition.log.savedLogStart
-      return { subscription, ackOffset: followed.ackedOffset, logStartOffset: followed.ackedLogStart }
+      followed.sendLimit = sendLimitOf(followed)
+      return { subscription, ackOffset: followed.ackedOffset, logStartOffset: followed.ackedLogStart, ...limitField(followed) }
     })
     const unsubscribe = this.#toUnsubscribe.splice(0)
-    this.#toAcknowledge.clear()
     let open = opening
       ? { replicaId: this.#deps.brokerId, brokerEpoch: this.#brokerEpoch, leaderId: this.#deps.leaderId }
       : null
@@ -329,16 +351,18 @@ export class ReplicaFollower {
   #append(followed: FollowedPartition, push: ReplicaPush): void {
     const { partition } = followed
     if (push.leaderEpoch !== followed.leaderEpoch) return
-    if (push.batches.length > 0 && !partition.log.acceptsReplicatedBatches) this.#awaitSpace(followed)
+    if (push.batches.length > 0 && !this.#hasSpaceFor(partition)) this.#awaitSpace(followed)
     if (push.batches.length > 0 && !followed.dropping) {
       const result = partition.log.appendReplicated(push.batches)
       if (!result.ok) return this.#appendFailed(followed, result.fault, push.logStartOffset)
       followed.backoffMs = FIRST_BACKOFF_MS
+      followed.receivedBytes += push.batches.length
+      followed.share.spend(push.batches.length)
       this.#deps.metrics.count('weir_replicated_bytes_total', push.batches.length)
     }
     partition.followHighWatermark(push.highWatermark)
     partition.followLogStart(push.logStartOffset)
-    if (partition.ackableEnd > followed.ackedOffset) this.#acknowledgeSoon(followed)
+    if (partition.ackableEnd > followed.ackedOffset || sendLimitOf(followed) !== followed.sendLimit) this.#acknowledgeSoon(followed)
   }
 
   #appendFailed(followed: FollowedPartition, { code, message }: Fault, leaderLogStart: number): void {
@@ -360,6 +384,12 @@ export class ReplicaFollower {
     }
   }
 
+  #hasSpaceFor({ image, log }: Partition): boolean {
+    const { brokerId } = this.#deps
+    const isBeingCopied = image.adding.includes(brokerId) && !image.isr.includes(brokerId)
+    return log.acceptsReplicatedBatches && (!isBeingCopied || this.#deps.hasSpaceForMoves())
+  }
+
   /** Drops incoming batches until disk space is available, then resubscribes from the log end offset. */
   #awaitSpace(followed: FollowedPartition): void {
     if (followed.dropping) return
@@ -373,7 +403,7 @@ export class ReplicaFollower {
     this.#deps.onNoSpace(partition)
     const check = () => {
       if (this.#byPartition.get(partition) !== followed) return
-      if (!partition.log.acceptsReplicatedBatches) {
+      if (!this.#hasSpaceFor(partition)) {
         this.#deps.timers.after(SPACE_CHECK_MS, check)
         return
       }
@@ -500,6 +530,21 @@ export class ReplicaFollower {
 }
 
 function canAcknowledgeMore(followed: FollowedPartition): boolean {
-  const { partition, subscription, ackedOffset, ackedLogStart } = followed
-  return subscription !== 0 && (partition.ackableEnd > ackedOffset || partition.log.savedLogStart > ackedLogStart)
+  const { partition, subscription, ackedOffset, ackedLogStart, sendLimit } = followed
+  return (
+    subscription !== 0 &&
+    (partition.ackableEnd > ackedOffset ||
+      partition.log.savedLogStart > ackedLogStart ||
+      sendLimitOf(followed) !== sendLimit)
+  )
+}
+
+/** Returns the total number of bytes that the leader may send in the subscription, or undefined if it is unlimited. */
+function sendLimitOf({ receivedBytes, share }: FollowedPartition): number | undefined {
+  const allowance = share.allowance()
+  return allowance === Infinity ? undefined : receivedBytes + allowance
+}
+
+function limitField({ sendLimit }: FollowedPartition): { readonly sendLimit?: number } {
+  return sendLimit === undefined ? {} : { sendLimit }
 }

@@ -16,6 +16,7 @@ import type { PartitionLog } from '../log/partition-log.ts'
 import { ExpansionQueue } from './expansion-queue.ts'
 import type { FailedReplica, ReplicaName } from './failed-replicas.ts'
 import { ReplicaFollower } from './replica-follower.ts'
+import { ReplicationThrottle } from './replication-throttle.ts'
 import { Partition, type PartitionDependencies } from './partition.ts'
 import { WaiterLimit } from './purgatory.ts'
 import { TopicConfigs } from './topic-configs.ts'
@@ -55,9 +56,12 @@ export class ReplicaManager {
   /** The recompression function, which all partitions share. */
   readonly recompress: PartitionDependencies['recompress']
   readonly expansionQueue: ExpansionQueue
+  /** The throttle for the data that this broker sends to followers. */
+  readonly leaderThrottle: ReplicationThrottle
   /** Called when a replica becomes leader in a new epoch. Its `watchers` are notified when it loses leadership. */
   onBecomeLeader: ((partition: Partition) => void) | undefined
   readonly #deps: ReplicaManagerDependencies
+  readonly #followerThrottle: ReplicationThrottle
   readonly #partitionDeps: PartitionDependencies
   readonly #configs: TopicConfigs
   readonly #hosted = new Map<string, Map<number, Partition>>()
@@ -78,6 +82,8 @@ export class ReplicaManager {
     this.#deps = deps
     this.#configs = new TopicConfigs(deps.brokerId, deps.config)
     this.expansionQueue = new ExpansionQueue(deps.ports.timers)
+    this.leaderThrottle = new ReplicationThrottle(deps, 'leader')
+    this.#followerThrottle = new ReplicationThrottle(deps, 'follower')
     const {
       brokerId,
       config,
@@ -407,6 +413,8 @@ export class ReplicaManager {
       brokerId: this.#deps.brokerId,
       leaderId,
       timers: ports.timers,
+      throttle: this.#followerThrottle,
+      hasSpaceForMoves: () => this.#deps.logs.hasSpaceForMoves,
       network: ports.network,
       logger: ports.logger,
       metrics: ports.metrics,

@@ -216,6 +216,7 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
     get windowBytes() {
       return config['replica.fetch.window.bytes']
     },
+    throttle: replicas.leaderThrottle,
     partition: (topicId, index) => replicas.partition(topicId, index),
     onFollowerLost: (id) => {
       lifecycle.reportUnreachable(id)

@@ -9,6 +9,7 @@ import type { LogManager } from '../log/log-manager.ts'
 import type { RecompressBatch } from '../replica/batch-recompression.ts'
 import { FailedReplicas } from '../replica/failed-replicas.ts'
 import { IsrUpdates } from '../replica/isr-updates.ts'
+import { MoveReports } from '../replica/move-reports.ts'
 import { Repairs } from '../replica/repairs.ts'
 import { ReplicaManager } from '../replica/replica-manager.ts'
 import type { ClusterMembership } from './membership.ts'
@@ -20,6 +21,7 @@ export interface Replication {
   readonly isrUpdates: IsrUpdates
   readonly failedReplicas: FailedReplicas
   readonly repairs: Repairs
+  readonly moveReports: MoveReports
 }
 
 export function createReplication(
@@ -77,7 +79,8 @@ export function createReplication(
     replicas.scheduleIsrCheck()
   })
   metadata.subscribe((delta, previous, next) => replicas.apply(delta, previous, next))
-  return { replicas, isrUpdates, failedReplicas, repairs: createRepairs(ports, membership, logs) }
+  const moveReports = new MoveReports({ clock, image, partition: (topicId, index) => replicas.partition(topicId, index) })
+  return { replicas, isrUpdates, failedReplicas, moveReports, repairs: createRepairs(ports, membership, logs) }
 }
 
 function createRepairs(

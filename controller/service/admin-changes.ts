@@ -87,6 +87,7 @@ export const ADMIN_CHANGES: ReadonlyMap<string, SplitChanges<unknown, unknown>> 
   row(admin.drainBroker, ofBroker),
   row(admin.resumeBroker, ofBroker),
   row(admin.decommissionBroker, ofBroker),
+  row(admin.unregisterBroker, ofBroker),
   row(admin.addController, ({ id, address }, response) =>
     response?.changed === false ? [] : [{ resource: `CONTROLLER:${id}`, request: { address, voter: response?.voter } }]
   ),

@@ -212,6 +212,7 @@ export class BrokerStream {
     if (broker?.epoch !== epoch) return this.#rejectStale(id, epoch)
     sessions.heartbeat(id, epoch, message.metadataOffset, message.missesResponses)
     sessions.storage(id, epoch, message)
+    sessions.moves.heartbeat(id, message)
     this.#recordReports(message)
     const own = { brokerId: id, brokerEpoch: epoch }
     const file = message.file && publishedSettings(message.file.settings.map(({ key, value }) => [key, value]))

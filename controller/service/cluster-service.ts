@@ -82,6 +82,10 @@ export function clusterService(deps: ClusterServiceDependencies): readonly Handl
       await controller.submit({ kind: 'resumeBroker', brokerId: id }, requestId)
       return {}
     }),
+    forwarder.idempotent(methods.admin.unregisterBroker, async ({ id, requestId }) => {
+      await controller.submit({ kind: 'unregisterBroker', brokerId: id }, requestId)
+      return {}
+    }),
     forwarder.active(methods.admin.describeQuorum, () => Promise.resolve(describeQuorum(deps))),
     forwarder.active(methods.admin.transferLeadership, ({ to }, caller) => transfer(deps, to, caller.timeoutMs))
   ]
@@ -141,7 +145,7 @@ function describeCluster(
         nearlyFull: deps.isNearlyFull(id),
         ...(voter ? {} : { learner: true })
       })),
-    health: { ...health, unavailableInternalTopics: [...unavailableInternal] } satisfies ClusterHealth
+    health: { ...health, unavailableInternalTopics: [...unavailableInternal], stalledMoves: deps.sessions.moves.stalled(image) } satisfies ClusterHealth
   }
 }
 

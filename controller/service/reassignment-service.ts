@@ -2,14 +2,11 @@
 
 import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
 import { weirError } from '../../src/base/error-code.ts'
-import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
-import { queuedMoveOf } from '../../src/metadata/move-queue.ts'
-import { isReassigning, reassignedLists } from '../../src/metadata/reassignment.ts'
 import type { Handler, Random } from '../../src/ports.ts'
-import type { MoveListing } from '../../src/rpc/messages.ts'
 import { statusOf } from '../../src/rpc/status-codec.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
+import type { MoveTracker } from '../move-progress.ts'
 import type { Forwarder } from './forwarder.ts'
 import { resolveTopics } from './resolve-topics.ts'
 
@@ -22,12 +19,14 @@ const MOVES_MAX = 10_000
 export interface ReassignmentServiceDependencies {
   readonly controller: ActiveController
   readonly forwarder: Forwarder
+  readonly tracker: MoveTracker
   readonly random: Random
 }
 
 export function reassignmentService({
   controller,
   forwarder,
+  tracker,
   random
 }: ReassignmentServiceDependencies): readonly Handler[] {
   return [
@@ -51,19 +50,10 @@ export function reassignmentService({
     forwarder.active(methods.admin.listMoves, async ({ topics }, { principal }) => {
       const image = await controller.read()
       // Permission to describe the cluster covers all reassignments, so topics are not authorized individually.
-      return { moves: resolveTopics(OPEN_ACCESS, principal, image, topics).flatMap((topic) => movesOf(image, topic)) }
+      return { moves: resolveTopics(OPEN_ACCESS, principal, image, topics).flatMap((topic) => topic.partitions.flatMap((_, partition) => tracker.describe(image, topic, partition) ?? [])) }
     }),
     forwarder.idempotent(methods.admin.decommissionBroker, ({ id, requestId }) =>
       controller.submit({ kind: 'decommissionBroker', brokerId: id, seed: random.uint32() }, requestId)
     )
   ]
-}
-
-function movesOf(image: MetadataImage, { id, name, partitions }: TopicImage): MoveListing[] {
-  return partitions.flatMap((state, partition) => {
-    const queued = queuedMoveOf(image, id, partition)
-    if (queued === undefined && !isReassigning(state)) return []
-    const { replicas, adding, removing } = queued === undefined ? state : reassignedLists(state, queued.replicas)
-    return { topic: name, partition, replicas, adding, removing, isr: state.isr, ...(queued && { queued: true }) }
-  })
 }

@@ -263,6 +263,17 @@ export function unregisterBroker(
   if (!broker.fenced) {
     return err('INVALID_REQUEST', `broker ${brokerId} is still active`, 'drain and stop the broker first')
   }
+  // Without the registration, a broker that returns with an empty disk could not be told from this one. As the only
+  // ISR member it would become the leader, and the other replicas would discard their records.
+  for (const { name, partitions } of image.topics.values()) {
+    const partition = partitions.findIndex(({ isr }) => isr.length === 1 && isr[0] === brokerId)
+    if (partition === -1) continue
+    return err(
+      'INVALID_REQUEST',
+      `broker ${brokerId} is the last in-sync replica of ${name}-${partition}`,
+      'start the broker and decommission it, elect another replica with `weir partition elect --unclean`, or delete the topic'
+    )
+  }
   return accept(undefined, [
     ...removeFromPartitions(image, brokerId, { diskLost: false }, keepAlive),
     ...brokerFileDifference(brokerId, image.configs.files.get(brokerId), undefined),

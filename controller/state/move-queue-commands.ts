@@ -14,7 +14,7 @@ export interface StartQueuedMoves {
   readonly kind: 'startQueuedMoves'
   /** The maximum number of partitions that a broker sends at a time, and also the maximum number that it receives. */
   readonly concurrentMax: number
-  /** The brokers whose disks are full. */
+  /** The brokers that have too little disk space to receive replicas. */
   readonly full: readonly number[]
 }
 

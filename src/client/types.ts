@@ -22,6 +22,7 @@ import type {
   QuorumDescription
 } from './admin/cluster-types.ts'
 import type { HealthReport } from './admin/health-types.ts'
+import type { PartitionMove } from './admin/move-types.ts'
 import type { Producer, ProducerOptions } from './producer/producer-types.ts'
 import type { TopicPartition } from '../base/topic-partition.ts'
 import type {
@@ -36,6 +37,7 @@ export type * from './admin/cluster-types.ts'
 export type * from './consumer/consumer-types.ts'
 export type * from './group/group-types.ts'
 export type * from './admin/health-types.ts'
+export type * from './admin/move-types.ts'
 export type * from './producer/producer-types.ts'
 export type * from '../base/topic-partition.ts'
 export type * from './transaction/transaction-types.ts'
@@ -201,20 +203,6 @@ export interface PartitionListing extends PartitionDescription {
   readonly topic: string
 }
 
-/** A partition reassignment that is in progress or queued. */
-export interface PartitionMove extends TopicPartition {
-  /** The union of the original replicas and the target replicas. */
-  readonly replicas: readonly number[]
-  /** The replicas that the reassignment is adding. */
-  readonly adding: readonly number[]
-  /** The replicas that will be removed when the reassignment completes. */
-  readonly removing: readonly number[]
-  /** The in-sync replicas. The reassignment completes when they include all target replicas. */
-  readonly isr: readonly number[]
-  /** True if the move has not started yet. The replica lists then describe the partition after the start. */
-  readonly queued?: boolean | undefined
-}
-
 /** An idempotent or transactional producer for which a partition holds state. */
 export interface ActiveProducer {
   readonly producerId: number
@@ -353,6 +341,11 @@ export interface Admin extends AccessAdmin {
    * partitions are not reassigned.
    */
   decommissionBroker(id: number): Promise<Decommission>
+  /**
+   * Removes the registration of a stopped broker without reassigning its replicas, and drops the queued moves to it.
+   * Rejects if the broker is the last in-sync replica of a partition.
+   */
+  unregisterBroker(id: number): Promise<void>
   /**
    * Returns the disk usage of a broker's data directory. Rejects with BROKER_ID_NOT_REGISTERED if the broker does not
    * exist, and with NETWORK_EXCEPTION if it is unreachable.

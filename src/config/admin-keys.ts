@@ -25,14 +25,18 @@ export { kafkaBrokerValues } from './kafka-broker-keys.ts'
 const VALUE_CHARS_MAX = 32_767
 const NO_TIERED_STORAGE = 'Has no effect, because tiered storage is not supported'
 
-const THROTTLED_REPLICAS: Key = {
-  type: 'text',
-  list: true,
-  default: '',
-  dynamic: true,
-  expected: 'comma-separated partition:broker pairs, or `*`',
-  form: /^\*$|^[\s,]*(\d+:\d+\s*(,[\s,]*|$))*$/,
-  doc: 'Has no effect, because replication throttling is not supported. The separate settings for throttle rates are rejected'
+function throttledReplicas(role: 'leader' | 'follower'): Key {
+  return {
+    type: 'text',
+    list: true,
+    default: '',
+    dynamic: true,
+    expected: 'comma-separated partition:broker pairs, or `*`',
+    form: /^\*$|^[\s,]*(\d+:\d+\s*(,[\s,]*|$))*$/,
+    doc:
+      `The ${role} replicas whose out-of-sync replication is limited by the broker setting ` +
+      `${role}.replication.throttled.rate, as partition:broker pairs, or \`*\` for all`
+  }
 }
 
 function flag(doc: string): Key {
@@ -51,7 +55,7 @@ function tieringLimit(unit: string, min: number, defaultValue: number): Key {
   }
 }
 
-/** Kafka topic settings that are validated and stored, but have no effect. */
+/** Kafka topic settings that have no default on the broker. Except for the throttled replicas, they have no effect. */
 const KAFKA_TOPIC_KEYS: KeyTable = {
   'compression.lz4.level': {
     type: 'int',
@@ -63,8 +67,8 @@ const KAFKA_TOPIC_KEYS: KeyTable = {
     doc: 'Has no effect. The leader always recompresses with the fast mode of LZ4. Kafka uses the same mode when this setting has its default value of 9'
   },
   'errors.deadletterqueue.group.enable': flag('Has no effect, because share groups are not supported'),
-  'follower.replication.throttled.replicas': THROTTLED_REPLICAS,
-  'leader.replication.throttled.replicas': THROTTLED_REPLICAS,
+  'follower.replication.throttled.replicas': throttledReplicas('follower'),
+  'leader.replication.throttled.replicas': throttledReplicas('leader'),
   'local.retention.bytes': tieringLimit('bytes', -2, -2),
   'local.retention.ms': tieringLimit('ms', -2, -2),
   preallocate: flag(

@@ -123,6 +123,39 @@ export const BROKER_KEYS = {
     dynamic: true,
     doc: 'The maximum number of unacknowledged bytes that a leader sends to a follower, per partition'
   },
+  'move.max.bytes.per.second': {
+    type: 'int',
+    unit: 'bytes/s',
+    min: 1,
+    max: Number.MAX_SAFE_INTEGER,
+    default: 100 * MIB,
+    dynamic: true,
+    doc:
+      'The maximum rate at which a broker sends data to the replicas that reassignments are adding, and the maximum ' +
+      'rate at which it receives such data. In-sync replicas are never throttled'
+  },
+  'leader.replication.throttled.rate': {
+    type: 'int',
+    unit: 'bytes/s',
+    min: 1,
+    max: Number.MAX_SAFE_INTEGER,
+    default: Number.MAX_SAFE_INTEGER,
+    dynamic: true,
+    doc:
+      'If set, replaces move.max.bytes.per.second for the data that this broker sends, and also throttles the ' +
+      'replicas in the topic setting leader.replication.throttled.replicas'
+  },
+  'follower.replication.throttled.rate': {
+    type: 'int',
+    unit: 'bytes/s',
+    min: 1,
+    max: Number.MAX_SAFE_INTEGER,
+    default: Number.MAX_SAFE_INTEGER,
+    dynamic: true,
+    doc:
+      'If set, replaces move.max.bytes.per.second for the data that this broker receives, and also throttles the ' +
+      'replicas in the topic setting follower.replication.throttled.replicas'
+  },
   'replica.fetch.backoff.ms': {
     type: 'int',
     unit: 'ms',

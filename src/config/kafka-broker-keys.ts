@@ -8,7 +8,6 @@ import { defaultsOf } from './topic-default-keys.ts'
 /** The value that means "no limit" in Kafka's tools. */
 const NO_LIMIT = formatValue(Number.MAX_SAFE_INTEGER)
 const REQUEST_BYTES = formatValue(BROKER_KEYS['max.request.bytes'].default)
-const NO_THROTTLE = 'Replication throttling is not supported'
 const SINGLE_EVENT_LOOP = 'A broker runs on a single event loop'
 
 /** Defines a setting that accepts only one value. Setting it to that value succeeds, so Kafka scripts keep working. */
@@ -65,8 +64,6 @@ export const KAFKA_BROKER_KEYS: KeyTable = {
   'controlled.shutdown.enable': fixed('bool', 'true', 'On SIGTERM, a broker transfers leadership before it exits'),
   'controller.quorum.voters': derived('list', '', 'The value of the `controllers` setting'),
   'delete.topic.enable': fixed('bool', 'true', 'Topic deletion is always enabled'),
-  'follower.replication.throttled.rate': fixed('long', NO_LIMIT, NO_THROTTLE),
-  'leader.replication.throttled.rate': fixed('long', NO_LIMIT, NO_THROTTLE),
   'listener.security.protocol.map': derived(
     'text',
     'PLAINTEXT:PLAINTEXT',

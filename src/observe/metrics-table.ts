@@ -76,6 +76,16 @@ export const METRICS: readonly MetricRow[] = [
     help: 'Total bytes of record batches appended as partition leader.'
   },
   { name: 'weir_replicated_bytes_total', kind: 'counter', help: 'Total bytes of record batches appended as follower.' },
+  {
+    name: 'weir_throttled_replication_sent_bytes_total',
+    kind: 'counter',
+    help: 'Total bytes of record batches sent to throttled replicas, such as those that a reassignment is adding.'
+  },
+  {
+    name: 'weir_throttled_replication_received_bytes_total',
+    kind: 'counter',
+    help: 'Total bytes of record batches appended by throttled replicas, such as those that a reassignment is adding.'
+  },
   { name: 'weir_fetched_bytes_total', kind: 'counter', help: 'Total bytes of record batches sent to consumers.' },
   {
     name: 'weir_produce_ms',

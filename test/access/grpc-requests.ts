@@ -125,6 +125,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Admin/ElectLeaders': of({ partitions: [{ topic: 'secret', partition: 99 }], unclean: false, ...change }),
   'Admin/DrainBroker': of({ id: 99, ...change }),
   'Admin/ResumeBroker': of({ id: 99, ...change }),
+  'Admin/UnregisterBroker': of({ id: 99, ...change }),
   'Admin/DecommissionBroker': of({ id: 99, ...change }),
   'Admin/AddController': of({ id: 99, address: '', learnerOnly: false }),
   'Admin/RemoveController': of({ id: 99, learnerOnly: false }),

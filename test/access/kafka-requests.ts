@@ -143,6 +143,7 @@ export const KAFKA_REQUESTS: Readonly<Record<string, RequestSample>> = {
   DescribeLogDirs: of({ topics: null }),
   ListPartitionReassignments: of({ timeoutMs: 5_000, topics: null }),
   ElectLeaders: of({ electionType: 0, topicPartitions: [{ topic: 'secret', partitions: [99] }], timeoutMs: 5_000 }),
+  UnregisterBroker: of({ brokerId: 99 }),
   AlterPartitionReassignments: of({
     timeoutMs: 5_000,
     topics: [{ name: 'secret', partitions: [{ partitionIndex: 99, replicas: [1] }] }]

@@ -226,6 +226,7 @@ const CLUSTER_STEPS: readonly Step[] = [
     { partitions: [{ ...partition, replicas: [9] }], ...id },
     'failed MovePartitions TOPIC:t INVALID_REPLICA_ASSIGNMENT'
   ],
+  ['UnregisterBroker', { brokerId: 9 }, 'failed UnregisterBroker BROKER:9 BROKER_ID_NOT_REGISTERED'],
   [
     'AlterPartitionReassignments',
     {
@@ -239,6 +240,7 @@ const CLUSTER_STEPS: readonly Step[] = [
   ['Admin/RemoveController', { id: 1 }, 'failed RemoveController CONTROLLER:1 INVALID_REQUEST'],
   ['Admin/TransferLeadership', { to: 1 }],
   ['Admin/TransferLeadership', { to: 9 }, 'failed TransferLeadership CONTROLLER:9 INVALID_REQUEST'],
+  ['Admin/UnregisterBroker', { id: 9, ...id }, 'failed UnregisterBroker BROKER:9 BROKER_ID_NOT_REGISTERED'],
   ['Admin/DecommissionBroker', { id: 9, ...id }, 'failed DecommissionBroker BROKER:9 BROKER_ID_NOT_REGISTERED'],
   ['Admin/DrainBroker', { id: 1, ...id }, 'changed DrainBroker BROKER:1'],
   ['Admin/DrainBroker', { id: 1, ...id }],

@@ -40,6 +40,7 @@ class FollowerStreamFixture {
       replicaId: 2,
       brokerEpoch: 2,
       windowBytes,
+      throttle: this.broker.replicas.leaderThrottle,
       boundary: new ErrorBoundary({ timers: this.time, onInternalError: failOnInternalError }, {}),
       emit: (pushes) => {
         this.sent.push(...pushes.map((push) => this.#outline(push)))

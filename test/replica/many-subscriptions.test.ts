@@ -17,6 +17,7 @@ describe('a message with very many subscriptions', () => {
       brokerId: 1,
       timers: time,
       windowBytes: 1024,
+      throttle: undefined as never,
       onInternalError: failOnInternalError,
       partition: () => undefined,
       onFollowerLost: noop

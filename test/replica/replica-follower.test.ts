@@ -43,6 +43,7 @@ class ReplicaPair {
           brokerId: index + 1,
           timers: this.time,
           windowBytes: 1024 * 1024,
+          throttle: broker.replicas.leaderThrottle,
           onInternalError: failOnInternalError,
           partition: (topicId, partition) => broker.replicas.partition(topicId, partition),
           onFollowerLost: () => {}

@@ -10,6 +10,7 @@ import type { Partition } from '../../replica/partition.ts'
 import { checkPosition, FollowerStream, mustRebuild, subscriptionFault } from '../../replica/follower-stream.ts'
 import type { Push } from '../../replica/push-stream.ts'
 import { readCopy } from '../../replica/read-copy.ts'
+import type { ReplicationThrottle } from '../../replica/replication-throttle.ts'
 import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 
 /** The maximum number of subscriptions on one follower stream. */
@@ -31,6 +32,7 @@ const NO_BYTES = new Uint8Array(0)
 export interface ReplicaServiceDependencies extends BoundaryDependencies {
   readonly brokerId: number
   readonly windowBytes: number
+  readonly throttle: ReplicationThrottle
   partition(topicId: string, index: number): Partition | undefined
   /** Called when a follower's stream is closed by a connection failure. */
   onFollowerLost(replicaId: number): void
@@ -125,6 +127,7 @@ function open(
     get windowBytes() {
       return deps.windowBytes
     },
+    throttle: deps.throttle,
     boundary,
     emit: (pushes, whenSent) => incoming.send({ partitions: pushes.map(toWire) }, whenSent)
   })

@@ -38,7 +38,8 @@ import {
   createTopics,
   deleteTopics,
   electLeaders,
-  listPartitionReassignments
+  listPartitionReassignments,
+  unregisterBroker
 } from '../../../src/kafka/messages/topic-messages.ts'
 import {
   addOffsetsToTxn,
@@ -64,6 +65,7 @@ const FORWARDED_APIS = [
   alterPartitionReassignments,
   listPartitionReassignments,
   describeConfigs,
+  unregisterBroker,
   alterConfigs,
   incrementalAlterConfigs,
   describeQuorum,

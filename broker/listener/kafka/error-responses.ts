@@ -52,7 +52,8 @@ import {
   createTopics,
   deleteTopics,
   electLeaders,
-  listPartitionReassignments
+  listPartitionReassignments,
+  unregisterBroker
 } from '../../../src/kafka/messages/topic-messages.ts'
 import {
   addOffsetsToTxn,
@@ -278,6 +279,7 @@ const RESPONSES: ReadonlyMap<number, ErrorResponseRow[1]> = new Map<number, Erro
       partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode }))
     }))
   })),
+  row(unregisterBroker, (_request, errorCode, errorMessage) => ({ errorCode, errorMessage })),
   row(listPartitionReassignments, ({ topics }, errorCode) => ({
     errorCode,
     topics: (topics ?? []).map(({ name, partitionIndexes }) => ({

@@ -1,6 +1,7 @@
-// Handlers for AlterPartitionReassignments and ListPartitionReassignments.
+// Handlers for AlterPartitionReassignments, ListPartitionReassignments and UnregisterBroker. As in Kafka, a reassignment
+// starts immediately. Queued moves are listed as in progress, so that Kafka's tools wait for them and can cancel them.
 
-import { alterPartitionReassignments, listPartitionReassignments } from '../../../src/kafka/messages/topic-messages.ts'
+import { alterPartitionReassignments, listPartitionReassignments, unregisterBroker } from '../../../src/kafka/messages/topic-messages.ts'
 import { adminCaller, byTopic, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
 import { handler, type ApiHandler } from './dispatch.ts'
 import { partitionsByTopic } from './distinct.ts'
@@ -9,6 +10,8 @@ import { pacedHandler } from './paced-handler.ts'
 
 /** A broker id that never exists, used to make the controller reject an assignment. */
 const INVALID_BROKER_ID = -1
+/** UnregisterBroker has no timeout field. */
+const UNREGISTER_TIMEOUT_MS = 30_000
 
 export function reassignmentHandlers({ calls, random, image }: AdminDependencies): readonly ApiHandler[] {
   return [
@@ -36,6 +39,12 @@ export function reassignmentHandlers({ calls, random, image }: AdminDependencies
         errorMessage: null,
         responses: responses.map(([name, partitions]) => ({ name, partitions }))
       }
+    }),
+    handler(unregisterBroker, async (request, { client }) => {
+      const result = await resultOf(
+        calls.unregisterBroker({ id: request.brokerId, requestId: random.id() }, adminCaller(client, UNREGISTER_TIMEOUT_MS))
+      )
+      return result.ok ? { errorCode: 0, errorMessage: null } : faultResponse(unregisterBroker, request, result.fault)
     }),
     pacedHandler(listPartitionReassignments, async (request, { client }, mapPaced) => {
       const { topics, timeoutMs } = request

@@ -52,6 +52,13 @@ export class FreeSpace {
   get acceptsReplicatedBatches(): boolean {
     return this.#freeBytes >= this.reservedBytes
   }
+  /**
+   * True if there is enough free space to copy the replicas that a reassignment is adding. The threshold is higher than
+   * for new writes, so that a move pauses before it affects the partitions that this broker already hosts.
+   */
+  get hasSpaceForMoves(): boolean {
+    return this.#freeBytes >= this.#limitBytes + Math.min(this.#limitBytes, AUTO_BYTES_MAX)
+  }
   /** The number of bytes that are reserved for checkpoints, leader epoch files and other small files. */
   get reservedBytes(): number {
     return this.#limitBytes / 2

@@ -66,6 +66,16 @@ export class SegmentList {
     return this.#segments[low]!
   }
 
+  /** Estimates the size of the batches from `offset` onward without I/O, assuming equal records within a segment. */
+  estimateBytesFrom(offset: number): number {
+    let bytes = 0
+    for (const { baseOffset, nextOffset, sizeBytes } of this.#segments) {
+      if (offset >= nextOffset) continue
+      bytes += offset <= baseOffset ? sizeBytes : Math.ceil((sizeBytes * (nextOffset - offset)) / (nextOffset - baseOffset))
+    }
+    return bytes
+  }
+
   /** Makes the empty segment `next` the active one. */
   roll(next: Segment): void {
     this.#segments.push(next)

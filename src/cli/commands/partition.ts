@@ -2,24 +2,19 @@
 
 import type { Command } from 'commander'
 
-import { weirError, WeirError } from '../../base/error-code.ts'
+import { WeirError } from '../../base/error-code.ts'
 import type { TopicPartition } from '../../base/topic-partition.ts'
 import type { Admin, CompactionProgress, PartitionListing } from '../../client/types.ts'
-import { collectText, parseIds, parseTopicPartition, UsageError } from '../parse.ts'
+import { collectText, parseTopicPartition } from '../parse.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
 import { bytesText } from '../output/progress-bar.ts'
 import { table } from '../output/table.ts'
-
-const POLL_MS = 100
+import { addMoves } from './partition-moves.ts'
 
 interface ListOptions {
   readonly topic?: readonly string[]
   readonly unhealthy?: boolean
   readonly compaction?: boolean
-}
-interface MoveOptions {
-  readonly to?: readonly number[]
-  readonly cancel?: boolean
 }
 interface ElectOptions {
   readonly unclean?: boolean
@@ -35,14 +30,7 @@ export function addPartition(program: Command, cli: CommandLine): void {
     .option('--unhealthy', 'show only leaderless or under-replicated partitions')
     .option('--compaction', 'show the compaction progress for each partition in a compacted topic')
     .action(cli.action(list))
-  partition
-    .command('move')
-    .argument('<topic:p>', 'topic and partition, such as orders:0', option(parseTopicPartition))
-    .description('reassign a partition to other brokers and wait for completion')
-    .option('--to <ids>', 'target broker ids, preferred leader first, such as 1,2,3', option(parseIds))
-    .option('--cancel', 'cancel the reassignment in progress and restore the original replicas')
-    .action(cli.action(move))
-  partition.command('moves').description('list partition reassignments in progress').action(cli.action(moves))
+  addMoves(partition, cli)
   partition
     .command('producers')
     .argument('<topic:p>', 'topic and partition, such as orders:0', option(parseTopicPartition))
@@ -114,60 +102,6 @@ async function listCompaction(run: CommandRun, admin: Admin, listed: readonly Pa
             one.compactedOffset,
             bytesText(one.dirtyBytes),
             one.running ? 'compacting' : one.failure === '' ? 'waiting' : `failed: ${one.failure}`
-          ])
-        )
-  )
-}
-
-/**
- * Starts or cancels a reassignment, and waits until the partition is no longer being reassigned. If the wait times out,
- * the cluster still continues the operation.
- */
-async function move(run: CommandRun, target: TopicPartition, { to, cancel }: MoveOptions): Promise<void> {
-  if ((to === undefined) === (cancel !== true)) throw new UsageError('specify exactly one of --to and --cancel')
-  const { admin } = await run.connect()
-  const name = `${target.topic}:${target.partition}`
-  const deadlineMs = run.io.nowMs() + run.timeoutMs
-  const [outcome] = await admin.movePartitions([{ ...target, replicas: to ?? [] }])
-  if (outcome?.error !== undefined) throw outcome.error
-  for (let lastStatus = ''; ; ) {
-    const pending = (await admin.listMoves([target.topic])).find(({ partition }) => partition === target.partition)
-    if (pending === undefined) break
-    const status = `${name}: replicas ${pending.replicas.join(',')}, in sync ${pending.isr.join(',')}`
-    if (status !== lastStatus) run.note(status)
-    lastStatus = status
-    if (run.io.nowMs() > deadlineMs) {
-      throw weirError(
-        'REQUEST_TIMED_OUT',
-        `reassignment of ${name} is still in progress after ${run.timeoutMs} ms`,
-        'monitor it with `weir partition moves`, or increase --timeout to wait longer'
-      )
-    }
-    await run.io.sleep(POLL_MS)
-  }
-  const now = (await admin.listPartitions([target.topic])).find(({ partition }) => partition === target.partition)
-  const { leader = -1, replicas = [] } = now ?? {}
-  await run.print(
-    { ...target, leader, replicas },
-    () => `${name} now has replicas ${replicas.join(',')} and leader ${leader}\n`
-  )
-}
-
-async function moves(run: CommandRun): Promise<void> {
-  const { admin } = await run.connect()
-  const inProgress = await admin.listMoves()
-  await run.print({ moves: inProgress }, () =>
-    inProgress.length === 0
-      ? 'no reassignments in progress\n'
-      : table(
-          ['topic', 'partition', 'replicas', 'adding', 'removing', 'in sync'],
-          inProgress.map((one) => [
-            one.topic,
-            one.partition,
-            one.replicas.join(','),
-            one.adding.join(','),
-            one.removing.join(','),
-            one.isr.join(',')
           ])
         )
   )

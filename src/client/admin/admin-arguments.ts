@@ -228,6 +228,7 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
   drainBroker: [['id', ID]],
   resumeBroker: [['id', ID]],
   decommissionBroker: [['id', ID]],
+  unregisterBroker: [['id', ID]],
   describeLogDir: [['brokerId', ID]],
   describeProducers: [['partition', PARTITION]],
   describeQuorum: [],

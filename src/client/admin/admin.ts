@@ -204,7 +204,8 @@ export class WeirAdmin implements Admin {
   }
 
   async listMoves(topics: readonly string[] = []): Promise<readonly PartitionMove[]> {
-    return (await this.#call(methods.admin.listMoves, { topics })).moves
+    const { moves } = await this.#call(methods.admin.listMoves, { topics })
+    return moves.map(({ progress, stall, ...move }) => ({ ...move, ...(progress && { progress }), ...(stall && { stall }) }))
   }
 
   async drainBroker(id: number): Promise<{ readonly moved: number; readonly remaining: number }> {
@@ -214,6 +215,10 @@ export class WeirAdmin implements Admin {
 
   async resumeBroker(id: number): Promise<void> {
     await this.#mutate(methods.admin.resumeBroker, { id })
+  }
+
+  async unregisterBroker(id: number): Promise<void> {
+    await this.#mutate(methods.admin.unregisterBroker, { id })
   }
 
   async decommissionBroker(id: number): Promise<Decommission> {

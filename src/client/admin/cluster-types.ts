@@ -1,5 +1,7 @@
 // The public types of the SDK that describe brokers and controllers.
 
+import type { StalledMoves } from './move-types.ts'
+
 export interface BrokerDescription {
   readonly id: number
   readonly address: string
@@ -56,6 +58,8 @@ export interface ClusterHealth {
   readonly underMinIsr: number
   /** The internal topics that have a leaderless partition or a partition below `min.insync.replicas`. */
   readonly unavailableInternalTopics?: readonly string[]
+  /** The running and queued moves that cannot complete, by reason. */
+  readonly stalledMoves?: readonly StalledMoves[]
 }
 
 export interface ClusterDescription {

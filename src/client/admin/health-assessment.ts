@@ -214,6 +214,9 @@ function warningsOf({
         `run \`weir quorum add ${id}@${address}\` or \`weir quorum remove ${id}\``
     })
   }
+  for (const { moves, message } of cluster.health.stalledMoves ?? []) {
+    warnings.push({ code: 'moves-stalled', message: `${pluralize(moves, 'move is', 'moves are')} stalled: ${message}` })
+  }
   if (cluster.health.open === true) {
     warnings.push({
       code: 'open-access',

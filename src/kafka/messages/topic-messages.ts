@@ -1,4 +1,4 @@
-// Schemas of the Kafka APIs for managing topics, partitions, leader elections and reassignments.
+// Schemas of the Kafka APIs for managing topics, partitions, leader elections and reassignments, and unregistering brokers.
 
 import { api } from '../api.ts'
 import { bool, int16, int32, int8, list, string, uuid } from '../schema.ts'
@@ -129,6 +129,16 @@ export const alterPartitionReassignments = api({
       partitions: list({ partitionIndex: int32, errorCode: int16, errorMessage: string.nullable() })
     })
   }
+})
+
+export const unregisterBroker = api({
+  name: 'UnregisterBroker',
+  key: 64,
+  first: 0,
+  last: 0,
+  flexibleFrom: 0,
+  request: { brokerId: int32 },
+  response: { throttleTimeMs: int32.or(0), errorCode: int16, errorMessage: string.nullable() }
 })
 
 export const listPartitionReassignments = api({

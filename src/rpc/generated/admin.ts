@@ -97,7 +97,9 @@ import type { ListUsersResponse as _weir_v1_ListUsersResponse, ListUsersResponse
 import type { MoveListing as _weir_v1_MoveListing, MoveListing__Output as _weir_v1_MoveListing__Output } from './weir/v1/MoveListing.ts';
 import type { MovePartitionsRequest as _weir_v1_MovePartitionsRequest, MovePartitionsRequest__Output as _weir_v1_MovePartitionsRequest__Output } from './weir/v1/MovePartitionsRequest.ts';
 import type { MovePartitionsResponse as _weir_v1_MovePartitionsResponse, MovePartitionsResponse__Output as _weir_v1_MovePartitionsResponse__Output } from './weir/v1/MovePartitionsResponse.ts';
+import type { MoveProgress as _weir_v1_MoveProgress, MoveProgress__Output as _weir_v1_MoveProgress__Output } from './weir/v1/MoveProgress.ts';
 import type { MoveResult as _weir_v1_MoveResult, MoveResult__Output as _weir_v1_MoveResult__Output } from './weir/v1/MoveResult.ts';
+import type { MoveStall as _weir_v1_MoveStall, MoveStall__Output as _weir_v1_MoveStall__Output } from './weir/v1/MoveStall.ts';
 import type { NewTopic as _weir_v1_NewTopic, NewTopic__Output as _weir_v1_NewTopic__Output } from './weir/v1/NewTopic.ts';
 import type { PartitionLag as _weir_v1_PartitionLag, PartitionLag__Output as _weir_v1_PartitionLag__Output } from './weir/v1/PartitionLag.ts';
 import type { PartitionListing as _weir_v1_PartitionListing, PartitionListing__Output as _weir_v1_PartitionListing__Output } from './weir/v1/PartitionListing.ts';
@@ -122,6 +124,7 @@ import type { ReplicaSize as _weir_v1_ReplicaSize, ReplicaSize__Output as _weir_
 import type { ResumeBrokerRequest as _weir_v1_ResumeBrokerRequest, ResumeBrokerRequest__Output as _weir_v1_ResumeBrokerRequest__Output } from './weir/v1/ResumeBrokerRequest.ts';
 import type { ResumeBrokerResponse as _weir_v1_ResumeBrokerResponse, ResumeBrokerResponse__Output as _weir_v1_ResumeBrokerResponse__Output } from './weir/v1/ResumeBrokerResponse.ts';
 import type { ScramCredential as _weir_v1_ScramCredential, ScramCredential__Output as _weir_v1_ScramCredential__Output } from './weir/v1/ScramCredential.ts';
+import type { StalledMoves as _weir_v1_StalledMoves, StalledMoves__Output as _weir_v1_StalledMoves__Output } from './weir/v1/StalledMoves.ts';
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from './weir/v1/Status.ts';
 import type { TopicDescription as _weir_v1_TopicDescription, TopicDescription__Output as _weir_v1_TopicDescription__Output } from './weir/v1/TopicDescription.ts';
 import type { TopicListing as _weir_v1_TopicListing, TopicListing__Output as _weir_v1_TopicListing__Output } from './weir/v1/TopicListing.ts';
@@ -132,6 +135,8 @@ import type { TransferLeadershipRequest as _weir_v1_TransferLeadershipRequest, T
 import type { TransferLeadershipResponse as _weir_v1_TransferLeadershipResponse, TransferLeadershipResponse__Output as _weir_v1_TransferLeadershipResponse__Output } from './weir/v1/TransferLeadershipResponse.ts';
 import type { TrimPartitionRequest as _weir_v1_TrimPartitionRequest, TrimPartitionRequest__Output as _weir_v1_TrimPartitionRequest__Output } from './weir/v1/TrimPartitionRequest.ts';
 import type { TrimPartitionResponse as _weir_v1_TrimPartitionResponse, TrimPartitionResponse__Output as _weir_v1_TrimPartitionResponse__Output } from './weir/v1/TrimPartitionResponse.ts';
+import type { UnregisterBrokerRequest as _weir_v1_UnregisterBrokerRequest, UnregisterBrokerRequest__Output as _weir_v1_UnregisterBrokerRequest__Output } from './weir/v1/UnregisterBrokerRequest.ts';
+import type { UnregisterBrokerResponse as _weir_v1_UnregisterBrokerResponse, UnregisterBrokerResponse__Output as _weir_v1_UnregisterBrokerResponse__Output } from './weir/v1/UnregisterBrokerResponse.ts';
 import type { User as _weir_v1_User, User__Output as _weir_v1_User__Output } from './weir/v1/User.ts';
 import type { UserAlteration as _weir_v1_UserAlteration, UserAlteration__Output as _weir_v1_UserAlteration__Output } from './weir/v1/UserAlteration.ts';
 import type { UserMechanism as _weir_v1_UserMechanism, UserMechanism__Output as _weir_v1_UserMechanism__Output } from './weir/v1/UserMechanism.ts';
@@ -243,7 +248,9 @@ export interface ProtoGrpcType {
       MoveListing: MessageTypeDefinition<_weir_v1_MoveListing, _weir_v1_MoveListing__Output>
       MovePartitionsRequest: MessageTypeDefinition<_weir_v1_MovePartitionsRequest, _weir_v1_MovePartitionsRequest__Output>
       MovePartitionsResponse: MessageTypeDefinition<_weir_v1_MovePartitionsResponse, _weir_v1_MovePartitionsResponse__Output>
+      MoveProgress: MessageTypeDefinition<_weir_v1_MoveProgress, _weir_v1_MoveProgress__Output>
       MoveResult: MessageTypeDefinition<_weir_v1_MoveResult, _weir_v1_MoveResult__Output>
+      MoveStall: MessageTypeDefinition<_weir_v1_MoveStall, _weir_v1_MoveStall__Output>
       NewTopic: MessageTypeDefinition<_weir_v1_NewTopic, _weir_v1_NewTopic__Output>
       PartitionLag: MessageTypeDefinition<_weir_v1_PartitionLag, _weir_v1_PartitionLag__Output>
       PartitionListing: MessageTypeDefinition<_weir_v1_PartitionListing, _weir_v1_PartitionListing__Output>
@@ -268,6 +275,7 @@ export interface ProtoGrpcType {
       ResumeBrokerRequest: MessageTypeDefinition<_weir_v1_ResumeBrokerRequest, _weir_v1_ResumeBrokerRequest__Output>
       ResumeBrokerResponse: MessageTypeDefinition<_weir_v1_ResumeBrokerResponse, _weir_v1_ResumeBrokerResponse__Output>
       ScramCredential: MessageTypeDefinition<_weir_v1_ScramCredential, _weir_v1_ScramCredential__Output>
+      StalledMoves: MessageTypeDefinition<_weir_v1_StalledMoves, _weir_v1_StalledMoves__Output>
       Status: MessageTypeDefinition<_weir_v1_Status, _weir_v1_Status__Output>
       TopicDescription: MessageTypeDefinition<_weir_v1_TopicDescription, _weir_v1_TopicDescription__Output>
       TopicListing: MessageTypeDefinition<_weir_v1_TopicListing, _weir_v1_TopicListing__Output>
@@ -278,6 +286,8 @@ export interface ProtoGrpcType {
       TransferLeadershipResponse: MessageTypeDefinition<_weir_v1_TransferLeadershipResponse, _weir_v1_TransferLeadershipResponse__Output>
       TrimPartitionRequest: MessageTypeDefinition<_weir_v1_TrimPartitionRequest, _weir_v1_TrimPartitionRequest__Output>
       TrimPartitionResponse: MessageTypeDefinition<_weir_v1_TrimPartitionResponse, _weir_v1_TrimPartitionResponse__Output>
+      UnregisterBrokerRequest: MessageTypeDefinition<_weir_v1_UnregisterBrokerRequest, _weir_v1_UnregisterBrokerRequest__Output>
+      UnregisterBrokerResponse: MessageTypeDefinition<_weir_v1_UnregisterBrokerResponse, _weir_v1_UnregisterBrokerResponse__Output>
       User: MessageTypeDefinition<_weir_v1_User, _weir_v1_User__Output>
       UserAlteration: MessageTypeDefinition<_weir_v1_UserAlteration, _weir_v1_UserAlteration__Output>
       UserMechanism: MessageTypeDefinition<_weir_v1_UserMechanism, _weir_v1_UserMechanism__Output>

@@ -21,11 +21,13 @@ import type { IsrMember as _weir_v1_IsrMember, IsrMember__Output as _weir_v1_Isr
 import type { JoinStatus as _weir_v1_JoinStatus, JoinStatus__Output as _weir_v1_JoinStatus__Output } from './weir/v1/JoinStatus.ts';
 import type { Leader as _weir_v1_Leader, Leader__Output as _weir_v1_Leader__Output } from './weir/v1/Leader.ts';
 import type { LogEnd as _weir_v1_LogEnd, LogEnd__Output as _weir_v1_LogEnd__Output } from './weir/v1/LogEnd.ts';
+import type { MoveReport as _weir_v1_MoveReport, MoveReport__Output as _weir_v1_MoveReport__Output } from './weir/v1/MoveReport.ts';
 import type { NodeClient as _weir_v1_NodeClient, NodeDefinition as _weir_v1_NodeDefinition } from './weir/v1/Node.ts';
 import type { NodeEndpoint as _weir_v1_NodeEndpoint, NodeEndpoint__Output as _weir_v1_NodeEndpoint__Output } from './weir/v1/NodeEndpoint.ts';
 import type { Record as _weir_v1_Record, Record__Output as _weir_v1_Record__Output } from './weir/v1/Record.ts';
 import type { RegisterBrokerRequest as _weir_v1_RegisterBrokerRequest, RegisterBrokerRequest__Output as _weir_v1_RegisterBrokerRequest__Output } from './weir/v1/RegisterBrokerRequest.ts';
 import type { RegisterBrokerResponse as _weir_v1_RegisterBrokerResponse, RegisterBrokerResponse__Output as _weir_v1_RegisterBrokerResponse__Output } from './weir/v1/RegisterBrokerResponse.ts';
+import type { ReplicaCopy as _weir_v1_ReplicaCopy, ReplicaCopy__Output as _weir_v1_ReplicaCopy__Output } from './weir/v1/ReplicaCopy.ts';
 import type { ReportLogEndsRequest as _weir_v1_ReportLogEndsRequest, ReportLogEndsRequest__Output as _weir_v1_ReportLogEndsRequest__Output } from './weir/v1/ReportLogEndsRequest.ts';
 import type { ReportLogEndsResponse as _weir_v1_ReportLogEndsResponse, ReportLogEndsResponse__Output as _weir_v1_ReportLogEndsResponse__Output } from './weir/v1/ReportLogEndsResponse.ts';
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from './weir/v1/Status.ts';
@@ -62,11 +64,13 @@ export interface ProtoGrpcType {
       JoinStatus: MessageTypeDefinition<_weir_v1_JoinStatus, _weir_v1_JoinStatus__Output>
       Leader: MessageTypeDefinition<_weir_v1_Leader, _weir_v1_Leader__Output>
       LogEnd: MessageTypeDefinition<_weir_v1_LogEnd, _weir_v1_LogEnd__Output>
+      MoveReport: MessageTypeDefinition<_weir_v1_MoveReport, _weir_v1_MoveReport__Output>
       Node: SubtypeConstructor<typeof grpc.Client, _weir_v1_NodeClient> & { service: _weir_v1_NodeDefinition }
       NodeEndpoint: MessageTypeDefinition<_weir_v1_NodeEndpoint, _weir_v1_NodeEndpoint__Output>
       Record: MessageTypeDefinition<_weir_v1_Record, _weir_v1_Record__Output>
       RegisterBrokerRequest: MessageTypeDefinition<_weir_v1_RegisterBrokerRequest, _weir_v1_RegisterBrokerRequest__Output>
       RegisterBrokerResponse: MessageTypeDefinition<_weir_v1_RegisterBrokerResponse, _weir_v1_RegisterBrokerResponse__Output>
+      ReplicaCopy: MessageTypeDefinition<_weir_v1_ReplicaCopy, _weir_v1_ReplicaCopy__Output>
       ReportLogEndsRequest: MessageTypeDefinition<_weir_v1_ReportLogEndsRequest, _weir_v1_ReportLogEndsRequest__Output>
       ReportLogEndsResponse: MessageTypeDefinition<_weir_v1_ReportLogEndsResponse, _weir_v1_ReportLogEndsResponse__Output>
       Status: MessageTypeDefinition<_weir_v1_Status, _weir_v1_Status__Output>

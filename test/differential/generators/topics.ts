@@ -7,7 +7,8 @@ import {
   createTopics,
   deleteTopics,
   electLeaders,
-  listPartitionReassignments
+  listPartitionReassignments,
+  unregisterBroker
 } from '../../../src/kafka/messages/topic-messages.ts'
 import { NO_UUID } from '../../../src/kafka/schema.ts'
 import type { Generator } from '../conversation.ts'
@@ -29,6 +30,7 @@ export const TOPICS: Generator = {
       [1, () => elect(fixture)],
       [1, () => reassign(fixture)],
       [1, () => listReassignments(fixture)],
+      [1, () => unregister(fixture)],
       [1, () => describeDirectories(fixture)]
     ])
   }
@@ -163,6 +165,11 @@ function reassign(fixture: TopicFixture) {
 function listReassignments(fixture: TopicFixture) {
   const named = fixture.someNames(2).map((name) => ({ name, partitionIndexes: fixture.somePartitions() }))
   return fixture.caller().send(listPartitionReassignments, { topics: fixture.c.dice.mostly(named, [null]) })
+}
+
+/** Names only unknown brokers, because Kafka would unregister the broker that serves the other conversations. */
+function unregister(fixture: TopicFixture) {
+  return fixture.caller().send(unregisterBroker, { brokerId: fixture.c.dice.mostly(99, [-1, 2 ** 31 - 1]) })
 }
 
 function describeDirectories(fixture: TopicFixture) {

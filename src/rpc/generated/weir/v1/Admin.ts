@@ -56,6 +56,8 @@ import type { ResumeBrokerRequest as _weir_v1_ResumeBrokerRequest, ResumeBrokerR
 import type { ResumeBrokerResponse as _weir_v1_ResumeBrokerResponse, ResumeBrokerResponse__Output as _weir_v1_ResumeBrokerResponse__Output } from '../../weir/v1/ResumeBrokerResponse.ts';
 import type { TransferLeadershipRequest as _weir_v1_TransferLeadershipRequest, TransferLeadershipRequest__Output as _weir_v1_TransferLeadershipRequest__Output } from '../../weir/v1/TransferLeadershipRequest.ts';
 import type { TransferLeadershipResponse as _weir_v1_TransferLeadershipResponse, TransferLeadershipResponse__Output as _weir_v1_TransferLeadershipResponse__Output } from '../../weir/v1/TransferLeadershipResponse.ts';
+import type { UnregisterBrokerRequest as _weir_v1_UnregisterBrokerRequest, UnregisterBrokerRequest__Output as _weir_v1_UnregisterBrokerRequest__Output } from '../../weir/v1/UnregisterBrokerRequest.ts';
+import type { UnregisterBrokerResponse as _weir_v1_UnregisterBrokerResponse, UnregisterBrokerResponse__Output as _weir_v1_UnregisterBrokerResponse__Output } from '../../weir/v1/UnregisterBrokerResponse.ts';
 
 export interface AdminClient extends grpc.Client {
   AddController(argument: _weir_v1_AddControllerRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AddControllerResponse__Output>): grpc.ClientUnaryCall;
@@ -301,6 +303,15 @@ export interface AdminClient extends grpc.Client {
   transferLeadership(argument: _weir_v1_TransferLeadershipRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_TransferLeadershipResponse__Output>): grpc.ClientUnaryCall;
   transferLeadership(argument: _weir_v1_TransferLeadershipRequest, callback: grpc.requestCallback<_weir_v1_TransferLeadershipResponse__Output>): grpc.ClientUnaryCall;
   
+  UnregisterBroker(argument: _weir_v1_UnregisterBrokerRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_UnregisterBrokerResponse__Output>): grpc.ClientUnaryCall;
+  UnregisterBroker(argument: _weir_v1_UnregisterBrokerRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_UnregisterBrokerResponse__Output>): grpc.ClientUnaryCall;
+  UnregisterBroker(argument: _weir_v1_UnregisterBrokerRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_UnregisterBrokerResponse__Output>): grpc.ClientUnaryCall;
+  UnregisterBroker(argument: _weir_v1_UnregisterBrokerRequest, callback: grpc.requestCallback<_weir_v1_UnregisterBrokerResponse__Output>): grpc.ClientUnaryCall;
+  unregisterBroker(argument: _weir_v1_UnregisterBrokerRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_UnregisterBrokerResponse__Output>): grpc.ClientUnaryCall;
+  unregisterBroker(argument: _weir_v1_UnregisterBrokerRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_UnregisterBrokerResponse__Output>): grpc.ClientUnaryCall;
+  unregisterBroker(argument: _weir_v1_UnregisterBrokerRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_UnregisterBrokerResponse__Output>): grpc.ClientUnaryCall;
+  unregisterBroker(argument: _weir_v1_UnregisterBrokerRequest, callback: grpc.requestCallback<_weir_v1_UnregisterBrokerResponse__Output>): grpc.ClientUnaryCall;
+  
 }
 
 export interface AdminHandlers extends grpc.UntypedServiceImplementation {
@@ -358,6 +369,8 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   
   TransferLeadership: grpc.handleUnaryCall<_weir_v1_TransferLeadershipRequest__Output, _weir_v1_TransferLeadershipResponse>;
   
+  UnregisterBroker: grpc.handleUnaryCall<_weir_v1_UnregisterBrokerRequest__Output, _weir_v1_UnregisterBrokerResponse>;
+  
 }
 
 export interface AdminDefinition extends grpc.ServiceDefinition {
@@ -388,4 +401,5 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   RemoveController: MethodDefinition<_weir_v1_RemoveControllerRequest, _weir_v1_RemoveControllerResponse, _weir_v1_RemoveControllerRequest__Output, _weir_v1_RemoveControllerResponse__Output>
   ResumeBroker: MethodDefinition<_weir_v1_ResumeBrokerRequest, _weir_v1_ResumeBrokerResponse, _weir_v1_ResumeBrokerRequest__Output, _weir_v1_ResumeBrokerResponse__Output>
   TransferLeadership: MethodDefinition<_weir_v1_TransferLeadershipRequest, _weir_v1_TransferLeadershipResponse, _weir_v1_TransferLeadershipRequest__Output, _weir_v1_TransferLeadershipResponse__Output>
+  UnregisterBroker: MethodDefinition<_weir_v1_UnregisterBrokerRequest, _weir_v1_UnregisterBrokerResponse, _weir_v1_UnregisterBrokerRequest__Output, _weir_v1_UnregisterBrokerResponse__Output>
 }

@@ -1,5 +1,6 @@
 // Original file: proto/admin.proto
 
+import type { StalledMoves as _weir_v1_StalledMoves, StalledMoves__Output as _weir_v1_StalledMoves__Output } from '../../weir/v1/StalledMoves.ts';
 
 export interface ClusterHealth {
   'topics'?: (number);
@@ -9,6 +10,7 @@ export interface ClusterHealth {
   'underMinIsr'?: (number);
   'open'?: (boolean);
   'unavailableInternalTopics'?: (string)[];
+  'stalledMoves'?: (_weir_v1_StalledMoves)[];
 }
 
 export interface ClusterHealth__Output {
@@ -19,4 +21,5 @@ export interface ClusterHealth__Output {
   'underMinIsr': (number);
   'open': (boolean);
   'unavailableInternalTopics': (string)[];
+  'stalledMoves': (_weir_v1_StalledMoves__Output)[];
 }

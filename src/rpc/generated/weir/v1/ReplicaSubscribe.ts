@@ -13,8 +13,10 @@ export interface ReplicaSubscribe {
   'logStartOffset'?: (number | string | Long);
   'purgedOffset'?: (number | string | Long);
   'needsProducers'?: (boolean);
+  'sendLimit'?: (number | string | Long);
   '_purgedOffset'?: "purgedOffset";
   '_needsProducers'?: "needsProducers";
+  '_sendLimit'?: "sendLimit";
 }
 
 export interface ReplicaSubscribe__Output {
@@ -28,6 +30,8 @@ export interface ReplicaSubscribe__Output {
   'logStartOffset': (number);
   'purgedOffset'?: (number);
   'needsProducers'?: (boolean);
+  'sendLimit'?: (number);
   '_purgedOffset'?: "purgedOffset";
   '_needsProducers'?: "needsProducers";
+  '_sendLimit'?: "sendLimit";
 }

@@ -2,6 +2,7 @@
 
 import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from '../../weir/v1/DamagedRange.ts';
 import type { BrokerFile as _weir_v1_BrokerFile, BrokerFile__Output as _weir_v1_BrokerFile__Output } from '../../weir/v1/BrokerFile.ts';
+import type { MoveReport as _weir_v1_MoveReport, MoveReport__Output as _weir_v1_MoveReport__Output } from '../../weir/v1/MoveReport.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface WatchRequest {
@@ -20,8 +21,12 @@ export interface WatchRequest {
   'damaged'?: (_weir_v1_DamagedRange)[];
   'missesResponses'?: (boolean);
   'file'?: (_weir_v1_BrokerFile | null);
+  'moves'?: (_weir_v1_MoveReport | null);
+  'lacksSpaceForMoves'?: (boolean);
   '_incarnationId'?: "incarnationId";
   '_file'?: "file";
+  '_moves'?: "moves";
+  '_lacksSpaceForMoves'?: "lacksSpaceForMoves";
 }
 
 export interface WatchRequest__Output {
@@ -40,6 +45,10 @@ export interface WatchRequest__Output {
   'damaged': (_weir_v1_DamagedRange__Output)[];
   'missesResponses': (boolean);
   'file'?: (_weir_v1_BrokerFile__Output | null);
+  'moves'?: (_weir_v1_MoveReport__Output | null);
+  'lacksSpaceForMoves'?: (boolean);
   '_incarnationId'?: "incarnationId";
   '_file'?: "file";
+  '_moves'?: "moves";
+  '_lacksSpaceForMoves'?: "lacksSpaceForMoves";
 }

@@ -1,0 +1,76 @@
+// Measures the progress of the replicas that reassignments are adding to the partitions that this broker leads. The
+// broker sends the measurements to the active controller with its heartbeats.
+
+import type { MetadataImage } from '../../src/metadata/image.ts'
+import { copyingReplicas, reassigningPartitions } from '../../src/metadata/reassignment.ts'
+import type { Clock } from '../../src/ports.ts'
+import type { ReplicaCopy } from '../../src/rpc/messages.ts'
+import type { FollowerSyncState } from './isr.ts'
+import type { Partition } from './partition.ts'
+
+const REPORT_MS = 500
+/** Rates are averaged over this many report intervals. */
+const WINDOW_INTERVALS = 10
+/** The maximum number of replicas in one report, which keeps heartbeats small. */
+const COPIES_MAX = 1_000
+
+interface Sample {
+  readonly atMs: number
+  readonly sentBytes: number
+  readonly appendedBytes: number
+}
+
+export interface MoveReportsDependencies {
+  readonly clock: Clock
+  image(): MetadataImage
+  partition(topicId: string, index: number): Partition | undefined
+}
+
+export class MoveReports {
+  readonly #deps: MoveReportsDependencies
+  /** The recent samples of each follower, oldest first. A new leader epoch has new followers, and so starts over. */
+  readonly #samples = new WeakMap<FollowerSyncState, Sample[]>()
+  #reportedMs = -Infinity
+
+  constructor(deps: MoveReportsDependencies) {
+    this.#deps = deps
+  }
+
+  /** Returns the heartbeat fields for a report. They are empty if no report is due, or there is nothing to report. */
+  take(): { readonly moves?: { readonly copies: readonly ReplicaCopy[] } } {
+    const nowMs = this.#deps.clock.monotonicMs()
+    if (nowMs - this.#reportedMs < REPORT_MS) return {}
+    this.#reportedMs = nowMs
+    const copies: ReplicaCopy[] = []
+    for (const topic of this.#deps.image().topics.values()) {
+      for (const index of reassigningPartitions(topic)) {
+        const partition = this.#deps.partition(topic.id, index)
+        if (partition?.leader === undefined) continue
+        for (const id of copyingReplicas(partition.image)) {
+          const follower = partition.leader.followers.get(id)
+          if (follower !== undefined && copies.length < COPIES_MAX) copies.push(this.#measure(partition, follower, nowMs))
+        }
+      }
+    }
+    return copies.length === 0 ? {} : { moves: { copies } }
+  }
+
+  #measure({ topicId, index, leader, log }: Partition, follower: FollowerSyncState, nowMs: number): ReplicaCopy {
+    const last = { atMs: nowMs, sentBytes: follower.sentBytes, appendedBytes: leader!.appendedBytes }
+    const samples = [...(this.#samples.get(follower) ?? []).slice(-WINDOW_INTERVALS), last]
+    this.#samples.set(follower, samples)
+    const first = samples[0]!
+    const measuredMs = Math.round(nowMs - first.atMs)
+    const perSecond = (bytes: number) => (measuredMs === 0 ? 0 : Math.round((bytes * 1000) / measuredMs))
+    return {
+      topicId,
+      partition: index,
+      replicaId: follower.id,
+      totalBytes: log.estimateBytesFrom(log.logStartOffset),
+      remainingBytes: log.estimateBytesFrom(Math.max(follower.ackOffset, log.logStartOffset)),
+      bytesPerSecond: perSecond(last.sentBytes - first.sentBytes),
+      inflowBytesPerSecond: perSecond(last.appendedBytes - first.appendedBytes),
+      measuredMs
+    }
+  }
+}

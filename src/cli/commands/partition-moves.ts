@@ -1,0 +1,174 @@
+// `weir partition move` and `weir partition moves`: start, monitor and cancel reassignments.
+
+import type { Command } from 'commander'
+
+import { weirError } from '../../base/error-code.ts'
+import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { Admin, PartitionMove } from '../../client/types.ts'
+import { option, type CommandLine, type CommandRun } from '../command-run.ts'
+import { moveProgressText, movesSummaryText, movesText, stallLines, summarizeMoves } from '../output/move-text.ts'
+import { startProgress } from '../output/progress-bar.ts'
+import { collectText, parseIds, parseTopicPartition, UsageError } from '../parse.ts'
+
+const POLL_MS = 100
+/** The interval between polls for all moves, whose list can be long. */
+const POLL_ALL_MS = 1_000
+const PROGRESS_LINE_MS = 2_000
+/** The maximum number of partitions in one MovePartitions request. */
+const CANCELS_PER_REQUEST = 10_000
+
+interface MoveOptions {
+  readonly to?: readonly number[]
+  readonly queue?: boolean
+  readonly cancel?: boolean
+}
+interface MovesOptions {
+  readonly topic?: readonly string[]
+  readonly wait?: boolean
+  readonly cancel?: boolean
+  readonly yes?: boolean
+}
+
+export function addMoves(partition: Command, cli: CommandLine): void {
+  partition
+    .command('move')
+    .argument('<topic:p>', 'topic and partition, such as orders:0', option(parseTopicPartition))
+    .description('reassign a partition to other brokers and wait for completion')
+    .option('--to <ids>', 'target broker ids, preferred leader first, such as 1,2,3', option(parseIds))
+    .option('--queue', 'add the move to the queue of moves and return without waiting')
+    .option('--cancel', 'cancel the reassignment in progress and restore the original replicas')
+    .action(cli.action(move))
+  partition
+    .command('moves')
+    .description('list running and queued reassignments with their progress')
+    .option('--topic <name>', 'include only this topic (repeatable)', option(collectText))
+    .option('--wait', 'show the progress until no reassignment is left')
+    .option('--cancel', 'cancel all of these reassignments')
+    .option('-y, --yes', 'skip the confirmation prompt')
+    .action(cli.action(moves))
+}
+
+async function move(run: CommandRun, target: TopicPartition, { to, queue, cancel }: MoveOptions): Promise<void> {
+  if ((to === undefined) === (cancel !== true)) throw new UsageError('specify exactly one of --to and --cancel')
+  if (queue === true && to === undefined) throw new UsageError('--queue requires --to')
+  const { admin } = await run.connect()
+  const name = `${target.topic}:${target.partition}`
+  const [outcome] = await admin.movePartitions([{ ...target, replicas: to ?? [] }], { queue: queue === true })
+  if (outcome?.error !== undefined) throw outcome.error
+  if (queue === true) {
+    return run.print(
+      { ...target, queued: true },
+      () => `queued the move of ${name}; follow it with \`weir partition moves --wait\`\n`
+    )
+  }
+  await waitForMove(run, admin, target)
+  const now = (await admin.listPartitions([target.topic])).find(({ partition }) => partition === target.partition)
+  const { leader = -1, replicas = [] } = now ?? {}
+  await run.print(
+    { ...target, leader, replicas },
+    () => `${name} now has replicas ${replicas.join(',')} and leader ${leader}\n`
+  )
+}
+
+/** Waits until the partition is no longer being reassigned. After a timeout, the cluster still continues the move. */
+async function waitForMove(run: CommandRun, admin: Admin, target: TopicPartition): Promise<void> {
+  const name = `${target.topic}:${target.partition}`
+  const deadlineMs = run.io.nowMs() + run.timeoutMs
+  const noteStalls = stallNotes(run)
+  let progressMs = -Infinity
+  for (let lastStatus = ''; ; await run.io.sleep(POLL_MS)) {
+    const pending = (await admin.listMoves([target.topic])).find(({ partition }) => partition === target.partition)
+    if (pending === undefined) return
+    const status = `${name}: replicas ${pending.replicas.join(',')}, in sync ${pending.isr.join(',')}`
+    if (status !== lastStatus) run.note(status)
+    lastStatus = status
+    noteStalls([pending])
+    if (pending.progress?.etaMs !== undefined && run.io.nowMs() - progressMs >= PROGRESS_LINE_MS) {
+      progressMs = run.io.nowMs()
+      run.note(`${name}: ${moveProgressText(pending.progress)}`)
+    }
+    if (run.io.nowMs() > deadlineMs) {
+      throw weirError(
+        'REQUEST_TIMED_OUT',
+        `reassignment of ${name} is still in progress after ${run.timeoutMs} ms`,
+        'follow it with `weir partition moves --wait`, or increase --timeout to wait longer'
+      )
+    }
+  }
+}
+
+/** Returns a function that prints each reason for a stall when it first appears. */
+function stallNotes(run: CommandRun): (pending: readonly PartitionMove[]) => void {
+  let shown: ReadonlyMap<string, string> = new Map()
+  return (pending) => {
+    const lines = stallLines(pending)
+    for (const [reason, line] of lines) if (!shown.has(reason)) run.note(line)
+    shown = lines
+  }
+}
+
+async function moves(run: CommandRun, { topic, wait, cancel, yes }: MovesOptions): Promise<void> {
+  if (wait === true && cancel === true) throw new UsageError('specify at most one of --wait and --cancel')
+  const { admin } = await run.connect()
+  if (wait === true) await waitForMoves(run, () => admin.listMoves(topic))
+  const listed = wait === true ? [] : await admin.listMoves(topic)
+  if (cancel === true) return cancelMoves(run, admin, listed, yes)
+  await run.print({ moves: listed, summary: summarizeMoves(listed) }, () => movesText(listed))
+}
+
+/**
+ * Shows progress until `list` returns no moves. Moves can take hours, so the timeout applies only while they make no
+ * progress. Throws REQUEST_TIMED_OUT in that case, and the cluster still continues the moves.
+ */
+export async function waitForMoves(run: CommandRun, list: () => Promise<readonly PartitionMove[]>): Promise<void> {
+  const { nowMs, sleep, isErrTerminal, note } = run.io
+  let pending = await list()
+  const total = pending.length
+  if (total === 0) return
+  const noteStalls = stallNotes(run)
+  const display = await startProgress({ total, what: 'moves', show: String, terminal: isErrTerminal, nowMs, write: note })
+  try {
+    for (let progressMs = nowMs(), count = total; pending.length > 0; pending = await list()) {
+      const summary = summarizeMoves(pending)
+      noteStalls(pending)
+      display.update(Math.max(total - pending.length, 0), `(${movesSummaryText(summary)})`)
+      const isCopying = pending.some(({ progress }) => progress?.etaMs !== undefined)
+      if (isCopying || pending.length !== count) progressMs = nowMs()
+      count = pending.length
+      if (nowMs() - progressMs > run.timeoutMs) {
+        const [cause = 'see `weir partition moves`, and check move.max.concurrent'] = stallLines(pending).values()
+        throw weirError('REQUEST_TIMED_OUT', `no move has made progress for ${run.timeoutMs} ms (${count} left)`, cause)
+      }
+      await sleep(POLL_ALL_MS)
+    }
+  } finally {
+    display.stop()
+  }
+}
+
+async function cancelMoves(
+  run: CommandRun,
+  admin: Admin,
+  listed: readonly PartitionMove[],
+  yes: boolean | undefined
+): Promise<void> {
+  const warning = `this cancels ${movesCountText(listed.length)} and discards the data copied so far`
+  if (listed.length > 0 && !(await run.confirm(warning, yes))) return
+  // Cancel the queued moves first. Otherwise they would start in the slots of the canceled ones.
+  const ordered = listed.toSorted((a, b) => Number(b.queued === true) - Number(a.queued === true))
+  const outcomes = []
+  for (let start = 0; start < ordered.length; start += CANCELS_PER_REQUEST) {
+    const part = ordered.slice(start, start + CANCELS_PER_REQUEST)
+    outcomes.push(...(await admin.movePartitions(part.map(({ topic, partition }) => ({ topic, partition, replicas: [] })))))
+  }
+  const canceled = outcomes.flatMap(({ topic, partition, error }) => (error === undefined ? { topic, partition } : []))
+  // A move that has completed in the meantime is not a failure.
+  const failed = outcomes.filter(({ error }) => error !== undefined && error.name !== 'NO_REASSIGNMENT_IN_PROGRESS')
+  for (const { topic, partition } of failed) run.note(`failed to cancel the move of ${topic}:${partition}`)
+  await run.print({ canceled }, () => `canceled ${movesCountText(canceled.length)}\n`)
+  if (failed[0]?.error !== undefined) throw failed[0].error
+}
+
+function movesCountText(count: number): string {
+  return `${count} ${count === 1 ? 'move' : 'moves'}`
+}

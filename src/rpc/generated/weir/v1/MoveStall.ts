@@ -1,0 +1,12 @@
+// Original file: proto/admin.proto
+
+
+export interface MoveStall {
+  'reason'?: (string);
+  'message'?: (string);
+}
+
+export interface MoveStall__Output {
+  'reason': (string);
+  'message': (string);
+}

@@ -1,0 +1,14 @@
+// Original file: proto/admin.proto
+
+
+export interface StalledMoves {
+  'reason'?: (string);
+  'message'?: (string);
+  'moves'?: (number);
+}
+
+export interface StalledMoves__Output {
+  'reason': (string);
+  'message': (string);
+  'moves': (number);
+}

@@ -1,0 +1,8 @@
+// Original file: proto/admin.proto
+
+
+export interface UnregisterBrokerResponse {
+}
+
+export interface UnregisterBrokerResponse__Output {
+}
