@@ -65,6 +65,53 @@ describe('weir partition move', () => {
   })
 })
 
+describe('weir partition moves', () => {
+  const progress = { totalBytes: 4096, remainingBytes: 3072, bytesPerSecond: 1024, inflowBytesPerSecond: 0 }
+  const running = { ...MOVE, progress: { ...progress, etaMs: 3000 } }
+  const queued = { ...MOVE, partition: 2, queued: true }
+  const stalled = { ...MOVE, progress, stall: { reason: 'target-disk-full', message: 'broker 4 is full' } }
+
+  function virtualTime() {
+    let nowMs = 0
+    return { nowMs: () => nowMs, sleep: (ms: number) => Promise.resolve(void (nowMs += ms)) }
+  }
+
+  it('lists each move with its progress, and estimates the time for all of them', async () => {
+    const weir = new FakeWeir({ listMoves: () => Promise.resolve([running, queued]) })
+    const { out } = await run([addPartition], ['partition', 'moves'], { weir })
+    expect(out).to.match(/running +1.0 KiB of 4.0 KiB +1.0 KiB\/s +3 s\n.* queued/)
+    expect(out).to.contain('1 running, 1 queued; 3.0 KiB left at 1.0 KiB/s, ETA 7 s')
+  })
+
+  it('waits beyond the timeout while data is copied, but not while the moves are stalled', async () => {
+    const wait = (move: PartitionMove) =>
+      run([addPartition], ['partition', 'moves', '--wait', '--timeout', '3s'], {
+        weir: cluster(Array.from({ length: 10 }, () => move)).weir,
+        io: virtualTime()
+      })
+    const completed = await wait(running)
+    expect(completed.code).to.equal(0)
+    expect(completed.err).to.contain('ETA 3 s')
+    const timedOut = await wait(stalled)
+    expect(timedOut.code).to.equal(3)
+    expect(timedOut.err).to.contain('a:1 is stalled: broker 4 is full')
+  })
+
+  it('cancels all moves after a confirmation, starting with the queued ones', async () => {
+    const canceled: number[] = []
+    const weir = new FakeWeir({
+      listMoves: () => Promise.resolve([running, queued]),
+      movePartitions: (moves) => {
+        canceled.push(...moves.map(({ partition }) => partition))
+        return Promise.resolve(moves.map((move) => ({ ...move, error: undefined })))
+      }
+    })
+    expect((await run([addPartition], ['partition', 'moves', '--cancel'], { weir })).code).to.equal(2)
+    expect((await run([addPartition], ['partition', 'moves', '--cancel', '-y'], { weir })).out).to.contain('2 moves')
+    expect(canceled).to.deep.equal([2, 1])
+  })
+})
+
 describe('weir node decommission', () => {
   it('requires confirmation, then polls until no replicas remain', async () => {
     const responses = [2, 2, 0]

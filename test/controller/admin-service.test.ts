@@ -252,7 +252,8 @@ describe('admin service', () => {
       expect(await valueOf(TOPIC, 'a', 'preallocate')).to.equal('false default')
       expect(await alter(TOPIC, 'a', { 'remote.storage.enable': 'true' })).to.equal('INVALID_CONFIG')
       expect(await alter(BROKER, '1', {}, ['leader.replication.throttled.rate'])).to.equal('NONE')
-      expect(await alter(BROKER, '1', { 'leader.replication.throttled.rate': '5' })).to.equal('INVALID_CONFIG')
+      expect(await alter(BROKER, '1', { 'leader.replication.throttled.rate': '0' })).to.equal('INVALID_CONFIG')
+      expect(await alter(BROKER, '1', { 'leader.replication.throttled.rate': '9223372036854775807' })).to.equal('NONE')
     })
 
     it('fetches the static configuration of a broker from that broker', async () => {
@@ -293,7 +294,7 @@ describe('admin service', () => {
         underReplicated: 0,
         underMinIsr: 0,
         open: true,
-        unavailableInternalTopics: []
+        unavailableInternalTopics: [], stalledMoves: []
       })
       expect(well.brokers.map(({ id, state, leads, replicas }) => [id, state, leads, replicas])).to.deep.equal([
         [1, 'active', 1, 3],

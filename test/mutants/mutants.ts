@@ -499,6 +499,20 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
         replace: 'true'
       }
     ]
+  },
+  {
+    id: 40,
+    title: 'a move drops the last in-sync replica',
+    breaks: 'P1, P7',
+    tool: 'cluster',
+    budget: 200,
+    edits: [
+      {
+        file: 'controller/state/reassignment-commands.ts',
+        find: 'target.every((id) => state.isr.includes(id))',
+        replace: 'target.every((id) => state.isr.includes(id) || state.adding.includes(id))'
+      }
+    ]
   }
 ]
 

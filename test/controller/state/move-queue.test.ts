@@ -94,6 +94,12 @@ describe('the queue of moves', () => {
     expect(queued(cluster)).to.deep.equal([])
   })
 
+  it('keeps the registration of a broker that is the last in-sync replica of a partition', () => {
+    const cluster = start()
+    cluster.fence(2)
+    expect(nameOf(cluster.try({ kind: 'unregisterBroker', brokerId: 2 }))).to.equal('INVALID_REQUEST')
+  })
+
   it('starts a move immediately if it copies nothing, or at feature level 1', () => {
     const cluster = start()
     cluster.create('u', { assignment: [[1, 2]] })
