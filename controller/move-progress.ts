@@ -11,7 +11,14 @@ import {
   targetReplicas
 } from '../src/metadata/reassignment.ts'
 import type { Clock } from '../src/ports.ts'
-import type { MoveListing, MoveProgress, MoveStall, ReplicaCopy, StalledMoves, WatchRequest } from '../src/rpc/messages.ts'
+import type {
+  MoveListing,
+  MoveProgress,
+  MoveStall,
+  ReplicaCopy,
+  StalledMoves,
+  WatchRequest
+} from '../src/rpc/messages.ts'
 
 /** A report is ignored after this time, because a leader stops reporting when it has no moves. */
 const REPORT_EXPIRY_MS = 3_000

@@ -48,7 +48,8 @@ export class MoveReports {
         if (partition?.leader === undefined) continue
         for (const id of copyingReplicas(partition.image)) {
           const follower = partition.leader.followers.get(id)
-          if (follower !== undefined && copies.length < COPIES_MAX) copies.push(this.#measure(partition, follower, nowMs))
+          if (follower !== undefined && copies.length < COPIES_MAX)
+            copies.push(this.#measure(partition, follower, nowMs))
         }
       }
     }

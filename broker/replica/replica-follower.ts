@@ -230,7 +230,12 @@ export class ReplicaFollower {
       followed.ackedOffset = partition.ackableEnd
       followed.ackedLogStart = partition.log.savedLogStart
       followed.sendLimit = sendLimitOf(followed)
-      return { subscription, ackOffset: followed.ackedOffset, logStartOffset: followed.ackedLogStart, ...limitField(followed) }
+      return {
+        subscription,
+        ackOffset: followed.ackedOffset,
+        logStartOffset: followed.ackedLogStart,
+        ...limitField(followed)
+      }
     })
     const unsubscribe = this.#toUnsubscribe.splice(0)
     let open = opening
@@ -362,7 +367,8 @@ export class ReplicaFollower {
     }
     partition.followHighWatermark(push.highWatermark)
     partition.followLogStart(push.logStartOffset)
-    if (partition.ackableEnd > followed.ackedOffset || sendLimitOf(followed) !== followed.sendLimit) this.#acknowledgeSoon(followed)
+    if (partition.ackableEnd > followed.ackedOffset || sendLimitOf(followed) !== followed.sendLimit)
+      this.#acknowledgeSoon(followed)
   }
 
   #appendFailed(followed: FollowedPartition, { code, message }: Fault, leaderLogStart: number): void {

@@ -79,7 +79,11 @@ export function createReplication(
     replicas.scheduleIsrCheck()
   })
   metadata.subscribe((delta, previous, next) => replicas.apply(delta, previous, next))
-  const moveReports = new MoveReports({ clock, image, partition: (topicId, index) => replicas.partition(topicId, index) })
+  const moveReports = new MoveReports({
+    clock,
+    image,
+    partition: (topicId, index) => replicas.partition(topicId, index)
+  })
   return { replicas, isrUpdates, failedReplicas, moveReports, repairs: createRepairs(ports, membership, logs) }
 }
 

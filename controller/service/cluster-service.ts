@@ -136,16 +136,18 @@ function describeCluster(
           replicas: replicas.get(broker.id) ?? 0
         })
       ),
-    controllers: deps
-      .controllers()
-      .map(({ id, address, voter }) => ({
-        id,
-        address,
-        active: id === leaderId,
-        nearlyFull: deps.isNearlyFull(id),
-        ...(voter ? {} : { learner: true })
-      })),
-    health: { ...health, unavailableInternalTopics: [...unavailableInternal], stalledMoves: deps.sessions.moves.stalled(image) } satisfies ClusterHealth
+    controllers: deps.controllers().map(({ id, address, voter }) => ({
+      id,
+      address,
+      active: id === leaderId,
+      nearlyFull: deps.isNearlyFull(id),
+      ...(voter ? {} : { learner: true })
+    })),
+    health: {
+      ...health,
+      unavailableInternalTopics: [...unavailableInternal],
+      stalledMoves: deps.sessions.moves.stalled(image)
+    } satisfies ClusterHealth
   }
 }
 

@@ -50,7 +50,11 @@ export function reassignmentService({
     forwarder.active(methods.admin.listMoves, async ({ topics }, { principal }) => {
       const image = await controller.read()
       // Permission to describe the cluster covers all reassignments, so topics are not authorized individually.
-      return { moves: resolveTopics(OPEN_ACCESS, principal, image, topics).flatMap((topic) => topic.partitions.flatMap((_, partition) => tracker.describe(image, topic, partition) ?? [])) }
+      return {
+        moves: resolveTopics(OPEN_ACCESS, principal, image, topics).flatMap((topic) =>
+          topic.partitions.flatMap((_, partition) => tracker.describe(image, topic, partition) ?? [])
+        )
+      }
     }),
     forwarder.idempotent(methods.admin.decommissionBroker, ({ id, requestId }) =>
       controller.submit({ kind: 'decommissionBroker', brokerId: id, seed: random.uint32() }, requestId)

@@ -294,7 +294,8 @@ describe('admin service', () => {
         underReplicated: 0,
         underMinIsr: 0,
         open: true,
-        unavailableInternalTopics: [], stalledMoves: []
+        unavailableInternalTopics: [],
+        stalledMoves: []
       })
       expect(well.brokers.map(({ id, state, leads, replicas }) => [id, state, leads, replicas])).to.deep.equal([
         [1, 'active', 1, 3],

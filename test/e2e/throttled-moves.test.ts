@@ -31,7 +31,11 @@ describe('throttled moves', () => {
 
   it('keeps the queue across a failover, reports a rate below the inflow, and completes at a higher rate', async () => {
     await configure({ 'move.max.concurrent': '1', 'move.max.bytes.per.second': '1' })
-    const { topic, ledger } = await fixture.startWorkload({ partitions: 3, assignment: [[1], [1], [1]], replicationFactor: 1 })
+    const { topic, ledger } = await fixture.startWorkload({
+      partitions: 3,
+      assignment: [[1], [1], [1]],
+      replicationFactor: 1
+    })
     await ledger.progress(200)
     const { admin } = fixture.weir
     const moves = [0, 1, 2].map((partition) => ({ topic, partition, replicas: [2] }))
@@ -51,7 +55,11 @@ describe('throttled moves', () => {
   it("pauses a move before the target's disk is full, and resumes it when there is space", async () => {
     const disk = fixture.cluster.broker(2).disk as MemoryDisk
     await configure({ 'move.max.bytes.per.second': '1' })
-    const { topic, ledger } = await fixture.startWorkload({ partitions: 2, assignment: [[1], [2]], replicationFactor: 1 })
+    const { topic, ledger } = await fixture.startWorkload({
+      partitions: 2,
+      assignment: [[1], [2]],
+      replicationFactor: 1
+    })
     await ledger.progress(200)
     await fixture.weir.admin.movePartitions([{ topic, partition: 0, replicas: [2] }])
     disk.setCapacity(16 * MIB)

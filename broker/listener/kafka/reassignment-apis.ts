@@ -1,7 +1,11 @@
 // Handlers for AlterPartitionReassignments, ListPartitionReassignments and UnregisterBroker. As in Kafka, a reassignment
 // starts immediately. Queued moves are listed as in progress, so that Kafka's tools wait for them and can cancel them.
 
-import { alterPartitionReassignments, listPartitionReassignments, unregisterBroker } from '../../../src/kafka/messages/topic-messages.ts'
+import {
+  alterPartitionReassignments,
+  listPartitionReassignments,
+  unregisterBroker
+} from '../../../src/kafka/messages/topic-messages.ts'
 import { adminCaller, byTopic, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
 import { handler, type ApiHandler } from './dispatch.ts'
 import { partitionsByTopic } from './distinct.ts'
@@ -42,7 +46,10 @@ export function reassignmentHandlers({ calls, random, image }: AdminDependencies
     }),
     handler(unregisterBroker, async (request, { client }) => {
       const result = await resultOf(
-        calls.unregisterBroker({ id: request.brokerId, requestId: random.id() }, adminCaller(client, UNREGISTER_TIMEOUT_MS))
+        calls.unregisterBroker(
+          { id: request.brokerId, requestId: random.id() },
+          adminCaller(client, UNREGISTER_TIMEOUT_MS)
+        )
       )
       return result.ok ? { errorCode: 0, errorMessage: null } : faultResponse(unregisterBroker, request, result.fault)
     }),

@@ -71,7 +71,8 @@ export class SegmentList {
     let bytes = 0
     for (const { baseOffset, nextOffset, sizeBytes } of this.#segments) {
       if (offset >= nextOffset) continue
-      bytes += offset <= baseOffset ? sizeBytes : Math.ceil((sizeBytes * (nextOffset - offset)) / (nextOffset - baseOffset))
+      bytes +=
+        offset <= baseOffset ? sizeBytes : Math.ceil((sizeBytes * (nextOffset - offset)) / (nextOffset - baseOffset))
     }
     return bytes
   }

@@ -126,7 +126,14 @@ export async function waitForMoves(run: CommandRun, list: () => Promise<readonly
   const total = pending.length
   if (total === 0) return
   const noteStalls = stallNotes(run)
-  const display = await startProgress({ total, what: 'moves', show: String, terminal: isErrTerminal, nowMs, write: note })
+  const display = await startProgress({
+    total,
+    what: 'moves',
+    show: String,
+    terminal: isErrTerminal,
+    nowMs,
+    write: note
+  })
   try {
     for (let progressMs = nowMs(), count = total; pending.length > 0; pending = await list()) {
       const summary = summarizeMoves(pending)
@@ -159,7 +166,9 @@ async function cancelMoves(
   const outcomes = []
   for (let start = 0; start < ordered.length; start += CANCELS_PER_REQUEST) {
     const part = ordered.slice(start, start + CANCELS_PER_REQUEST)
-    outcomes.push(...(await admin.movePartitions(part.map(({ topic, partition }) => ({ topic, partition, replicas: [] })))))
+    outcomes.push(
+      ...(await admin.movePartitions(part.map(({ topic, partition }) => ({ topic, partition, replicas: [] }))))
+    )
   }
   const canceled = outcomes.flatMap(({ topic, partition, error }) => (error === undefined ? { topic, partition } : []))
   // A move that has completed in the meantime is not a failure.

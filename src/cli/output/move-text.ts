@@ -29,7 +29,8 @@ export function summarizeMoves(moves: readonly PartitionMove[]): MovesSummary {
     remainingBytes,
     bytesPerSecond: sum('bytesPerSecond'),
     inflowBytesPerSecond: sum('inflowBytesPerSecond'),
-    ...(stalled === 0 && catchUpRate > 0 && { etaMs: Math.ceil(((remainingBytes + unknownBytes) * 1000) / catchUpRate) })
+    ...(stalled === 0 &&
+      catchUpRate > 0 && { etaMs: Math.ceil(((remainingBytes + unknownBytes) * 1000) / catchUpRate) })
   }
 }
 

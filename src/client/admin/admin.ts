@@ -205,7 +205,11 @@ export class WeirAdmin implements Admin {
 
   async listMoves(topics: readonly string[] = []): Promise<readonly PartitionMove[]> {
     const { moves } = await this.#call(methods.admin.listMoves, { topics })
-    return moves.map(({ progress, stall, ...move }) => ({ ...move, ...(progress && { progress }), ...(stall && { stall }) }))
+    return moves.map(({ progress, stall, ...move }) => ({
+      ...move,
+      ...(progress && { progress }),
+      ...(stall && { stall })
+    }))
   }
 
   async drainBroker(id: number): Promise<{ readonly moved: number; readonly remaining: number }> {

@@ -75,7 +75,8 @@ export type HealthProblemCode =
   | 'internal-topic-unavailable'
   | 'coordinators-unavailable'
 
-export type HealthWarningCode = 'controller-disk-low' | 'controller-learner' | 'moves-stalled' | 'open-access' | 'few-offsets-replicas'
+export type HealthWarningCode =
+  'controller-disk-low' | 'controller-learner' | 'moves-stalled' | 'open-access' | 'few-offsets-replicas'
 
 export interface HealthFinding<Code> {
   readonly code: Code
