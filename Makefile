@@ -37,7 +37,8 @@ TRIALS ?= 3
 WEIR := node dist/src/cli/main.js
 
 .PHONY: build test test-slow e2e lint verify fix proto proto-check demo bench bench-kafka profile cluster fuzz clean test-nodes drill-smoke interop \
-	bad-network pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft mutants compat-sample docs
+	bad-network pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft mutants compat-sample docs \
+	drill-upgrade
 
 # Installs when node_modules is missing or older than the lock file.
 node_modules/.package-lock.json: package-lock.json
@@ -147,6 +148,10 @@ drill-smoke: build
 		else failed=$$((failed + 1)); fi; \
 	done; \
 	echo "$$passed passed, $$failed failed"; [ $$failed -eq 0 ]
+
+# Builds the previous release from the Git history, and runs the rolling-upgrade drill from it.
+drill-upgrade: build
+	@from=$$(node dist/test/compat/earlier-release/main.js) && $(WEIR) drill rolling-upgrade --from "$$from" --trials $(TRIALS)
 
 # Fuzzes every listener of a cluster. Options: LISTENER=kafka,sasl and DURATION=seconds per listener (default 60).
 fuzz: build

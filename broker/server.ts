@@ -24,6 +24,7 @@ import { createCoordinators, type Coordinators } from './wiring/coordinators.ts'
 import { createFilePublication } from './wiring/file-publication.ts'
 import { GroupLagMetrics } from './wiring/group-lag.ts'
 import { openListeners, type BrokerListeners } from './wiring/listeners.ts'
+import { followFeatureLevel } from './wiring/feature-level.ts'
 import { openLogs } from './wiring/logs.ts'
 import { createMembership, type ClusterMembership } from './wiring/membership.ts'
 import { VotersFile } from './wiring/voters-file.ts'
@@ -132,6 +133,7 @@ async function createComponents(
   const votersFile = await VotersFile.open(ports, config['data.dir'])
   const membership = createMembership(live, ports, options.controllers ?? (() => config.controllers), votersFile)
   const { brokerCalls, brokerEpoch, brokerId, link, metadata } = membership
+  followFeatureLevel(metadata, logs, metrics)
   const security = createSecurity(config, ports, metadata)
   const replication = createReplication(config, ports, membership, logs, options.recompress ?? recompressInline)
   const { replicas } = replication

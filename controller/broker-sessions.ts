@@ -7,6 +7,7 @@
 // - Other brokers report it as unreachable. One report is enough if the broker has no stream to this controller. Two
 //   reports are required if the broker has a stream but has stopped sending heartbeats.
 
+import type { NodeRelease } from '../src/base/release.ts'
 import type { Clock, Logger, Timer, Timers } from '../src/ports.ts'
 import type { DamagedRange } from '../src/rpc/messages.ts'
 import { MoveTracker } from './move-progress.ts'
@@ -57,6 +58,8 @@ interface BrokerSession {
   receivesResponses: boolean
   /** The metadata offset that the broker last reported as applied, or -1 if it is not known yet. */
   metadataOffset: number
+  /** The release that the broker reported when it opened its stream. */
+  release?: NodeRelease
   /** The storage state from the broker's last heartbeat. */
   storage: BrokerStorage
   /** The time at which the broker's disk became full, or undefined while it has space. */
@@ -186,6 +189,11 @@ export class BrokerSessions {
     this.#deps.onHeartbeat(brokerId, session.receivesResponses)
   }
 
+  setRelease(brokerId: number, brokerEpoch: number, release: NodeRelease): void {
+    const session = this.#current(brokerId, brokerEpoch)
+    if (session !== undefined) session.release = release
+  }
+
   /** Records the storage state from a heartbeat. */
   storage(brokerId: number, brokerEpoch: number, storage: BrokerStorage): void {
     const session = this.#current(brokerId, brokerEpoch)
@@ -216,6 +224,11 @@ export class BrokerSessions {
   /** Returns the metadata offset that the broker has applied, or -1 if it is unknown. */
   metadataOffset(brokerId: number): number {
     return this.#sessions.get(brokerId)?.metadataOffset ?? -1
+  }
+  /** Returns the release of the broker, or undefined if it is not in contact with this controller. */
+  releaseOf(brokerId: number, brokerEpoch: number): NodeRelease | undefined {
+    const isUp = this.isConnected(brokerId) && this.hasRecentContact(brokerId)
+    return isUp ? this.#current(brokerId, brokerEpoch)?.release : undefined
   }
   /** Returns the broker limits that constrain the placement of new partitions. */
   limits(): BrokerLimits {

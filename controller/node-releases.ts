@@ -1,11 +1,9 @@
 // The releases that nodes report to the controllers, and the feature level that follows from them.
 
-import { RELEASE_VERSION, type NodeRelease } from '../src/base/release.ts'
+import type { NodeRelease } from '../src/base/release.ts'
 import { NEWEST_FEATURE_LEVEL, OLDEST_FEATURE_LEVEL } from '../src/metadata/feature-level.ts'
 
 const VERSION_LENGTH_MAX = 64
-
-export const OWN_RELEASE: NodeRelease = { version: RELEASE_VERSION, featureLevel: NEWEST_FEATURE_LEVEL }
 
 /** Returns the release that a message reports. Release 0.2 sends neither field. */
 export function reportedRelease({
@@ -16,6 +14,11 @@ export function reportedRelease({
   readonly featureLevel?: number | undefined
 }): NodeRelease {
   return { version: version.slice(0, VERSION_LENGTH_MAX), featureLevel: Math.max(featureLevel, OLDEST_FEATURE_LEVEL) }
+}
+
+/** Returns the fields that describe a node's release in an Admin or Node response. */
+export function releaseFields(release: NodeRelease | undefined): { version?: string; maxFeatureLevel?: number } {
+  return release === undefined ? {} : { version: release.version, maxFeatureLevel: release.featureLevel }
 }
 
 /**

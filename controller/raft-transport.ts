@@ -3,10 +3,11 @@
 
 import { LogThrottle } from '../src/base/log-throttle.ts'
 import type { NodeRelease } from '../src/base/release.ts'
+import { OWN_RELEASE } from '../src/metadata/feature-level.ts'
 import type { Clock, Logger, MessageStream, Network, Peer } from '../src/ports.ts'
 import type { RaftEnvelope, RaftHello, RaftMessage, RaftReceipt } from '../src/rpc/messages.ts'
 import { methods } from '../src/rpc/protos.ts'
-import { OWN_RELEASE, reportedRelease } from './node-releases.ts'
+import { reportedRelease } from './node-releases.ts'
 import { decodeMessage, encodeMessage, SnapshotAssembly } from './raft-codec.ts'
 import { checkHello, createHello, type HandshakeDependencies } from './raft-handshake.ts'
 import type { Message } from './raft/types.ts'
@@ -20,6 +21,8 @@ const UNREACHABLE_LOG_MS = 30_000
  * would be flooded, because a rejected controller reconnects immediately.
  */
 const REJECTION_LOG_MS = 10_000
+/** A peer that has been silent for longer than this may be running another release. It exceeds any heartbeat interval. */
+const RELEASE_VALID_MS = 15_000
 const JOINED_RECOVERY = 'this controller has joined a recovered quorum'
 /** The limit on controllers that this node keeps state for. Members are accepted regardless. */
 const PEERS_MAX = 64
@@ -124,6 +127,13 @@ export class RaftTransport {
   releaseOf(nodeId: number): NodeRelease | undefined {
     const hello = this.#hellos.get(nodeId)
     return nodeId === this.#deps.nodeId ? OWN_RELEASE : hello && reportedRelease(hello)
+  }
+
+  /** Like `releaseOf`, but returns undefined for a peer that is down or is not replicating from this controller. */
+  runningRelease(nodeId: number): NodeRelease | undefined {
+    const silentMs = this.#deps.clock.monotonicMs() - (this.lastContactMs(nodeId) ?? -Infinity)
+    const isUp = nodeId === this.#deps.nodeId || (this.isFollowing(nodeId) && silentMs <= RELEASE_VALID_MS)
+    return isUp ? this.releaseOf(nodeId) : undefined
   }
 
   send(messages: readonly Message[]): void {

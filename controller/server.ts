@@ -43,6 +43,7 @@ import { membershipService } from './service/membership-service.ts'
 import { nodeService } from './service/node-service.ts'
 import { raftService } from './service/raft-service.ts'
 import { topicService } from './service/topic-service.ts'
+import { upgradeService } from './service/upgrade-service.ts'
 import { userService } from './service/user-service.ts'
 import type { RaftStore } from './store/raft-store.ts'
 import { StrandedBrokers } from './stranded-brokers.ts'
@@ -187,11 +188,13 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     applied: (data, delta, image) => {
       live.update(image)
       feed.append(data, image)
+      ports.metrics.gauge('weir_feature_level', image.featureLevel)
       if (controller.isActive) maintenance.committed(delta)
     },
     restored: (image) => {
       live.update(image)
       feed.restart(image)
+      ports.metrics.gauge('weir_feature_level', image.featureLevel)
     }
   })
   const feed = new MetadataFeed(controller.image)
@@ -348,6 +351,7 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
   const stranded = createStrandedBrokers(ports, services)
   const { 'cluster.id': clusterId, 'raft.election.timeout.ms': electionTimeoutMs } = config
   const changes = new MembershipChanges({ ...services, nodeId, clusterId, electionTimeoutMs, clock, network })
+  const releaseOf = (id: number) => transport.runningRelease(id)
   return [
     ...forNodesOnly('controller', ({ hello }: RaftEnvelope) => hello?.from, raftService(transport)),
     ...forNodesOnly(
@@ -361,6 +365,7 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
       ...reassignmentService({ controller, forwarder, tracker: sessions.moves, random }),
       ...userService({ controller, forwarder }),
       ...accessService(services),
+      ...upgradeService({ ...services, releaseOf }),
       ...membershipService(forwarder, changes),
       ...nodeService({
         access,
@@ -387,6 +392,7 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
         controllers,
         isOpen: config['tls.mode'] !== 'required',
         electionTimeoutMs,
+        releaseOf,
         isFollowing: (id) => transport.isFollowing(id),
         lastContactMs: (id) => transport.lastContactMs(id),
         isNearlyFull: (id) => transport.isNearlyFull(id)

@@ -6,6 +6,7 @@
 import { deferred, sleep } from '../../src/base/async.ts'
 import { ErrorCode, errorName, WeirError } from '../../src/base/error-code.ts'
 import { REGISTRATION_TOPIC_IDS_MAX } from '../../src/base/size-limits.ts'
+import { OWN_RELEASE } from '../../src/metadata/feature-level.ts'
 import { NetworkError, type Clock, type Logger, type MessageStream, type Timer, type Timers } from '../../src/ports.ts'
 import type { RegisterBrokerRequest, WatchRequest, WatchResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
@@ -21,6 +22,11 @@ const RETRY_MS = 30
 const UNANSWERED_HEARTBEATS_MAX = 4
 /** The maximum number of unreachable brokers that are queued for reporting. */
 const REPORTS_MAX = 64
+const PERMANENT_REJECTIONS: ReadonlySet<number> = new Set([
+  ErrorCode.INCONSISTENT_CLUSTER_ID,
+  ErrorCode.DUPLICATE_BROKER_REGISTRATION,
+  ErrorCode.INVALID_UPDATE_VERSION
+])
 
 export type BrokerState = 'starting' | 'fenced' | 'active' | 'draining' | 'stopped'
 
@@ -48,7 +54,8 @@ export interface BrokerLifecycleHooks {
   onState(state: BrokerState): void
   /**
    * Called when the controller rejects this broker permanently. This happens if the cluster ID differs, the node.id is
-   * in use, or the broker's metadata came from a controller quorum that has since been lost.
+   * in use, the broker's release is too old for the cluster's feature level, or the broker's metadata came from a
+   * controller quorum that has since been lost.
    */
   onRejected(reason: string): void
 }
@@ -167,7 +174,7 @@ export class BrokerLifecycle {
     try {
       const response = await this.#deps.link.call(
         methods.brokerLink.register,
-        { ...this.#hooks.registration(), ...this.#heldState() },
+        { ...this.#hooks.registration(), ...this.#heldState(), ...OWN_RELEASE },
         REGISTER_TIMEOUT_MS
       )
       const code = response.status?.code ?? 0
@@ -199,9 +206,7 @@ export class BrokerLifecycle {
 
   #onRegistrationRejected(code: number, message: string): void {
     this.#deps.logger.warn('controller rejected broker registration', { code: errorName(code), message })
-    if (code === ErrorCode.INCONSISTENT_CLUSTER_ID || code === ErrorCode.DUPLICATE_BROKER_REGISTRATION) {
-      this.#hooks.onRejected(message)
-    }
+    if (PERMANENT_REJECTIONS.has(code)) this.#hooks.onRejected(message)
   }
 
   /**
@@ -316,6 +321,7 @@ export class BrokerLifecycle {
       unreachable,
       disconnected: [...this.#hooks.disconnectedPeers()],
       file: this.#hooks.unpublishedFile(),
+      ...(position === 'received' && OWN_RELEASE),
       ...this.#hooks.storage()
     })
     this.#sentOffset = metadataOffset

@@ -394,6 +394,11 @@ export class LogManager {
     if (!this.#closed) await this.#checkpointing.run(() => this.#writeCheckpoints())
   }
 
+  /** Call this before opening any log if release 0.2 may have used the directory since this release last did. */
+  distrustPurgedOffsets(): void {
+    this.#opened.checkpoints.distrustPurgedOffsets()
+  }
+
   async #writeCheckpoints(): Promise<void> {
     const { checkpoints } = this.#opened
     const logs = [...this.#unsaved]

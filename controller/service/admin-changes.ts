@@ -84,6 +84,9 @@ export const ADMIN_CHANGES: ReadonlyMap<string, SplitChanges<unknown, unknown>> 
       status: response?.partitions[index]?.status
     }))
   ),
+  row(admin.finalizeUpgrade, ({ level }, response) => [
+    { resource: 'FEATURE:weir.version', request: { level: response?.level ?? level } }
+  ]),
   row(admin.drainBroker, ofBroker),
   row(admin.resumeBroker, ofBroker),
   row(admin.decommissionBroker, ofBroker),

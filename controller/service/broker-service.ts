@@ -19,6 +19,7 @@ import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../broker-sessions.ts'
 import { LogEndElections } from '../log-end-elections.ts'
 import { PART_BYTES, type FeedPart, type FeedReader, type MetadataFeed } from '../metadata-feed.ts'
+import { reportedRelease } from '../node-releases.ts'
 import type { RaftDriver } from '../raft-driver.ts'
 import { canTransferAny } from '../state/commands.ts'
 import type { StrandedBrokers } from '../stranded-brokers.ts'
@@ -87,7 +88,8 @@ async function register(
     rack,
     directoryId,
     hasState: request.hasState,
-    topicIds: request.topicIds
+    topicIds: request.topicIds,
+    release: reportedRelease(request)
   })
   deps.sessions.ensureSession(brokerId, brokerEpoch)
   return { status: okStatus, brokerEpoch, clusterId }
@@ -198,6 +200,7 @@ export class BrokerStream {
     this.#deps.brokerStreams.add(this)
     sessions.ensureSession(brokerId, brokerEpoch)
     sessions.connected(brokerId, brokerEpoch)
+    sessions.setRelease(brokerId, brokerEpoch, reportedRelease(message))
     sessions.storage(brokerId, brokerEpoch, message)
     this.#reader = feed.open(metadataOffset, (part) => this.#send(part), message.acceptsParts ? PART_BYTES : Infinity)
     this.#recordReports(message)

@@ -4,6 +4,7 @@ import type { Access } from '../../src/access/authorizer.ts'
 import { isLoopback } from '../../src/base/address.ts'
 import { WeirError, weirError } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
+import type { NodeRelease } from '../../src/base/release.ts'
 import type { NodeAddress } from '../../src/config/keys.ts'
 import { topicSetting } from '../../src/config/resolver.ts'
 import { type BrokerImage, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
@@ -22,6 +23,7 @@ import { methods } from '../../src/rpc/protos.ts'
 import { partitionMetadata } from '../../src/rpc/topic-metadata.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../broker-sessions.ts'
+import { releaseFields } from '../node-releases.ts'
 import type { Forwarder } from './forwarder.ts'
 import type { CancellableDelays } from './cancellable-delays.ts'
 import { electLeaders } from './elect-leaders.ts'
@@ -63,6 +65,8 @@ export interface ClusterServiceDependencies {
   lastContactMs(nodeId: number): number | undefined
   /** True if the last message from a controller reported a nearly full disk. */
   isNearlyFull(nodeId: number): boolean
+  /** Returns the release of a controller, or undefined if it is down. */
+  releaseOf(nodeId: number): NodeRelease | undefined
 }
 
 export function clusterService(deps: ClusterServiceDependencies): readonly Handler[] {
@@ -125,6 +129,7 @@ function describeCluster(
   }
   return {
     clusterId: image.clusterId,
+    featureLevel: image.featureLevel,
     metadataOffset: image.offset,
     controllerId: leaderId,
     controllerEpoch: term,
@@ -141,6 +146,7 @@ function describeCluster(
       address,
       active: id === leaderId,
       nearlyFull: deps.isNearlyFull(id),
+      ...releaseFields(deps.releaseOf(id)),
       ...(voter ? {} : { learner: true })
     })),
     health: {
@@ -168,6 +174,7 @@ function describeBroker(
     brokerEpoch: epoch,
     state,
     ...counts,
+    ...releaseFields(sessions.releaseOf(id, epoch)),
     metadataOffset,
     httpAddress,
     kafkaAddress,

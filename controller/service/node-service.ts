@@ -2,10 +2,12 @@
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { WeirError } from '../../src/base/error-code.ts'
+import { OWN_RELEASE } from '../../src/metadata/feature-level.ts'
 import { unary, type Handler } from '../../src/ports.ts'
 import type { DescribeNodeResponse, JoinStatus, NodeEndpoint } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
+import { releaseFields } from '../node-releases.ts'
 
 export interface NodeServiceDependencies {
   readonly access: Access
@@ -36,6 +38,7 @@ function describeNode({
   return {
     kind: 'controller',
     id: nodeId,
+    ...releaseFields(OWN_RELEASE),
     state: controller.isActive ? 'active' : ready ? 'standby' : 'disconnected',
     ready,
     controllers: voters(),

@@ -7,11 +7,14 @@
 // and the broker's next heartbeat unfences it.
 
 import { err, errFrom, type Err } from '../../src/base/error-code.ts'
+import type { NodeRelease } from '../../src/base/release.ts'
 import { REGISTRATION_TOPIC_IDS_MAX } from '../../src/base/size-limits.ts'
 import { brokerFileDifference } from '../../src/metadata/delta.ts'
+import { OWN_RELEASE } from '../../src/metadata/feature-level.ts'
 import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch, notRegistered } from './broker-epoch.ts'
+import { checkBrokerRelease } from './feature-commands.ts'
 import { removeFromPartitions, transferLeaderships, electWhereLeaderless, type DrainReply } from './leadership.ts'
 import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
 
@@ -34,6 +37,8 @@ export interface RegisterBroker {
   readonly hasState: boolean
   /** A sample of the ids of the topics that the broker has. */
   readonly topicIds: readonly string[]
+  /** The broker's release. By default, it is the controller's own. */
+  readonly release?: NodeRelease
 }
 
 export interface RegisterReply {
@@ -50,7 +55,10 @@ export function registerBroker(
   command: RegisterBroker,
   keepAlive: KeepAlive
 ): CommandResult<RegisterReply> {
-  const error = checkRegistration(image, command) ?? checkSameHistory(image, command)
+  const error =
+    checkRegistration(image, command) ??
+    checkBrokerRelease(image, command.brokerId, command.release ?? OWN_RELEASE) ??
+    checkSameHistory(image, command)
   if (error !== undefined) return error
   const { brokerId, incarnationId, address, httpAddress, kafkaAddress, rack, directoryId } = command
   const before = image.brokers.get(brokerId)

@@ -17,7 +17,7 @@ import {
 import { alterConfigs, publishBrokerFile } from './config-commands.ts'
 import { decommissionBroker } from './decommission.ts'
 import { avoidDisconnections } from './disconnected-brokers.ts'
-import { formCluster } from './feature-commands.ts'
+import { finalizeUpgrade, formCluster } from './feature-commands.ts'
 import { failReplicas } from './failed-replica-commands.ts'
 import { moveLeadersOffCorruptReplicas } from './corrupt-replicas.ts'
 import { electLeaders, rebalanceLeaders, moveLeadersOffFullBrokers, removeFencedPeers } from './leadership.ts'
@@ -40,6 +40,7 @@ export { canTransferAny, type ElectResult } from './leadership.ts'
 
 const HANDLERS = {
   formCluster,
+  finalizeUpgrade,
   createTopics,
   deleteTopics,
   addPartitions,

@@ -12,6 +12,7 @@ import { checkBrokerEpoch } from './broker-epoch.ts'
 import { checkBrokerKey, checkBrokerLayers, storedBrokerValues } from './broker-settings.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { uncleanElectionEnabled } from './election.ts'
+import { checkTopicSettingLevels } from './feature-commands.ts'
 import { compactionFault } from './internal-topic-commands.ts'
 import { electUncleanly } from './leadership.ts'
 
@@ -68,6 +69,10 @@ function alterTopic(image: MetadataImage, resource: ConfigAlteration): Result<re
   const isCoordinators = coordinatorTopic(image, topic.name) !== undefined
   const invalid =
     checkTopicConfigs(after) ??
+    checkTopicSettingLevels(
+      image,
+      set.map(({ key, value }) => [key, value])
+    ) ??
     checkUnset(resource, checkTopicKey) ??
     (isCoordinators ? compactionFault(topic.name, after) : undefined)
   if (invalid !== undefined) return errFrom(invalid)

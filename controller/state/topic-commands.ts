@@ -3,6 +3,7 @@
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import { checkTopicConfigs } from '../../src/config/admin-keys.ts'
 import { mayHaveExisted } from '../../src/metadata/deleted-topic-names.ts'
+import { OLDEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
 import { topicByName, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { targetReplicas } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord, PartitionRecord } from '../../src/metadata/records.ts'
@@ -10,6 +11,7 @@ import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import { isInternalTopic, TopicCollisions, topicNameFault } from '../../src/metadata/topic-name.ts'
 import { ReplicaCapacity, NO_LIMITS, type BrokerLimits } from './replica-capacity.ts'
 import { activeIn, type CanLead } from './election.ts'
+import { checkTopicSettingLevels } from './feature-commands.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { addReplicas, compactionFault, newTopicConfigs, replacedTopic } from './internal-topic-commands.ts'
 import { Placement, replicasFault } from './placement.ts'
@@ -118,7 +120,10 @@ function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopi
   const configs = newTopicConfigs(topic.name, topic.configs)
   const replaced = replacedTopic(batch.image, topic.name)
   const invalid =
-    checkName(batch, topic.name, replaced) ?? checkTopicConfigs(configs) ?? compactionFault(topic.name, configs)
+    checkName(batch, topic.name, replaced) ??
+    checkTopicConfigs(configs) ??
+    checkTopicSettingLevels(batch.image, configs) ??
+    compactionFault(topic.name, configs)
   if (invalid !== undefined) return errFrom(invalid)
   const chosen = topic.assignment.length > 0 ? checkAssignment(batch, topic) : assign(batch, topic, defaults)
   if (!chosen.ok) return chosen
@@ -146,8 +151,11 @@ function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopi
  * before, returns the metadata offset at which the topic is created, because some clients ignore metadata whose epoch
  * is lower than the epoch they have cached. This offset exceeds all earlier epochs, since a Raft entry increments an
  * epoch by at most one.
+ *
+ * At feature level 1, any name may have been used, because release 0.2 omits the deleted names from its snapshots.
  */
 function firstLeaderEpoch(image: MetadataImage, name: string, replaced?: TopicImage): number {
+  if (image.featureLevel === OLDEST_FEATURE_LEVEL) return image.offset + 1
   return replaced !== undefined || mayHaveExisted(image.deletedTopicNames, name) ? image.offset + 1 : 0
 }
 

@@ -10,3 +10,11 @@ export interface NodeRelease {
   /** The highest feature level that the node supports. */
   readonly featureLevel: number
 }
+
+/** The release of a node that reports none. */
+export const UNREPORTED_RELEASE: NodeRelease = { version: '', featureLevel: 1 }
+
+/** Returns a node's version for use in messages. */
+export function versionText(version: string): string {
+  return version === '' ? '0.2 or earlier' : version
+}

@@ -15,6 +15,7 @@ import { BrokerProxies } from './local/broker-proxies.ts'
 import { startDrillMember } from './drill-member/start.ts'
 import { LocalCluster } from './local/local-cluster.ts'
 import { UsageError } from './parse.ts'
+import { olderRelease, runSeparateTrials, upgradableNodes, UPGRADE_CONTROLLER_CONFIG } from './run-upgrade-drill.ts'
 import { startProgress } from './output/progress-bar.ts'
 import { EXIT, type ExitCode, type CommandRun } from './command-run.ts'
 import { keyValueTable, table } from './output/table.ts'
@@ -30,6 +31,8 @@ export interface DrillCommandOptions {
   readonly trials: number
   readonly seed: number
   readonly rate: number
+  /** The package directory of the older release. */
+  readonly from?: string
 }
 
 export async function drill(run: CommandRun, name: string, options: DrillCommandOptions): Promise<ExitCode> {
@@ -43,7 +46,7 @@ export async function drill(run: CommandRun, name: string, options: DrillCommand
     )
     return EXIT.success
   }
-  const report = await runOnTemporaryCluster(run, scriptOf(name), options)
+  const report = await runScript(run, scriptOf(name), options)
   await run.print(report, () => reportText(report))
   if (report.verdict === 'red') run.note(`drill failed: ${report.reason}`)
   return report.verdict === 'green' ? EXIT.success : EXIT.checkFailed
@@ -60,6 +63,18 @@ function scriptOf(name: string): DrillScript {
     `unknown drill ${name}`,
     near === undefined ? 'list drills with `weir drill list`' : `did you mean ${near}?`
   )
+}
+
+function runScript(run: CommandRun, script: DrillScript, options: DrillCommandOptions): Promise<DrillReport> {
+  if (script.upgrades !== true) {
+    if (options.from === undefined) return runOnTemporaryCluster(run, script, options)
+    throw new UsageError(`--from does not apply to ${script.name}`, 'use it only with the rolling-upgrade drill')
+  }
+  const from = olderRelease(options.from)
+  return runSeparateTrials(options, (seed, trial) => {
+    run.note(`cluster ${trial} of ${options.trials}, seed ${seed}`)
+    return runOnTemporaryCluster(run, script, { ...options, from, seed, trials: 1 })
+  })
 }
 
 async function runOnTemporaryCluster(
@@ -80,6 +95,7 @@ async function runOnTemporaryCluster(
     brokers: 3,
     port: 'free',
     signal: stop.signal,
+    ...(options.from !== undefined && { release: options.from, controllerConfig: UPGRADE_CONTROLLER_CONFIG }),
     ...(proxies && { advertised: proxies.addresses }),
     ...(volume === undefined
       ? {}
@@ -116,6 +132,7 @@ async function runOnTemporaryCluster(
       onTrial,
       ...(script.replacesControllers && { replaceable: cluster }),
       disk: nodeDisk(),
+      ...(options.from !== undefined && { upgradable: upgradableNodes(cluster, options.from) }),
       ...(proxies && { network: proxies }),
       startMember: (topic, group, report) => startDrillMember(cluster.bootstrap, topic, group, report),
       ...(volume === undefined ? {} : { volume })
@@ -182,6 +199,14 @@ function reportText(report: DrillReport): string {
           ['controllers killed during a change', String(report.replacement.kills)] as const,
           ['changes with a wrong result', String(report.replacement.wrongVoters)] as const,
           ['metadata changes lost', String(report.replacement.metadataLost)] as const
+        ]),
+    ...(report.upgrade === undefined
+      ? []
+      : [
+          ['restarts with the other release', String(report.upgrade.switches)] as const,
+          ['nodes killed', String(report.upgrade.kills)] as const,
+          ['upgrades finalized', String(report.upgrade.finalized)] as const,
+          ['finalizations allowed too early', String(report.upgrade.finalizedEarly)] as const
         ]),
     ...(report.rot === undefined
       ? []

@@ -19,7 +19,10 @@ import type {
   AddControllerOptions,
   ClusterDescription,
   ControllerAddress,
-  QuorumDescription
+  FinalizedUpgrade,
+  FinalizeUpgradeOptions,
+  QuorumDescription,
+  UpgradeStatus
 } from './admin/cluster-types.ts'
 import type { HealthReport } from './admin/health-types.ts'
 import type { PartitionMove } from './admin/move-types.ts'
@@ -331,6 +334,14 @@ export interface Admin extends AccessAdmin {
   ): Promise<readonly Outcome<TopicPartition>[]>
   /** Lists the running and queued reassignments for `topics`, or for all topics by default. */
   listMoves(topics?: readonly string[]): Promise<readonly PartitionMove[]>
+  /** Returns the feature level of the cluster, the version of every node, and whether an upgrade can be finalized. */
+  describeUpgrade(): Promise<UpgradeStatus>
+  /**
+   * Raises the feature level, which enables the features of a new release and permanently prevents a rollback. Rejects
+   * with INVALID_UPDATE_VERSION if a node is down or does not support the level, and with UNSUPPORTED_VERSION if the
+   * request reaches a node of release 0.2.
+   */
+  finalizeUpgrade(options?: FinalizeUpgradeOptions): Promise<FinalizedUpgrade>
   /** Moves partition leadership away from a broker. Call it repeatedly until `remaining` is 0. */
   drainBroker(id: number): Promise<{ readonly moved: number; readonly remaining: number }>
   /** Makes a drained broker eligible for partition leadership again. */

@@ -17,6 +17,7 @@ import { DRILL_GROUP, GroupDrill } from './group-trials.ts'
 import type { DrillScript, ClusterRoles, FaultAction } from './scripts.ts'
 import type { ViolationCounts } from './read-back.ts'
 import { RECOVERY_MAX_MS, STEADY_MS, untilSteady } from './polling.ts'
+import { UpgradeDrill, type UpgradableNode, type UpgradeVerdict } from './rolling-upgrade.ts'
 import { spread, type Spread } from './statistics.ts'
 import { Workload } from './workload.ts'
 
@@ -61,6 +62,8 @@ export interface DrillOptions {
   readonly volume?: Volume
   /** The network between the brokers. Required by the `isolate-leader` drill. */
   readonly network?: BrokerNetwork
+  /** The nodes, which run an older release. Required by the `rolling-upgrade` drill, which then runs one trial. */
+  readonly upgradable?: readonly UpgradableNode[]
   /** Starts a process that consumes `topic` as a member of `group`. Required by the consumer group drills. */
   readonly startMember?: (topic: string, group: string, ...report: Parameters<StartMember>) => DrillMember
   /** Called after each trial. */
@@ -72,6 +75,7 @@ interface DrillFindings extends LedgerVerdict {
   /** The violations found in the transactional copy of the topic. */
   readonly copy?: ViolationCounts
   readonly replacement?: ReplacementVerdict
+  readonly upgrade?: UpgradeVerdict
   readonly rot?: RotVerdict
   readonly isolation?: IsolationVerdict
 }
@@ -113,13 +117,15 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   const bitRot = options.script.flipsBits === true ? rotDrill(options) : undefined
   const { network } = options
   const isolating = network && new IsolationDrill({ ...options, network, topic: TOPIC, ackGaps: ledger.ackGaps })
+  const upgrading = upgradeDrill(options, ledger)
   try {
     await group?.start()
     await bitRot?.start()
     const measured = await runTrials(
       options,
       ledger,
-      replacing ??
+      upgrading ??
+        replacing ??
         bitRot ??
         isolating ??
         (group && {
@@ -142,6 +148,7 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
       ...(groupVerdict && { group: groupVerdict }),
       ...(copy && { copy }),
       ...(replacing && { replacement: replacing.verdict }),
+      ...(upgrading && { upgrade: upgrading.verdict }),
       ...(rot && { rot }),
       ...(isolating && { isolation: isolating.verdict })
     }
@@ -160,6 +167,11 @@ async function startCopiers({ clock, timers, weir }: DrillOptions): Promise<Copi
     configs: { 'min.insync.replicas': '2' }
   })
   return new Copiers({ weir, clock, timers, from: TOPIC, to: COPY })
+}
+
+function upgradeDrill(options: DrillOptions, { ackGaps }: Ledger): UpgradeDrill | undefined {
+  const partitions = Array.from({ length: PARTITIONS }, (_, index) => index)
+  return options.upgradable && new UpgradeDrill({ ...options, nodes: options.upgradable, partitions, ackGaps })
 }
 
 function rotDrill(options: DrillOptions): RotDrill {
@@ -230,6 +242,10 @@ function buildReport(
     ...((found.group?.wentBack ?? 0) === 0 ? [] : ['committed offsets moved backwards']),
     ...((found.replacement?.wrongVoters ?? 0) === 0 ? [] : ['the quorum did not have the expected members']),
     ...((found.replacement?.metadataLost ?? 0) === 0 ? [] : ['acknowledged metadata changes were lost']),
+    ...(found.upgrade?.finalized === 0 ? ['the feature level did not rise'] : []),
+    ...((found.upgrade?.finalizedEarly ?? 0) === 0
+      ? []
+      : ['finalization was allowed while a node ran the older release']),
     ...((found.rot?.served ?? 0) === 0 ? [] : ['corruption was visible to a consumer']),
     ...(found.rot?.withoutGoodCopy === '' ? ['corruption of all replicas was not reported to the consumer'] : []),
     ...((found.isolation?.unstable ?? 0) === 0

@@ -47,6 +47,8 @@ export interface DrillScript {
   readonly isolatesLeader?: true
   /** Starts with one controller, and adds and removes controllers. Measures the longest gap in metadata commits. */
   readonly replacesControllers?: true
+  /** Upgrades a cluster of an older release, rolls it back, upgrades it again and finalizes the upgrade. */
+  readonly upgrades?: true
   faults(roles: ClusterRoles): readonly FaultAction[]
 }
 
@@ -131,6 +133,15 @@ export const DRILLS: readonly DrillScript[] = [
       { kind: 'controller', id: controller, signal: 'SIGKILL' },
       { kind: 'broker', id: leader, signal: 'SIGKILL' }
     ]
+  },
+  {
+    name: 'rolling-upgrade',
+    about: 'upgrade from the release in --from, roll back, upgrade and finalize, with kills, groups and transactions',
+    limitMs: 2_000,
+    upgrades: true,
+    copies: true,
+    groupTarget: 'member',
+    faults: () => []
   },
   {
     name: 'group-churn',

@@ -7,7 +7,9 @@
 // feature level at which it may be written. The active controller proposes no record above the finalized level.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
+import { RELEASE_VERSION } from '../base/release.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES, type Acl } from './acl.ts'
+import { NEWEST_FEATURE_LEVEL } from './feature-level.ts'
 import type { ConfigScope, MetadataRecord, RecordKind, ScramMechanism } from './records.ts'
 
 /**
@@ -130,6 +132,20 @@ function optional<T>(field: MetadataFieldCodec<T>): MetadataFieldCodec<T | undef
   }
 }
 
+/** A finalized feature level. A node must not continue once the cluster uses a level that the node does not support. */
+const supportedLevel: MetadataFieldCodec<number> = {
+  ...int,
+  read: (from) => {
+    const level = from.varint()
+    if (level <= NEWEST_FEATURE_LEVEL) return level
+    throw new MetadataCodecError(
+      'UNKNOWN_VERSION',
+      `the cluster has finalized feature level ${level}, but release ${RELEASE_VERSION} supports only levels up to ` +
+        `${NEWEST_FEATURE_LEVEL}; start this node with a newer release`
+    )
+  }
+}
+
 function since<T>(version: number, field: MetadataFieldCodec<T>, absent: T): MetadataFieldCodec<T> {
   return { ...field, since: version, absent }
 }
@@ -159,7 +175,7 @@ const acl: { readonly [Name in keyof Acl]: MetadataFieldCodec<Acl[Name]> } = {
 
 const SCHEMAS: Schemas = {
   clusterId: { number: 1, version: 0, level: 1, fields: { clusterId: text } },
-  featureLevel: { number: 17, version: 0, level: 2, fields: { level: int } },
+  featureLevel: { number: 17, version: 0, level: 2, fields: { level: supportedLevel } },
   topic: { number: 2, version: 0, level: 1, fields: { topicId, name: text } },
   partition: {
     number: 3,

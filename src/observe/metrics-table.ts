@@ -49,6 +49,11 @@ export const METRICS: readonly MetricRow[] = [
     help: 'Total number of commands proposed to the metadata log as the active controller.'
   },
   {
+    name: 'weir_feature_level',
+    kind: 'gauge',
+    help: "The cluster's finalized feature level, according to this node's metadata."
+  },
+  {
     name: 'weir_controller_active',
     kind: 'gauge',
     help: 'Whether this node is the active controller (1) or not (0). Exactly one controller should report 1.'

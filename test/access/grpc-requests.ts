@@ -123,6 +123,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Node/DescribeNode': of({}),
   'Admin/MovePartitions': of({ partitions: [{ topic: 'secret', partition: 99, replicas: [1] }], ...change }),
   'Admin/ElectLeaders': of({ partitions: [{ topic: 'secret', partition: 99 }], unclean: false, ...change }),
+  'Admin/FinalizeUpgrade': of({ validateOnly: true, ...change }),
   'Admin/DrainBroker': of({ id: 99, ...change }),
   'Admin/ResumeBroker': of({ id: 99, ...change }),
   'Admin/UnregisterBroker': of({ id: 99, ...change }),

@@ -140,6 +140,7 @@ export const KAFKA_REQUESTS: Readonly<Record<string, RequestSample>> = {
   }),
   InitProducerId: of({ transactionalId: null, transactionTimeoutMs: 0 }),
   DescribeQuorum: of({ topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }] }),
+  UpdateFeatures: of({ featureUpdates: [{ feature: 'weir.version', maxVersionLevel: 2 }], validateOnly: true }),
   DescribeLogDirs: of({ topics: null }),
   ListPartitionReassignments: of({ timeoutMs: 5_000, topics: null }),
   ElectLeaders: of({ electionType: 0, topicPartitions: [{ topic: 'secret', partitions: [99] }], timeoutMs: 5_000 }),

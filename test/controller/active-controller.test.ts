@@ -147,6 +147,23 @@ const turn = () =>
   })
 const create = (name: string) => creation([{ ...newTopic(name), topicId: name.padEnd(32, '-') }])
 
+describe('active controller at feature level 1', () => {
+  it('proposes no record of a higher level, even if a command does not check the level', async () => {
+    const fixture = new ActiveControllerFixture()
+    // No command writes this record at level 1. It makes unregisterBroker produce another one, which removes it.
+    fixture.append(joinRecords([encodeRecord({ kind: 'brokerFile', brokerId: 1, key: 'k', value: 'v' })]))
+    fixture.elect().commit()
+    const { controller, log } = fixture
+    void controller.submit({ kind: 'formCluster', clusterId: 'c', featureLevel: 1 })
+    void controller.submit(registration(1))
+    fixture.commit()
+    const entries = log.length
+    const error = await controller.submit({ kind: 'unregisterBroker', brokerId: 1 }).catch(String)
+    expect(error).to.include('needs feature level 2, but the cluster is at level 1')
+    expect(log).to.have.length(entries)
+  })
+})
+
 describe('active controller', () => {
   describe('commands', () => {
     it('replies only after the entry is committed', async () => {

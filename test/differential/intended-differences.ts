@@ -451,19 +451,33 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here:
-      'ApiVersions lists [fewer APIs and versions](#supported-apis-and-versions), and `transaction.version` as its ' +
-      'only feature',
+      'ApiVersions lists [fewer APIs and versions](#supported-apis-and-versions), and only two features: ' +
+      '`transaction.version`, and `weir.version` for the [feature level](deployment.md#feature-levels)',
     kafka: 'Also lists share groups, streams groups, delegation tokens and the KRaft features',
     why: 'A broker advertises only what it supports',
-    cost: 'Clients use the newest version that both sides support. `kafka-features` shows one feature',
+    cost: 'Clients use the newest version that both sides support. `kafka-features upgrade` needs `--feature weir.version=N` instead of `--release-version`',
     allows: ({ api, path, kafka, weir }) =>
       api === 'ApiVersions' &&
       (path === 'apiKeys.maxVersion'
         ? Number(weir) < Number(kafka)
-        : weir === undefined &&
-          isStruct(kafka) &&
-          nameOf(kafka) !== 'transaction.version' &&
-          APIS.every(({ key }) => key !== kafka['apiKey']))
+        : kafka === undefined
+          ? isStruct(weir) && nameOf(weir) === 'weir.version'
+          : weir === undefined &&
+            isStruct(kafka) &&
+            nameOf(kafka) !== 'transaction.version' &&
+            APIS.every(({ key }) => key !== kafka['apiKey']))
+  },
+  {
+    here: 'UpdateFeatures cannot lower a feature, and returns `INVALID_UPDATE_VERSION`',
+    kafka: 'Lowers `transaction.version` if the request asks for a downgrade',
+    why: 'Brokers always serve clients of all transaction versions, and a finalized feature level is permanent',
+    cost: '`kafka-features downgrade` and `disable` fail',
+    allows: (one) =>
+      one.api === 'UpdateFeatures' &&
+      (one.request['featureUpdates'] as readonly Struct[]).some(
+        (update) => update['maxVersionLevel'] === 1 && (update['upgradeType'] === 2 || update['upgradeType'] === 3)
+      ) &&
+      (hasErrors(one, 'NONE', 'INVALID_UPDATE_VERSION') || (one.path === 'results' && one.weir === undefined))
   },
   {
     here: 'ApiVersions accepts any client software name and version',

@@ -238,6 +238,12 @@ const CLUSTER_STEPS: readonly Step[] = [
   ['Admin/AddController', { id: 9, address: '' }, 'failed AddController CONTROLLER:9 INVALID_REQUEST'],
   ['Admin/RemoveController', { id: 9 }],
   ['Admin/RemoveController', { id: 1 }, 'failed RemoveController CONTROLLER:1 INVALID_REQUEST'],
+  ['Admin/FinalizeUpgrade', { validateOnly: false, ...id }],
+  [
+    'UpdateFeatures',
+    { featureUpdates: [{ feature: 'weir.version', maxVersionLevel: 1 }] },
+    'failed FinalizeUpgrade FEATURE:weir.version INVALID_UPDATE_VERSION'
+  ],
   ['Admin/TransferLeadership', { to: 1 }],
   ['Admin/TransferLeadership', { to: 9 }, 'failed TransferLeadership CONTROLLER:9 INVALID_REQUEST'],
   ['Admin/UnregisterBroker', { id: 9, ...id }, 'failed UnregisterBroker BROKER:9 BROKER_ID_NOT_REGISTERED'],

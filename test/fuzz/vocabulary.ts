@@ -4,6 +4,7 @@
 import { MESSAGE_KINDS } from '../../controller/raft/types.ts'
 import { TOPIC_KEYS } from '../../src/config/keys.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../src/metadata/acl.ts'
+import { NEWEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
 import { IP_QUOTA_KEY, QUOTA_KEYS } from '../../src/metadata/quota.ts'
 import type { FuzzField, Sample } from './message.ts'
 
@@ -127,11 +128,15 @@ const STRINGS: readonly SampleRule[] = [
   [/(states?|types)Filters?$/, ['Stable', 'Empty', 'Ongoing', 'consumer']],
   [/CreateTopics:topics\.name$/, ({ fresh }) => [fresh]],
   [/DeleteTopics:/, ({ fresh, topic }) => [fresh, fresh, topic]],
+  [/featureUpdates\.feature$/, ['weir.version', 'transaction.version']],
   [/DescribeQuorum:/, ['__cluster_metadata']],
   [/(topics?|names?|NameFilter)$/i, ({ fresh, topic }) => [topic, topic, topic, fresh]]
 ]
 
 const NUMBERS: readonly SampleRule[] = [
+  [/maxVersionLevel$|FinalizeUpgrade:level$/, [2]],
+  [/upgradeType$/, [1]],
+  [/featureLevel$/, [NEWEST_FEATURE_LEVEL]],
   // The only voter is the controller itself.
   [/Raft.*\.(from|to)$/, [1]],
   [/snapshot\.position$/, [0, 10]],

@@ -293,8 +293,11 @@ describe('Kafka listener', () => {
       })
       return [supportedFeatures, finalizedFeatures].map((features) => (features ?? []).map(({ name }) => name))
     }
-    expect(await featuresIn(3)).to.deep.equal([[], ['transaction.version']])
-    expect(await featuresIn(4)).to.deep.equal([['transaction.version'], ['transaction.version']])
+    expect(await featuresIn(3)).to.deep.equal([['weir.version'], ['transaction.version', 'weir.version']])
+    expect(await featuresIn(4)).to.deep.equal([
+      ['transaction.version', 'weir.version'],
+      ['transaction.version', 'weir.version']
+    ])
   })
 
   it('omits unchanged partitions from the responses of a fetch session', async () => {

@@ -276,4 +276,16 @@ describe('purging tombstones and markers', () => {
     await fixture.disk.remove(`/data/${PURGED_OFFSETS_FILE}`)
     expect(await offsetsAfterRestart(() => Promise.resolve())).to.deep.equal([1, 1])
   })
+
+  it('assumes the same if an older release may have compacted the log since the purged offset was stored', async () => {
+    const fixture = createDataDirFixture()
+    const before = await fixture.open()
+    await pass(await before.open(orders({ compaction: COMPACTION })), fixture)
+    await before.close(1)
+    const manager = await fixture.open()
+    manager.distrustPurgedOffsets()
+    const { compaction } = await manager.open(orders({ compaction: COMPACTION }))
+    expect([compaction.cleanedOffset, compaction.purgedOffset]).to.deep.equal([1, 1])
+    await manager.close(2)
+  })
 })

@@ -3,6 +3,7 @@
 
 import type { Access } from '../../../src/access/authorizer.ts'
 import { WeirError } from '../../../src/base/error-code.ts'
+import { OWN_RELEASE } from '../../../src/metadata/feature-level.ts'
 import { unary, type Handler } from '../../../src/ports.ts'
 import type { DescribeNodeResponse, NodeEndpoint } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
@@ -48,6 +49,8 @@ function describeNode(deps: NodeServiceDependencies): DescribeNodeResponse {
   return {
     kind: 'broker',
     id: brokerId,
+    version: OWN_RELEASE.version,
+    maxFeatureLevel: OWN_RELEASE.featureLevel,
     ...readiness.current,
     controllers: controllers(),
     brokers: [...metadata.image.brokers.values()].map(({ id, address }) => ({ id, address })),

@@ -122,6 +122,11 @@ export function handler<Req extends Shape, Res extends Shape>(
   return { api, run }
 }
 
+export type ClusterFeatures = Pick<
+  Sent<typeof apiVersions.response>,
+  'supportedFeatures' | 'finalizedFeatures' | 'finalizedFeaturesEpoch'
+>
+
 export interface DispatchDependencies {
   readonly onInternalError: Ports['onInternalError']
   readonly clock: Clock
@@ -129,6 +134,8 @@ export interface DispatchDependencies {
   readonly quotas: Quotas
   /** Returns the reason for closing the connection if the client's authentication state does not allow `api`. */
   readonly checkAuthentication?: (api: Api, client: ConnectionContext) => string | undefined
+  /** Returns the features that ApiVersions advertises. */
+  readonly features?: () => ClusterFeatures
   /** Returns an error if a large request exceeds a size limit. In that case, the request's handler is not run. */
   readonly checkLimits?: (api: Api, request: unknown) => Fault | undefined
 }
@@ -148,7 +155,7 @@ export class Dispatch {
 
   constructor(handlers: readonly ApiHandler[], deps: DispatchDependencies) {
     this.#deps = deps
-    this.#handlers = new Map([...handlers, versionsHandler(handlers)].map((one) => [one.api.key, one]))
+    this.#handlers = new Map([...handlers, versionsHandler(handlers, deps)].map((one) => [one.api.key, one]))
   }
 
   /** Returns true for Produce requests, which may be pipelined. `frame` must contain a complete header. */
@@ -319,32 +326,21 @@ function closeConnection({ apiKey, version, clientId }: RequestHeader, reason: s
 
 // ---- ApiVersions ------------------------------------------------------------------------------------------
 
-/**
- * Advertises transaction version 2 (KIP-890), in which the producer epoch is bumped after every transaction. Java
- * clients 4.0 and later check for this feature.
- */
-const FEATURES = {
-  finalizedFeaturesEpoch: 0,
-  supportedFeatures: [{ name: 'transaction.version', minVersion: 0, maxVersion: 2 }],
-  finalizedFeatures: [{ name: 'transaction.version', minVersionLevel: 2, maxVersionLevel: 2 }]
-}
 /** Java clients 3.3 to 3.7 cannot connect if a supported feature has minimum version 0 (KAFKA-17011). */
 const ZERO_MINIMUM_FROM = 4
-const FEATURES_WITHOUT_ZERO_MINIMUM = {
-  ...FEATURES,
-  supportedFeatures: FEATURES.supportedFeatures.filter(({ minVersion }) => minVersion > 0)
-}
 
 /** Creates the ApiVersions handler, which advertises exactly the APIs that have a handler. */
-function versionsHandler(handlers: readonly ApiHandler[]): ApiHandler {
+function versionsHandler(handlers: readonly ApiHandler[], deps: DispatchDependencies): ApiHandler {
   const apiKeys = [...handlers.map(({ api }) => api), apiVersions as unknown as Api]
     .sort((a, b) => a.key - b.key)
     .map(({ key, listedFrom, last }) => ({ apiKey: key, minVersion: listedFrom, maxVersion: last }))
-  return handler(apiVersions, (_request, { version }) => ({
-    errorCode: 0,
-    apiKeys,
-    ...(version >= ZERO_MINIMUM_FROM ? FEATURES : FEATURES_WITHOUT_ZERO_MINIMUM)
-  }))
+  return handler(apiVersions, (_request, { version }) => {
+    const features = deps.features?.()
+    const supportedFeatures = (features?.supportedFeatures ?? []).filter(
+      ({ minVersion }) => minVersion > 0 || version >= ZERO_MINIMUM_FROM
+    )
+    return { errorCode: 0, apiKeys, ...features, supportedFeatures }
+  })
 }
 
 /**

@@ -13,7 +13,7 @@ import {
   describeUserScramCredentials
 } from '../../../src/kafka/messages/access-messages.ts'
 import { describeConfigs, alterConfigs, incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
-import { describeQuorum } from '../../../src/kafka/messages/cluster-messages.ts'
+import { describeQuorum, updateFeatures } from '../../../src/kafka/messages/cluster-messages.ts'
 import {
   consumerGroupHeartbeat,
   deleteGroups,
@@ -69,6 +69,7 @@ const FORWARDED_APIS = [
   alterConfigs,
   incrementalAlterConfigs,
   describeQuorum,
+  updateFeatures,
   describeAcls,
   createAcls,
   deleteAcls,

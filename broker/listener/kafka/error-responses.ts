@@ -19,7 +19,8 @@ import {
   describeTopicPartitions,
   metadata,
   saslAuthenticate,
-  saslHandshake
+  saslHandshake,
+  updateFeatures
 } from '../../../src/kafka/messages/cluster-messages.ts'
 import { alterConfigs, describeConfigs, incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
 import {
@@ -184,6 +185,7 @@ const RESPONSES: ReadonlyMap<number, ErrorResponseRow[1]> = new Map<number, Erro
     topics: topics.map(({ name }) => ({ errorCode, name, topicId: NO_UUID, partitions: [] })),
     nextCursor: null
   })),
+  row(updateFeatures, (_request, errorCode, errorMessage) => ({ errorCode, errorMessage, results: [] })),
   row(describeQuorum, (_request, errorCode) => ({ errorCode, topics: [], nodes: [] })),
   // Before version 3 there is no top-level error code, so the error is set on a placeholder directory. Clients
   // interpret an empty directory list as an authorization failure.

@@ -21,6 +21,7 @@ import { consumerGroupHandlers } from './consumer-group-apis.ts'
 import { configHandlers } from './config-apis.ts'
 import { credentialHandlers } from './credential-apis.ts'
 import { Dispatch } from './dispatch.ts'
+import { clusterFeatures, updateFeaturesHandler } from './feature-apis.ts'
 import { FetchSessions } from './fetch-sessions.ts'
 import { fetchHandler } from './fetch-api.ts'
 import { groupHandlers } from './group-apis.ts'
@@ -133,6 +134,7 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
         ...partitionHandlers({ ...data, ...admin }),
         ...logHandlers({ ...lookup, disk: ports.disk, dir: config['data.dir'] }),
         ...reassignmentHandlers(admin),
+        updateFeaturesHandler(admin),
         quorumHandler({ ...admin, clock })
       ],
       {
@@ -140,6 +142,7 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
         clock,
         timers,
         quotas,
+        features: () => clusterFeatures(image()),
         checkAuthentication: (api, client) => checkAuthentication(authenticator, api, client),
         checkLimits: requestLimits(() => config['group.max.size'])
       }

@@ -8,7 +8,7 @@ import { fault, type ErrorName, type Fault } from '../../../src/base/error-code.
 import type { Api } from '../../../src/kafka/api.ts'
 import { SLICE_ELEMENTS } from '../../../src/kafka/message-codec.ts'
 import { alterClientQuotas, createAcls, deleteAcls } from '../../../src/kafka/messages/access-messages.ts'
-import { describeQuorum } from '../../../src/kafka/messages/cluster-messages.ts'
+import { describeQuorum, updateFeatures } from '../../../src/kafka/messages/cluster-messages.ts'
 import { alterConfigs, describeConfigs, incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
 import { joinGroup, leaveGroup, syncGroup } from '../../../src/kafka/messages/group-messages.ts'
 import {
@@ -106,6 +106,7 @@ export function requestLimits(groupMaxSize: () => number): (api: Api, request: u
     row(describeQuorum, ({ topics }) => [
       ['topics and partitions', topics.length + total(topics.map(({ partitions }) => partitions)), ITEMS_MAX]
     ]),
+    row(updateFeatures, ({ featureUpdates }) => [['features', featureUpdates.length, ITEMS_MAX]]),
     row(joinGroup, ({ protocols }) => [['protocols', protocols.length, ITEMS_MAX, 'INCONSISTENT_GROUP_PROTOCOL']]),
     row(syncGroup, ({ assignments }) => [['members (group.max.size)', assignments.length, membersMax()]]),
     row(leaveGroup, ({ members }) => [['members (group.max.size)', members.length, membersMax()]])

@@ -113,6 +113,17 @@ export class Checkpoints {
     else this.#offsets.set(name, offsets)
   }
 
+  /**
+   * Discards the stored purged offsets where they may be outdated. Release 0.2 compacts and deletes logs without
+   * updating them, so any compacted range may have been purged, and the offset of an uncompacted log is left over.
+   */
+  distrustPurgedOffsets(): void {
+    for (const [name, offsets] of this.#offsets) {
+      const { cleanedOffset, purgedOffset } = offsets
+      this.set(name, { ...offsets, purgedOffset: cleanedOffset < 0 ? -1 : Math.max(purgedOffset, cleanedOffset) })
+    }
+  }
+
   /** Removes the offsets of every partition for which `shouldKeep` returns false. */
   retainOnly(shouldKeep: (topic: string, partition: number) => boolean): void {
     for (const [name, { topic, partition }] of this.#offsets) {

@@ -3,11 +3,13 @@
 import type { Command } from 'commander'
 
 import { WeirError, weirError } from '../../base/error-code.ts'
+import { UNREPORTED_RELEASE } from '../../base/release.ts'
 import type { Admin, HealthReport } from '../../client/types.ts'
 import { EXIT, toCommandFailure, option, type CommandRun, type CommandLine, type ExitCode } from '../command-run.ts'
 import { healthDocument, healthText } from '../output/health-output.ts'
 import { parseDuration } from '../parse.ts'
 import { keyValueTable, table } from '../output/table.ts'
+import { addUpgrade } from './upgrade.ts'
 
 const WAIT_POLL_MS = 500
 
@@ -29,6 +31,7 @@ export function addCluster(program: Command, cli: CommandLine): void {
       option(parseDuration)
     )
     .action(cli.action(health))
+  addUpgrade(cluster, cli)
 }
 
 async function info(run: CommandRun): Promise<void> {
@@ -39,6 +42,7 @@ async function info(run: CommandRun): Promise<void> {
     () =>
       keyValueTable([
         ['cluster id', cluster.clusterId],
+        ['feature level', cluster.featureLevel ?? UNREPORTED_RELEASE.featureLevel],
         ['active controller', cluster.controllerId === -1 ? 'none' : cluster.controllerId],
         ['controller epoch', cluster.controllerEpoch],
         ['metadata offset', cluster.metadataOffset],

@@ -14,6 +14,7 @@ export function addDrill(program: Command, cli: CommandLine): void {
     .option('--trials <n>', 'number of trials', option(integer(1, 10_000)), 5)
     .option('--seed <n>', 'random seed for choosing the nodes to disrupt', option(integer(0, 2 ** 32 - 1)), 1)
     .option('--rate <n>', 'records per second', option(integer(10, 100_000)), 1_000)
+    .option('--from <dir>', 'package directory of the older release, for the rolling-upgrade drill')
     .action(
       cli.action(async (run, name: string, options: DrillCommandOptions) =>
         (await import('../run-drill.ts')).drill(run, name, options)

@@ -8,6 +8,7 @@ import { integer } from '../parse.ts'
 import { bytesText, startProgress } from '../output/progress-bar.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
 import { keyValueTable, table } from '../output/table.ts'
+import { nodeVersionText } from './upgrade.ts'
 
 const POLL_MS = 100
 /** The maximum number of partitions listed in an error message. */
@@ -18,7 +19,7 @@ export function addNode(program: Command, cli: CommandLine): void {
   const node = program.command('node').description('manage brokers')
   node
     .command('list')
-    .description('list brokers with their state, addresses and partition counts')
+    .description('list brokers with their state, version, addresses and partition counts')
     .action(cli.action(list))
   node
     .command('describe')
@@ -45,10 +46,16 @@ export function addNode(program: Command, cli: CommandLine): void {
 
 async function list(run: CommandRun): Promise<void> {
   const { admin } = await run.connect()
-  const { brokers } = await admin.describeCluster()
+  const cluster = await admin.describeCluster()
+  // A node of release 0.2 omits the versions from the description, so they have to be collected from the brokers.
+  const probed = cluster.featureLevel === undefined ? (await admin.describeUpgrade()).nodes : []
+  const brokers = cluster.brokers.map((broker) => {
+    const { version, maxFeatureLevel } = probed.find(({ kind, id }) => kind === 'broker' && id === broker.id) ?? broker
+    return { ...broker, version, maxFeatureLevel }
+  })
   await run.print({ nodes: brokers }, () =>
     table(
-      ['id', 'state', 'address', 'http', 'rack', 'leads', 'replicas', 'epoch', 'metadata offset'],
+      ['id', 'state', 'address', 'http', 'rack', 'leads', 'replicas', 'epoch', 'metadata offset', 'version'],
       brokers.map((broker) => [
         broker.id,
         broker.state,
@@ -58,7 +65,8 @@ async function list(run: CommandRun): Promise<void> {
         broker.leads,
         broker.replicas,
         broker.brokerEpoch,
-        broker.metadataOffset
+        broker.metadataOffset,
+        nodeVersionText(broker)
       ])
     )
   )
@@ -75,6 +83,7 @@ async function describe(run: CommandRun, id: number): Promise<void> {
       keyValueTable([
         ['broker', id],
         ['state', broker?.state],
+        ['version', nodeVersionText(broker ?? {})],
         ['address', broker?.address],
         ['http', broker?.httpAddress],
         ['rack', broker?.rack],

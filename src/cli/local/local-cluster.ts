@@ -68,6 +68,8 @@ export interface LocalClusterOptions {
   readonly controllerConfig?: Readonly<Record<string, string>>
   /** The gRPC address that each broker advertises, in broker order. Default: the listen address. */
   readonly advertised?: readonly string[]
+  /** The package directory of an older release with which the nodes are started. Default: this release. */
+  readonly release?: string
   /** Aborts the startup, which makes `start` reject. */
   readonly signal?: AbortSignal
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent'
@@ -208,6 +210,7 @@ class NodeSupervisor {
     const configure = () => {
       writeConfig(node, { clusterId: this.#clusterId, controllers, joins, options, secured: this.#secured.get(name) })
     }
+    node.release = this.#options.release
     this.#configure.set(node, configure)
     configure()
     return node
@@ -447,7 +450,9 @@ function writeConfig(
       : {
           'kafka.listen': node.kafka,
           'drain.timeout.ms': DRAIN_TIMEOUT_MS,
-          ...LOCAL_GROUPS
+          ...LOCAL_GROUPS,
+          // Release 0.2 does not start with a setting that it does not know.
+          ...(options.release !== undefined && { 'group.grpc.connection.loss.grace.ms': undefined })
         }),
     ...(advertised === undefined ? {} : { advertised }),
     ...(secured === undefined ? {} : { ...secured, ...PASSWORD_AUTH_SETTINGS }),

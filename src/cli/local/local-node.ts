@@ -44,6 +44,8 @@ export class LocalNode {
   readonly dir: string
   readonly configFile: string
   readonly logFile: string
+  /** The package directory of the release that the next `start` runs, or undefined for this release. */
+  release: string | undefined
   readonly #options: LocalNodeOptions
   #child: ChildProcess | undefined
   #exited: Deferred<number | NodeJS.Signals> | undefined
@@ -87,11 +89,15 @@ export class LocalNode {
     this.#logStart = fstatSync(log).size
     // The child is detached so that Ctrl-C reaches only the parent, which stops the nodes in order. The child's stdin
     // is an empty pipe. When the parent exits, the pipe closes and the child exits too.
-    const child = spawn(process.execPath, [...NODE_FLAGS, entryOf(this.kind), '--config', this.configFile], {
-      stdio: ['pipe', log, log],
-      detached: true,
-      env: { ...this.#options.env, [PARENT_PIPE_VARIABLE]: '1', [LOG_FILE_VARIABLE]: this.logFile }
-    })
+    const child = spawn(
+      process.execPath,
+      [...NODE_FLAGS, entryOf(this.kind, this.release), '--config', this.configFile],
+      {
+        stdio: ['pipe', log, log],
+        detached: true,
+        env: { ...this.#options.env, [PARENT_PIPE_VARIABLE]: '1', [LOG_FILE_VARIABLE]: this.logFile }
+      }
+    )
     closeSync(log)
     // The 'exit' handler below reports that the process has exited.
     child.stdin?.on('error', () => {
@@ -169,8 +175,9 @@ export class LocalNode {
   }
 }
 
-/** Returns the path of the compiled entry point for a node, resolved relative to this module. */
-function entryOf(kind: 'controller' | 'broker'): string {
+/** Returns the path of a node's compiled entry point in the package directory `release`, by default in this package. */
+export function entryOf(kind: 'controller' | 'broker', release?: string): string {
+  if (release !== undefined) return join(release, 'dist', kind, 'main.js')
   return fileURLToPath(new URL(`../../../${kind}/main.js`, import.meta.url))
 }
 

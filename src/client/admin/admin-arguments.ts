@@ -26,6 +26,7 @@ import type {
   ConfigResource,
   ControllerAddress,
   CreateTopicOptions,
+  FinalizeUpgradeOptions,
   GroupResetOptions,
   NewTopic,
   QuotaEntity,
@@ -225,6 +226,10 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
     ['options', shape<NonNullable<Parameters<Admin['movePartitions']>[1]>>({ queue: BOOLEAN }, { aliases: NO_DRY_RUN })]
   ],
   listMoves: [['topics', listOf(STRING)]],
+  describeUpgrade: [],
+  finalizeUpgrade: [
+    ['options', shape<FinalizeUpgradeOptions>({ level: INTEGER, validateOnly: BOOLEAN }, { aliases: DRY_RUN })]
+  ],
   drainBroker: [['id', ID]],
   resumeBroker: [['id', ID]],
   decommissionBroker: [['id', ID]],

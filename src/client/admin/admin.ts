@@ -17,6 +17,7 @@ import { callLeader } from '../cluster/leader-call.ts'
 import { resolvePositions } from '../consumer/offset-lookup.ts'
 import { QuorumAdmin } from './quorum-admin.ts'
 import { TransactionAdmin } from './transaction-admin.ts'
+import { observeUpgrade } from './upgrade-status.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type {
   AccessAnswer,
@@ -34,6 +35,8 @@ import type {
   CreatedTopic,
   CreateTopicOptions,
   Decommission,
+  FinalizedUpgrade,
+  FinalizeUpgradeOptions,
   GroupDescription,
   GroupListing,
   GroupReset,
@@ -57,6 +60,7 @@ import type {
   TopicPartition,
   TransactionDescription,
   TransactionListing,
+  UpgradeStatus,
   User
 } from '../types.ts'
 
@@ -172,6 +176,14 @@ export class WeirAdmin implements Admin {
 
   async describeHealth(): Promise<HealthReport> {
     return assessHealth(await new HealthObserver(this.#cluster).observe())
+  }
+
+  async describeUpgrade(): Promise<UpgradeStatus> {
+    return observeUpgrade(this.#cluster, await this.describeCluster())
+  }
+
+  finalizeUpgrade({ level, validateOnly = false }: FinalizeUpgradeOptions = {}): Promise<FinalizedUpgrade> {
+    return this.#mutate(methods.admin.finalizeUpgrade, { level, validateOnly })
   }
 
   async listPartitions(topics: readonly string[] = [], onlyUnhealthy = false): Promise<readonly PartitionListing[]> {

@@ -2,7 +2,15 @@
 
 import type { StalledMoves } from './move-types.ts'
 
-export interface BrokerDescription {
+/** The release that a node runs. Both fields are absent if the node is down. */
+export interface ReleaseDescription {
+  /** The node's version, or an empty string for release 0.2 and earlier. */
+  readonly version?: string | undefined
+  /** The highest feature level that the node supports. */
+  readonly maxFeatureLevel?: number | undefined
+}
+
+export interface BrokerDescription extends ReleaseDescription {
   readonly id: number
   readonly address: string
   readonly rack: string
@@ -35,7 +43,7 @@ export interface DamagedRange {
   readonly noGoodCopy: boolean
 }
 
-export interface ControllerDescription {
+export interface ControllerDescription extends ReleaseDescription {
   readonly id: number
   readonly address: string
   readonly active: boolean
@@ -64,12 +72,46 @@ export interface ClusterHealth {
 
 export interface ClusterDescription {
   readonly clusterId: string
+  /** The finalized feature level. It is absent, as are the nodes' versions, if a node of 0.2 handled the request. */
+  readonly featureLevel?: number | undefined
   readonly metadataOffset: number
   readonly controllerId: number
   readonly controllerEpoch: number
   readonly brokers: readonly BrokerDescription[]
   readonly controllers: readonly ControllerDescription[]
   readonly health: ClusterHealth
+}
+
+export interface NodeVersion extends ReleaseDescription {
+  readonly kind: 'controller' | 'broker'
+  readonly id: number
+  readonly address: string
+}
+
+export interface UpgradeStatus {
+  /**
+   * `finalized` if no node supports a higher feature level, `in-progress` if only some do, and `ready` if all do. A
+   * node that is down counts as not supporting it.
+   */
+  readonly state: 'finalized' | 'in-progress' | 'ready'
+  /** The finalized feature level. */
+  readonly featureLevel: number
+  /** The highest level that can be finalized now. It equals `featureLevel` unless `state` is `ready`. */
+  readonly finalizableLevel: number
+  readonly nodes: readonly NodeVersion[]
+}
+
+export interface FinalizeUpgradeOptions {
+  /** The feature level to finalize. Default: the newest level that the active controller supports. */
+  readonly level?: number
+  /** If true, the request is checked but nothing is changed. */
+  readonly validateOnly?: boolean
+}
+
+export interface FinalizedUpgrade {
+  /** The feature level before the call. It equals `level` if that level was already finalized. */
+  readonly previousLevel: number
+  readonly level: number
 }
 
 export interface QuorumVoter {

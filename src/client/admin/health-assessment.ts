@@ -12,6 +12,7 @@ import type {
   NodeProbe,
   QuorumDescription
 } from '../types.ts'
+import { nodeVersions, upgradeStatus } from './upgrade-status.ts'
 
 type HealthProblem = HealthFinding<HealthProblemCode>
 
@@ -221,6 +222,17 @@ function warningsOf({
     warnings.push({
       code: 'open-access',
       message: 'any client that can reach these nodes has full access: set tls.mode=required'
+    })
+  }
+  if (
+    cluster.featureLevel !== undefined &&
+    upgradeStatus(cluster.featureLevel, nodeVersions(cluster)).state === 'ready'
+  ) {
+    warnings.push({
+      code: 'upgrade-not-finalized',
+      message:
+        `every node is upgraded, but the cluster is still at feature level ${cluster.featureLevel}: ` +
+        'run `weir cluster upgrade finalize` once you no longer need to roll back'
     })
   }
   if (offsetsReplicas !== undefined) {

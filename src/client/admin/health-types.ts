@@ -76,7 +76,12 @@ export type HealthProblemCode =
   | 'coordinators-unavailable'
 
 export type HealthWarningCode =
-  'controller-disk-low' | 'controller-learner' | 'moves-stalled' | 'open-access' | 'few-offsets-replicas'
+  | 'controller-disk-low'
+  | 'controller-learner'
+  | 'moves-stalled'
+  | 'open-access'
+  | 'few-offsets-replicas'
+  | 'upgrade-not-finalized'
 
 export interface HealthFinding<Code> {
   readonly code: Code

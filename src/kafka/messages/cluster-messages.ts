@@ -1,4 +1,4 @@
-// Schemas of the Kafka APIs for version negotiation, SASL, cluster metadata, log directories and the controller quorum.
+// Schemas of the Kafka APIs for versions and features, SASL, cluster metadata, log directories and the quorum.
 
 import { api } from '../api.ts'
 import { bool, bytes, int16, int32, int64, int8, list, string, struct, uint16, uuid } from '../schema.ts'
@@ -21,6 +21,30 @@ export const apiVersions = api({
     finalizedFeaturesEpoch: int64.from(3).tagged(1),
     finalizedFeatures: list({ name: string, maxVersionLevel: int16, minVersionLevel: int16 }).from(3).tagged(2),
     zkMigrationReady: bool.from(3).tagged(3)
+  }
+})
+
+export const updateFeatures = api({
+  name: 'UpdateFeatures',
+  key: 57,
+  first: 0,
+  last: 2,
+  flexibleFrom: 0,
+  request: {
+    timeoutMs: int32.or(60_000),
+    featureUpdates: list({
+      feature: string,
+      maxVersionLevel: int16,
+      allowDowngrade: bool.to(0),
+      upgradeType: int8.from(1).or(1)
+    }),
+    validateOnly: bool.from(1)
+  },
+  response: {
+    throttleTimeMs: int32.or(0),
+    errorCode: int16,
+    errorMessage: string.nullable(),
+    results: list({ feature: string, errorCode: int16, errorMessage: string.nullable() }).to(1)
   }
 })
 

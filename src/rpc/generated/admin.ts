@@ -76,6 +76,8 @@ import type { FetchStreamOpen as _weir_v1_FetchStreamOpen, FetchStreamOpen__Outp
 import type { FetchStreamRequest as _weir_v1_FetchStreamRequest, FetchStreamRequest__Output as _weir_v1_FetchStreamRequest__Output } from './weir/v1/FetchStreamRequest.ts';
 import type { FetchStreamResponse as _weir_v1_FetchStreamResponse, FetchStreamResponse__Output as _weir_v1_FetchStreamResponse__Output } from './weir/v1/FetchStreamResponse.ts';
 import type { FetchStreamSubscribe as _weir_v1_FetchStreamSubscribe, FetchStreamSubscribe__Output as _weir_v1_FetchStreamSubscribe__Output } from './weir/v1/FetchStreamSubscribe.ts';
+import type { FinalizeUpgradeRequest as _weir_v1_FinalizeUpgradeRequest, FinalizeUpgradeRequest__Output as _weir_v1_FinalizeUpgradeRequest__Output } from './weir/v1/FinalizeUpgradeRequest.ts';
+import type { FinalizeUpgradeResponse as _weir_v1_FinalizeUpgradeResponse, FinalizeUpgradeResponse__Output as _weir_v1_FinalizeUpgradeResponse__Output } from './weir/v1/FinalizeUpgradeResponse.ts';
 import type { GetMetadataRequest as _weir_v1_GetMetadataRequest, GetMetadataRequest__Output as _weir_v1_GetMetadataRequest__Output } from './weir/v1/GetMetadataRequest.ts';
 import type { GetMetadataResponse as _weir_v1_GetMetadataResponse, GetMetadataResponse__Output as _weir_v1_GetMetadataResponse__Output } from './weir/v1/GetMetadataResponse.ts';
 import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Output } from './weir/v1/Header.ts';
@@ -226,6 +228,8 @@ export interface ProtoGrpcType {
       FetchStreamRequest: MessageTypeDefinition<_weir_v1_FetchStreamRequest, _weir_v1_FetchStreamRequest__Output>
       FetchStreamResponse: MessageTypeDefinition<_weir_v1_FetchStreamResponse, _weir_v1_FetchStreamResponse__Output>
       FetchStreamSubscribe: MessageTypeDefinition<_weir_v1_FetchStreamSubscribe, _weir_v1_FetchStreamSubscribe__Output>
+      FinalizeUpgradeRequest: MessageTypeDefinition<_weir_v1_FinalizeUpgradeRequest, _weir_v1_FinalizeUpgradeRequest__Output>
+      FinalizeUpgradeResponse: MessageTypeDefinition<_weir_v1_FinalizeUpgradeResponse, _weir_v1_FinalizeUpgradeResponse__Output>
       GetMetadataRequest: MessageTypeDefinition<_weir_v1_GetMetadataRequest, _weir_v1_GetMetadataRequest__Output>
       GetMetadataResponse: MessageTypeDefinition<_weir_v1_GetMetadataResponse, _weir_v1_GetMetadataResponse__Output>
       Header: MessageTypeDefinition<_weir_v1_Header, _weir_v1_Header__Output>

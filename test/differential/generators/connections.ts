@@ -1,4 +1,4 @@
-// Generates request sequences that test API versions, broker and quorum information, and authentication.
+// Generates request sequences that test API versions, features, broker and quorum information, and authentication.
 
 import {
   apiVersions,
@@ -6,7 +6,8 @@ import {
   describeQuorum,
   metadata,
   saslAuthenticate,
-  saslHandshake
+  saslHandshake,
+  updateFeatures
 } from '../../../src/kafka/messages/cluster-messages.ts'
 import type { Connection, Conversation, Generator } from '../conversation.ts'
 import { UNAUTHENTICATED, passwordOf } from '../users.ts'
@@ -20,6 +21,7 @@ export const CLUSTER: Generator = {
     const fixture = new TopicFixture(c)
     await c.repeat(5, 10, [
       [2, () => sendApiVersions(c, fixture.caller())],
+      [2, () => sendUpdateFeatures(c, fixture.caller())],
       [
         1,
         () =>
@@ -58,6 +60,21 @@ function sendApiVersions({ dice }: Conversation, connection: Connection) {
     clientSoftwareName: dice.mostly('differential', ['', 'two words'], 0.1),
     clientSoftwareVersion: dice.mostly('1.0', ['', '-'], 0.1)
   })
+}
+
+/** All conversations share the cluster's features, so a valid downgrade is only validated. */
+function sendUpdateFeatures(c: Conversation, connection: Connection) {
+  const { dice } = c
+  const version = c.version(updateFeatures)
+  const update = () => ({
+    feature: dice.mostly('transaction.version', ['unknown.version', ''], 0.2),
+    maxVersionLevel: dice.mostly(2, [-1, 1, 3], 0.4),
+    allowDowngrade: false,
+    upgradeType: dice.mostly(1, [0, 2, 3, 4], 0.4)
+  })
+  const featureUpdates = Array.from({ length: dice.mostly(1, [0, 2], 0.3) }, update)
+  const isDowngrade = featureUpdates.some(({ maxVersionLevel }) => maxVersionLevel === 1)
+  return connection.send(updateFeatures, { featureUpdates, validateOnly: isDowngrade || dice.chance(0.3) }, version)
 }
 
 /**

@@ -40,6 +40,8 @@ import type { ElectLeadersRequest as _weir_v1_ElectLeadersRequest, ElectLeadersR
 import type { ElectLeadersResponse as _weir_v1_ElectLeadersResponse, ElectLeadersResponse__Output as _weir_v1_ElectLeadersResponse__Output } from '../../weir/v1/ElectLeadersResponse.ts';
 import type { ExplainAccessRequest as _weir_v1_ExplainAccessRequest, ExplainAccessRequest__Output as _weir_v1_ExplainAccessRequest__Output } from '../../weir/v1/ExplainAccessRequest.ts';
 import type { ExplainAccessResponse as _weir_v1_ExplainAccessResponse, ExplainAccessResponse__Output as _weir_v1_ExplainAccessResponse__Output } from '../../weir/v1/ExplainAccessResponse.ts';
+import type { FinalizeUpgradeRequest as _weir_v1_FinalizeUpgradeRequest, FinalizeUpgradeRequest__Output as _weir_v1_FinalizeUpgradeRequest__Output } from '../../weir/v1/FinalizeUpgradeRequest.ts';
+import type { FinalizeUpgradeResponse as _weir_v1_FinalizeUpgradeResponse, FinalizeUpgradeResponse__Output as _weir_v1_FinalizeUpgradeResponse__Output } from '../../weir/v1/FinalizeUpgradeResponse.ts';
 import type { ListMovesRequest as _weir_v1_ListMovesRequest, ListMovesRequest__Output as _weir_v1_ListMovesRequest__Output } from '../../weir/v1/ListMovesRequest.ts';
 import type { ListMovesResponse as _weir_v1_ListMovesResponse, ListMovesResponse__Output as _weir_v1_ListMovesResponse__Output } from '../../weir/v1/ListMovesResponse.ts';
 import type { ListPartitionsRequest as _weir_v1_ListPartitionsRequest, ListPartitionsRequest__Output as _weir_v1_ListPartitionsRequest__Output } from '../../weir/v1/ListPartitionsRequest.ts';
@@ -231,6 +233,15 @@ export interface AdminClient extends grpc.Client {
   explainAccess(argument: _weir_v1_ExplainAccessRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ExplainAccessResponse__Output>): grpc.ClientUnaryCall;
   explainAccess(argument: _weir_v1_ExplainAccessRequest, callback: grpc.requestCallback<_weir_v1_ExplainAccessResponse__Output>): grpc.ClientUnaryCall;
   
+  FinalizeUpgrade(argument: _weir_v1_FinalizeUpgradeRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_FinalizeUpgradeResponse__Output>): grpc.ClientUnaryCall;
+  FinalizeUpgrade(argument: _weir_v1_FinalizeUpgradeRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_FinalizeUpgradeResponse__Output>): grpc.ClientUnaryCall;
+  FinalizeUpgrade(argument: _weir_v1_FinalizeUpgradeRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_FinalizeUpgradeResponse__Output>): grpc.ClientUnaryCall;
+  FinalizeUpgrade(argument: _weir_v1_FinalizeUpgradeRequest, callback: grpc.requestCallback<_weir_v1_FinalizeUpgradeResponse__Output>): grpc.ClientUnaryCall;
+  finalizeUpgrade(argument: _weir_v1_FinalizeUpgradeRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_FinalizeUpgradeResponse__Output>): grpc.ClientUnaryCall;
+  finalizeUpgrade(argument: _weir_v1_FinalizeUpgradeRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_FinalizeUpgradeResponse__Output>): grpc.ClientUnaryCall;
+  finalizeUpgrade(argument: _weir_v1_FinalizeUpgradeRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_FinalizeUpgradeResponse__Output>): grpc.ClientUnaryCall;
+  finalizeUpgrade(argument: _weir_v1_FinalizeUpgradeRequest, callback: grpc.requestCallback<_weir_v1_FinalizeUpgradeResponse__Output>): grpc.ClientUnaryCall;
+  
   ListMoves(argument: _weir_v1_ListMovesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListMovesResponse__Output>): grpc.ClientUnaryCall;
   ListMoves(argument: _weir_v1_ListMovesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListMovesResponse__Output>): grpc.ClientUnaryCall;
   ListMoves(argument: _weir_v1_ListMovesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListMovesResponse__Output>): grpc.ClientUnaryCall;
@@ -353,6 +364,8 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   
   ExplainAccess: grpc.handleUnaryCall<_weir_v1_ExplainAccessRequest__Output, _weir_v1_ExplainAccessResponse>;
   
+  FinalizeUpgrade: grpc.handleUnaryCall<_weir_v1_FinalizeUpgradeRequest__Output, _weir_v1_FinalizeUpgradeResponse>;
+  
   ListMoves: grpc.handleUnaryCall<_weir_v1_ListMovesRequest__Output, _weir_v1_ListMovesResponse>;
   
   ListPartitions: grpc.handleUnaryCall<_weir_v1_ListPartitionsRequest__Output, _weir_v1_ListPartitionsResponse>;
@@ -393,6 +406,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   DrainBroker: MethodDefinition<_weir_v1_DrainBrokerRequest, _weir_v1_DrainBrokerResponse, _weir_v1_DrainBrokerRequest__Output, _weir_v1_DrainBrokerResponse__Output>
   ElectLeaders: MethodDefinition<_weir_v1_ElectLeadersRequest, _weir_v1_ElectLeadersResponse, _weir_v1_ElectLeadersRequest__Output, _weir_v1_ElectLeadersResponse__Output>
   ExplainAccess: MethodDefinition<_weir_v1_ExplainAccessRequest, _weir_v1_ExplainAccessResponse, _weir_v1_ExplainAccessRequest__Output, _weir_v1_ExplainAccessResponse__Output>
+  FinalizeUpgrade: MethodDefinition<_weir_v1_FinalizeUpgradeRequest, _weir_v1_FinalizeUpgradeResponse, _weir_v1_FinalizeUpgradeRequest__Output, _weir_v1_FinalizeUpgradeResponse__Output>
   ListMoves: MethodDefinition<_weir_v1_ListMovesRequest, _weir_v1_ListMovesResponse, _weir_v1_ListMovesRequest__Output, _weir_v1_ListMovesResponse__Output>
   ListPartitions: MethodDefinition<_weir_v1_ListPartitionsRequest, _weir_v1_ListPartitionsResponse, _weir_v1_ListPartitionsRequest__Output, _weir_v1_ListPartitionsResponse__Output>
   ListTopics: MethodDefinition<_weir_v1_ListTopicsRequest, _weir_v1_ListTopicsResponse, _weir_v1_ListTopicsRequest__Output, _weir_v1_ListTopicsResponse__Output>

@@ -17,6 +17,10 @@ export interface BrokerDescription {
   'full'?: (boolean);
   'failedReplicas'?: (number);
   'damaged'?: (_weir_v1_DamagedRange)[];
+  'version'?: (string);
+  'maxFeatureLevel'?: (number);
+  '_version'?: "version";
+  '_maxFeatureLevel'?: "maxFeatureLevel";
 }
 
 export interface BrokerDescription__Output {
@@ -33,4 +37,8 @@ export interface BrokerDescription__Output {
   'full': (boolean);
   'failedReplicas': (number);
   'damaged': (_weir_v1_DamagedRange__Output)[];
+  'version'?: (string);
+  'maxFeatureLevel'?: (number);
+  '_version'?: "version";
+  '_maxFeatureLevel'?: "maxFeatureLevel";
 }

@@ -6,7 +6,11 @@ export interface ControllerDescription {
   'address'?: (string);
   'active'?: (boolean);
   'nearlyFull'?: (boolean);
+  'version'?: (string);
+  'maxFeatureLevel'?: (number);
   'learner'?: (boolean);
+  '_version'?: "version";
+  '_maxFeatureLevel'?: "maxFeatureLevel";
   '_learner'?: "learner";
 }
 
@@ -15,6 +19,10 @@ export interface ControllerDescription__Output {
   'address': (string);
   'active': (boolean);
   'nearlyFull': (boolean);
+  'version'?: (string);
+  'maxFeatureLevel'?: (number);
   'learner'?: (boolean);
+  '_version'?: "version";
+  '_maxFeatureLevel'?: "maxFeatureLevel";
   '_learner'?: "learner";
 }

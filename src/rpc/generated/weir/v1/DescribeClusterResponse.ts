@@ -13,6 +13,8 @@ export interface DescribeClusterResponse {
   'brokers'?: (_weir_v1_BrokerDescription)[];
   'controllers'?: (_weir_v1_ControllerDescription)[];
   'health'?: (_weir_v1_ClusterHealth | null);
+  'featureLevel'?: (number);
+  '_featureLevel'?: "featureLevel";
 }
 
 export interface DescribeClusterResponse__Output {
@@ -23,4 +25,6 @@ export interface DescribeClusterResponse__Output {
   'brokers': (_weir_v1_BrokerDescription__Output)[];
   'controllers': (_weir_v1_ControllerDescription__Output)[];
   'health': (_weir_v1_ClusterHealth__Output | null);
+  'featureLevel'?: (number);
+  '_featureLevel'?: "featureLevel";
 }

@@ -14,7 +14,11 @@ export interface DescribeNodeResponse {
   'stalledPartitions'?: (number);
   'metadataStalled'?: (boolean);
   'unavailableCoordinators'?: (number);
+  'version'?: (string);
+  'maxFeatureLevel'?: (number);
   'join'?: (_weir_v1_JoinStatus | null);
+  '_version'?: "version";
+  '_maxFeatureLevel'?: "maxFeatureLevel";
   '_join'?: "join";
 }
 
@@ -29,6 +33,10 @@ export interface DescribeNodeResponse__Output {
   'stalledPartitions': (number);
   'metadataStalled': (boolean);
   'unavailableCoordinators': (number);
+  'version'?: (string);
+  'maxFeatureLevel'?: (number);
   'join'?: (_weir_v1_JoinStatus__Output | null);
+  '_version'?: "version";
+  '_maxFeatureLevel'?: "maxFeatureLevel";
   '_join'?: "join";
 }

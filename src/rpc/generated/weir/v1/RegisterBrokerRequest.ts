@@ -14,6 +14,10 @@ export interface RegisterBrokerRequest {
   'kafkaAddress'?: (string);
   'hasState'?: (boolean);
   'topicIds'?: (string)[];
+  'version'?: (string);
+  'featureLevel'?: (number);
+  '_version'?: "version";
+  '_featureLevel'?: "featureLevel";
 }
 
 export interface RegisterBrokerRequest__Output {
@@ -28,4 +32,8 @@ export interface RegisterBrokerRequest__Output {
   'kafkaAddress': (string);
   'hasState': (boolean);
   'topicIds': (string)[];
+  'version'?: (string);
+  'featureLevel'?: (number);
+  '_version'?: "version";
+  '_featureLevel'?: "featureLevel";
 }

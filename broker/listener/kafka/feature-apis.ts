@@ -1,0 +1,98 @@
+// The features that ApiVersions advertises, and the UpdateFeatures handler. Kafka's tools see Weir's feature level as
+// the feature `weir.version`. It is not called `metadata.version`, because they map that to Kafka's own releases.
+
+import { fault, type Fault } from '../../../src/base/error-code.ts'
+import { updateFeatures } from '../../../src/kafka/messages/cluster-messages.ts'
+import { NEWEST_FEATURE_LEVEL, OLDEST_FEATURE_LEVEL } from '../../../src/metadata/feature-level.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { adminCaller, resultOf, type AdminDependencies } from './admin-requests.ts'
+import { handler, type ApiHandler, type ClusterFeatures } from './dispatch.ts'
+import { faultResponse } from './error-responses.ts'
+
+const LEVEL_FEATURE = 'weir.version'
+/**
+ * With transaction version 2 (KIP-890), the producer epoch is bumped after every transaction. Java clients 4.0 and
+ * later check for this feature.
+ */
+const TRANSACTION_FEATURE = 'transaction.version'
+const TRANSACTION_VERSION = 2
+const UPGRADE = 1
+const SAFE_DOWNGRADE = 2
+const UNSAFE_DOWNGRADE = 3
+/** The maximum length of a feature name in an error message. */
+const NAME_CHARS_MAX = 100
+
+const SUPPORTED = [
+  { name: TRANSACTION_FEATURE, minVersion: 0, maxVersion: TRANSACTION_VERSION },
+  { name: LEVEL_FEATURE, minVersion: OLDEST_FEATURE_LEVEL, maxVersion: NEWEST_FEATURE_LEVEL }
+]
+
+function finalizedLevels({ featureLevel }: MetadataImage): ReadonlyMap<string, number> {
+  return new Map([
+    [TRANSACTION_FEATURE, TRANSACTION_VERSION],
+    [LEVEL_FEATURE, featureLevel]
+  ])
+}
+
+export function clusterFeatures(image: MetadataImage): ClusterFeatures {
+  return {
+    supportedFeatures: SUPPORTED,
+    // Clients keep the features with the highest epoch. The level is the only feature that changes, and it only rises.
+    finalizedFeaturesEpoch: image.featureLevel,
+    finalizedFeatures: Array.from(finalizedLevels(image), ([name, level]) => ({
+      name,
+      minVersionLevel: level,
+      maxVersionLevel: level
+    }))
+  }
+}
+
+interface FeatureUpdate {
+  readonly feature: string
+  readonly maxVersionLevel: number
+  readonly upgradeType: number
+}
+
+/** As in Kafka, either all updates of a request are applied or none, and the last update of a feature is used. */
+export function updateFeaturesHandler({ access, calls, image, random }: AdminDependencies): ApiHandler {
+  return handler(updateFeatures, async (request, { client }) => {
+    const { featureUpdates, timeoutMs, validateOnly } = request
+    const denied = access.authorize(client.principal, 'alterCluster')
+    if (denied !== undefined) return faultResponse(updateFeatures, request, denied)
+    const updates = featureUpdates.filter(
+      ({ feature }, at) => featureUpdates.findLastIndex((other) => other.feature === feature) === at
+    )
+    for (const update of updates) {
+      const invalid = checkUpdate(image(), update)
+      if (invalid !== undefined) return faultResponse(updateFeatures, request, invalid)
+    }
+    const level = updates.find(({ feature }) => feature === LEVEL_FEATURE)?.maxVersionLevel
+    if (level !== undefined) {
+      const finalized = await resultOf(
+        calls.finalizeUpgrade({ level, validateOnly, requestId: random.id() }, adminCaller(client, timeoutMs))
+      )
+      if (!finalized.ok) return faultResponse(updateFeatures, request, finalized.fault)
+    }
+    const success = { errorCode: 0, errorMessage: null }
+    return { ...success, results: featureUpdates.map(({ feature }) => ({ feature, ...success })) }
+  })
+}
+
+/** Checks everything except the new level of `weir.version`, which the controller checks. */
+function checkUpdate(image: MetadataImage, update: FeatureUpdate): Fault | undefined {
+  const { feature, maxVersionLevel: level, upgradeType } = update
+  const invalid = (reason: string, hint?: string) =>
+    fault('INVALID_UPDATE_VERSION', `cannot set ${feature.slice(0, NAME_CHARS_MAX)} to ${level}: ${reason}`, hint)
+  const current = finalizedLevels(image).get(feature)
+  if (current === undefined) {
+    return invalid(
+      'Weir does not have this feature',
+      `to finalize an upgrade, set ${LEVEL_FEATURE}=${NEWEST_FEATURE_LEVEL}`
+    )
+  }
+  if (![UPGRADE, SAFE_DOWNGRADE, UNSAFE_DOWNGRADE].includes(upgradeType)) {
+    return invalid(`unknown upgrade type ${upgradeType}`)
+  }
+  if (upgradeType !== UPGRADE && level > current) return invalid(`a downgrade cannot raise the level above ${current}`)
+  return feature === TRANSACTION_FEATURE && level !== current ? invalid(`its level is always ${current}`) : undefined
+}

@@ -1,0 +1,16 @@
+// Connects the cluster's feature level to the broker's data directory and metrics.
+
+import { OLDEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
+import type { Metrics } from '../../src/ports.ts'
+import type { MetadataLoader } from '../cluster/metadata-loader.ts'
+import type { LogManager } from '../log/log-manager.ts'
+
+/** Must subscribe before the replica manager, which opens the logs. */
+export function followFeatureLevel(metadata: MetadataLoader, logs: LogManager, metrics: Metrics): void {
+  metadata.subscribe((_delta, previous, { featureLevel }) => {
+    metrics.gauge('weir_feature_level', featureLevel)
+    // Until the upgrade is finalized, the previous run of this broker may have been a rollback to release 0.2.
+    if (previous.offset < 0 && featureLevel === OLDEST_FEATURE_LEVEL) logs.distrustPurgedOffsets()
+    return Promise.resolve()
+  })
+}

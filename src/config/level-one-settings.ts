@@ -1,0 +1,62 @@
+// The topic settings and values that release 0.2 understands, which are the only ones allowed at feature level 1.
+//
+// A broker of that release uses the default in place of any other value, and a controller of that release rejects every
+// later change to the topic's settings. This table describes a past release, so new settings are not added to it.
+
+type Accepts = (value: string) => boolean
+
+const LONG_MAX = ['9007199254740991', '9223372036854775807']
+
+const any: Accepts = () => true
+
+function only(...values: readonly string[]): Accepts {
+  return (value) => values.includes(value)
+}
+
+function between(min: number, max = Infinity): Accepts {
+  return (value) => Number(value) >= min && Number(value) <= max
+}
+
+const SETTINGS: ReadonlyMap<string, Accepts> = new Map(
+  Object.entries<Accepts>({
+    'cleanup.policy': (value) => value !== '',
+    'compression.gzip.level': only('-1'),
+    'compression.lz4.level': only('9'),
+    'compression.type': any,
+    'compression.zstd.level': only('3'),
+    'delete.retention.ms': any,
+    'file.delete.delay.ms': any,
+    'flush.messages': only(...LONG_MAX),
+    'flush.mode': any,
+    'flush.ms': only(...LONG_MAX),
+    'follower.replication.throttled.replicas': only(''),
+    'index.interval.bytes': any,
+    'leader.replication.throttled.replicas': only(''),
+    'local.retention.bytes': only('-2'),
+    'local.retention.ms': only('-2'),
+    'max.compaction.lag.ms': any,
+    'max.message.bytes': between(61, 8 * 1024 * 1024),
+    'message.timestamp.after.max.ms': any,
+    'message.timestamp.before.max.ms': any,
+    'message.timestamp.type': any,
+    'min.cleanable.dirty.ratio': any,
+    'min.compaction.lag.ms': any,
+    'min.insync.replicas': between(1, 32_767),
+    preallocate: only('false'),
+    'remote.log.copy.disable': only('false'),
+    'remote.log.delete.on.disable': only('false'),
+    'remote.storage.enable': only('false'),
+    'retention.bytes': between(-1),
+    'retention.ms': any,
+    'segment.bytes': any,
+    'segment.index.bytes': between(24),
+    'segment.jitter.ms': only('0'),
+    'segment.ms': any,
+    'unclean.leader.election.enable': any
+  })
+)
+
+/** Returns the lowest feature level at which a topic may have the setting. `value` must be valid and normalized. */
+export function topicSettingLevel(name: string, value: string): number {
+  return SETTINGS.get(name)?.(value) === true ? 1 : 2
+}

@@ -1,0 +1,16 @@
+// Original file: proto/admin.proto
+
+
+export interface FinalizeUpgradeRequest {
+  'level'?: (number);
+  'validateOnly'?: (boolean);
+  'requestId'?: (string);
+  '_level'?: "level";
+}
+
+export interface FinalizeUpgradeRequest__Output {
+  'level'?: (number);
+  'validateOnly': (boolean);
+  'requestId': (string);
+  '_level'?: "level";
+}
