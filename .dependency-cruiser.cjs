@@ -102,7 +102,7 @@ module.exports = {
     only('src/authentication/', ports, 'src/os/(scram|token-keys)[.]ts$', 'src/(access|base|metadata)/'),
     only('src/rpc/', ports, sockets, 'src/os/thread[.]ts$', 'src/base/'),
     only('src/client/', ports, 'src/metadata/topic-name[.]ts$', 'src/(base|records|rpc|os)/'),
-    only('src/cli/', 'src/', '(controller|broker)/program[.]ts$', 'controller/quorum-recovery[.]ts$'),
+    only('src/cli/', 'src/', '(controller|broker)/program[.]ts$', 'controller/quorum-(recovery|restore)[.]ts$'),
     only('src/node/', ports, 'src/(base|config|observe|os|rpc)/'),
     only('src/drill/', ports, 'src/(base|client)/'),
     only('src/bench/', ports, 'src/(base|client|drill|records|rpc)/'),

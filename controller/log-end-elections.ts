@@ -6,7 +6,7 @@ import { awaitsLogEnds } from '../src/metadata/recovered-partition.ts'
 import type { Logger } from '../src/ports.ts'
 import type { ReportLogEndsRequest } from '../src/rpc/messages.ts'
 import type { ActiveController } from './active-controller.ts'
-import type { ReportedLogEnd } from './state/recovered-metadata.ts'
+import { isAheadOfRecovery, type ReportedLogEnd } from './state/recovered-metadata.ts'
 
 interface PartitionReports {
   readonly topicId: string
@@ -34,6 +34,14 @@ export class LogEndElections {
       if (!this.#awaitsReport(brokerId, topicId, partition)) continue
       const key = `${topicId}/${partition}`
       const reported = this.#reported.get(key) ?? { topicId, partition, ends: new Map<number, ReportedLogEnd>() }
+      if (isAheadOfRecovery(end) && !reported.ends.has(brokerId)) {
+        this.#logger.error('replica is newer than the recovered quorum; restore the backup again with --inventory', {
+          broker: brokerId,
+          topic: this.#controller.image.topics.get(topicId)?.name,
+          partition,
+          ...end
+        })
+      }
       reported.ends.set(brokerId, { ...end, brokerEpoch })
       this.#reported.set(key, reported)
       changed.set(key, reported)

@@ -91,9 +91,13 @@ export async function recoverQuorum(
 }
 
 /** Returns this controller if it must become the only voter, or undefined if the configured controllers bootstrap. */
-function soleVoterOf(options: RecoveryOptions, loaded: LoadedStore, image: MetadataImage): NodeEndpoint | undefined {
+export function soleVoterOf(
+  options: RecoveryOptions,
+  loaded: LoadedStore | undefined,
+  image: MetadataImage
+): NodeEndpoint | undefined {
   const { nodeId: id, join } = options
-  const membership = storedMembership(loaded)
+  const membership = loaded && storedMembership(loaded)
   if (membership === undefined && join !== true) return undefined
   const tooOld = checkFeatureLevel(image, MEMBERSHIP_FEATURE_LEVEL, 'recovering with quorum.join')
   if (membership === undefined && tooOld !== undefined) {
@@ -124,7 +128,7 @@ function imageOf({ snapshot, entries }: LoadedStore): MetadataImage {
  * Chooses the recovery epoch. It is based on the clock, so that independent recoveries get different epochs, for
  * example if two surviving controllers are each recovered.
  */
-function nextEpoch(highest: number, wallMs: number): number {
+export function nextEpoch(highest: number, wallMs: number): number {
   const epoch = Math.max(highest + RECOVERY_GAP, Math.min(Math.floor(wallMs / 1000) - CLOCK_ZERO, CLOCK_MAX))
   if (epoch <= EPOCH_MAX) return epoch
   throw weirError(

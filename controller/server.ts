@@ -33,6 +33,7 @@ import { connectRaft } from './raft-wiring.ts'
 import type { Member } from './raft/types.ts'
 import type { RecoveryGate } from './recovery-gate.ts'
 import { accessService } from './service/access-service.ts'
+import { backupService } from './service/backup-service.ts'
 import { brokerService, type BrokerStream } from './service/broker-service.ts'
 import { clusterService } from './service/cluster-service.ts'
 import { configService } from './service/config-service.ts'
@@ -366,6 +367,7 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
       ...userService({ controller, forwarder }),
       ...accessService(services),
       ...upgradeService({ ...services, releaseOf }),
+      ...backupService({ ...ports, controller }, forwarder),
       ...membershipService(forwarder, changes),
       ...nodeService({
         access,

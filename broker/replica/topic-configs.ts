@@ -34,7 +34,7 @@ export class TopicConfigs {
     this.#image = image
     if (isCurrent) return false
     this.#inherited = brokerLayers(image, this.#broker)
-    const defaults = JSON.stringify(this.#resolve('', NO_CONFIGS))
+    const defaults = JSON.stringify([this.#resolve('', NO_CONFIGS), this.#config['log.cleanup.paused']])
     if (defaults === this.#defaults) return false
     this.#defaults = defaults
     this.#cache = new WeakMap()
@@ -51,6 +51,8 @@ export class TopicConfigs {
 
   #resolve(name: string, entries: ConfigEntries): ResolvedConfigs {
     const topic = topicConfig(topicLayers(name, entries, this.#inherited))
-    return { topic, log: buildLogConfig(topic, this.#config) }
+    const log = buildLogConfig(topic, this.#config)
+    const isPaused = this.#config['log.cleanup.paused'] && !isInternalTopic(name)
+    return { topic, log: isPaused ? { ...log, retentionMs: -1, retentionBytes: -1, compaction: undefined } : log }
   }
 }

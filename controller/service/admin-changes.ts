@@ -100,6 +100,8 @@ export const ADMIN_CHANGES: ReadonlyMap<string, SplitChanges<unknown, unknown>> 
   row(admin.transferLeadership, ({ to }, _response, { activeControllerId }) =>
     to === activeControllerId ? [] : [{ resource: `CONTROLLER:${to}` }]
   ),
+  // A backup changes nothing, but it discloses credentials. Only its first page is logged.
+  row(admin.backupQuorum, ({ backupId }) => (backupId === '' ? [{ resource: 'CLUSTER' }] : [])),
   row(admin.alterUsers, ({ users }, response) =>
     users.map(({ user, ...request }, index) => ({
       resource: `USER:${user}`,

@@ -112,6 +112,7 @@ function describeCluster(
     leaderless: 0,
     underReplicated: 0,
     underMinIsr: 0,
+    ...(image.configs.cluster.get('log.cleanup.paused') === 'true' ? { cleanupPaused: true } : {}),
     open: deps.isOpen && [...deps.controllers(), ...image.brokers.values()].some(({ address }) => !isLoopback(address))
   }
   for (const topic of image.topics.values()) {

@@ -70,6 +70,7 @@ export function electNewestLogs(image: MetadataImage, command: ElectNewestLogs):
     const hasReported = (id: number) =>
       ends.get(id)?.leaderEpoch === old.leaderEpoch && ends.get(id)?.brokerEpoch === image.brokers.get(id)?.epoch
     if (!old.replicas.every(hasReported)) continue
+    if (old.replicas.some((id) => isAheadOfRecovery(ends.get(id)!))) continue
     // The sort is stable, so the preferred replica wins a tie.
     const leader = old.replicas.toSorted((a, b) => newestFirst(ends.get(a)!, ends.get(b)!))[0]!
     if (!isActive(image.brokers.get(leader))) continue
@@ -77,6 +78,14 @@ export function electNewestLogs(image: MetadataImage, command: ElectNewestLogs):
     records.push(partitionChange(topic, partition, electedChange({ leader, unclean: true }, undefined)))
   }
   return accept(records.length, records)
+}
+
+/**
+ * True if a log has records from a leader epoch that is still to come, which an earlier recovery from the same metadata can
+ * cause. A leader would reuse those epochs, and replicas could then diverge or truncate acknowledged records.
+ */
+export function isAheadOfRecovery(end: Pick<ReportedLogEnd, 'lastEpoch' | 'leaderEpoch'>): boolean {
+  return end.lastEpoch > end.leaderEpoch
 }
 
 function newestFirst(a: ReportedLogEnd, b: ReportedLogEnd): number {

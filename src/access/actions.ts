@@ -139,6 +139,8 @@ export const ACTIONS = {
     'Admin/DeleteAcls',
     'Admin/AlterUsers'
   ),
+  /** A backup contains all metadata, including the credentials of every user. */
+  backUpCluster: on('CLUSTER', 'ALL', 'Admin/BackupQuorum'),
   writeMarkers: on('CLUSTER', 'ALTER', 'WriteTxnMarkers', 'Transactions/AbortHangingTransaction'),
   describeClusterConfigs: on(
     'CLUSTER',

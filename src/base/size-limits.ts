@@ -9,5 +9,8 @@ export const PRODUCED_BATCH_BYTES_MAX = 64 * 1024 * 1024
  */
 export const STORED_BATCH_BYTES_MAX = 2 * PRODUCED_BATCH_BYTES_MAX
 
+/** The maximum size of a quorum backup. */
+export const BACKUP_BYTES_MAX = 256 * 1024 * 1024
+
 /** The maximum number of topic ids in a broker's registration request. */
 export const REGISTRATION_TOPIC_IDS_MAX = 100

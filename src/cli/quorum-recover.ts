@@ -1,7 +1,13 @@
 // Implements `weir quorum recover`. It shows the metadata of a stopped controller and asks for confirmation. That
 // controller then becomes the seed of a new quorum, from which the other controllers copy the metadata.
 
-import { ownAddress, recoverQuorum, votersHash, type RecoveryPlan } from '../../controller/quorum-recovery.ts'
+import {
+  ownAddress,
+  recoverQuorum,
+  votersHash,
+  type RecoveryOptions,
+  type RecoveryPlan
+} from '../../controller/quorum-recovery.ts'
 import { ConfigError, loadConfig } from '../config/config.ts'
 import { CONTROLLER_KEYS, type ControllerConfig } from '../config/keys.ts'
 import { createLogger } from '../observe/logger.ts'
@@ -20,8 +26,8 @@ const MAY_BE_LOST = [
   'changes to users, passwords, ACLs and quotas (if these are lost, users may regain access that was revoked)',
   'topic deletions (if these are lost, the deleted topics reappear empty)'
 ]
-const BOOTSTRAP_STEP = 'start this controller, then start the other controllers with an empty data.dir'
-const JOIN_STEP =
+export const BOOTSTRAP_STEP = 'start this controller, then start the other controllers with an empty data.dir'
+export const JOIN_STEP =
   'start this controller, which is now the only voter; then start each other controller with an empty data.dir and ' +
   'quorum.join=true, and run `weir quorum add` for it'
 
@@ -29,38 +35,25 @@ export interface RecoverOptions {
   readonly config?: string
   readonly yes?: boolean
   readonly dryRun?: boolean
+  readonly from?: string
+  readonly inventory?: readonly string[]
+  readonly lostBroker?: readonly number[]
 }
 
 export async function recover(run: CommandRun, options: RecoverOptions): Promise<void> {
   const config = readConfig(options.config)
   const { 'node.id': nodeId, 'cluster.id': clusterId, 'data.dir': dir } = config
-  const { image, ...result } = await recoverQuorum(
-    {
-      dir,
-      nodeId,
-      clusterId,
-      votersHash: votersHash(config.controllers.map(({ id }) => id)),
-      join: config['quorum.join'],
-      address: ownAddress(config, config.listen),
-      disk: nodeDisk(),
-      openKeyValueStore: levelStore,
-      timers: systemTimers(),
-      random: systemRandom(),
-      logger: createLogger({ level: 'warn', destination: { write: run.io.note } })
-    },
-    Date.now(),
-    async (plan) => {
-      if (run.json) run.io.note(planText(config, plan))
-      else await run.io.out(planText(config, plan))
-      return (
-        options.dryRun !== true &&
-        run.confirm(
-          `this creates a new quorum from the data of controller ${nodeId} and discards the data of all other controllers`,
-          options.yes
-        )
+  const { image, ...result } = await recoverQuorum(storeOptions(run, config), Date.now(), async (plan) => {
+    if (run.json) run.io.note(planText(config, plan))
+    else await run.io.out(planText(config, plan))
+    return (
+      options.dryRun !== true &&
+      run.confirm(
+        `this creates a new quorum from the data of controller ${nodeId} and discards the data of all other controllers`,
+        options.yes
       )
-    }
-  )
+    )
+  })
   await run.print(
     {
       clusterId,
@@ -102,7 +95,25 @@ function planText(config: ControllerConfig, { image, lastIndex, lastTerm }: Reco
   )
 }
 
-function readConfig(file: string | undefined): ControllerConfig {
+/** Returns the options that open the Raft store of the configured controller. */
+export function storeOptions(run: CommandRun, config: ControllerConfig): RecoveryOptions {
+  const { 'node.id': nodeId, 'cluster.id': clusterId, 'data.dir': dir } = config
+  return {
+    dir,
+    nodeId,
+    clusterId,
+    votersHash: votersHash(config.controllers.map(({ id }) => id)),
+    join: config['quorum.join'],
+    address: ownAddress(config, config.listen),
+    disk: nodeDisk(),
+    openKeyValueStore: levelStore,
+    timers: systemTimers(),
+    random: systemRandom(),
+    logger: createLogger({ level: 'warn', destination: { write: run.io.note } })
+  }
+}
+
+export function readConfig(file: string | undefined): ControllerConfig {
   try {
     return loadConfig(CONTROLLER_KEYS, 'controller', { file, env: readEnv() })
   } catch (error) {

@@ -17,10 +17,12 @@ import type {
 import type { GroupDescription, GroupListing, GroupReset, GroupResetOptions, ResetTarget } from './group/group-types.ts'
 import type {
   AddControllerOptions,
+  BackupOptions,
   ClusterDescription,
   ControllerAddress,
   FinalizedUpgrade,
   FinalizeUpgradeOptions,
+  QuorumBackup,
   QuorumDescription,
   UpgradeStatus
 } from './admin/cluster-types.ts'
@@ -376,6 +378,11 @@ export interface Admin extends AccessAdmin {
    * INVALID_REQUEST if a majority of the remaining voters would not be running.
    */
   removeController(id: number): Promise<QuorumDescription>
+  /**
+   * Takes a consistent backup of all metadata, including every change that completed before the call. It contains
+   * credentials, so it requires the ALL permission on the cluster. It contains no records or committed offsets.
+   */
+  backupQuorum(options?: BackupOptions): Promise<QuorumBackup>
   /** Lists the users that have password credentials. */
   listUsers(): Promise<readonly User[]>
   /** Creates a user or replaces the user's password. Only the derived SCRAM credentials are sent to the cluster. */

@@ -285,6 +285,13 @@ export const BROKER_KEYS = {
     dynamic: true,
     doc: 'The interval between retention checks, which delete expired segments'
   },
+  'log.cleanup.paused': {
+    type: 'bool',
+    default: false,
+    dynamic: true,
+    clusterWide: true,
+    doc: 'Suspend retention and compaction in all topics except the internal ones. Restoring a backup sets it to true'
+  },
   'log.scrub.bytes.per.second': {
     type: 'int',
     unit: 'bytes',

@@ -64,6 +64,11 @@ export const METRICS: readonly MetricRow[] = [
     help: 'Number of partition moves that are waiting in the queue. Reported by the active controller.'
   },
   {
+    name: 'weir_quorum_backups_total',
+    kind: 'counter',
+    help: 'Metadata backups that were downloaded from this controller'
+  },
+  {
     name: 'weir_broker_fences_total',
     kind: 'counter',
     help:

@@ -118,6 +118,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
     ...change
   }),
   'Admin/DescribeCluster': of({}),
+  'Admin/BackupQuorum': of({ backupId: '', position: 0 }),
   'Admin/DescribeQuorum': of({}),
   'Admin/ListMoves': of({ topics: [] }),
   'Node/DescribeNode': of({}),

@@ -283,6 +283,7 @@ export function grpcContents(topicId: string): Readonly<Record<string, ExpectedC
         })
       ]
     },
+    'Admin/BackupQuorum': { filtered: ['topic', 'user', 'setting'] },
     'Admin/DescribeTopics': { filtered: ['setting'] },
     'Admin/DescribeConfigs': { filtered: ['setting'] },
     'Admin/ListTopics': { filtered: ['topic'] },

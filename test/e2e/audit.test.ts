@@ -248,6 +248,8 @@ const CLUSTER_STEPS: readonly Step[] = [
   ['Admin/TransferLeadership', { to: 9 }, 'failed TransferLeadership CONTROLLER:9 INVALID_REQUEST'],
   ['Admin/UnregisterBroker', { id: 9, ...id }, 'failed UnregisterBroker BROKER:9 BROKER_ID_NOT_REGISTERED'],
   ['Admin/DecommissionBroker', { id: 9, ...id }, 'failed DecommissionBroker BROKER:9 BROKER_ID_NOT_REGISTERED'],
+  ['Admin/BackupQuorum', { backupId: '', position: 0 }, 'changed BackupQuorum CLUSTER'],
+  ['Admin/BackupQuorum', { backupId: 'gone', position: 1 }],
   ['Admin/DrainBroker', { id: 1, ...id }, 'changed DrainBroker BROKER:1'],
   ['Admin/DrainBroker', { id: 1, ...id }],
   ['Admin/ResumeBroker', { id: 1, ...id }, 'changed ResumeBroker BROKER:1']
@@ -280,7 +282,7 @@ describe('the audit log of a cluster', () => {
     const all = { principal: 'User:alice', operation: 'ALL', resourceName: '*' }
     await weir.admin.addAcls([
       ...['TOPIC', 'GROUP', 'TRANSACTIONAL_ID'].map((resourceType) => ({ ...all, resourceType })),
-      ...['ALTER', 'ALTER_CONFIGS'].map((operation) => ({
+      ...['ALTER', 'ALTER_CONFIGS', 'ALL'].map((operation) => ({
         ...all,
         operation,
         resourceType: 'CLUSTER',

@@ -1,4 +1,4 @@
-// `weir log`: dumps and verifies the files of a data directory without connecting to a cluster.
+// `weir log`: dumps, verifies and lists the files of a data directory without connecting to a cluster.
 
 import { statSync } from 'node:fs'
 
@@ -27,6 +27,11 @@ export function addLog(program: Command, cli: CommandLine): void {
     .argument('<dir>', 'a partition directory, a broker data directory, or the directory passed to `weir up --data`')
     .description('verify checksums, offsets and indexes; exit with code 4 if a problem is found')
     .action(cli.action(verify))
+  log
+    .command('inventory')
+    .argument('<dir>', 'the data directory of a stopped broker')
+    .description('list the replicas of a broker as JSON, for `weir quorum recover --inventory`')
+    .action(cli.action(inventory))
 }
 
 async function dump(run: CommandRun, files: readonly string[], options: { readonly records?: boolean }): Promise<void> {
@@ -79,6 +84,19 @@ async function verify(run: CommandRun, dir: string): Promise<ExitCode> {
   const verdict = problems === 0 ? 'green' : 'red'
   await run.print({ verdict, dir, problems, partitions }, () => verdictText(partitions, verdict))
   return verdict === 'green' ? EXIT.success : EXIT.checkFailed
+}
+
+async function inventory(run: CommandRun, dir: string): Promise<void> {
+  const { takeInventory } = await import('../log/log-inventory.ts')
+  let found: object
+  try {
+    found = takeInventory(dir, (text) => {
+      run.note(`warning: ${text}`)
+    })
+  } catch (error) {
+    throw fileError(dir, error)
+  }
+  await run.io.out(`${JSON.stringify(found)}\n`)
 }
 
 function verdictText(partitions: readonly PartitionVerdict[], verdict: string): string {

@@ -1,4 +1,4 @@
-// `weir quorum`: shows the state of the controller quorum, changes its members and its leader, and recovers it.
+// `weir quorum`: shows the state of the controller quorum, changes its members and its leader, backs it up and recovers it.
 
 import type { Command } from 'commander'
 
@@ -39,19 +39,40 @@ export function addQuorum(program: Command, cli: CommandLine): void {
     .description('transfer leadership to another controller')
     .action(cli.action(transfer))
   quorum
+    .command('backup')
+    .argument('<file>', 'the file to write or replace; it contains credentials, so only its owner can read it')
+    .description('back up all metadata while the cluster runs: topics, settings, users, ACLs and quotas')
+    .action(cli.action(async (run, file: string) => (await import('../quorum-backup.ts')).backup(run, file)))
+  quorum
     .command('recover')
     .description(
-      'rebuild the quorum when a majority of controllers have lost their data; run it on a surviving controller, which must be stopped'
+      'rebuild the quorum when a majority of controllers have lost their data; run it on a surviving controller, which must be stopped, or restore a backup with --from'
     )
     .option(
       '--config <file>',
       'configuration file of this controller (not needed if WEIR_* environment variables provide the settings)'
     )
+    .option('--from <file>', 'restore this backup into the empty data.dir, when all controllers have lost their data')
+    .option(
+      '--inventory <file...>',
+      'with --from: the output of `weir log inventory` for every broker, to keep the topics, partitions and reassignments that are newer than the backup'
+    )
+    .option(
+      '--lost-broker <id>',
+      'with --inventory: a broker that was removed or has lost its data (repeatable)',
+      option((text, ids: readonly number[] = []) => [...ids, integer(0, 2 ** 31 - 1)(text)])
+    )
     .option('--dry-run', 'show the stored metadata and what could be lost, but do not change anything')
     .option('--yes', 'skip the confirmation prompt')
-    .action(
-      cli.action(async (run, options: RecoverOptions) => (await import('../quorum-recover.ts')).recover(run, options))
-    )
+    .action(cli.action(recover))
+}
+
+async function recover(run: CommandRun, options: RecoverOptions): Promise<void> {
+  if (options.from !== undefined) return (await import('../quorum-restore.ts')).restore(run, options.from, options)
+  if (options.inventory !== undefined || options.lostBroker !== undefined) {
+    throw new UsageError('--inventory and --lost-broker require --from')
+  }
+  return (await import('../quorum-recover.ts')).recover(run, options)
 }
 
 async function status(run: CommandRun): Promise<void> {

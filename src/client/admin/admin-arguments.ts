@@ -22,6 +22,7 @@ import type {
   Acl,
   AddControllerOptions,
   Admin,
+  BackupOptions,
   ConfigChange,
   ConfigResource,
   ControllerAddress,
@@ -236,6 +237,7 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
   unregisterBroker: [['id', ID]],
   describeLogDir: [['brokerId', ID]],
   describeProducers: [['partition', PARTITION]],
+  backupQuorum: [['options', shape<BackupOptions>({ onProgress: FUNCTION })]],
   describeQuorum: [],
   listUsers: [],
   setUser: [

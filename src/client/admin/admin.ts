@@ -8,6 +8,7 @@ import { methods } from '../../rpc/protos.ts'
 import { newCredential } from '../../os/scram.ts'
 import { errorOf } from '../../rpc/status-codec.ts'
 import { WeirAccessAdmin } from './access-admin.ts'
+import { downloadBackup } from './backup-download.ts'
 import { toClusterDescription } from './cluster-description.ts'
 import { asWeirError } from '../errors.ts'
 import { GroupAdmin } from './group-admin.ts'
@@ -27,6 +28,7 @@ import type {
   ActiveProducer,
   AddControllerOptions,
   Admin,
+  BackupOptions,
   ClusterDescription,
   ConfigChange,
   ConfigResource,
@@ -51,6 +53,7 @@ import type {
   PartitionMove,
   PartitionOffset,
   Position,
+  QuorumBackup,
   QuorumDescription,
   Quota,
   QuotaEntity,
@@ -317,6 +320,10 @@ export class WeirAdmin implements Admin {
 
   setQuota(entity: QuotaEntity, limits: Readonly<Record<string, number | null>>): Promise<void> {
     return this.#access.setQuota(entity, limits)
+  }
+
+  backupQuorum(options: BackupOptions = {}): Promise<QuorumBackup> {
+    return downloadBackup((request) => this.#call(methods.admin.backupQuorum, request), options)
   }
 
   describeQuorum(): Promise<QuorumDescription> {

@@ -56,6 +56,8 @@ export interface ControllerDescription extends ReleaseDescription {
 export interface ClusterHealth {
   /** True if the cluster is unprotected: nodes listen on non-loopback addresses, and every client has full access. */
   readonly open?: boolean
+  /** True if `log.cleanup.paused` suspends retention and compaction, as it does after a restore from a backup. */
+  readonly cleanupPaused?: boolean | undefined
   readonly topics: number
   readonly partitions: number
   /** The number of partitions without a leader. */
@@ -68,6 +70,23 @@ export interface ClusterHealth {
   readonly unavailableInternalTopics?: readonly string[]
   /** The running and queued moves that cannot complete, by reason. */
   readonly stalledMoves?: readonly StalledMoves[]
+}
+
+/** Options for `backupQuorum`. */
+export interface BackupOptions {
+  /** Called after each page of the download. `bytes` starts over if a controller failover restarts the download. */
+  readonly onProgress?: (bytes: number, totalBytes: number) => void
+}
+
+/** A backup of the cluster's metadata. */
+export interface QuorumBackup {
+  readonly clusterId: string
+  /** The metadata offset of the last change that the backup includes. */
+  readonly metadataOffset: number
+  /** The time of the backup, in milliseconds since the Unix epoch. */
+  readonly createdMs: number
+  /** The contents of the file that `weir quorum recover --from` reads. They include credentials. */
+  readonly data: Uint8Array
 }
 
 export interface ClusterDescription {

@@ -218,6 +218,14 @@ function warningsOf({
   for (const { moves, message } of cluster.health.stalledMoves ?? []) {
     warnings.push({ code: 'moves-stalled', message: `${pluralize(moves, 'move is', 'moves are')} stalled: ${message}` })
   }
+  if (cluster.health.cleanupPaused === true) {
+    warnings.push({
+      code: 'cleanup-paused',
+      message:
+        'retention and compaction are paused, so disk usage only grows: check the settings of every topic, then run ' +
+        '`weir config alter broker --unset log.cleanup.paused`'
+    })
+  }
   if (cluster.health.open === true) {
     warnings.push({
       code: 'open-access',

@@ -76,6 +76,7 @@ export type HealthProblemCode =
   | 'coordinators-unavailable'
 
 export type HealthWarningCode =
+  | 'cleanup-paused'
   | 'controller-disk-low'
   | 'controller-learner'
   | 'moves-stalled'

@@ -15,6 +15,8 @@ import type { AlterQuotasRequest as _weir_v1_AlterQuotasRequest, AlterQuotasRequ
 import type { AlterQuotasResponse as _weir_v1_AlterQuotasResponse, AlterQuotasResponse__Output as _weir_v1_AlterQuotasResponse__Output } from './weir/v1/AlterQuotasResponse.ts';
 import type { AlterUsersRequest as _weir_v1_AlterUsersRequest, AlterUsersRequest__Output as _weir_v1_AlterUsersRequest__Output } from './weir/v1/AlterUsersRequest.ts';
 import type { AlterUsersResponse as _weir_v1_AlterUsersResponse, AlterUsersResponse__Output as _weir_v1_AlterUsersResponse__Output } from './weir/v1/AlterUsersResponse.ts';
+import type { BackupQuorumRequest as _weir_v1_BackupQuorumRequest, BackupQuorumRequest__Output as _weir_v1_BackupQuorumRequest__Output } from './weir/v1/BackupQuorumRequest.ts';
+import type { BackupQuorumResponse as _weir_v1_BackupQuorumResponse, BackupQuorumResponse__Output as _weir_v1_BackupQuorumResponse__Output } from './weir/v1/BackupQuorumResponse.ts';
 import type { BrokerAddress as _weir_v1_BrokerAddress, BrokerAddress__Output as _weir_v1_BrokerAddress__Output } from './weir/v1/BrokerAddress.ts';
 import type { BrokerDescription as _weir_v1_BrokerDescription, BrokerDescription__Output as _weir_v1_BrokerDescription__Output } from './weir/v1/BrokerDescription.ts';
 import type { ClusterHealth as _weir_v1_ClusterHealth, ClusterHealth__Output as _weir_v1_ClusterHealth__Output } from './weir/v1/ClusterHealth.ts';
@@ -165,6 +167,8 @@ export interface ProtoGrpcType {
       AlterQuotasResponse: MessageTypeDefinition<_weir_v1_AlterQuotasResponse, _weir_v1_AlterQuotasResponse__Output>
       AlterUsersRequest: MessageTypeDefinition<_weir_v1_AlterUsersRequest, _weir_v1_AlterUsersRequest__Output>
       AlterUsersResponse: MessageTypeDefinition<_weir_v1_AlterUsersResponse, _weir_v1_AlterUsersResponse__Output>
+      BackupQuorumRequest: MessageTypeDefinition<_weir_v1_BackupQuorumRequest, _weir_v1_BackupQuorumRequest__Output>
+      BackupQuorumResponse: MessageTypeDefinition<_weir_v1_BackupQuorumResponse, _weir_v1_BackupQuorumResponse__Output>
       BrokerAddress: MessageTypeDefinition<_weir_v1_BrokerAddress, _weir_v1_BrokerAddress__Output>
       BrokerDescription: MessageTypeDefinition<_weir_v1_BrokerDescription, _weir_v1_BrokerDescription__Output>
       ClusterHealth: MessageTypeDefinition<_weir_v1_ClusterHealth, _weir_v1_ClusterHealth__Output>

@@ -12,6 +12,8 @@ import type { AlterQuotasRequest as _weir_v1_AlterQuotasRequest, AlterQuotasRequ
 import type { AlterQuotasResponse as _weir_v1_AlterQuotasResponse, AlterQuotasResponse__Output as _weir_v1_AlterQuotasResponse__Output } from '../../weir/v1/AlterQuotasResponse.ts';
 import type { AlterUsersRequest as _weir_v1_AlterUsersRequest, AlterUsersRequest__Output as _weir_v1_AlterUsersRequest__Output } from '../../weir/v1/AlterUsersRequest.ts';
 import type { AlterUsersResponse as _weir_v1_AlterUsersResponse, AlterUsersResponse__Output as _weir_v1_AlterUsersResponse__Output } from '../../weir/v1/AlterUsersResponse.ts';
+import type { BackupQuorumRequest as _weir_v1_BackupQuorumRequest, BackupQuorumRequest__Output as _weir_v1_BackupQuorumRequest__Output } from '../../weir/v1/BackupQuorumRequest.ts';
+import type { BackupQuorumResponse as _weir_v1_BackupQuorumResponse, BackupQuorumResponse__Output as _weir_v1_BackupQuorumResponse__Output } from '../../weir/v1/BackupQuorumResponse.ts';
 import type { CreateAclsRequest as _weir_v1_CreateAclsRequest, CreateAclsRequest__Output as _weir_v1_CreateAclsRequest__Output } from '../../weir/v1/CreateAclsRequest.ts';
 import type { CreateAclsResponse as _weir_v1_CreateAclsResponse, CreateAclsResponse__Output as _weir_v1_CreateAclsResponse__Output } from '../../weir/v1/CreateAclsResponse.ts';
 import type { CreateTopicsRequest as _weir_v1_CreateTopicsRequest, CreateTopicsRequest__Output as _weir_v1_CreateTopicsRequest__Output } from '../../weir/v1/CreateTopicsRequest.ts';
@@ -106,6 +108,15 @@ export interface AdminClient extends grpc.Client {
   alterUsers(argument: _weir_v1_AlterUsersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AlterUsersResponse__Output>): grpc.ClientUnaryCall;
   alterUsers(argument: _weir_v1_AlterUsersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AlterUsersResponse__Output>): grpc.ClientUnaryCall;
   alterUsers(argument: _weir_v1_AlterUsersRequest, callback: grpc.requestCallback<_weir_v1_AlterUsersResponse__Output>): grpc.ClientUnaryCall;
+  
+  BackupQuorum(argument: _weir_v1_BackupQuorumRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_BackupQuorumResponse__Output>): grpc.ClientUnaryCall;
+  BackupQuorum(argument: _weir_v1_BackupQuorumRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_BackupQuorumResponse__Output>): grpc.ClientUnaryCall;
+  BackupQuorum(argument: _weir_v1_BackupQuorumRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_BackupQuorumResponse__Output>): grpc.ClientUnaryCall;
+  BackupQuorum(argument: _weir_v1_BackupQuorumRequest, callback: grpc.requestCallback<_weir_v1_BackupQuorumResponse__Output>): grpc.ClientUnaryCall;
+  backupQuorum(argument: _weir_v1_BackupQuorumRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_BackupQuorumResponse__Output>): grpc.ClientUnaryCall;
+  backupQuorum(argument: _weir_v1_BackupQuorumRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_BackupQuorumResponse__Output>): grpc.ClientUnaryCall;
+  backupQuorum(argument: _weir_v1_BackupQuorumRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_BackupQuorumResponse__Output>): grpc.ClientUnaryCall;
+  backupQuorum(argument: _weir_v1_BackupQuorumRequest, callback: grpc.requestCallback<_weir_v1_BackupQuorumResponse__Output>): grpc.ClientUnaryCall;
   
   CreateAcls(argument: _weir_v1_CreateAclsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CreateAclsResponse__Output>): grpc.ClientUnaryCall;
   CreateAcls(argument: _weir_v1_CreateAclsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_CreateAclsResponse__Output>): grpc.ClientUnaryCall;
@@ -336,6 +347,8 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   
   AlterUsers: grpc.handleUnaryCall<_weir_v1_AlterUsersRequest__Output, _weir_v1_AlterUsersResponse>;
   
+  BackupQuorum: grpc.handleUnaryCall<_weir_v1_BackupQuorumRequest__Output, _weir_v1_BackupQuorumResponse>;
+  
   CreateAcls: grpc.handleUnaryCall<_weir_v1_CreateAclsRequest__Output, _weir_v1_CreateAclsResponse>;
   
   CreateTopics: grpc.handleUnaryCall<_weir_v1_CreateTopicsRequest__Output, _weir_v1_CreateTopicsResponse>;
@@ -392,6 +405,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   AlterConfigs: MethodDefinition<_weir_v1_AlterConfigsRequest, _weir_v1_AlterConfigsResponse, _weir_v1_AlterConfigsRequest__Output, _weir_v1_AlterConfigsResponse__Output>
   AlterQuotas: MethodDefinition<_weir_v1_AlterQuotasRequest, _weir_v1_AlterQuotasResponse, _weir_v1_AlterQuotasRequest__Output, _weir_v1_AlterQuotasResponse__Output>
   AlterUsers: MethodDefinition<_weir_v1_AlterUsersRequest, _weir_v1_AlterUsersResponse, _weir_v1_AlterUsersRequest__Output, _weir_v1_AlterUsersResponse__Output>
+  BackupQuorum: MethodDefinition<_weir_v1_BackupQuorumRequest, _weir_v1_BackupQuorumResponse, _weir_v1_BackupQuorumRequest__Output, _weir_v1_BackupQuorumResponse__Output>
   CreateAcls: MethodDefinition<_weir_v1_CreateAclsRequest, _weir_v1_CreateAclsResponse, _weir_v1_CreateAclsRequest__Output, _weir_v1_CreateAclsResponse__Output>
   CreateTopics: MethodDefinition<_weir_v1_CreateTopicsRequest, _weir_v1_CreateTopicsResponse, _weir_v1_CreateTopicsRequest__Output, _weir_v1_CreateTopicsResponse__Output>
   DecommissionBroker: MethodDefinition<_weir_v1_DecommissionBrokerRequest, _weir_v1_DecommissionBrokerResponse, _weir_v1_DecommissionBrokerRequest__Output, _weir_v1_DecommissionBrokerResponse__Output>

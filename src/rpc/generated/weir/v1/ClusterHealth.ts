@@ -11,6 +11,8 @@ export interface ClusterHealth {
   'open'?: (boolean);
   'unavailableInternalTopics'?: (string)[];
   'stalledMoves'?: (_weir_v1_StalledMoves)[];
+  'cleanupPaused'?: (boolean);
+  '_cleanupPaused'?: "cleanupPaused";
 }
 
 export interface ClusterHealth__Output {
@@ -22,4 +24,6 @@ export interface ClusterHealth__Output {
   'open': (boolean);
   'unavailableInternalTopics': (string)[];
   'stalledMoves': (_weir_v1_StalledMoves__Output)[];
+  'cleanupPaused'?: (boolean);
+  '_cleanupPaused'?: "cleanupPaused";
 }

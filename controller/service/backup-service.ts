@@ -1,0 +1,95 @@
+// The Admin RPC that backs up the metadata. The first call builds the backup file from a linearizable read, and the
+// client then downloads it in pages. Only the active controller holds the file, so a failover restarts the download.
+
+import { yieldToEventLoop } from '../../src/base/async.ts'
+import { weirError } from '../../src/base/error-code.ts'
+import { BACKUP_BYTES_MAX } from '../../src/base/size-limits.ts'
+import { encodeRecords, joinRecords } from '../../src/metadata/codec.ts'
+import { recordsOf } from '../../src/metadata/image.ts'
+import type { Handler, Ports } from '../../src/ports.ts'
+import type { BackupQuorumRequest, BackupQuorumResponse } from '../../src/rpc/messages.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import { encodeBackupFile } from '../../src/storage/quorum-backup.ts'
+import type { ActiveController } from '../active-controller.ts'
+import type { Forwarder } from './forwarder.ts'
+
+const PAGE_BYTES = 512 * 1024
+/** The number of records encoded per event loop iteration, so that a large backup does not delay Raft heartbeats. */
+const RECORDS_PER_TICK = 2_000
+/** The maximum number of backups that are being built, and also of those that are being downloaded. */
+const BACKUPS_MAX = 4
+
+export interface BackupDependencies extends Pick<Ports, 'clock' | 'metrics' | 'random' | 'timers'> {
+  readonly controller: Pick<ActiveController, 'read' | 'leadership'>
+}
+
+interface BuiltBackup extends Pick<BackupQuorumResponse, 'backupId' | 'clusterId' | 'metadataOffset' | 'createdMs'> {
+  readonly file: Uint8Array
+}
+
+export function backupService(deps: BackupDependencies, forwarder: Forwarder): readonly Handler[] {
+  const backups = new QuorumBackups(deps)
+  return [forwarder.active(methods.admin.backupQuorum, (request) => backups.page(request))]
+}
+
+export class QuorumBackups {
+  readonly #deps: BackupDependencies
+  /** The unfinished downloads by backup id, least recently used first. A new backup evicts the first one if needed. */
+  readonly #downloads = new Map<string, BuiltBackup>()
+  #building = 0
+
+  constructor(deps: BackupDependencies) {
+    this.#deps = deps
+  }
+
+  async page({ backupId, position }: BackupQuorumRequest): Promise<BackupQuorumResponse> {
+    const backup = backupId === '' ? await this.#build() : this.#downloads.get(backupId)
+    if (backup === undefined) {
+      throw weirError(
+        'RESOURCE_NOT_FOUND',
+        `the backup is no longer available: the active controller changed, or ${BACKUPS_MAX} other backups have started`,
+        'start a new backup'
+      )
+    }
+    const { file, ...description } = backup
+    if (!(position >= 0 && position < file.length)) {
+      throw weirError('INVALID_REQUEST', `position ${position} is outside the backup, which has ${file.length} bytes`)
+    }
+    this.#downloads.delete(backup.backupId)
+    if (position + PAGE_BYTES >= file.length) this.#deps.metrics.count('weir_quorum_backups_total')
+    else this.#downloads.set(backup.backupId, backup)
+    if (this.#downloads.size > BACKUPS_MAX) this.#downloads.delete(this.#downloads.keys().next().value!)
+    return { ...description, totalBytes: file.length, data: file.subarray(position, position + PAGE_BYTES) }
+  }
+
+  async #build(): Promise<BuiltBackup> {
+    if (this.#building >= BACKUPS_MAX) {
+      throw weirError('THROTTLING_QUOTA_EXCEEDED', `${BACKUPS_MAX} backups are already being built`, 'retry later')
+    }
+    this.#building++
+    try {
+      return await this.#encode()
+    } finally {
+      this.#building--
+    }
+  }
+
+  async #encode(): Promise<BuiltBackup> {
+    const { clock, controller, random, timers } = this.#deps
+    const image = await controller.read()
+    const { clusterId, featureLevel, offset } = image
+    if (clusterId === '') throw weirError('LEADER_NOT_AVAILABLE', 'the cluster is still being formed', 'retry')
+    const header = { featureLevel, offset, term: controller.leadership.term, createdMs: Math.floor(clock.wallMs()) }
+    const records = recordsOf(image)
+    const parts: Uint8Array[] = []
+    for (let at = 0; at < records.length; at += RECORDS_PER_TICK) {
+      await yieldToEventLoop(timers)
+      parts.push(joinRecords(encodeRecords(records.slice(at, at + RECORDS_PER_TICK))))
+    }
+    const file = encodeBackupFile({ ...header, records: Buffer.concat(parts) })
+    if (file.length > BACKUP_BYTES_MAX) {
+      throw weirError('MESSAGE_TOO_LARGE', `the backup has ${file.length} bytes, but the limit is ${BACKUP_BYTES_MAX}`)
+    }
+    return { backupId: random.id(), clusterId, metadataOffset: offset, createdMs: header.createdMs, file }
+  }
+}

@@ -1,0 +1,13 @@
+// Original file: proto/admin.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface BackupQuorumRequest {
+  'backupId'?: (string);
+  'position'?: (number | string | Long);
+}
+
+export interface BackupQuorumRequest__Output {
+  'backupId': (string);
+  'position': (number);
+}
