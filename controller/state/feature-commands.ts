@@ -11,6 +11,7 @@ import {
 } from '../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { dropIneffectiveSettings } from './broker-settings.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
 /** The maximum number of nodes that are listed in an error message. */
@@ -55,7 +56,8 @@ export function finalizeUpgrade(image: MetadataImage, command: FinalizeUpgrade):
   const reply = { previousLevel: image.featureLevel, level }
   if (level === image.featureLevel) return accept(reply, [])
   const error = checkLevelRange(image, level) ?? checkNodes(image, command)
-  return error ?? accept(reply, validateOnly ? [] : [{ kind: 'featureLevel', level }])
+  const records: MetadataRecord[] = [...dropIneffectiveSettings(image, level), { kind: 'featureLevel', level }]
+  return error ?? accept(reply, validateOnly ? [] : records)
 }
 
 function checkLevelRange(image: MetadataImage, level: number): Err | undefined {

@@ -2,7 +2,6 @@
 
 import { expect } from 'chai'
 
-import { dropIneffectiveSettings } from '../../../controller/state/broker-settings.ts'
 import { publishedLayers, topicConfig, topicLayers, topicSetting } from '../../../src/config/resolver.ts'
 import { NO_CONFIGS } from '../../../src/metadata/image.ts'
 import { StateCluster } from './cluster.ts'
@@ -90,9 +89,9 @@ describe('broker and cluster settings', () => {
     expect(alter(cluster, '', { 'log.retention.ms': '604800000', 'delete.topic.enable': 'true' })).to.equal('')
     expect(alter(cluster, '1', { 'log.retention.hours': '168' })).to.equal('')
     expect(configOn(cluster, 1)['retention.ms']).to.equal(2160 * 3_600_000)
-    expect(dropIneffectiveSettings(cluster.image, 2).map(({ name, key, value }) => [name, key, value])).to.deep.equal([
-      ['', 'log.retention.ms', null],
-      ['1', 'log.retention.hours', null]
-    ])
+    const brokers = [{ id: 1, epoch: cluster.epoch(1), release: { version: '0.3.0', featureLevel: 2 } }]
+    cluster.run({ kind: 'finalizeUpgrade', level: 2, validateOnly: false, controllers: [], brokers })
+    expect(configOn(cluster, 1)['retention.ms']).to.equal(2160 * 3_600_000)
+    expect([...cluster.image.configs.cluster.keys()]).to.deep.equal(['delete.topic.enable'])
   })
 })
