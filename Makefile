@@ -31,7 +31,7 @@ NODE_BINARIES = $(foreach version,$(NODES),.cache/node-$(version)/node_modules/$
 
 # The drills that `make drill-smoke` runs, and the number of trials of each.
 DRILLS := kill-leader kill-follower kill-controller kill-leader-and-controller pause-leader kill-all disk-full \
-	replace-controllers \
+	replace-controllers scale-out \
 	isolate-leader kill-coordinator group-churn transactions bit-rot
 TRIALS ?= 3
 WEIR := node dist/src/cli/main.js

@@ -10,6 +10,7 @@ import { DataDirectoryMonitor } from '../src/observe/data-directory.ts'
 import type { Ports } from '../src/ports.ts'
 import type { BrokerLifecycleHooks, BrokerState } from './cluster/broker-lifecycle.ts'
 import type { Readiness } from './cluster/broker-readiness.ts'
+import type { LoadReporter } from './cluster/load-reporter.ts'
 import { LogEndReports } from './cluster/log-end-reports.ts'
 import type { MetadataLoader } from './cluster/metadata-loader.ts'
 import { SegmentCleaner, type SegmentCleaning } from './log/compaction/segment-cleaner.ts'
@@ -25,6 +26,7 @@ import { createFilePublication } from './wiring/file-publication.ts'
 import { GroupLagMetrics } from './wiring/group-lag.ts'
 import { openListeners, type BrokerListeners } from './wiring/listeners.ts'
 import { followFeatureLevel } from './wiring/feature-level.ts'
+import { createLoadReporter } from './wiring/create-load-reporter.ts'
 import { openLogs } from './wiring/logs.ts'
 import { createMembership, type ClusterMembership } from './wiring/membership.ts'
 import { VotersFile } from './wiring/voters-file.ts'
@@ -83,6 +85,7 @@ interface BrokerComponents {
   readonly replication: Replication
   readonly coordinators: Coordinators
   readonly logEndReports: LogEndReports
+  readonly loadReporter: LoadReporter
   readonly groupLag: GroupLagMetrics
   readonly listeners: BrokerListeners
   readonly directory: DataDirectoryMonitor
@@ -139,6 +142,7 @@ async function createComponents(
   const { replicas } = replication
   const coordinators = createCoordinators(config, ports, membership, replicas, security.access)
   const logEndReports = new LogEndReports({ brokerId, timers, logger, link, metadata, replicas, brokerEpoch })
+  const loadReporter = createLoadReporter(config, ports, membership, logs, replicas)
   const { groups } = coordinators
   const groupLag = new GroupLagMetrics({ clock, timers, metrics, onInternalError, groups, brokerCalls })
   const directory = new DataDirectoryMonitor({
@@ -163,7 +167,18 @@ async function createComponents(
         findLocalHost: options.findLocalHost ?? (() => Promise.resolve(undefined))
       }
     )
-    return { logs, membership, security, replication, coordinators, logEndReports, groupLag, listeners, directory }
+    return {
+      logs,
+      membership,
+      security,
+      replication,
+      coordinators,
+      logEndReports,
+      loadReporter,
+      groupLag,
+      listeners,
+      directory
+    }
   } catch (error) {
     await logs.close(undefined)
     throw error
@@ -203,6 +218,7 @@ function shutdownOrder(components: BrokerComponents): readonly Closeable[] {
     replication.repairs,
     groupLag,
     logEndReports,
+    components.loadReporter,
     ...coordinators.runtimes,
     coordinators.internalTopics,
     replication.replicas,
@@ -258,6 +274,7 @@ function createLifecycleHooks(config: BrokerConfig, ports: Ports, components: Br
       membership.readiness.check()
       if (state === 'active') listeners.kafka.serve()
     },
+    onLoadWanted: () => components.loadReporter.report(),
     onRejected: (reason) => {
       ports.die(`the controller rejected this broker: ${reason}`)
     }

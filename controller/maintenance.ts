@@ -6,9 +6,12 @@ import { ErrorBoundary, type BoundaryDependencies } from '../src/error-boundary.
 import type { MetadataDelta } from '../src/metadata/delta.ts'
 import type { Clock, Logger, Metrics } from '../src/ports.ts'
 import type { ActiveController } from './active-controller.ts'
+import { AutoBalancer, type BalanceSettings } from './auto-balancer.ts'
+import { Balancer } from './balancer.ts'
 import { BrokerSessions } from './broker-sessions.ts'
 import { DisconnectionMonitor } from './disconnection-monitor.ts'
 import { IsrCleanup } from './isr-cleanup.ts'
+import { LoadReports } from './load-reports.ts'
 import { MoveScheduler } from './move-scheduler.ts'
 import type { Command } from './state/commands.ts'
 import { PreferredLeaderRebalancer } from './preferred-leader-rebalancer.ts'
@@ -28,13 +31,17 @@ export interface MaintenanceDependencies extends BoundaryDependencies {
   /** Returns the value of move.max.concurrent. */
   concurrentMovesMax(): number
   readonly rebalanceDelayMs: number
+  readonly balanceSettings: BalanceSettings
   /** Returns the feature level at which a new cluster starts. */
   initialFeatureLevel(): number
-  controller(): Pick<ActiveController, 'image' | 'submit'>
+  controller(): Pick<ActiveController, 'image' | 'isActive' | 'notController' | 'read' | 'submit'>
 }
 
 export class Maintenance {
   readonly sessions: BrokerSessions
+  readonly loadReports: LoadReports
+  readonly balancer: Balancer
+  readonly #autoBalancer: AutoBalancer
   readonly #deps: MaintenanceDependencies
   readonly #boundary: ErrorBoundary
   readonly #rebalancer: PreferredLeaderRebalancer
@@ -89,6 +96,11 @@ export class Maintenance {
       fullBrokers: () => this.sessions.moves.lowOnSpace,
       submit
     })
+    const image = () => deps.controller().image
+    const { metrics, balanceSettings: settings } = deps
+    const reports = (this.loadReports = new LoadReports({ timers, image }))
+    const balancer = (this.balancer = new Balancer(deps, reports, () => this.sessions.limits()))
+    this.#autoBalancer = new AutoBalancer({ boundary: timers, clock, logger, metrics, settings, balancer, image })
     this.#disconnections = new DisconnectionMonitor({
       boundary: timers,
       logger,
@@ -129,6 +141,7 @@ export class Maintenance {
     this.sessions.start()
     this.#rebalancer.start()
     this.#disconnections.start()
+    this.#autoBalancer.start()
     this.#moves.metadataChanged()
     this.#isrCleanup.scheduleExcept([])
     for (const { id, epoch, fenced } of image.brokers.values()) {
@@ -149,6 +162,8 @@ export class Maintenance {
     this.sessions.stop()
     this.#rebalancer.stop()
     this.#disconnections.stop()
+    this.#autoBalancer.stop()
+    this.loadReports.stop()
     this.#moves.stop()
   }
 

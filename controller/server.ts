@@ -21,6 +21,8 @@ import type { RaftEnvelope, WatchRequest } from '../src/rpc/messages.ts'
 import { forNodesOnly } from '../src/rpc/node-callers.ts'
 import { methods } from '../src/rpc/protos.ts'
 import { ActiveController } from './active-controller.ts'
+import type { Balancer } from './balancer.ts'
+import type { LoadReports } from './load-reports.ts'
 import type { BrokerSessions } from './broker-sessions.ts'
 import { MembershipChanges } from './membership-changes.ts'
 import { MetadataFeed } from './metadata-feed.ts'
@@ -34,6 +36,7 @@ import type { Member } from './raft/types.ts'
 import type { RecoveryGate } from './recovery-gate.ts'
 import { accessService } from './service/access-service.ts'
 import { backupService } from './service/backup-service.ts'
+import { balanceService } from './service/balance-service.ts'
 import { brokerService, type BrokerStream } from './service/broker-service.ts'
 import { clusterService } from './service/cluster-service.ts'
 import { configService } from './service/config-service.ts'
@@ -239,6 +242,8 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     readiness,
     recovery,
     sessions,
+    balancer: maintenance.balancer,
+    loadReports: maintenance.loadReports,
     transport
   }
   return {
@@ -276,6 +281,7 @@ function createMaintenance(
     get sessionTimeoutMs() {
       return config['broker.session.timeout.ms']
     },
+    balanceSettings: config,
     concurrentMovesMax: () => config['move.max.concurrent'],
     get fenceOnHints() {
       return config['broker.fence.on.connection.loss']
@@ -341,6 +347,8 @@ interface ServiceDependencies {
   readonly authenticator: Authenticator | undefined
   readonly recovery: RecoveryGate
   readonly sessions: BrokerSessions
+  readonly balancer: Balancer
+  readonly loadReports: LoadReports
   readonly transport: RaftTransport
 }
 
@@ -363,7 +371,8 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
     ...requireAuthentication(ports, authenticator, [
       ...topicService({ ...services, random }),
       ...configService({ ...services, network }),
-      ...reassignmentService({ controller, forwarder, tracker: sessions.moves, random }),
+      ...reassignmentService({ ...services, tracker: sessions.moves }),
+      ...balanceService(forwarder, services.balancer),
       ...userService({ controller, forwarder }),
       ...accessService(services),
       ...upgradeService({ ...services, releaseOf }),
@@ -388,6 +397,7 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
         controller,
         sessions,
         quorum: driver,
+        balancer: services.balancer,
         forwarder,
         clock,
         delays,

@@ -50,6 +50,7 @@ const FORBIDDEN: readonly (readonly [string, string, string])[] = [
   ['controller/raft/p13.ts', 'src/ports.ts', 'controller/raft/ imports only allowed layers'],
   ['controller/store/p14.ts', 'controller/raft/node.ts', 'controller/store/ imports only allowed layers'],
   ['controller/state/p15.ts', 'src/ports.ts', 'controller/state/ imports only allowed layers'],
+  ['controller/planner/p90.ts', 'src/ports.ts', 'controller/planner/ imports only allowed layers'],
   ['controller/service/p16.ts', 'controller/raft/node.ts', 'controller/service/ imports only allowed layers'],
   ['controller/p17.ts', 'broker/log/segment/segment.ts', 'controller/ imports only allowed layers'],
   ['broker/log/p18.ts', 'src/metadata/image.ts', 'broker/log/ imports only allowed layers'],

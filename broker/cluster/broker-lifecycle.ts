@@ -52,6 +52,8 @@ export interface BrokerLifecycleHooks {
   /** Returns the IDs of the brokers that `PeerMonitor` reports as disconnected. */
   disconnectedPeers(): Iterable<number>
   onState(state: BrokerState): void
+  /** Called for each response in which the controller asks for a load report. */
+  onLoadWanted?(): void
   /**
    * Called when the controller rejects this broker permanently. This happens if the cluster ID differs, the node.id is
    * in use, the broker's release is too old for the cluster's feature level, or the broker's metadata came from a
@@ -276,6 +278,7 @@ export class BrokerLifecycle {
     if (this.#state === 'fenced' && !message.fenced) this.#setState('active')
     else if (this.#state === 'active' && message.fenced) this.#setState('fenced')
     if (message.shouldShutdown) this.#mayStop.resolve()
+    if (message.wantsLoad === true) this.#hooks.onLoadWanted?.()
   }
 
   #scheduleHeartbeat(): void {

@@ -219,6 +219,10 @@ export class LogManager {
   get hasSpaceForMoves(): boolean {
     return this.#opened.space.hasSpaceForMoves
   }
+  /** See `FreeSpace.spareBytes`. */
+  get spareBytes(): number {
+    return this.#opened.space.spareBytes
+  }
 
   /**
    * Returns the log of a partition, creating it if necessary. An offline log is closed and recovered from its files, as

@@ -313,7 +313,8 @@ export function consumerPolicy(
         return pauseMs
       }
     },
-    spent: (_subscription, bytes) => {
+    spent: ({ partition }, bytes) => {
+      partition.fetchedBytes += bytes
       throttledSinceMs = undefined
       credit.bytes -= bytes
       metrics.count('weir_fetched_bytes_total', bytes)

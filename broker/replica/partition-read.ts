@@ -149,6 +149,7 @@ async function read(deps: ReadDependencies, from: ReadPosition, limits: ReadLimi
   // Retention may have deleted the records during the read.
   const rangeNow = bytes === 0 ? checkRange(partition, from.offset) : undefined
   if (rangeNow !== undefined) return errorOutcome(from, rangeNow, partition)
+  partition.fetchedBytes += bytes
   return {
     fault: undefined,
     highWatermark: log.highWatermark,

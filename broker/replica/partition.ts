@@ -36,6 +36,9 @@ export class Partition {
   readonly log: PartitionLog
   readonly transitions = new SerialQueue()
   readonly watchers = new Watchers()
+  /** The total bytes that clients have written to and read from this replica since it was opened. */
+  producedBytes = 0
+  fetchedBytes = 0
   #recompression: BatchRecompression | undefined
   #admission: TransactionAdmission | undefined
   readonly #deps: PartitionDependencies

@@ -287,6 +287,7 @@ function appendToLeader(
   if (!result.ok) return pending.reject(index, result.fault)
   deps.metrics.count('weir_produced_batches_total')
   deps.metrics.count('weir_produced_bytes_total', batch.length)
+  partition.producedBytes += batch.length
   pending.onAppended(index, partition, leader, requested, result.value)
 }
 

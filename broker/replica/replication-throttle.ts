@@ -29,6 +29,12 @@ const DIRECTIONS = {
   }
 } as const
 
+/** Returns the bytes per second that this broker may send as a leader, or receive as a follower. */
+export function throttleRate(config: BrokerConfig, direction: keyof typeof DIRECTIONS): number {
+  const kafkaRate = config[DIRECTIONS[direction].rate]
+  return kafkaRate === NOT_SET ? config['move.max.bytes.per.second'] : kafkaRate
+}
+
 export interface ReplicationThrottleDependencies {
   readonly brokerId: number
   readonly ports: { readonly clock: Clock; readonly timers: Timers; readonly metrics: Metrics }
@@ -57,10 +63,7 @@ export class ReplicationThrottle {
   constructor(deps: ReplicationThrottleDependencies, direction: keyof typeof DIRECTIONS) {
     this.#deps = deps
     this.#direction = DIRECTIONS[direction]
-    this.#rate = new SharedRate(deps.ports, () => {
-      const kafkaRate = deps.config[this.#direction.rate]
-      return kafkaRate === NOT_SET ? deps.config['move.max.bytes.per.second'] : kafkaRate
-    })
+    this.#rate = new SharedRate(deps.ports, () => throttleRate(deps.config, direction))
   }
 
   /** Returns the share for the traffic of `partition` to the follower `followerId`. `wake` must not throw. */

@@ -132,7 +132,8 @@ export class Layout<P extends PlannerPartition = PlannerPartition> {
       if (shouldYieldAt(partition)) yield
       const before = this.original[partition]!
       const after = this.replicas[partition]!
-      if (after[0] === before[0] && after.length === before.length && after.every((one) => before.includes(one))) continue
+      if (after[0] === before[0] && after.length === before.length && after.every((one) => before.includes(one)))
+        continue
       moves.push({ partition: this.partitions[partition]!, replicas: after.map((broker) => this.brokers[broker]!.id) })
     }
     return moves

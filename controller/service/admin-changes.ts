@@ -77,6 +77,14 @@ export const ADMIN_CHANGES: ReadonlyMap<string, SplitChanges<unknown, unknown>> 
       status: response?.partitions[index]?.status
     }))
   ),
+  row(admin.executeBalance, (_request, plan) =>
+    plan?.moveCount === 0
+      ? []
+      : [{ resource: 'CLUSTER', request: plan && { moves: plan.moveCount, copyBytes: plan.copyBytes } }]
+  ),
+  row(admin.alterReplicationFactor, ({ topic, replicationFactor }, plan) =>
+    plan?.moveCount === 0 ? [] : [{ resource: `TOPIC:${topic}`, request: { replicationFactor } }]
+  ),
   row(admin.electLeaders, ({ partitions, unclean }, response) =>
     partitions.map(({ partition, topic }, index) => ({
       resource: `TOPIC:${topic}`,

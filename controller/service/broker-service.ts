@@ -17,6 +17,7 @@ import { okStatus, statusOf } from '../../src/rpc/status-codec.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../broker-sessions.ts'
+import type { LoadReports } from '../load-reports.ts'
 import { LogEndElections } from '../log-end-elections.ts'
 import { PART_BYTES, type FeedPart, type FeedReader, type MetadataFeed } from '../metadata-feed.ts'
 import { reportedRelease } from '../node-releases.ts'
@@ -32,6 +33,7 @@ const DRAIN_WAIT_MS = 2_000
 export interface BrokerServiceDependencies extends BoundaryDependencies {
   readonly controller: ActiveController
   readonly sessions: BrokerSessions
+  readonly loadReports: LoadReports
   readonly stranded: StrandedBrokers
   readonly feed: MetadataFeed
   readonly nodeId: number
@@ -64,6 +66,12 @@ export function brokerService(deps: BrokerServiceDependencies): readonly Handler
       await elections.report(request)
       return { status: okStatus }
     }),
+    unary(methods.brokerLink.reportLoad, (request) =>
+      Promise.resolve().then(() => {
+        deps.loadReports.receive(request)
+        return { status: okStatus }
+      })
+    ),
     unary(methods.brokerLink.allocateProducerIds, async ({ brokerId, brokerEpoch }) => {
       const block = await controller.submit({ kind: 'allocateProducerIds', brokerId, brokerEpoch })
       return { status: okStatus, first: block.first, count: block.count }
@@ -301,6 +309,7 @@ export class BrokerStream {
       status: okStatus,
       ...part,
       shouldShutdown: this.#shouldShutdown,
+      ...(this.#deps.loadReports.isWantedFrom(this.#broker!.id) && { wantsLoad: true }),
       fenced: controller.image.brokers.get(this.#broker!.id)?.fenced ?? true,
       ...this.#changedVoters()
     }

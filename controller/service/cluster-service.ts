@@ -51,6 +51,7 @@ export interface ClusterServiceDependencies {
   readonly controller: ActiveController
   readonly sessions: BrokerSessions
   readonly quorum: QuorumDriver
+  readonly balancer: { readonly imbalance: string }
   readonly forwarder: Forwarder
   readonly clock: Clock
   readonly delays: CancellableDelays
@@ -113,6 +114,7 @@ function describeCluster(
     underReplicated: 0,
     underMinIsr: 0,
     ...(image.configs.cluster.get('log.cleanup.paused') === 'true' ? { cleanupPaused: true } : {}),
+    ...(deps.balancer.imbalance !== '' && { imbalance: deps.balancer.imbalance }),
     open: deps.isOpen && [...deps.controllers(), ...image.brokers.values()].some(({ address }) => !isLoopback(address))
   }
   for (const topic of image.topics.values()) {

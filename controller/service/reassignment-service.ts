@@ -2,10 +2,11 @@
 
 import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
 import { weirError } from '../../src/base/error-code.ts'
-import type { Handler, Random } from '../../src/ports.ts'
+import type { Handler } from '../../src/ports.ts'
 import { statusOf } from '../../src/rpc/status-codec.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
+import type { Balancer } from '../balancer.ts'
 import type { MoveTracker } from '../move-progress.ts'
 import type { Forwarder } from './forwarder.ts'
 import { resolveTopics } from './resolve-topics.ts'
@@ -20,14 +21,14 @@ export interface ReassignmentServiceDependencies {
   readonly controller: ActiveController
   readonly forwarder: Forwarder
   readonly tracker: MoveTracker
-  readonly random: Random
+  readonly balancer: Balancer
 }
 
 export function reassignmentService({
   controller,
   forwarder,
   tracker,
-  random
+  balancer
 }: ReassignmentServiceDependencies): readonly Handler[] {
   return [
     forwarder.idempotent(methods.admin.movePartitions, async ({ partitions: moves, requestId, queue }) => {
@@ -56,8 +57,6 @@ export function reassignmentService({
         )
       }
     }),
-    forwarder.idempotent(methods.admin.decommissionBroker, ({ id, requestId }) =>
-      controller.submit({ kind: 'decommissionBroker', brokerId: id, seed: random.uint32() }, requestId)
-    )
+    forwarder.idempotent(methods.admin.decommissionBroker, ({ id, requestId }) => balancer.decommission(id, requestId))
   ]
 }

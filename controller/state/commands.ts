@@ -22,6 +22,7 @@ import { failReplicas } from './failed-replica-commands.ts'
 import { moveLeadersOffCorruptReplicas } from './corrupt-replicas.ts'
 import { electLeaders, rebalanceLeaders, moveLeadersOffFullBrokers, removeFencedPeers } from './leadership.ts'
 import { startQueuedMoves } from './move-queue-commands.ts'
+import { applyPlannedMoves } from './planned-moves.ts'
 import { movePartitions } from './reassignment-commands.ts'
 import type { CommandResult, KeepAlive } from './command-result.ts'
 import { alterPartition } from './alter-partition.ts'
@@ -57,6 +58,7 @@ const HANDLERS = {
   rebalanceLeaders,
   movePartitions,
   startQueuedMoves,
+  applyPlannedMoves,
   decommissionBroker,
   allocateProducerIds,
   failReplicas,

@@ -1,18 +1,14 @@
 // Permanently removes a broker from the cluster by reassigning all its replicas and then unregistering it.
 
-import { err, ok, type Result } from '../../src/base/error-code.ts'
-import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../../src/metadata/image.ts'
-import { targetReplicas } from '../../src/metadata/reassignment.ts'
-import type { MetadataRecord, PartitionChangeRecord } from '../../src/metadata/records.ts'
-import { isInternalTopic } from '../../src/metadata/topic-name.ts'
+import type { MetadataImage } from '../../src/metadata/image.ts'
+import { moveKey, queuedMoveOf } from '../../src/metadata/move-queue.ts'
+import { isReassigning, targetReplicas } from '../../src/metadata/reassignment.ts'
+import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { notRegistered } from './broker-epoch.ts'
-import { partitionChange } from './leadership.ts'
-import { startReassignment } from './reassignment-commands.ts'
 import { accept, type CommandResult } from './command-result.ts'
-import { Placement } from './placement.ts'
+import { pendingTarget, PLANNED_MOVES_MAX, plannedMoveRecords, type ConditionalMove } from './planned-moves.ts'
+import { MOVE_QUEUE_LEVEL, startMove } from './reassignment-commands.ts'
 
-/** The maximum number of a broker's partitions that are reassigned concurrently. */
-const MOVING_MAX = 1_000
 /** The maximum number of leaderless partitions listed in one reply. */
 const LEADERLESS_MAX = 20
 
@@ -23,8 +19,8 @@ const LEADERLESS_MAX = 20
 export interface DecommissionBroker {
   readonly kind: 'decommissionBroker'
   readonly brokerId: number
-  /** The random seed that breaks ties in replica placement. */
-  readonly seed: number
+  /** The planned moves off the broker. One command applies at most `PLANNED_MOVES_MAX` of them. */
+  readonly moves: readonly ConditionalMove[]
 }
 
 export interface DecommissionReply {
@@ -46,7 +42,7 @@ export interface LeaderlessPartition {
 
 export function decommissionBroker(
   image: MetadataImage,
-  { brokerId, seed }: DecommissionBroker
+  { brokerId, moves }: DecommissionBroker
 ): CommandResult<DecommissionReply> {
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) return notRegistered(brokerId)
@@ -60,18 +56,28 @@ export function decommissionBroker(
       { kind: 'unregisterBroker', brokerId, brokerEpoch: broker.epoch }
     ])
   }
-  const staying = held.filter(({ state }) => targetReplicas(state).includes(brokerId))
-  const moves = moveOff(
-    withDraining(image, broker),
-    brokerId,
-    staying.slice(0, Math.max(MOVING_MAX - (held.length - staying.length), 0)),
-    seed
+  // Without the queue of moves, every move starts at once, so the number of running moves is limited here.
+  const running =
+    image.featureLevel < MOVE_QUEUE_LEVEL
+      ? held.filter(({ state }) => isReassigning(state) && !targetReplicas(state).includes(brokerId)).length
+      : 0
+  const planned = new Map(
+    moves
+      .slice(0, Math.max(PLANNED_MOVES_MAX - running, 0))
+      .map((move) => [moveKey(move.topicId, move.partition), move])
   )
-  if (!moves.ok) return moves
   const draining: MetadataRecord[] = broker.draining
     ? []
     : [{ kind: 'brokerChange', brokerId, brokerEpoch: broker.epoch, draining: true }]
   const leaderless = held.filter(({ state }) => state.leader === -1)
+  // The queue never starts the move of a leaderless partition, but an unclean election needs its new replica.
+  const started = leaderless.flatMap(({ topic, partition }) => {
+    const key = moveKey(topic.id, partition)
+    const target = (planned.get(key) ?? queuedMoveOf(image, topic.id, partition))?.replicas
+    planned.delete(key)
+    const records = target === undefined ? undefined : startMove(image, topic, partition, target)
+    return records?.ok === true ? records.value : []
+  })
   return accept(
     {
       remaining: held.length,
@@ -81,57 +87,21 @@ export function decommissionBroker(
         .slice(0, LEADERLESS_MAX)
         .map(({ topic, partition, state }) => ({ topic: topic.name, partition, isr: state.isr }))
     },
-    [...draining, ...moves.value]
+    [
+      ...draining,
+      ...started.slice(0, PLANNED_MOVES_MAX),
+      ...[...planned.values()].flatMap((move) => plannedMoveRecords(image, move))
+    ]
   )
 }
 
-function withDraining(image: MetadataImage, broker: BrokerImage): MetadataImage {
-  return { ...image, brokers: new Map(image.brokers).set(broker.id, { ...broker, draining: true }) }
-}
-
-interface HostedPartition {
-  readonly topic: TopicImage
-  readonly partition: number
-  readonly state: PartitionImage
-}
-
-function moveOff(
-  image: MetadataImage,
-  brokerId: number,
-  held: readonly HostedPartition[],
-  seed: number
-): Result<PartitionChangeRecord[]> {
-  const placement = new Placement(image, seed)
-  const records: PartitionChangeRecord[] = []
-  let current: TopicImage | undefined
-  for (const { topic, partition, state } of held) {
-    if (topic !== current) placement.startTopic(topic.partitions.map(targetReplicas))
-    current = topic
-    const target = placement.replace(targetReplicas(state), brokerId) ?? withoutReplacement(topic, state, brokerId)
-    if (target === undefined) {
-      return err(
-        'INVALID_REPLICATION_FACTOR',
-        `${topic.name}-${partition} has ${targetReplicas(state).length} replicas, ` +
-          `and no other active broker is available to take over the replica on broker ${brokerId}`,
-        'start another broker, or reduce the number of replicas with `weir partition move`'
-      )
-    }
-    const change = startReassignment(image, state, target)
-    if (!change.ok) return change
-    records.push(partitionChange(topic, partition, change.value))
+/** True if the broker will have replicas even after all running and queued moves have finished. */
+export function needsMovesOff(image: MetadataImage, brokerId: number): boolean {
+  for (const topic of image.topics.values()) {
+    const stays = topic.partitions.some((state, partition) =>
+      (pendingTarget(image, topic, partition) ?? state.replicas).includes(brokerId)
+    )
+    if (stays) return true
   }
-  return ok(records)
-}
-
-/**
- * Returns a partition's replica list without `brokerId`. The removed replica is replaced later, when another broker
- * joins. Returns undefined if the topic is not internal or no replica would remain.
- */
-function withoutReplacement(
-  { name }: TopicImage,
-  state: PartitionImage,
-  brokerId: number
-): readonly number[] | undefined {
-  const others = targetReplicas(state).filter((id) => id !== brokerId)
-  return isInternalTopic(name) && others.length > 0 ? others : undefined
+  return false
 }

@@ -1,8 +1,9 @@
 // Assigns the replicas of new partitions to brokers. Each broker gets a similar share of a topic's leaders and a
-// similar total number of replicas. The replicas of a partition are spread across racks. Partitions with the same
-// leader get different second replicas, so that several brokers share the leaderships if that leader fails. The same
-// random seed and metadata image always produce the same placement.
+// similar total number of replicas. The replicas of a partition are spread across racks and hosts. Partitions with
+// the same leader get different second replicas, so that several brokers share the leaderships if that leader fails. The
+// same random seed and metadata image always produce the same placement.
 
+import { hostOf } from '../../src/base/address.ts'
 import { assert } from '../../src/base/assert.ts'
 import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
 import { countsOf, countsOfCluster, type ReplicaCounts } from './replica-counts.ts'
@@ -13,6 +14,7 @@ const SHOWN_REPLICAS_MAX = 20
 interface BrokerLoad {
   readonly id: number
   readonly rack: string
+  readonly host: string
   /** False if the broker is fenced or draining. Such a broker gets replicas only if there are too few others. */
   readonly active: boolean
   /**
@@ -117,19 +119,6 @@ export class Placement {
     this.#successions.set(succession, (this.#successions.get(succession) ?? 0) + 1)
   }
 
-  /** Returns `replicas` with `removedId` replaced by another active broker, or undefined if none is available. */
-  replace(replicas: readonly number[], removedId: number): number[] | undefined {
-    const free = this.#shuffled().filter(({ id, active }) => active && id !== removedId && !replicas.includes(id))
-    if (free.length === 0) return undefined
-    const replacement = chooseFollower(
-      this.#loads.filter(({ id }) => id !== removedId && replicas.includes(id)),
-      free
-    )
-    replacement.topicReplicas++
-    replacement.clusterReplicas++
-    return replicas.map((id) => (id === removedId ? replacement.id : id))
-  }
-
   /**
    * Adds active brokers to `replicas` until the list has `replicationFactor` entries or no more brokers are available.
    * If the list grows, the least loaded replica becomes the preferred leader.
@@ -195,7 +184,8 @@ function loadOf(broker: BrokerImage, full: readonly number[], cluster: ReplicaCo
   const active = !broker.fenced && !broker.draining
   return {
     id: broker.id,
-    rack: broker.rack === '' ? `broker ${broker.id}` : broker.rack,
+    rack: broker.rack === '' ? `host ${hostOf(broker.address)}` : broker.rack,
+    host: hostOf(broker.address),
     active,
     penalty: !active ? 2 : full.includes(broker.id) ? 1 : 0,
     topicLeaders: 0,
@@ -205,11 +195,12 @@ function loadOf(broker: BrokerImage, full: readonly number[], cluster: ReplicaCo
   }
 }
 
-/** Chooses the next replica from `free`, preferring a rack that `chosen` does not use, and then the lowest load. */
+/** Chooses the next replica from `free`, preferring a rack and a host that `chosen` does not use, then low load. */
 function chooseFollower(chosen: readonly BrokerLoad[], free: readonly BrokerLoad[]): BrokerLoad {
   return leastBy(free, (broker) => [
     broker.penalty,
     chosen.filter(({ rack }) => rack === broker.rack).length,
+    chosen.filter(({ host }) => host === broker.host).length,
     broker.topicReplicas,
     broker.clusterReplicas
   ])

@@ -20,7 +20,7 @@ import { accept, type CommandResult } from './command-result.ts'
 import { replicasFault } from './placement.ts'
 
 /** The feature level at which moves can be queued. At lower levels, they start immediately. */
-const MOVE_QUEUE_LEVEL = 2
+export const MOVE_QUEUE_LEVEL = 2
 
 export interface PartitionMove {
   readonly topic: string
@@ -98,7 +98,8 @@ export function enqueueMove(
   return ok([{ kind: 'queueMove', topicId: topic.id, partition, replicas: target }])
 }
 
-function startMove(
+/** Returns the records that start a move immediately, replacing any earlier move of the partition. */
+export function startMove(
   image: MetadataImage,
   topic: TopicImage,
   partition: number,

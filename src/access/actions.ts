@@ -110,6 +110,7 @@ export const ACTIONS = {
     'Admin/DescribeCluster',
     'Admin/DescribeQuorum',
     'Admin/ListMoves',
+    'Admin/PlanBalance',
     'Admin/DescribeAcls',
     'Admin/ExplainAccess',
     'Admin/ListUsers',
@@ -128,6 +129,8 @@ export const ACTIONS = {
     'Admin/ElectLeaders',
     'Admin/MovePartitions',
     'Admin/FinalizeUpgrade',
+    'Admin/ExecuteBalance',
+    'Admin/AlterReplicationFactor',
     'Admin/DrainBroker',
     'Admin/ResumeBroker',
     'Admin/DecommissionBroker',
@@ -176,6 +179,7 @@ export const ACTIONS = {
     'Replica/JoinTransaction',
     'Raft/Exchange',
     'BrokerLink/ReportLogEnds',
+    'BrokerLink/ReportLoad',
     'Replica/Ping'
   )
 } satisfies Readonly<Record<string, Action>>

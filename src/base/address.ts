@@ -12,6 +12,11 @@ export function parseAddress(address: string): HostPort | undefined {
   return match === null || port > 65_535 ? undefined : { host: match[1]!, port }
 }
 
+/** Returns the host in `address` (host:port). A malformed address is returned unchanged. */
+export function hostOf(address: string): string {
+  return parseAddress(address)?.host ?? address
+}
+
 /** Returns the host without IPv6 brackets, which is the form that sockets expect. */
 export function bareHost(host: string): string {
   return host.startsWith('[') ? host.slice(1, -1) : host

@@ -14,3 +14,6 @@ export const BACKUP_BYTES_MAX = 256 * 1024 * 1024
 
 /** The maximum number of topic ids in a broker's registration request. */
 export const REGISTRATION_TOPIC_IDS_MAX = 100
+
+/** The maximum number of replicas in one page of a broker's load report. */
+export const LOAD_PAGE_REPLICAS_MAX = 2_000

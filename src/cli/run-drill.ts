@@ -85,14 +85,15 @@ async function runOnTemporaryCluster(
   const volume = script.fillsDisk === true ? await chooseVolume(nodeDisk(), VOLUME_CANDIDATES) : undefined
   const proxies = script.isolatesLeader === true ? await BrokerProxies.listen(3) : undefined
   const controllers = script.replacesControllers === true ? 1 : 3
-  run.note(`starting ${controllers === 1 ? '1 controller' : `${controllers} controllers`} and 3 brokers`)
+  const brokers = 3 + (script.spareBrokers ?? 0)
+  run.note(`starting ${controllers === 1 ? '1 controller' : `${controllers} controllers`} and ${brokers} brokers`)
   const stop = new AbortController()
   const removeHandler = run.io.onInterrupt(() => {
     stop.abort()
   }, 'withParent')
   const cluster = await LocalCluster.start({
     controllers,
-    brokers: 3,
+    brokers,
     port: 'free',
     signal: stop.signal,
     ...(options.from !== undefined && { release: options.from, controllerConfig: UPGRADE_CONTROLLER_CONFIG }),
@@ -207,6 +208,12 @@ function reportText(report: DrillReport): string {
           ['nodes killed', String(report.upgrade.kills)] as const,
           ['upgrades finalized', String(report.upgrade.finalized)] as const,
           ['finalizations allowed too early', String(report.upgrade.finalizedEarly)] as const
+        ]),
+    ...(report.scale === undefined
+      ? []
+      : [
+          ['moves in progress at the kills', String(report.scale.movesInterrupted)] as const,
+          ['uneven results', String(report.scale.uneven)] as const
         ]),
     ...(report.rot === undefined
       ? []

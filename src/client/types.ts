@@ -7,6 +7,7 @@ import type { WeirError } from '../base/error-code.ts'
 import type { ClientTls } from '../os/client-file.ts'
 import type { Clock, Network, Random, Timers } from '../ports.ts'
 import type { AccessAdmin } from './admin/access-types.ts'
+import type { BalanceAdmin } from './admin/balance-types.ts'
 import type {
   Consumer,
   ConsumerOptions,
@@ -38,6 +39,7 @@ import type {
 } from './transaction/transaction-types.ts'
 
 export type * from './admin/access-types.ts'
+export type * from './admin/balance-types.ts'
 export type * from './admin/cluster-types.ts'
 export type * from './consumer/consumer-types.ts'
 export type * from './group/group-types.ts'
@@ -283,7 +285,7 @@ export interface User {
  * The admin API. Its methods work with both broker and controller bootstrap addresses, retry after retriable errors,
  * and reject with `WeirError`.
  */
-export interface Admin extends AccessAdmin {
+export interface Admin extends AccessAdmin, BalanceAdmin {
   /** Creates a topic. Rejects with TOPIC_ALREADY_EXISTS if the topic exists, unless `ifNotExists` is set. */
   createTopic(topic: NewTopic & CreateTopicOptions): Promise<CreatedTopic>
   /** Creates several topics and resolves with one result per topic. Check the `error` of each result. */

@@ -128,6 +128,36 @@ export const CONTROLLER_KEYS = {
       'A queued move starts once its source broker sends, and each of its target brokers receives, fewer than this ' +
       'number of partitions. 0 pauses the queue'
   },
+  'balance.mode': {
+    type: 'enum',
+    values: ['off', 'on-join', 'continuous'],
+    default: 'off',
+    dynamic: true,
+    doc:
+      'When the cluster balances itself. `off` only reports an imbalance in `weir cluster health`. `on-join` balances ' +
+      'after a new broker has joined. `continuous` also fixes a lasting imbalance and replaces the replicas of brokers ' +
+      'that are gone'
+  },
+  'balance.interval.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 100,
+    max: 86_400_000,
+    default: 30_000,
+    dynamic: true,
+    doc:
+      'The interval between checks of the balance. Automatic balancing also waits until no broker has started or ' +
+      'stopped for this long'
+  },
+  'balance.broker.timeout.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 1_000,
+    max: Number.MAX_SAFE_INTEGER,
+    default: 900_000,
+    dynamic: true,
+    doc: 'How long a broker must be fenced before balance.mode=continuous replaces its replicas'
+  },
   'leader.rebalance.delay.ms': {
     type: 'int',
     unit: 'ms',

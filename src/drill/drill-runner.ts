@@ -14,6 +14,7 @@ import { IsolationDrill, type BrokerNetwork, type IsolationVerdict } from './iso
 import { isGreen, hasNoViolations, Ledger, type LedgerVerdict } from './ledger.ts'
 import type { DrillMember, GroupVerdict, StartMember } from './group-readers.ts'
 import { DRILL_GROUP, GroupDrill } from './group-trials.ts'
+import { removeBrokers, scaleFailures, ScaleOutDrill, type ScaleVerdict } from './scale-out.ts'
 import type { DrillScript, ClusterRoles, FaultAction } from './scripts.ts'
 import type { ViolationCounts } from './read-back.ts'
 import { RECOVERY_MAX_MS, STEADY_MS, untilSteady } from './polling.ts'
@@ -77,6 +78,7 @@ interface DrillFindings extends LedgerVerdict {
   readonly replacement?: ReplacementVerdict
   readonly upgrade?: UpgradeVerdict
   readonly rot?: RotVerdict
+  readonly scale?: ScaleVerdict
   readonly isolation?: IsolationVerdict
 }
 
@@ -101,6 +103,8 @@ export interface DrillReport extends DrillFindings {
 /** Runs a drill and resolves with its report. Rejects with WeirError if the cluster does not recover from a fault. */
 export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   const { weir, clock, timers, rate } = options
+  const spare = options.cluster.brokers.slice(options.cluster.brokers.length - (options.script.spareBrokers ?? 0))
+  await removeBrokers(options, spare)
   await weir.admin.createTopic({
     name: TOPIC,
     partitions: PARTITIONS,
@@ -115,6 +119,8 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   const replacing =
     options.replaceable && new ReplacementDrill({ ...options, cluster: options.replaceable, topic: TOPIC })
   const bitRot = options.script.flipsBits === true ? rotDrill(options) : undefined
+  const scaling =
+    spare.length > 0 ? new ScaleOutDrill({ ...options, spare, topic: TOPIC, ackGaps: ledger.ackGaps }) : undefined
   const { network } = options
   const isolating = network && new IsolationDrill({ ...options, network, topic: TOPIC, ackGaps: ledger.ackGaps })
   const upgrading = upgradeDrill(options, ledger)
@@ -127,6 +133,7 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
       upgrading ??
         replacing ??
         bitRot ??
+        scaling ??
         isolating ??
         (group && {
           runTrial: (random) => group.runTrial(options.script.groupTarget!, random)
@@ -150,6 +157,7 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
       ...(replacing && { replacement: replacing.verdict }),
       ...(upgrading && { upgrade: upgrading.verdict }),
       ...(rot && { rot }),
+      ...(scaling && { scale: scaling.verdict }),
       ...(isolating && { isolation: isolating.verdict })
     }
     return buildReport(options, all, measured, workload.failure)
@@ -246,6 +254,7 @@ function buildReport(
     ...((found.upgrade?.finalizedEarly ?? 0) === 0
       ? []
       : ['finalization was allowed while a node ran the older release']),
+    ...(found.scale === undefined ? [] : scaleFailures(found.scale)),
     ...((found.rot?.served ?? 0) === 0 ? [] : ['corruption was visible to a consumer']),
     ...(found.rot?.withoutGoodCopy === '' ? ['corruption of all replicas was not reported to the consumer'] : []),
     ...((found.isolation?.unstable ?? 0) === 0

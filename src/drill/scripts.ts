@@ -49,6 +49,8 @@ export interface DrillScript {
   readonly replacesControllers?: true
   /** Upgrades a cluster of an older release, rolls it back, upgrades it again and finalizes the upgrade. */
   readonly upgrades?: true
+  /** The number of additional brokers that each trial adds to the cluster and then decommissions. */
+  readonly spareBrokers?: number
   faults(roles: ClusterRoles): readonly FaultAction[]
 }
 
@@ -108,6 +110,14 @@ export const DRILLS: readonly DrillScript[] = [
     about: 'go from 1 to 3, 5 and 3 controllers with kills in between, and measure the metadata outage without a kill',
     limitMs: 1_000,
     replacesControllers: true,
+    faults: () => []
+  },
+  {
+    name: 'scale-out',
+    about:
+      'balance from 3 to 5 brokers and decommission back to 3, with kill -9 of a broker and the controller each way',
+    limitMs: 1_500,
+    spareBrokers: 2,
     faults: () => []
   },
   {

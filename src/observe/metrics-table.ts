@@ -54,6 +54,16 @@ export const METRICS: readonly MetricRow[] = [
     help: "The cluster's finalized feature level, according to this node's metadata."
   },
   {
+    name: 'weir_cluster_unbalanced',
+    kind: 'gauge',
+    help: '1 on the active controller if its latest check found an imbalance that `weir cluster balance` would fix.'
+  },
+  {
+    name: 'weir_balance_automatic_plans_total',
+    kind: 'counter',
+    help: 'Total number of plans that balance.mode has executed.'
+  },
+  {
     name: 'weir_controller_active',
     kind: 'gauge',
     help: 'Whether this node is the active controller (1) or not (0). Exactly one controller should report 1.'

@@ -9,6 +9,7 @@ import { cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
+import { balanceRow } from './balance-rows.ts'
 import { compactionRow } from './compaction-rows.ts'
 import { killControllerRow, killFollowerRow, killLeaderRow, pauseLeaderRow } from './drill-rows.ts'
 import { groupsRow } from './group-rows.ts'
@@ -43,6 +44,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   'kill-follower': killFollowerRow,
   'kill-controller': killControllerRow,
   'pause-leader': pauseLeaderRow,
+  balance: balanceRow,
   groups: groupsRow,
   security: securityRow,
   logins: (harness) => authenticationRow(harness, mainFile),

@@ -77,6 +77,9 @@ class MaintenanceFixture {
       get image() {
         return controller.image
       },
+      isActive: true,
+      notController: () => controller.notController(),
+      read: () => controller.read(),
       submit: <C extends Command>(command: C) => {
         submitted.push(command.kind)
         return controller.submit(command)
@@ -84,6 +87,7 @@ class MaintenanceFixture {
     }
     this.maintenance = new Maintenance({
       concurrentMovesMax: () => 8,
+      balanceSettings: { 'balance.mode': 'off', 'balance.interval.ms': 86_400_000, 'balance.broker.timeout.ms': 1_000 },
       clusterId: 'c',
       initialFeatureLevel: () => NEWEST_FEATURE_LEVEL,
       clock: time,

@@ -244,6 +244,12 @@ const CLUSTER_STEPS: readonly Step[] = [
     { featureUpdates: [{ feature: 'weir.version', maxVersionLevel: 1 }] },
     'failed FinalizeUpgrade FEATURE:weir.version INVALID_UPDATE_VERSION'
   ],
+  ['Admin/ExecuteBalance', {}],
+  [
+    'Admin/AlterReplicationFactor',
+    { topic: 't', replicationFactor: 9, validateOnly: false },
+    'failed AlterReplicationFactor TOPIC:t INVALID_REPLICATION_FACTOR'
+  ],
   ['Admin/TransferLeadership', { to: 1 }],
   ['Admin/TransferLeadership', { to: 9 }, 'failed TransferLeadership CONTROLLER:9 INVALID_REQUEST'],
   ['Admin/UnregisterBroker', { id: 9, ...id }, 'failed UnregisterBroker BROKER:9 BROKER_ID_NOT_REGISTERED'],

@@ -36,6 +36,7 @@ export class FreeSpace {
    */
   #isReserved: boolean | undefined
   #isFull = false
+  #isSizeKnown = false
 
   constructor(deps: FreeSpaceDependencies) {
     this.#deps = deps
@@ -57,7 +58,14 @@ export class FreeSpace {
    * for new writes, so that a move pauses before it affects the partitions that this broker already hosts.
    */
   get hasSpaceForMoves(): boolean {
-    return this.#freeBytes >= this.#limitBytes + Math.min(this.#limitBytes, AUTO_BYTES_MAX)
+    return this.#freeBytes >= this.#moveLimitBytes
+  }
+  get #moveLimitBytes(): number {
+    return this.#limitBytes + Math.min(this.#limitBytes, AUTO_BYTES_MAX)
+  }
+  /** The bytes that can be written before moves to this broker pause, or -1 if the volume's size is unknown. */
+  get spareBytes(): number {
+    return this.#isSizeKnown ? Math.max(this.#freeBytes - this.#moveLimitBytes, 0) : -1
   }
   /** The number of bytes that are reserved for checkpoints, leader epoch files and other small files. */
   get reservedBytes(): number {
@@ -93,6 +101,7 @@ export class FreeSpace {
     try {
       const before = this.#writtenBytes
       const { totalBytes, usableBytes } = await disk.space(dir)
+      this.#isSizeKnown = totalBytes > 0
       this.#limitBytes = totalBytes > 0 ? this.#limitOf(totalBytes) : 0
       this.#freeBytes = usableBytes - (this.#writtenBytes - before)
       await this.#maintainReserve()

@@ -8,6 +8,7 @@ import type { Admin, HealthReport } from '../../client/types.ts'
 import { EXIT, toCommandFailure, option, type CommandRun, type CommandLine, type ExitCode } from '../command-run.ts'
 import { healthDocument, healthText } from '../output/health-output.ts'
 import { parseDuration } from '../parse.ts'
+import { balance } from '../run-plan.ts'
 import { keyValueTable, table } from '../output/table.ts'
 import { addUpgrade } from './upgrade.ts'
 
@@ -32,6 +33,12 @@ export function addCluster(program: Command, cli: CommandLine): void {
     )
     .action(cli.action(health))
   addUpgrade(cluster, cli)
+  cluster
+    .command('balance')
+    .description('spread replicas, data and leaders evenly over the brokers (prints a plan unless --execute)')
+    .option('--execute', 'carry out the plan and wait for it')
+    .option('--moves', 'also list the individual partition moves')
+    .action(cli.action(balance))
 }
 
 async function info(run: CommandRun): Promise<void> {

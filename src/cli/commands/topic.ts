@@ -3,11 +3,12 @@
 import type { Command } from 'commander'
 
 import type { Admin, CreatedTopic, Position, TopicDescription } from '../../client/types.ts'
-import { collectPair, collectText, integer, parseEndPosition } from '../parse.ts'
+import { collectPair, collectText, integer, parseEndPosition, UsageError } from '../parse.ts'
 import { option, type CommandRun, type CommandLine, type ExitCode } from '../command-run.ts'
 import { durationText } from '../output/group-text.ts'
 import { openTransactions } from '../records/blocking-transactions.ts'
 import { alterSettings, type SettingChanges } from '../alter-settings.ts'
+import { alterReplicationFactor } from '../run-plan.ts'
 import { keyValueTable, table } from '../output/table.ts'
 
 interface CreateOptions {
@@ -71,13 +72,16 @@ export function addTopic(program: Command, cli: CommandLine): void {
   topic
     .command('alter')
     .argument('<name>')
-    .description('change the configuration of a topic')
+    .description('change the configuration or the replication factor of a topic')
+    .option(
+      '-r, --replication-factor <n>',
+      'add or remove replicas of every partition, and wait for them',
+      option(integer(1, 32_767))
+    )
     .option('--set <k=v>', 'set a configuration value (repeatable)', option(collectPair))
     .option('--unset <key>', 'reset a setting to its default (repeatable)', option(collectText))
     .option('--dry-run', 'validate the change without applying it')
-    .action(
-      cli.action((run, name: string, changes: SettingChanges) => alterSettings(run, { scope: 'topic', name }, changes))
-    )
+    .action(cli.action(alter))
   topic
     .command('add-partitions')
     .argument('<name>')
@@ -235,6 +239,15 @@ async function remove(run: CommandRun, name: string, options: TopicDeleteOptions
     { name, partitions: partitions.length, dryRun },
     () => `${dryRun ? 'would delete' : 'deleted'} ${what}\n`
   )
+}
+
+function alter(run: CommandRun, name: string, options: SettingChanges & { readonly replicationFactor?: number }) {
+  const { replicationFactor, set, unset, dryRun = false } = options
+  if (replicationFactor === undefined) return alterSettings(run, { scope: 'topic', name }, options)
+  if (set !== undefined || unset !== undefined) {
+    throw new UsageError('--replication-factor cannot be combined with --set or --unset', 'run two separate commands')
+  }
+  return alterReplicationFactor(run, name, replicationFactor, dryRun)
 }
 
 async function addPartitions(run: CommandRun, name: string, total: number): Promise<void> {

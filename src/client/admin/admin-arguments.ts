@@ -231,6 +231,13 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
   finalizeUpgrade: [
     ['options', shape<FinalizeUpgradeOptions>({ level: INTEGER, validateOnly: BOOLEAN }, { aliases: DRY_RUN })]
   ],
+  planBalance: [],
+  executeBalance: [],
+  alterReplicationFactor: [
+    ['topic', NAME],
+    ['replicationFactor', ID],
+    ['options', shape<{ readonly validateOnly?: boolean }>({ validateOnly: BOOLEAN }, { aliases: DRY_RUN })]
+  ],
   drainBroker: [['id', ID]],
   resumeBroker: [['id', ID]],
   decommissionBroker: [['id', ID]],

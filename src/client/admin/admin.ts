@@ -14,6 +14,7 @@ import { asWeirError } from '../errors.ts'
 import { GroupAdmin } from './group-admin.ts'
 import { assessHealth } from './health-assessment.ts'
 import { HealthObserver } from './health-observer.ts'
+import { toMovePlan } from './move-plan.ts'
 import { callLeader } from '../cluster/leader-call.ts'
 import { resolvePositions } from '../consumer/offset-lookup.ts'
 import { QuorumAdmin } from './quorum-admin.ts'
@@ -45,6 +46,7 @@ import type {
   GroupResetOptions,
   HealthReport,
   LogDirDescription,
+  MovePlan,
   NewAcl,
   NewTopic,
   Outcome,
@@ -225,6 +227,24 @@ export class WeirAdmin implements Admin {
       ...(progress && { progress }),
       ...(stall && { stall })
     }))
+  }
+
+  async planBalance(): Promise<MovePlan> {
+    return toMovePlan(await this.#call(methods.admin.planBalance, {}))
+  }
+
+  async executeBalance(): Promise<MovePlan> {
+    return toMovePlan(await this.#call(methods.admin.executeBalance, {}))
+  }
+
+  async alterReplicationFactor(
+    topic: string,
+    replicationFactor: number,
+    { validateOnly = false }: { readonly validateOnly?: boolean } = {}
+  ): Promise<MovePlan> {
+    return toMovePlan(
+      await this.#call(methods.admin.alterReplicationFactor, { topic, replicationFactor, validateOnly })
+    )
   }
 
   async drainBroker(id: number): Promise<{ readonly moved: number; readonly remaining: number }> {

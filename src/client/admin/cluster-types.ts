@@ -70,6 +70,8 @@ export interface ClusterHealth {
   readonly unavailableInternalTopics?: readonly string[]
   /** The running and queued moves that cannot complete, by reason. */
   readonly stalledMoves?: readonly StalledMoves[]
+  /** Describes an imbalance that `executeBalance` would fix. Absent if the latest periodic check found none. */
+  readonly imbalance?: string | undefined
 }
 
 /** Options for `backupQuorum`. */

@@ -243,6 +243,12 @@ function warningsOf({
         'run `weir cluster upgrade finalize` once you no longer need to roll back'
     })
   }
+  if (cluster.health.imbalance !== undefined) {
+    warnings.push({
+      code: 'unbalanced',
+      message: `the cluster is unbalanced (${cluster.health.imbalance}): run \`weir cluster balance\` to see a plan`
+    })
+  }
   if (offsetsReplicas !== undefined) {
     warnings.push({
       code: 'few-offsets-replicas',

@@ -82,6 +82,7 @@ export type HealthWarningCode =
   | 'moves-stalled'
   | 'open-access'
   | 'few-offsets-replicas'
+  | 'unbalanced'
   | 'upgrade-not-finalized'
 
 export interface HealthFinding<Code> {

@@ -13,12 +13,15 @@ import type { AlterConfigsRequest as _weir_v1_AlterConfigsRequest, AlterConfigsR
 import type { AlterConfigsResponse as _weir_v1_AlterConfigsResponse, AlterConfigsResponse__Output as _weir_v1_AlterConfigsResponse__Output } from './weir/v1/AlterConfigsResponse.ts';
 import type { AlterQuotasRequest as _weir_v1_AlterQuotasRequest, AlterQuotasRequest__Output as _weir_v1_AlterQuotasRequest__Output } from './weir/v1/AlterQuotasRequest.ts';
 import type { AlterQuotasResponse as _weir_v1_AlterQuotasResponse, AlterQuotasResponse__Output as _weir_v1_AlterQuotasResponse__Output } from './weir/v1/AlterQuotasResponse.ts';
+import type { AlterReplicationFactorRequest as _weir_v1_AlterReplicationFactorRequest, AlterReplicationFactorRequest__Output as _weir_v1_AlterReplicationFactorRequest__Output } from './weir/v1/AlterReplicationFactorRequest.ts';
 import type { AlterUsersRequest as _weir_v1_AlterUsersRequest, AlterUsersRequest__Output as _weir_v1_AlterUsersRequest__Output } from './weir/v1/AlterUsersRequest.ts';
 import type { AlterUsersResponse as _weir_v1_AlterUsersResponse, AlterUsersResponse__Output as _weir_v1_AlterUsersResponse__Output } from './weir/v1/AlterUsersResponse.ts';
 import type { BackupQuorumRequest as _weir_v1_BackupQuorumRequest, BackupQuorumRequest__Output as _weir_v1_BackupQuorumRequest__Output } from './weir/v1/BackupQuorumRequest.ts';
 import type { BackupQuorumResponse as _weir_v1_BackupQuorumResponse, BackupQuorumResponse__Output as _weir_v1_BackupQuorumResponse__Output } from './weir/v1/BackupQuorumResponse.ts';
+import type { BalanceRequest as _weir_v1_BalanceRequest, BalanceRequest__Output as _weir_v1_BalanceRequest__Output } from './weir/v1/BalanceRequest.ts';
 import type { BrokerAddress as _weir_v1_BrokerAddress, BrokerAddress__Output as _weir_v1_BrokerAddress__Output } from './weir/v1/BrokerAddress.ts';
 import type { BrokerDescription as _weir_v1_BrokerDescription, BrokerDescription__Output as _weir_v1_BrokerDescription__Output } from './weir/v1/BrokerDescription.ts';
+import type { BrokerShare as _weir_v1_BrokerShare, BrokerShare__Output as _weir_v1_BrokerShare__Output } from './weir/v1/BrokerShare.ts';
 import type { ClusterHealth as _weir_v1_ClusterHealth, ClusterHealth__Output as _weir_v1_ClusterHealth__Output } from './weir/v1/ClusterHealth.ts';
 import type { CompactionProgress as _weir_v1_CompactionProgress, CompactionProgress__Output as _weir_v1_CompactionProgress__Output } from './weir/v1/CompactionProgress.ts';
 import type { ConfigAlteration as _weir_v1_ConfigAlteration, ConfigAlteration__Output as _weir_v1_ConfigAlteration__Output } from './weir/v1/ConfigAlteration.ts';
@@ -101,6 +104,7 @@ import type { ListUsersResponse as _weir_v1_ListUsersResponse, ListUsersResponse
 import type { MoveListing as _weir_v1_MoveListing, MoveListing__Output as _weir_v1_MoveListing__Output } from './weir/v1/MoveListing.ts';
 import type { MovePartitionsRequest as _weir_v1_MovePartitionsRequest, MovePartitionsRequest__Output as _weir_v1_MovePartitionsRequest__Output } from './weir/v1/MovePartitionsRequest.ts';
 import type { MovePartitionsResponse as _weir_v1_MovePartitionsResponse, MovePartitionsResponse__Output as _weir_v1_MovePartitionsResponse__Output } from './weir/v1/MovePartitionsResponse.ts';
+import type { MovePlan as _weir_v1_MovePlan, MovePlan__Output as _weir_v1_MovePlan__Output } from './weir/v1/MovePlan.ts';
 import type { MoveProgress as _weir_v1_MoveProgress, MoveProgress__Output as _weir_v1_MoveProgress__Output } from './weir/v1/MoveProgress.ts';
 import type { MoveResult as _weir_v1_MoveResult, MoveResult__Output as _weir_v1_MoveResult__Output } from './weir/v1/MoveResult.ts';
 import type { MoveStall as _weir_v1_MoveStall, MoveStall__Output as _weir_v1_MoveStall__Output } from './weir/v1/MoveStall.ts';
@@ -109,6 +113,8 @@ import type { PartitionLag as _weir_v1_PartitionLag, PartitionLag__Output as _we
 import type { PartitionListing as _weir_v1_PartitionListing, PartitionListing__Output as _weir_v1_PartitionListing__Output } from './weir/v1/PartitionListing.ts';
 import type { PartitionMetadata as _weir_v1_PartitionMetadata, PartitionMetadata__Output as _weir_v1_PartitionMetadata__Output } from './weir/v1/PartitionMetadata.ts';
 import type { PartitionMove as _weir_v1_PartitionMove, PartitionMove__Output as _weir_v1_PartitionMove__Output } from './weir/v1/PartitionMove.ts';
+import type { PlannedBroker as _weir_v1_PlannedBroker, PlannedBroker__Output as _weir_v1_PlannedBroker__Output } from './weir/v1/PlannedBroker.ts';
+import type { PlannedMove as _weir_v1_PlannedMove, PlannedMove__Output as _weir_v1_PlannedMove__Output } from './weir/v1/PlannedMove.ts';
 import type { ProducePartition as _weir_v1_ProducePartition, ProducePartition__Output as _weir_v1_ProducePartition__Output } from './weir/v1/ProducePartition.ts';
 import type { ProduceRequest as _weir_v1_ProduceRequest, ProduceRequest__Output as _weir_v1_ProduceRequest__Output } from './weir/v1/ProduceRequest.ts';
 import type { ProduceResponse as _weir_v1_ProduceResponse, ProduceResponse__Output as _weir_v1_ProduceResponse__Output } from './weir/v1/ProduceResponse.ts';
@@ -165,12 +171,15 @@ export interface ProtoGrpcType {
       AlterConfigsResponse: MessageTypeDefinition<_weir_v1_AlterConfigsResponse, _weir_v1_AlterConfigsResponse__Output>
       AlterQuotasRequest: MessageTypeDefinition<_weir_v1_AlterQuotasRequest, _weir_v1_AlterQuotasRequest__Output>
       AlterQuotasResponse: MessageTypeDefinition<_weir_v1_AlterQuotasResponse, _weir_v1_AlterQuotasResponse__Output>
+      AlterReplicationFactorRequest: MessageTypeDefinition<_weir_v1_AlterReplicationFactorRequest, _weir_v1_AlterReplicationFactorRequest__Output>
       AlterUsersRequest: MessageTypeDefinition<_weir_v1_AlterUsersRequest, _weir_v1_AlterUsersRequest__Output>
       AlterUsersResponse: MessageTypeDefinition<_weir_v1_AlterUsersResponse, _weir_v1_AlterUsersResponse__Output>
       BackupQuorumRequest: MessageTypeDefinition<_weir_v1_BackupQuorumRequest, _weir_v1_BackupQuorumRequest__Output>
       BackupQuorumResponse: MessageTypeDefinition<_weir_v1_BackupQuorumResponse, _weir_v1_BackupQuorumResponse__Output>
+      BalanceRequest: MessageTypeDefinition<_weir_v1_BalanceRequest, _weir_v1_BalanceRequest__Output>
       BrokerAddress: MessageTypeDefinition<_weir_v1_BrokerAddress, _weir_v1_BrokerAddress__Output>
       BrokerDescription: MessageTypeDefinition<_weir_v1_BrokerDescription, _weir_v1_BrokerDescription__Output>
+      BrokerShare: MessageTypeDefinition<_weir_v1_BrokerShare, _weir_v1_BrokerShare__Output>
       ClusterHealth: MessageTypeDefinition<_weir_v1_ClusterHealth, _weir_v1_ClusterHealth__Output>
       CompactionProgress: MessageTypeDefinition<_weir_v1_CompactionProgress, _weir_v1_CompactionProgress__Output>
       ConfigAlteration: MessageTypeDefinition<_weir_v1_ConfigAlteration, _weir_v1_ConfigAlteration__Output>
@@ -256,6 +265,7 @@ export interface ProtoGrpcType {
       MoveListing: MessageTypeDefinition<_weir_v1_MoveListing, _weir_v1_MoveListing__Output>
       MovePartitionsRequest: MessageTypeDefinition<_weir_v1_MovePartitionsRequest, _weir_v1_MovePartitionsRequest__Output>
       MovePartitionsResponse: MessageTypeDefinition<_weir_v1_MovePartitionsResponse, _weir_v1_MovePartitionsResponse__Output>
+      MovePlan: MessageTypeDefinition<_weir_v1_MovePlan, _weir_v1_MovePlan__Output>
       MoveProgress: MessageTypeDefinition<_weir_v1_MoveProgress, _weir_v1_MoveProgress__Output>
       MoveResult: MessageTypeDefinition<_weir_v1_MoveResult, _weir_v1_MoveResult__Output>
       MoveStall: MessageTypeDefinition<_weir_v1_MoveStall, _weir_v1_MoveStall__Output>
@@ -264,6 +274,8 @@ export interface ProtoGrpcType {
       PartitionListing: MessageTypeDefinition<_weir_v1_PartitionListing, _weir_v1_PartitionListing__Output>
       PartitionMetadata: MessageTypeDefinition<_weir_v1_PartitionMetadata, _weir_v1_PartitionMetadata__Output>
       PartitionMove: MessageTypeDefinition<_weir_v1_PartitionMove, _weir_v1_PartitionMove__Output>
+      PlannedBroker: MessageTypeDefinition<_weir_v1_PlannedBroker, _weir_v1_PlannedBroker__Output>
+      PlannedMove: MessageTypeDefinition<_weir_v1_PlannedMove, _weir_v1_PlannedMove__Output>
       ProducePartition: MessageTypeDefinition<_weir_v1_ProducePartition, _weir_v1_ProducePartition__Output>
       ProduceRequest: MessageTypeDefinition<_weir_v1_ProduceRequest, _weir_v1_ProduceRequest__Output>
       ProduceResponse: MessageTypeDefinition<_weir_v1_ProduceResponse, _weir_v1_ProduceResponse__Output>

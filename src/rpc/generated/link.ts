@@ -28,6 +28,9 @@ import type { Record as _weir_v1_Record, Record__Output as _weir_v1_Record__Outp
 import type { RegisterBrokerRequest as _weir_v1_RegisterBrokerRequest, RegisterBrokerRequest__Output as _weir_v1_RegisterBrokerRequest__Output } from './weir/v1/RegisterBrokerRequest.ts';
 import type { RegisterBrokerResponse as _weir_v1_RegisterBrokerResponse, RegisterBrokerResponse__Output as _weir_v1_RegisterBrokerResponse__Output } from './weir/v1/RegisterBrokerResponse.ts';
 import type { ReplicaCopy as _weir_v1_ReplicaCopy, ReplicaCopy__Output as _weir_v1_ReplicaCopy__Output } from './weir/v1/ReplicaCopy.ts';
+import type { ReplicaLoad as _weir_v1_ReplicaLoad, ReplicaLoad__Output as _weir_v1_ReplicaLoad__Output } from './weir/v1/ReplicaLoad.ts';
+import type { ReportLoadRequest as _weir_v1_ReportLoadRequest, ReportLoadRequest__Output as _weir_v1_ReportLoadRequest__Output } from './weir/v1/ReportLoadRequest.ts';
+import type { ReportLoadResponse as _weir_v1_ReportLoadResponse, ReportLoadResponse__Output as _weir_v1_ReportLoadResponse__Output } from './weir/v1/ReportLoadResponse.ts';
 import type { ReportLogEndsRequest as _weir_v1_ReportLogEndsRequest, ReportLogEndsRequest__Output as _weir_v1_ReportLogEndsRequest__Output } from './weir/v1/ReportLogEndsRequest.ts';
 import type { ReportLogEndsResponse as _weir_v1_ReportLogEndsResponse, ReportLogEndsResponse__Output as _weir_v1_ReportLogEndsResponse__Output } from './weir/v1/ReportLogEndsResponse.ts';
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from './weir/v1/Status.ts';
@@ -71,6 +74,9 @@ export interface ProtoGrpcType {
       RegisterBrokerRequest: MessageTypeDefinition<_weir_v1_RegisterBrokerRequest, _weir_v1_RegisterBrokerRequest__Output>
       RegisterBrokerResponse: MessageTypeDefinition<_weir_v1_RegisterBrokerResponse, _weir_v1_RegisterBrokerResponse__Output>
       ReplicaCopy: MessageTypeDefinition<_weir_v1_ReplicaCopy, _weir_v1_ReplicaCopy__Output>
+      ReplicaLoad: MessageTypeDefinition<_weir_v1_ReplicaLoad, _weir_v1_ReplicaLoad__Output>
+      ReportLoadRequest: MessageTypeDefinition<_weir_v1_ReportLoadRequest, _weir_v1_ReportLoadRequest__Output>
+      ReportLoadResponse: MessageTypeDefinition<_weir_v1_ReportLoadResponse, _weir_v1_ReportLoadResponse__Output>
       ReportLogEndsRequest: MessageTypeDefinition<_weir_v1_ReportLogEndsRequest, _weir_v1_ReportLogEndsRequest__Output>
       ReportLogEndsResponse: MessageTypeDefinition<_weir_v1_ReportLogEndsResponse, _weir_v1_ReportLogEndsResponse__Output>
       Status: MessageTypeDefinition<_weir_v1_Status, _weir_v1_Status__Output>

@@ -83,6 +83,8 @@ export function shortfall(values: readonly number[]): number {
 
 export function copiedBytes(moves: readonly PlannedMove[]): number {
   return sum(
-    moves.map(({ partition: one, replicas }) => replicas.filter((id) => !one.replicas.includes(id)).length * one.sizeBytes)
+    moves.map(
+      ({ partition: one, replicas }) => replicas.filter((id) => !one.replicas.includes(id)).length * one.sizeBytes
+    )
   )
 }

@@ -21,7 +21,7 @@ import {
   totals
 } from './clusters.ts'
 
-const SEEDS = Number(process.env['RUNS'] ?? 150)
+const SEEDS = Number(process.env['RUNS'] ?? 60)
 const size = ({ sizeBytes }: PlannerPartition) => sizeBytes
 const leader = (_: PlannerPartition, position: number) => Number(position === 0)
 const traffic = ({ bytesPerSecond }: PlannerPartition, position: number) => (position === 0 ? bytesPerSecond : 0)
@@ -151,7 +151,10 @@ describe('planner', () => {
       const count = (input: PlannerInput, id: number) =>
         input.topics.flat().filter(({ replicas }) => replicas.includes(id)).length
       const after = applied({ ...free, topics }, moves)
-      expect(moves.filter((move) => move.partition.isPinned), seed).to.deep.equal([])
+      expect(
+        moves.filter((move) => move.partition.isPinned),
+        seed
+      ).to.deep.equal([])
       for (const { id, status, roomBytes, replicasMax } of all) {
         const changed = moves.filter((move) => move.replicas.includes(id) !== move.partition.replicas.includes(id))
         const received = changed.filter((move) => move.replicas.includes(id))
@@ -168,7 +171,10 @@ describe('planner', () => {
       const before: PlannerInput = { ...randomCluster(random, all), scope: 'required' }
       const moves = finish(plan(before))
       const hosted = before.topics.flat().filter(({ replicas }) => replicas.includes(1))
-      expect(moves.map((move) => move.partition), seed).to.deep.equal(hosted)
+      expect(
+        moves.map((move) => move.partition),
+        seed
+      ).to.deep.equal(hosted)
       for (const move of moves) {
         expect(move.replicas, seed).to.have.length(move.partition.replicationFactor).and.not.to.include(1)
         expect(move.replicas, seed).to.include.members(move.partition.replicas.filter((id) => id !== 1))

@@ -13,6 +13,10 @@ import {
   type NewTopic,
   type ReplyOf
 } from '../../../controller/state/commands.ts'
+import type { ClusterState, Goal } from '../../../controller/planner/cluster-model.ts'
+import { planCluster, type ClusterPlan } from '../../../controller/planner/cluster-plan.ts'
+import { NO_LIMITS } from '../../../controller/state/replica-capacity.ts'
+import { finish } from '../planner/clusters.ts'
 
 export type CommandOutcome<C extends Command> = Result<ReplyOf<C['kind']>>
 
@@ -59,6 +63,16 @@ export class StateCluster {
       this.unfence(id)
     }
     return this
+  }
+
+  /** Plans the moves off a broker without load reports, and executes the command that applies them. */
+  decommission(brokerId: number): CommandOutcome<CommandOf<'decommissionBroker'>> {
+    const plan = this.plan({ kind: 'decommission', brokerId })
+    return plan.ok ? this.try({ kind: 'decommissionBroker', brokerId, moves: plan.value.moves }) : plan
+  }
+
+  plan(goal: Goal, { loads = new Map(), limits = NO_LIMITS }: Partial<ClusterState> = {}): Result<ClusterPlan> {
+    return finish(planCluster({ image: this.image, loads, limits }, goal, 8))
   }
 
   epoch(id: number): number {

@@ -112,7 +112,7 @@ describe('internal topics', () => {
   it('continue with fewer replicas when a broker is decommissioned', () => {
     const cluster = new StateCluster().brokers(1, 2, 3)
     create(cluster)
-    cluster.run({ kind: 'decommissionBroker', brokerId: 3, seed: 1 })
+    cluster.decommission(3)
     for (const { replicas, removing } of partitions(cluster)) {
       expect(replicas).to.have.members([1, 2])
       expect(removing).to.deep.equal([])

@@ -7,6 +7,7 @@ import { MetadataDelta } from '../../../src/metadata/delta.ts'
 import { EMPTY_IMAGE, imageHash, recordsOf, type MetadataImage } from '../../../src/metadata/image.ts'
 import { decodeRecord, encodeRecord } from '../../../src/metadata/codec.ts'
 import { decodeSnapshot, encodeSnapshot } from '../../../src/metadata/snapshot.ts'
+import type { Goal } from '../../../controller/planner/cluster-model.ts'
 import type { Command, IsrProposal } from '../../../controller/state/commands.ts'
 import { unfencedIn } from '../../../controller/state/election.ts'
 import { seeded } from '../../support/numbers.ts'
@@ -83,10 +84,16 @@ function randomCommand(cluster: StateCluster, random: () => number, step: number
           ]
         }) as const
     ),
-    () => ({ kind: 'decommissionBroker', brokerId, seed: step }),
+    () => ({ kind: 'decommissionBroker', brokerId, moves: plannedMoves(cluster, { kind: 'decommission', brokerId }) }),
+    () => ({ kind: 'applyPlannedMoves', moves: plannedMoves(cluster, { kind: 'replace', brokerIds: [brokerId] }) }),
     ...Array.from({ length: 6 }, () => () => randomProposal(cluster.image, random))
   ]
   return choices[below(choices.length)]!()
+}
+
+function plannedMoves(cluster: StateCluster, goal: Goal) {
+  const plan = cluster.plan(goal)
+  return plan.ok ? plan.value.moves : []
 }
 
 /** Proposes a random subset of the replicas as ISR, usually from the current leader. */

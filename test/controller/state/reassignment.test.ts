@@ -2,7 +2,6 @@
 
 import { expect } from 'chai'
 
-import type { CommandOf } from '../../../controller/state/commands.ts'
 import { nameOf, StateCluster } from './cluster.ts'
 
 /** Creates a cluster of five brokers. Partition t-0 has replicas on brokers 1, 2 and 3, and broker 1 is its leader. */
@@ -149,29 +148,34 @@ describe('reassignment', () => {
 })
 
 describe('decommission', () => {
-  const ofBroker1: CommandOf<'decommissionBroker'> = { kind: 'decommissionBroker', brokerId: 1, seed: 1 }
+  /** Decommissions broker 1, starts the queued moves, and returns the reply. */
+  function step(cluster: StateCluster) {
+    const outcome = cluster.decommission(1)
+    if (cluster.image.moveQueue.size > 0) cluster.run({ kind: 'startQueuedMoves', concurrentMax: 8, full: [] })
+    return outcome.ok ? outcome.value : outcome.fault
+  }
 
   it('replaces the broker in every replica list, and unregisters it once it is stopped', () => {
     const cluster = start()
-    expect(cluster.run(ofBroker1)).to.deep.equal({ ...NONE_LEADERLESS, remaining: 1, forgotten: false })
+    expect(step(cluster)).to.deep.equal({ ...NONE_LEADERLESS, remaining: 1, forgotten: false })
     const { replicas, adding, removing } = cluster.partition()
     expect(removing).to.deep.equal([1])
     expect(adding[0]).to.be.oneOf([4, 5])
     expect(replicas).to.deep.equal([adding[0], 2, 3, 1])
-    expect(cluster.run(ofBroker1)).to.deep.equal({ ...NONE_LEADERLESS, remaining: 1, forgotten: false })
+    expect(step(cluster)).to.deep.equal({ ...NONE_LEADERLESS, remaining: 1, forgotten: false })
     expect(cluster.records, 'the reassignment is already in progress').to.deep.equal([])
     cluster.setIsr([1, 2, 3, adding[0]!])
     expect(cluster.partition()).to.deep.include({ ...NOWHERE, replicas: [adding[0], 2, 3] })
-    expect(cluster.run(ofBroker1)).to.deep.equal({ ...NONE_LEADERLESS, remaining: 0, forgotten: false })
+    expect(step(cluster)).to.deep.equal({ ...NONE_LEADERLESS, remaining: 0, forgotten: false })
     cluster.fence(1)
-    expect(cluster.run(ofBroker1)).to.deep.equal({ ...NONE_LEADERLESS, remaining: 0, forgotten: true })
+    expect(step(cluster)).to.deep.equal({ ...NONE_LEADERLESS, remaining: 0, forgotten: true })
     expect(cluster.image.brokers.has(1)).to.equal(false)
-    expect(nameOf(cluster.try(ofBroker1))).to.equal('BROKER_ID_NOT_REGISTERED')
+    expect(nameOf(cluster.decommission(1))).to.equal('BROKER_ID_NOT_REGISTERED')
   })
 
   it('places new partitions on other brokers in the meantime', () => {
     const cluster = start()
-    cluster.run(ofBroker1)
+    step(cluster)
     cluster.create('new', { partitions: 8, replicationFactor: 3 })
     const { partitions } = cluster.image.topics.get(cluster.topicId('new'))!
     expect(partitions.flatMap(({ replicas }) => replicas)).not.to.include(1)
@@ -179,26 +183,48 @@ describe('decommission', () => {
 
   it('changes nothing when no broker is available for a replica', () => {
     const cluster = new StateCluster().brokers(1, 2, 3).topic([1, 2, 3])
-    expect(nameOf(cluster.try(ofBroker1))).to.equal('INVALID_REPLICATION_FACTOR')
+    expect(nameOf(cluster.decommission(1))).to.equal('INVALID_REPLICATION_FACTOR')
     expect(cluster.image.brokers.get(1)!.draining).to.equal(false)
   })
 
-  it('moves a bounded number of partitions at a time', () => {
+  it('moves a bounded number of partitions at a time, even at a feature level without the queue', () => {
     const cluster = new StateCluster().brokers(1, 2)
+    cluster.image = { ...cluster.image, featureLevel: 1 }
     cluster.create('many', { assignment: Array.from({ length: 1_500 }, () => [1]) })
     const moving = () =>
       cluster.image.topics.get(cluster.topicId('many'))!.partitions.filter(({ adding }) => adding.length > 0).length
-    expect(cluster.run(ofBroker1)).to.deep.include({ remaining: 1_500 })
+    expect(step(cluster)).to.deep.include({ remaining: 1_500 })
     expect(moving()).to.equal(1_000)
-    cluster.run(ofBroker1)
+    step(cluster)
     expect(moving()).to.equal(1_000)
+  })
+
+  it('empties two brokers at the same time, and redirects a queued move to one of them', () => {
+    const cluster = start()
+    const queued = () => [...cluster.image.moveQueue.values()].map(({ replicas }) => replicas.toSorted((a, b) => a - b))
+    cluster.decommission(1)
+    cluster.decommission(2)
+    cluster.decommission(1)
+    expect(queued()).to.deep.equal([[3, 4, 5]])
+    cluster.brokers(6).decommission(4)
+    cluster.decommission(1)
+    cluster.decommission(2)
+    expect(queued()).to.deep.equal([[3, 5, 6]])
+  })
+
+  it('starts a queued move once its partition has lost its leader, so that an unclean election is possible', () => {
+    const cluster = new StateCluster().brokers(1, 2).topic([1])
+    cluster.decommission(1)
+    cluster.fence(1)
+    cluster.decommission(1)
+    expect(cluster.partition()).to.deep.include({ replicas: [2, 1], isr: [1], leader: -1 })
   })
 
   it('reports partitions that only a dead broker has, and moves them after its return or an unclean election', () => {
     for (const way of ['back', 'unclean'] as const) {
       const cluster = new StateCluster().brokers(1, 2).topic([1])
       cluster.fence(1)
-      expect(cluster.run(ofBroker1)).to.deep.equal({
+      expect(step(cluster)).to.deep.equal({
         remaining: 1,
         forgotten: false,
         leaderless: 1,
@@ -206,7 +232,7 @@ describe('decommission', () => {
       })
       if (way === 'back') {
         cluster.unfence(1)
-        expect(cluster.run(ofBroker1)).to.deep.equal({ ...NONE_LEADERLESS, remaining: 1, forgotten: false })
+        expect(step(cluster)).to.deep.equal({ ...NONE_LEADERLESS, remaining: 1, forgotten: false })
         cluster.setIsr([1, 2])
       } else {
         cluster.run({ kind: 'electLeaders', partitions: [{ topic: 't', partition: 0 }], unclean: true })

@@ -10,10 +10,12 @@ import type { AlterConfigsRequest as _weir_v1_AlterConfigsRequest, AlterConfigsR
 import type { AlterConfigsResponse as _weir_v1_AlterConfigsResponse, AlterConfigsResponse__Output as _weir_v1_AlterConfigsResponse__Output } from '../../weir/v1/AlterConfigsResponse.ts';
 import type { AlterQuotasRequest as _weir_v1_AlterQuotasRequest, AlterQuotasRequest__Output as _weir_v1_AlterQuotasRequest__Output } from '../../weir/v1/AlterQuotasRequest.ts';
 import type { AlterQuotasResponse as _weir_v1_AlterQuotasResponse, AlterQuotasResponse__Output as _weir_v1_AlterQuotasResponse__Output } from '../../weir/v1/AlterQuotasResponse.ts';
+import type { AlterReplicationFactorRequest as _weir_v1_AlterReplicationFactorRequest, AlterReplicationFactorRequest__Output as _weir_v1_AlterReplicationFactorRequest__Output } from '../../weir/v1/AlterReplicationFactorRequest.ts';
 import type { AlterUsersRequest as _weir_v1_AlterUsersRequest, AlterUsersRequest__Output as _weir_v1_AlterUsersRequest__Output } from '../../weir/v1/AlterUsersRequest.ts';
 import type { AlterUsersResponse as _weir_v1_AlterUsersResponse, AlterUsersResponse__Output as _weir_v1_AlterUsersResponse__Output } from '../../weir/v1/AlterUsersResponse.ts';
 import type { BackupQuorumRequest as _weir_v1_BackupQuorumRequest, BackupQuorumRequest__Output as _weir_v1_BackupQuorumRequest__Output } from '../../weir/v1/BackupQuorumRequest.ts';
 import type { BackupQuorumResponse as _weir_v1_BackupQuorumResponse, BackupQuorumResponse__Output as _weir_v1_BackupQuorumResponse__Output } from '../../weir/v1/BackupQuorumResponse.ts';
+import type { BalanceRequest as _weir_v1_BalanceRequest, BalanceRequest__Output as _weir_v1_BalanceRequest__Output } from '../../weir/v1/BalanceRequest.ts';
 import type { CreateAclsRequest as _weir_v1_CreateAclsRequest, CreateAclsRequest__Output as _weir_v1_CreateAclsRequest__Output } from '../../weir/v1/CreateAclsRequest.ts';
 import type { CreateAclsResponse as _weir_v1_CreateAclsResponse, CreateAclsResponse__Output as _weir_v1_CreateAclsResponse__Output } from '../../weir/v1/CreateAclsResponse.ts';
 import type { CreateTopicsRequest as _weir_v1_CreateTopicsRequest, CreateTopicsRequest__Output as _weir_v1_CreateTopicsRequest__Output } from '../../weir/v1/CreateTopicsRequest.ts';
@@ -54,6 +56,7 @@ import type { ListUsersRequest as _weir_v1_ListUsersRequest, ListUsersRequest__O
 import type { ListUsersResponse as _weir_v1_ListUsersResponse, ListUsersResponse__Output as _weir_v1_ListUsersResponse__Output } from '../../weir/v1/ListUsersResponse.ts';
 import type { MovePartitionsRequest as _weir_v1_MovePartitionsRequest, MovePartitionsRequest__Output as _weir_v1_MovePartitionsRequest__Output } from '../../weir/v1/MovePartitionsRequest.ts';
 import type { MovePartitionsResponse as _weir_v1_MovePartitionsResponse, MovePartitionsResponse__Output as _weir_v1_MovePartitionsResponse__Output } from '../../weir/v1/MovePartitionsResponse.ts';
+import type { MovePlan as _weir_v1_MovePlan, MovePlan__Output as _weir_v1_MovePlan__Output } from '../../weir/v1/MovePlan.ts';
 import type { RemoveControllerRequest as _weir_v1_RemoveControllerRequest, RemoveControllerRequest__Output as _weir_v1_RemoveControllerRequest__Output } from '../../weir/v1/RemoveControllerRequest.ts';
 import type { RemoveControllerResponse as _weir_v1_RemoveControllerResponse, RemoveControllerResponse__Output as _weir_v1_RemoveControllerResponse__Output } from '../../weir/v1/RemoveControllerResponse.ts';
 import type { ResumeBrokerRequest as _weir_v1_ResumeBrokerRequest, ResumeBrokerRequest__Output as _weir_v1_ResumeBrokerRequest__Output } from '../../weir/v1/ResumeBrokerRequest.ts';
@@ -99,6 +102,15 @@ export interface AdminClient extends grpc.Client {
   alterQuotas(argument: _weir_v1_AlterQuotasRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AlterQuotasResponse__Output>): grpc.ClientUnaryCall;
   alterQuotas(argument: _weir_v1_AlterQuotasRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AlterQuotasResponse__Output>): grpc.ClientUnaryCall;
   alterQuotas(argument: _weir_v1_AlterQuotasRequest, callback: grpc.requestCallback<_weir_v1_AlterQuotasResponse__Output>): grpc.ClientUnaryCall;
+  
+  AlterReplicationFactor(argument: _weir_v1_AlterReplicationFactorRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  AlterReplicationFactor(argument: _weir_v1_AlterReplicationFactorRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  AlterReplicationFactor(argument: _weir_v1_AlterReplicationFactorRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  AlterReplicationFactor(argument: _weir_v1_AlterReplicationFactorRequest, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  alterReplicationFactor(argument: _weir_v1_AlterReplicationFactorRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  alterReplicationFactor(argument: _weir_v1_AlterReplicationFactorRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  alterReplicationFactor(argument: _weir_v1_AlterReplicationFactorRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  alterReplicationFactor(argument: _weir_v1_AlterReplicationFactorRequest, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
   
   AlterUsers(argument: _weir_v1_AlterUsersRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AlterUsersResponse__Output>): grpc.ClientUnaryCall;
   AlterUsers(argument: _weir_v1_AlterUsersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AlterUsersResponse__Output>): grpc.ClientUnaryCall;
@@ -235,6 +247,15 @@ export interface AdminClient extends grpc.Client {
   electLeaders(argument: _weir_v1_ElectLeadersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ElectLeadersResponse__Output>): grpc.ClientUnaryCall;
   electLeaders(argument: _weir_v1_ElectLeadersRequest, callback: grpc.requestCallback<_weir_v1_ElectLeadersResponse__Output>): grpc.ClientUnaryCall;
   
+  ExecuteBalance(argument: _weir_v1_BalanceRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  ExecuteBalance(argument: _weir_v1_BalanceRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  ExecuteBalance(argument: _weir_v1_BalanceRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  ExecuteBalance(argument: _weir_v1_BalanceRequest, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  executeBalance(argument: _weir_v1_BalanceRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  executeBalance(argument: _weir_v1_BalanceRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  executeBalance(argument: _weir_v1_BalanceRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  executeBalance(argument: _weir_v1_BalanceRequest, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  
   ExplainAccess(argument: _weir_v1_ExplainAccessRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ExplainAccessResponse__Output>): grpc.ClientUnaryCall;
   ExplainAccess(argument: _weir_v1_ExplainAccessRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ExplainAccessResponse__Output>): grpc.ClientUnaryCall;
   ExplainAccess(argument: _weir_v1_ExplainAccessRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ExplainAccessResponse__Output>): grpc.ClientUnaryCall;
@@ -298,6 +319,15 @@ export interface AdminClient extends grpc.Client {
   movePartitions(argument: _weir_v1_MovePartitionsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_MovePartitionsResponse__Output>): grpc.ClientUnaryCall;
   movePartitions(argument: _weir_v1_MovePartitionsRequest, callback: grpc.requestCallback<_weir_v1_MovePartitionsResponse__Output>): grpc.ClientUnaryCall;
   
+  PlanBalance(argument: _weir_v1_BalanceRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  PlanBalance(argument: _weir_v1_BalanceRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  PlanBalance(argument: _weir_v1_BalanceRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  PlanBalance(argument: _weir_v1_BalanceRequest, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  planBalance(argument: _weir_v1_BalanceRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  planBalance(argument: _weir_v1_BalanceRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  planBalance(argument: _weir_v1_BalanceRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  planBalance(argument: _weir_v1_BalanceRequest, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
+  
   RemoveController(argument: _weir_v1_RemoveControllerRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RemoveControllerResponse__Output>): grpc.ClientUnaryCall;
   RemoveController(argument: _weir_v1_RemoveControllerRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_RemoveControllerResponse__Output>): grpc.ClientUnaryCall;
   RemoveController(argument: _weir_v1_RemoveControllerRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RemoveControllerResponse__Output>): grpc.ClientUnaryCall;
@@ -345,6 +375,8 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   
   AlterQuotas: grpc.handleUnaryCall<_weir_v1_AlterQuotasRequest__Output, _weir_v1_AlterQuotasResponse>;
   
+  AlterReplicationFactor: grpc.handleUnaryCall<_weir_v1_AlterReplicationFactorRequest__Output, _weir_v1_MovePlan>;
+  
   AlterUsers: grpc.handleUnaryCall<_weir_v1_AlterUsersRequest__Output, _weir_v1_AlterUsersResponse>;
   
   BackupQuorum: grpc.handleUnaryCall<_weir_v1_BackupQuorumRequest__Output, _weir_v1_BackupQuorumResponse>;
@@ -375,6 +407,8 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   
   ElectLeaders: grpc.handleUnaryCall<_weir_v1_ElectLeadersRequest__Output, _weir_v1_ElectLeadersResponse>;
   
+  ExecuteBalance: grpc.handleUnaryCall<_weir_v1_BalanceRequest__Output, _weir_v1_MovePlan>;
+  
   ExplainAccess: grpc.handleUnaryCall<_weir_v1_ExplainAccessRequest__Output, _weir_v1_ExplainAccessResponse>;
   
   FinalizeUpgrade: grpc.handleUnaryCall<_weir_v1_FinalizeUpgradeRequest__Output, _weir_v1_FinalizeUpgradeResponse>;
@@ -388,6 +422,8 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   ListUsers: grpc.handleUnaryCall<_weir_v1_ListUsersRequest__Output, _weir_v1_ListUsersResponse>;
   
   MovePartitions: grpc.handleUnaryCall<_weir_v1_MovePartitionsRequest__Output, _weir_v1_MovePartitionsResponse>;
+  
+  PlanBalance: grpc.handleUnaryCall<_weir_v1_BalanceRequest__Output, _weir_v1_MovePlan>;
   
   RemoveController: grpc.handleUnaryCall<_weir_v1_RemoveControllerRequest__Output, _weir_v1_RemoveControllerResponse>;
   
@@ -404,6 +440,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   AddPartitions: MethodDefinition<_weir_v1_AddPartitionsRequest, _weir_v1_AddPartitionsResponse, _weir_v1_AddPartitionsRequest__Output, _weir_v1_AddPartitionsResponse__Output>
   AlterConfigs: MethodDefinition<_weir_v1_AlterConfigsRequest, _weir_v1_AlterConfigsResponse, _weir_v1_AlterConfigsRequest__Output, _weir_v1_AlterConfigsResponse__Output>
   AlterQuotas: MethodDefinition<_weir_v1_AlterQuotasRequest, _weir_v1_AlterQuotasResponse, _weir_v1_AlterQuotasRequest__Output, _weir_v1_AlterQuotasResponse__Output>
+  AlterReplicationFactor: MethodDefinition<_weir_v1_AlterReplicationFactorRequest, _weir_v1_MovePlan, _weir_v1_AlterReplicationFactorRequest__Output, _weir_v1_MovePlan__Output>
   AlterUsers: MethodDefinition<_weir_v1_AlterUsersRequest, _weir_v1_AlterUsersResponse, _weir_v1_AlterUsersRequest__Output, _weir_v1_AlterUsersResponse__Output>
   BackupQuorum: MethodDefinition<_weir_v1_BackupQuorumRequest, _weir_v1_BackupQuorumResponse, _weir_v1_BackupQuorumRequest__Output, _weir_v1_BackupQuorumResponse__Output>
   CreateAcls: MethodDefinition<_weir_v1_CreateAclsRequest, _weir_v1_CreateAclsResponse, _weir_v1_CreateAclsRequest__Output, _weir_v1_CreateAclsResponse__Output>
@@ -419,6 +456,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   DescribeTopics: MethodDefinition<_weir_v1_DescribeTopicsRequest, _weir_v1_DescribeTopicsResponse, _weir_v1_DescribeTopicsRequest__Output, _weir_v1_DescribeTopicsResponse__Output>
   DrainBroker: MethodDefinition<_weir_v1_DrainBrokerRequest, _weir_v1_DrainBrokerResponse, _weir_v1_DrainBrokerRequest__Output, _weir_v1_DrainBrokerResponse__Output>
   ElectLeaders: MethodDefinition<_weir_v1_ElectLeadersRequest, _weir_v1_ElectLeadersResponse, _weir_v1_ElectLeadersRequest__Output, _weir_v1_ElectLeadersResponse__Output>
+  ExecuteBalance: MethodDefinition<_weir_v1_BalanceRequest, _weir_v1_MovePlan, _weir_v1_BalanceRequest__Output, _weir_v1_MovePlan__Output>
   ExplainAccess: MethodDefinition<_weir_v1_ExplainAccessRequest, _weir_v1_ExplainAccessResponse, _weir_v1_ExplainAccessRequest__Output, _weir_v1_ExplainAccessResponse__Output>
   FinalizeUpgrade: MethodDefinition<_weir_v1_FinalizeUpgradeRequest, _weir_v1_FinalizeUpgradeResponse, _weir_v1_FinalizeUpgradeRequest__Output, _weir_v1_FinalizeUpgradeResponse__Output>
   ListMoves: MethodDefinition<_weir_v1_ListMovesRequest, _weir_v1_ListMovesResponse, _weir_v1_ListMovesRequest__Output, _weir_v1_ListMovesResponse__Output>
@@ -426,6 +464,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   ListTopics: MethodDefinition<_weir_v1_ListTopicsRequest, _weir_v1_ListTopicsResponse, _weir_v1_ListTopicsRequest__Output, _weir_v1_ListTopicsResponse__Output>
   ListUsers: MethodDefinition<_weir_v1_ListUsersRequest, _weir_v1_ListUsersResponse, _weir_v1_ListUsersRequest__Output, _weir_v1_ListUsersResponse__Output>
   MovePartitions: MethodDefinition<_weir_v1_MovePartitionsRequest, _weir_v1_MovePartitionsResponse, _weir_v1_MovePartitionsRequest__Output, _weir_v1_MovePartitionsResponse__Output>
+  PlanBalance: MethodDefinition<_weir_v1_BalanceRequest, _weir_v1_MovePlan, _weir_v1_BalanceRequest__Output, _weir_v1_MovePlan__Output>
   RemoveController: MethodDefinition<_weir_v1_RemoveControllerRequest, _weir_v1_RemoveControllerResponse, _weir_v1_RemoveControllerRequest__Output, _weir_v1_RemoveControllerResponse__Output>
   ResumeBroker: MethodDefinition<_weir_v1_ResumeBrokerRequest, _weir_v1_ResumeBrokerResponse, _weir_v1_ResumeBrokerRequest__Output, _weir_v1_ResumeBrokerResponse__Output>
   TransferLeadership: MethodDefinition<_weir_v1_TransferLeadershipRequest, _weir_v1_TransferLeadershipResponse, _weir_v1_TransferLeadershipRequest__Output, _weir_v1_TransferLeadershipResponse__Output>

@@ -10,6 +10,8 @@ import type { FailReplicasRequest as _weir_v1_FailReplicasRequest, FailReplicasR
 import type { FailReplicasResponse as _weir_v1_FailReplicasResponse, FailReplicasResponse__Output as _weir_v1_FailReplicasResponse__Output } from '../../weir/v1/FailReplicasResponse.ts';
 import type { RegisterBrokerRequest as _weir_v1_RegisterBrokerRequest, RegisterBrokerRequest__Output as _weir_v1_RegisterBrokerRequest__Output } from '../../weir/v1/RegisterBrokerRequest.ts';
 import type { RegisterBrokerResponse as _weir_v1_RegisterBrokerResponse, RegisterBrokerResponse__Output as _weir_v1_RegisterBrokerResponse__Output } from '../../weir/v1/RegisterBrokerResponse.ts';
+import type { ReportLoadRequest as _weir_v1_ReportLoadRequest, ReportLoadRequest__Output as _weir_v1_ReportLoadRequest__Output } from '../../weir/v1/ReportLoadRequest.ts';
+import type { ReportLoadResponse as _weir_v1_ReportLoadResponse, ReportLoadResponse__Output as _weir_v1_ReportLoadResponse__Output } from '../../weir/v1/ReportLoadResponse.ts';
 import type { ReportLogEndsRequest as _weir_v1_ReportLogEndsRequest, ReportLogEndsRequest__Output as _weir_v1_ReportLogEndsRequest__Output } from '../../weir/v1/ReportLogEndsRequest.ts';
 import type { ReportLogEndsResponse as _weir_v1_ReportLogEndsResponse, ReportLogEndsResponse__Output as _weir_v1_ReportLogEndsResponse__Output } from '../../weir/v1/ReportLogEndsResponse.ts';
 import type { WatchRequest as _weir_v1_WatchRequest, WatchRequest__Output as _weir_v1_WatchRequest__Output } from '../../weir/v1/WatchRequest.ts';
@@ -52,6 +54,15 @@ export interface BrokerLinkClient extends grpc.Client {
   register(argument: _weir_v1_RegisterBrokerRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RegisterBrokerResponse__Output>): grpc.ClientUnaryCall;
   register(argument: _weir_v1_RegisterBrokerRequest, callback: grpc.requestCallback<_weir_v1_RegisterBrokerResponse__Output>): grpc.ClientUnaryCall;
   
+  ReportLoad(argument: _weir_v1_ReportLoadRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReportLoadResponse__Output>): grpc.ClientUnaryCall;
+  ReportLoad(argument: _weir_v1_ReportLoadRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ReportLoadResponse__Output>): grpc.ClientUnaryCall;
+  ReportLoad(argument: _weir_v1_ReportLoadRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReportLoadResponse__Output>): grpc.ClientUnaryCall;
+  ReportLoad(argument: _weir_v1_ReportLoadRequest, callback: grpc.requestCallback<_weir_v1_ReportLoadResponse__Output>): grpc.ClientUnaryCall;
+  reportLoad(argument: _weir_v1_ReportLoadRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReportLoadResponse__Output>): grpc.ClientUnaryCall;
+  reportLoad(argument: _weir_v1_ReportLoadRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ReportLoadResponse__Output>): grpc.ClientUnaryCall;
+  reportLoad(argument: _weir_v1_ReportLoadRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReportLoadResponse__Output>): grpc.ClientUnaryCall;
+  reportLoad(argument: _weir_v1_ReportLoadRequest, callback: grpc.requestCallback<_weir_v1_ReportLoadResponse__Output>): grpc.ClientUnaryCall;
+  
   ReportLogEnds(argument: _weir_v1_ReportLogEndsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReportLogEndsResponse__Output>): grpc.ClientUnaryCall;
   ReportLogEnds(argument: _weir_v1_ReportLogEndsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ReportLogEndsResponse__Output>): grpc.ClientUnaryCall;
   ReportLogEnds(argument: _weir_v1_ReportLogEndsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReportLogEndsResponse__Output>): grpc.ClientUnaryCall;
@@ -77,6 +88,8 @@ export interface BrokerLinkHandlers extends grpc.UntypedServiceImplementation {
   
   Register: grpc.handleUnaryCall<_weir_v1_RegisterBrokerRequest__Output, _weir_v1_RegisterBrokerResponse>;
   
+  ReportLoad: grpc.handleUnaryCall<_weir_v1_ReportLoadRequest__Output, _weir_v1_ReportLoadResponse>;
+  
   ReportLogEnds: grpc.handleUnaryCall<_weir_v1_ReportLogEndsRequest__Output, _weir_v1_ReportLogEndsResponse>;
   
   Watch: grpc.handleBidiStreamingCall<_weir_v1_WatchRequest__Output, _weir_v1_WatchResponse>;
@@ -88,6 +101,7 @@ export interface BrokerLinkDefinition extends grpc.ServiceDefinition {
   AlterPartitions: MethodDefinition<_weir_v1_AlterPartitionsRequest, _weir_v1_AlterPartitionsResponse, _weir_v1_AlterPartitionsRequest__Output, _weir_v1_AlterPartitionsResponse__Output>
   FailReplicas: MethodDefinition<_weir_v1_FailReplicasRequest, _weir_v1_FailReplicasResponse, _weir_v1_FailReplicasRequest__Output, _weir_v1_FailReplicasResponse__Output>
   Register: MethodDefinition<_weir_v1_RegisterBrokerRequest, _weir_v1_RegisterBrokerResponse, _weir_v1_RegisterBrokerRequest__Output, _weir_v1_RegisterBrokerResponse__Output>
+  ReportLoad: MethodDefinition<_weir_v1_ReportLoadRequest, _weir_v1_ReportLoadResponse, _weir_v1_ReportLoadRequest__Output, _weir_v1_ReportLoadResponse__Output>
   ReportLogEnds: MethodDefinition<_weir_v1_ReportLogEndsRequest, _weir_v1_ReportLogEndsResponse, _weir_v1_ReportLogEndsRequest__Output, _weir_v1_ReportLogEndsResponse__Output>
   Watch: MethodDefinition<_weir_v1_WatchRequest, _weir_v1_WatchResponse, _weir_v1_WatchRequest__Output, _weir_v1_WatchResponse__Output>
 }

@@ -11,8 +11,10 @@ export interface ClusterHealth {
   'open'?: (boolean);
   'unavailableInternalTopics'?: (string)[];
   'stalledMoves'?: (_weir_v1_StalledMoves)[];
+  'imbalance'?: (string);
   'cleanupPaused'?: (boolean);
   '_cleanupPaused'?: "cleanupPaused";
+  '_imbalance'?: "imbalance";
 }
 
 export interface ClusterHealth__Output {
@@ -24,6 +26,8 @@ export interface ClusterHealth__Output {
   'open': (boolean);
   'unavailableInternalTopics': (string)[];
   'stalledMoves': (_weir_v1_StalledMoves__Output)[];
+  'imbalance'?: (string);
   'cleanupPaused'?: (boolean);
   '_cleanupPaused'?: "cleanupPaused";
+  '_imbalance'?: "imbalance";
 }

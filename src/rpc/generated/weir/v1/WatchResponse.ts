@@ -16,7 +16,9 @@ export interface WatchResponse {
   'shouldShutdown'?: (boolean);
   'hasMore'?: (boolean);
   'recordsBefore'?: (number);
+  'wantsLoad'?: (boolean);
   'voters'?: (_weir_v1_VoterList | null);
+  '_wantsLoad'?: "wantsLoad";
   '_voters'?: "voters";
 }
 
@@ -32,6 +34,8 @@ export interface WatchResponse__Output {
   'shouldShutdown': (boolean);
   'hasMore': (boolean);
   'recordsBefore': (number);
+  'wantsLoad'?: (boolean);
   'voters'?: (_weir_v1_VoterList__Output | null);
+  '_wantsLoad'?: "wantsLoad";
   '_voters'?: "voters";
 }

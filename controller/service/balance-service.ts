@@ -1,0 +1,36 @@
+// The Admin RPCs that balance the cluster and change replication factors. They need no request id: a repeated request
+// plans only what the earlier one has not queued.
+
+import type { Handler } from '../../src/ports.ts'
+import type { MovePlan } from '../../src/rpc/messages.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import type { Balancer, ClusterPlan, Goal } from '../balancer.ts'
+import type { Forwarder } from './forwarder.ts'
+
+/** The maximum number of moves that a response lists. */
+const LISTED_MOVES_MAX = 10_000
+
+export function balanceService(forwarder: Forwarder, balancer: Balancer): readonly Handler[] {
+  const plan = async (goal: Goal, execute: boolean) => toResponse(await balancer.plan(goal, () => execute))
+  return [
+    forwarder.active(methods.admin.planBalance, () => plan({ kind: 'balance' }, false)),
+    forwarder.active(methods.admin.executeBalance, () => plan({ kind: 'balance' }, true)),
+    forwarder.active(methods.admin.alterReplicationFactor, ({ topic, replicationFactor, validateOnly }) =>
+      plan({ kind: 'replicationFactor', topic, replicationFactor }, !validateOnly)
+    )
+  ]
+}
+
+function toResponse({ moves, ...summary }: ClusterPlan): MovePlan {
+  return {
+    ...summary,
+    moveCount: moves.length,
+    moves: moves.slice(0, LISTED_MOVES_MAX).map(({ topic, partition, from, replicas, sizeBytes }) => ({
+      topic,
+      partition,
+      before: from,
+      after: replicas,
+      sizeBytes
+    }))
+  }
+}

@@ -1,0 +1,14 @@
+// Original file: proto/admin.proto
+
+
+export interface AlterReplicationFactorRequest {
+  'topic'?: (string);
+  'replicationFactor'?: (number);
+  'validateOnly'?: (boolean);
+}
+
+export interface AlterReplicationFactorRequest__Output {
+  'topic': (string);
+  'replicationFactor': (number);
+  'validateOnly': (boolean);
+}

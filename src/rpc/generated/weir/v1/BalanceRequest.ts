@@ -1,0 +1,8 @@
+// Original file: proto/admin.proto
+
+
+export interface BalanceRequest {
+}
+
+export interface BalanceRequest__Output {
+}

@@ -1,0 +1,11 @@
+// Original file: proto/link.proto
+
+import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from '../../weir/v1/Status.ts';
+
+export interface ReportLoadResponse {
+  'status'?: (_weir_v1_Status | null);
+}
+
+export interface ReportLoadResponse__Output {
+  'status': (_weir_v1_Status__Output | null);
+}
