@@ -71,7 +71,7 @@ export class MoveTracker {
     const queued = queuedMoveOf(image, topic.id, partition)
     if (queued === undefined && !isReassigning(current)) return undefined
     const state = queued === undefined ? current : { ...current, ...reassignedLists(current, queued.replicas) }
-    const copies = queued === undefined ? this.#copiesOf(topic.id, partition, state) : []
+    const copies = this.#copiesOf(topic.id, partition, state)
     const stall = this.#brokerStall(image, state) ?? rateStall(copies)
     const { replicas, adding, removing, isr } = state
     return {

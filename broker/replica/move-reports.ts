@@ -13,6 +13,10 @@ const REPORT_MS = 500
 const WINDOW_INTERVALS = 10
 /** The maximum number of replicas in one report, which keeps heartbeats small. */
 const COPIES_MAX = 1_000
+/** Queued moves are added to a report, for their sizes, only until it has this many replicas. */
+const COPIES_WITH_QUEUED_MAX = 200
+
+const NOT_MEASURED = { bytesPerSecond: 0, inflowBytesPerSecond: 0, measuredMs: 0 } as const
 
 interface Sample {
   readonly atMs: number
@@ -53,7 +57,20 @@ export class MoveReports {
         }
       }
     }
+    this.#addQueued(copies)
     return copies.length === 0 ? {} : { moves: { copies } }
+  }
+
+  #addQueued(copies: ReplicaCopy[]): void {
+    for (const { topicId, partition: index, replicas } of this.#deps.image().moveQueue.values()) {
+      if (copies.length >= COPIES_WITH_QUEUED_MAX) return
+      const partition = this.#deps.partition(topicId, index)
+      if (partition?.leader === undefined) continue
+      const totalBytes = partition.log.estimateBytesFrom(partition.log.logStartOffset)
+      for (const replicaId of replicas.filter((id) => !partition.image.replicas.includes(id))) {
+        copies.push({ ...NOT_MEASURED, topicId, partition: index, replicaId, totalBytes, remainingBytes: totalBytes })
+      }
+    }
   }
 
   #measure({ topicId, index, leader, log }: Partition, follower: FollowerSyncState, nowMs: number): ReplicaCopy {

@@ -85,8 +85,8 @@ describe('weir partition moves', () => {
 
   it('waits beyond the timeout while data is copied, but not while the moves are stalled', async () => {
     const wait = (move: PartitionMove) =>
-      run([addPartition], ['partition', 'moves', '--wait', '--timeout', '3s'], {
-        weir: cluster(Array.from({ length: 10 }, () => move)).weir,
+      run([addPartition], ['partition', 'moves', '--wait'], {
+        weir: cluster(Array.from({ length: 100 }, () => move)).weir,
         io: virtualTime()
       })
     const completed = await wait(running)

@@ -318,7 +318,8 @@ describe('admin service', () => {
         underReplicated: 3,
         underMinIsr: 3,
         open: true,
-        unavailableInternalTopics: []
+        unavailableInternalTopics: [],
+        stalledMoves: []
       })
       expect(ill.brokers[0]).to.include({ id: 1, state: 'fenced', leads: 0, replicas: 3 })
     })

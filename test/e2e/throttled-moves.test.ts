@@ -43,7 +43,7 @@ describe('throttled moves', () => {
     const controller = await fixture.activeController()
     await controller.kill()
     await untilMoves('rate-below-inflow,queued,queued')
-    expect((await admin.listMoves())[0]!.progress!.remainingBytes).to.be.above(0)
+    for (const { progress } of await admin.listMoves()) expect(progress!.remainingBytes).to.be.above(0)
     await controller.start()
     expect(await warnings()).to.match(/^1 move is stalled: broker 2 copies .* raise move.max.bytes.per.second/)
     await configure({ 'move.max.bytes.per.second': '100MB' })

@@ -14,6 +14,8 @@ const POLL_MS = 100
 /** The interval between polls for all moves, whose list can be long. */
 const POLL_ALL_MS = 1_000
 const PROGRESS_LINE_MS = 2_000
+/** The minimum time without progress before a wait fails. It covers the restart of a broker. */
+const STALL_TIMEOUT_MS_MIN = 60_000
 /** The maximum number of partitions in one MovePartitions request. */
 const CANCELS_PER_REQUEST = 10_000
 
@@ -125,6 +127,7 @@ export async function waitForMoves(run: CommandRun, list: () => Promise<readonly
   let pending = await list()
   const total = pending.length
   if (total === 0) return
+  const timeoutMs = Math.max(run.timeoutMs, STALL_TIMEOUT_MS_MIN)
   const noteStalls = stallNotes(run)
   const display = await startProgress({
     total,
@@ -142,9 +145,9 @@ export async function waitForMoves(run: CommandRun, list: () => Promise<readonly
       const isCopying = pending.some(({ progress }) => progress?.etaMs !== undefined)
       if (isCopying || pending.length !== count) progressMs = nowMs()
       count = pending.length
-      if (nowMs() - progressMs > run.timeoutMs) {
+      if (nowMs() - progressMs > timeoutMs) {
         const [cause = 'see `weir partition moves`, and check move.max.concurrent'] = stallLines(pending).values()
-        throw weirError('REQUEST_TIMED_OUT', `no move has made progress for ${run.timeoutMs} ms (${count} left)`, cause)
+        throw weirError('REQUEST_TIMED_OUT', `no move has made progress for ${timeoutMs} ms (${count} left)`, cause)
       }
       await sleep(POLL_ALL_MS)
     }

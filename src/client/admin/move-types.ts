@@ -14,7 +14,7 @@ export interface PartitionMove extends TopicPartition {
   readonly isr: readonly number[]
   /** True if the move has not started yet. The replica lists then describe the partition after the start. */
   readonly queued?: boolean | undefined
-  /** Undefined until the partition's leader has reported the progress, which takes up to a second. */
+  /** Undefined until the leader reports it, which takes up to a second, or longer for a move far back in the queue. */
   readonly progress?: MoveProgress | undefined
   /** Set while the move cannot complete. It resumes by itself once the cause is removed. */
   readonly stall?: MoveStall | undefined
