@@ -76,7 +76,7 @@ export const METRICS: readonly MetricRow[] = [
   {
     name: 'weir_quorum_backups_total',
     kind: 'counter',
-    help: 'Metadata backups that were downloaded from this controller'
+    help: 'Metadata backups that were downloaded from this controller.'
   },
   {
     name: 'weir_broker_fences_total',

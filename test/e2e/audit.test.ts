@@ -294,6 +294,8 @@ describe('the audit log of a cluster', () => {
         resourceType: 'CLUSTER',
         resourceName: 'kafka-cluster'
       })),
+      // A backup needs ALL on the cluster, which would also allow the creation of any topic.
+      { ...all, resourceType: 'CLUSTER', resourceName: 'kafka-cluster', operation: 'CREATE', permission: 'DENY' },
       { ...all, resourceType: 'TOPIC', resourceName: 'denied', permission: 'DENY' }
     ] as NewAcl[])
     await weir.admin.createTopic({ name: 't', partitions: 1, replicationFactor: 1 })
