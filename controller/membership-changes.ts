@@ -241,8 +241,8 @@ function noMajorityError(change: MembershipChange, voters: readonly number[], si
   const cause = silent.length === 0 ? 'some of them are still catching up' : `not responding: ${silent.join(', ')}`
   return weirError(
     'INVALID_REQUEST',
-    `cannot ${change.kind === 'remove' ? 'remove' : 'add'} controller ${change.id}: the quorum would lose its majority, ` +
-      `which needs ${majorityOf(voters.length)} of the voters ${voters.join(', ')} (${cause})`,
+    `cannot ${change.kind === 'remove' ? 'remove' : 'add'} controller ${change.id}: ` +
+      `the quorum would lose its majority, which needs ${majorityOf(voters.length)} of the voters ${voters.join(', ')} (${cause})`,
     'first start or remove the voters that are down; see `weir quorum status`'
   )
 }

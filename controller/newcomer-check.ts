@@ -53,7 +53,7 @@ export function checkEndpoint({ id, address }: NodeEndpoint, members: readonly N
  */
 export async function checkNewcomer(network: Network, newcomer: NodeEndpoint, quorum: QuorumIdentity): Promise<void> {
   const { id, address } = newcomer
-  const { kind, id: foundId, join } = await describeNode(network, newcomer)
+  const { kind, id: foundId, join, maxFeatureLevel } = await describeNode(network, newcomer)
   const name = `controller ${id} at ${address}`
   if (join && join.clusterId !== quorum.clusterId) {
     throw weirError(
@@ -69,7 +69,7 @@ export async function checkNewcomer(network: Network, newcomer: NodeEndpoint, qu
       'check the address, and the node.id of the new controller'
     )
   }
-  const supported = join?.featureLevel ?? OLDEST_FEATURE_LEVEL
+  const supported = maxFeatureLevel ?? OLDEST_FEATURE_LEVEL
   if (supported < quorum.featureLevel) {
     throw weirError(
       'INVALID_REQUEST',

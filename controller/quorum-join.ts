@@ -18,9 +18,8 @@ export interface QuorumJoinDependencies {
   readonly network: Network
   readonly logger: Logger
   readonly delays: CancellableDelays
+  readonly driver: { readonly lastIndex: number }
   seeds(): readonly NodeEndpoint[]
-  /** True once this controller has received any part of the log. */
-  hasLog(): boolean
 }
 
 export class QuorumJoin {
@@ -51,8 +50,9 @@ export class QuorumJoin {
     this.#peer?.close()
   }
 
+  /** A controller that has any part of the log was admitted before. It must not undo its own removal. */
   get #isDone(): boolean {
-    return this.#deps.delays.closed || this.#deps.hasLog()
+    return this.#deps.delays.closed || this.#deps.driver.lastIndex > 0
   }
 
   async #ask(seed: NodeEndpoint, address: string): Promise<boolean> {

@@ -64,8 +64,8 @@ export function votersIn(members: readonly Member[]): NodeAddress[] {
   return members.filter(({ voter }) => voter).map(({ id, address }) => ({ id, address }))
 }
 
-/** Returns the address under which a controller introduces itself. It may be a wildcard address. */
-export function ownAddress(config: ControllerConfig, listenAddress: string): string {
+/** Returns the address that a controller's configuration gives for the controller itself, or else `fallback`. */
+export function ownAddress(config: ControllerConfig, fallback: string): string {
   if (config.advertised !== 'auto') return config.advertised
-  return config.controllers.find(({ id }) => id === config['node.id'])?.address ?? listenAddress
+  return config.controllers.find(({ id }) => id === config['node.id'])?.address ?? fallback
 }

@@ -40,8 +40,9 @@ const CLOCK_MAX = 1_000_000_000
 const EPOCH_MAX = 2_000_000_000
 
 export interface RecoveryOptions extends RaftStoreOptions {
-  /** The configured address of this controller. It is used if the stored membership has none. */
+  /** The configured address of this controller. If it is empty, the stored address is used, or else `listen`. */
   readonly address?: string
+  readonly listen?: string
 }
 
 export interface RecoveryPlan {
@@ -103,7 +104,8 @@ export function soleVoterOf(
   if (membership === undefined && tooOld !== undefined) {
     throw weirError('INVALID_CONFIG', tooOld.message, 'remove quorum.join from the configuration of every controller')
   }
-  const address = membership?.members.find((member) => member.id === id)?.address ?? options.address ?? ''
+  const address =
+    options.address || (membership?.members.find((member) => member.id === id)?.address ?? options.listen ?? '')
   if (address !== '' && !isWildcard(address)) return { id, address }
   throw weirError(
     'INVALID_CONFIG',

@@ -9,7 +9,6 @@ import { AuditLog } from '../src/access/audit.ts'
 import type { Access, Authorizer } from '../src/access/authorizer.ts'
 import { Quotas } from '../src/access/quotas.ts'
 import { ErrorBoundary } from '../src/error-boundary.ts'
-import { NEWEST_FEATURE_LEVEL } from '../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'
 import { DataDirectoryMonitor } from '../src/observe/data-directory.ts'
 import { requireAuthentication } from '../src/authentication/grpc-authentication.ts'
@@ -157,16 +156,9 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
   const controllers = (): readonly Member[] => members()
   const isMember = (): boolean => members().some(({ id }) => id === nodeId)
   const brokerStreams = new Set<BrokerStream>()
-  const maintenance = createMaintenance(
-    config,
-    ports,
-    () => controller,
-    () =>
-      initialFeatureLevel(
-        config['initial.feature.level'],
-        controllers().map(({ id }) => transport.releaseOf(id))
-      )
-  )
+  const releases = () => controllers().map(({ id }) => transport.releaseOf(id))
+  const initialLevel = (): number => initialFeatureLevel(config['initial.feature.level'], releases())
+  const maintenance = createMaintenance(config, ports, () => controller, initialLevel)
   const { sessions } = maintenance
   const controller: ActiveController = new ActiveController({
     nodeId,
@@ -217,14 +209,6 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
   const delays = new CancellableDelays(timers)
   const { access, authorizer, authenticator } = createSecurity(config, ports, () => controller.image)
   const forwarder = new Forwarder({ controller, network, clock, timers, delays, access, isMember })
-  const join = new QuorumJoin({
-    nodeId,
-    network,
-    logger,
-    delays,
-    seeds: configured,
-    hasLog: () => driver.lastIndex > 0
-  })
   const services = {
     access,
     authorizer,
@@ -253,7 +237,7 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     driver,
     transport,
     forwarder,
-    join,
+    join: new QuorumJoin({ nodeId, network, logger, delays, driver, seeds: configured }),
     delays,
     brokerStreams,
     readiness,
@@ -386,7 +370,6 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
         voters: () => votersIn(controllers()),
         joinStatus: () => ({
           clusterId,
-          featureLevel: NEWEST_FEATURE_LEVEL,
           enabled: config['quorum.join'],
           origin: driver.raft.origin
         })

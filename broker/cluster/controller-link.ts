@@ -24,6 +24,8 @@ const LOG_INTERVAL_MS = 30_000
  * than an election, so seeds that no longer exist do not delay a failover.
  */
 const SEEDS_AFTER_ATTEMPTS = 40
+/** The maximum size of a quorum. */
+const SUGGESTED_MAX = 16
 
 export interface ControllerLinkDependencies {
   readonly clock: Clock
@@ -50,6 +52,8 @@ export class ControllerLink {
   #hinted: string | undefined
   /** The voters that the active controller has reported. Empty if the quorum's membership has never changed. */
   #learned: readonly NodeEndpoint[]
+  /** The voters according to another broker. They serve as additional seeds. */
+  #suggested: readonly NodeEndpoint[] = []
   #failedAttempts = SEEDS_AFTER_ATTEMPTS
   #closed = false
 
@@ -63,9 +67,18 @@ export class ControllerLink {
     return this.#learned.length > 0 ? this.#learned : this.#deps.controllers()
   }
 
+  get learnedVoters(): readonly NodeEndpoint[] {
+    return this.#learned
+  }
+
+  suggestVoters(voters: readonly NodeEndpoint[]): void {
+    this.#suggested = voters.slice(0, SUGGESTED_MAX)
+  }
+
   /** Adopts the voters that the active controller reported. An empty list means that the configured list is valid. */
   learnVoters(active: Peer, voters: readonly NodeEndpoint[]): void {
-    if (this.#closed || (voters.length === 0 && this.#learned.length === 0)) return
+    if (this.#closed || voters.length + this.#learned.length + this.#suggested.length === 0) return
+    this.#suggested = []
     this.#learned = voters
     this.#hinted = active.address
     this.#failedAttempts = 0
@@ -79,11 +92,8 @@ export class ControllerLink {
 
   /** Returns the addresses to try, in order. */
   #candidates(): readonly string[] {
-    const needsSeeds = this.#learned.length > 0 && this.#failedAttempts >= SEEDS_AFTER_ATTEMPTS
-    const addresses = this.voters.map(({ address }) => address)
-    return needsSeeds
-      ? [...new Set([...addresses, ...this.#deps.controllers().map(({ address }) => address)])]
-      : addresses
+    const seeds = this.#failedAttempts < SEEDS_AFTER_ATTEMPTS ? [] : [...this.#deps.controllers(), ...this.#suggested]
+    return [...new Set([...this.voters, ...seeds].map(({ address }) => address))]
   }
 
   /** Returns the connection to the controller that should be tried next. */

@@ -21,6 +21,7 @@ import {
 } from '../../src/ports.ts'
 import type { PingRequest, PingResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
+import type { ControllerLink } from './controller-link.ts'
 
 const ROUND_MS = 250
 /** A peer counts as disconnected if it stops responding, or stops sending pings, for more than this many rounds. */
@@ -29,6 +30,7 @@ const SILENT_ROUNDS_MAX = 4
 const FENCED_DIAL_ROUNDS = 4
 
 export interface PeerMonitorDependencies {
+  readonly clusterId: string
   readonly brokerId: number
   readonly timers: Timers
   readonly network: Network
@@ -37,6 +39,8 @@ export interface PeerMonitorDependencies {
   image(): MetadataImage
   /** See `BrokerReadiness.isWithoutController`. */
   isWithoutController(): boolean
+  /** Exchanges the voters with peers that cannot find the quorum. */
+  readonly quorum?: Pick<ControllerLink, 'learnedVoters' | 'suggestVoters'>
 }
 
 /** The ping state of another broker. It is valid for one broker epoch. */
@@ -86,7 +90,10 @@ export class PeerMonitor {
     return stream(methods.replica.ping, (incoming) => {
       this.#incoming.add(incoming)
       incoming.handle({
-        message: ({ brokerId }) => {
+        message: ({ brokerId, quorum }) => {
+          if (quorum?.clusterId === this.#deps.clusterId && this.#deps.isWithoutController()) {
+            this.#deps.quorum?.suggestVoters(quorum.voters)
+          }
           const response = this.#deps.isWithoutController() ? { withoutController: true } : {}
           if (!incoming.send(response)) incoming.destroy('the peer is not reading ping responses')
           const peer = this.#peers.get(brokerId)
@@ -154,10 +161,16 @@ export class PeerMonitor {
     if (!peer.supportsPing) return
     if (!fenced || peer.roundsWithoutResponse % FENCED_DIAL_ROUNDS === 0) peer.pings ??= this.#open(id, peer)
     // Ignore backpressure. The connection's keepalive closes a stalled stream long before the send buffer fills up.
-    peer.pings?.send({ brokerId: this.#deps.brokerId })
+    peer.pings?.send({ brokerId: this.#deps.brokerId, ...(fenced && this.#quorumHint()) })
     peer.roundsWithoutResponse++
     peer.roundsWithoutPing++
     this.#update(id)
+  }
+
+  #quorumHint(): Pick<PingRequest, 'quorum'> {
+    const voters = this.#deps.quorum?.learnedVoters ?? []
+    const isCurrent = voters.length > 0 && !this.#deps.isWithoutController()
+    return isCurrent ? { quorum: { clusterId: this.#deps.clusterId, voters } } : {}
   }
 
   #open(id: number, peer: MonitoredPeer): MessageStream<PingRequest, PingResponse> {

@@ -65,6 +65,8 @@ export function createMembership(
     arePeersWithoutController: () => peers.areAllWithoutController
   })
   const peers = new PeerMonitor({
+    clusterId: config['cluster.id'],
+    quorum: link,
     brokerId,
     timers: new ErrorBoundary(ports, { task: 'peer monitor' }),
     network,

@@ -10,7 +10,7 @@ import { GapTracker } from './gap-tracker.ts'
 import { until } from './polling.ts'
 
 /** The pause between two metadata changes of the probing client. */
-const PROBE_INTERVAL_MS = 25
+const PROBE_INTERVAL_MS = 50
 /** A kill follows the start of its change by less than this time. */
 const KILL_DELAY_MS_MAX = 40
 const ADDITIONS = 4

@@ -149,7 +149,11 @@ class RunningCluster implements Cluster {
 
   async #withAdmin(call: (admin: Weir['admin']) => Promise<unknown>): Promise<void> {
     const weir = await connect({ bootstrap: [...this.controllers, ...this.brokers].map(({ address }) => address) })
-    await call(weir.admin).finally(() => weir.close())
+    try {
+      await call(weir.admin)
+    } finally {
+      await weir.close()
+    }
   }
 
   async leaderOf(topic: string, partition: number): Promise<number> {

@@ -21,6 +21,7 @@ function twoBrokers() {
     const changes: number[][] = []
     const [logger, metrics] = [new FakeLogger(), new FakeMetrics()]
     const monitor = new PeerMonitor({
+      clusterId: 'c',
       brokerId,
       timers: time,
       network: node,

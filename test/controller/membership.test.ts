@@ -31,10 +31,15 @@ describe('controller membership', () => {
     await added.start()
     return added
   }
-  /** Starts a node that describes itself as a controller but never replicates. Release 0.2 reports no `join`. */
+  /** Starts a node that describes itself as a controller but never replicates. Without `join`, it is release 0.2. */
   const impostor = async (id: number, join: Partial<JoinStatus> | undefined) => {
     const own = await fixture.call(methods.node.describeNode, {})
-    const described = { ...own, id, join: join && { ...own.join!, enabled: true, origin: 0, ...join } }
+    const described = {
+      ...own,
+      id,
+      maxFeatureLevel: join && own.maxFeatureLevel,
+      join: join && { ...own.join!, enabled: true, origin: 0, ...join }
+    }
     const handler = unary(methods.node.describeNode, () => Promise.resolve(described))
     await fixture.network.node(`c${id}`).listen(`c${id}:1`, [handler])
   }

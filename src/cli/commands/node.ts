@@ -53,7 +53,7 @@ async function list(run: CommandRun): Promise<void> {
     const { version, maxFeatureLevel } = probed.find(({ kind, id }) => kind === 'broker' && id === broker.id) ?? broker
     return { ...broker, version, maxFeatureLevel }
   })
-  await run.print({ nodes: brokers }, () =>
+  await run.print({ nodes: brokers, controllers: cluster.controllers }, () =>
     table(
       ['id', 'state', 'address', 'http', 'rack', 'leads', 'replicas', 'epoch', 'metadata offset', 'version'],
       brokers.map((broker) => [

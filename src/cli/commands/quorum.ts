@@ -1,4 +1,4 @@
-// `weir quorum`: shows the state of the controller quorum, changes its members and its leader, backs it up and recovers it.
+// `weir quorum`: shows the controller quorum, changes its members and its leader, backs it up and recovers it.
 
 import type { Command } from 'commander'
 

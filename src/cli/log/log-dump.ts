@@ -124,8 +124,15 @@ function* recordEntries({ bytes, at }: ScannedBatch): Generator<DumpEntry, void,
 }
 
 function* dumpMetadata(path: string, withRecords: boolean): Generator<DumpEntry, void, undefined> {
-  const { index, term, data, problem } = decodeSnapshot(readFileSync(path))
-  yield { kind: 'snapshot', index, term, bytes: data.length, ...(problem === undefined ? {} : { problem }) }
+  const { index, term, data, membership, problem } = decodeSnapshot(readFileSync(path))
+  yield {
+    kind: 'snapshot',
+    index,
+    term,
+    bytes: data.length,
+    ...(membership && { members: membership.members }),
+    ...(problem === undefined ? {} : { problem })
+  }
   if (!withRecords || problem !== undefined) return
   try {
     for (const record of recordsOfImage(decodeImage(data, index))) yield { kind: 'metadata', record }

@@ -178,6 +178,7 @@ export type ProducePartition = Message<import('./weir/v1/ProducePartition.ts').P
 export type ProduceRequest = Message<import('./weir/v1/ProduceRequest.ts').ProduceRequest__Output>
 export type ProduceResponse = Message<import('./weir/v1/ProduceResponse.ts').ProduceResponse__Output>
 export type ProduceResult = Message<import('./weir/v1/ProduceResult.ts').ProduceResult__Output>
+export type QuorumHint = Message<import('./weir/v1/QuorumHint.ts').QuorumHint__Output>
 export type QuorumVoter = Message<import('./weir/v1/QuorumVoter.ts').QuorumVoter__Output>
 export type Quota = Message<import('./weir/v1/Quota.ts').Quota__Output>
 export type QuotaAlteration = Message<import('./weir/v1/QuotaAlteration.ts').QuotaAlteration__Output>

@@ -3,16 +3,22 @@ import type { EnumTypeDefinition, MessageTypeDefinition } from '@grpc/proto-load
 
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from './weir/v1/ConfigEntry.ts';
 import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from './weir/v1/DamagedRange.ts';
+import type { DescribeNodeRequest as _weir_v1_DescribeNodeRequest, DescribeNodeRequest__Output as _weir_v1_DescribeNodeRequest__Output } from './weir/v1/DescribeNodeRequest.ts';
+import type { DescribeNodeResponse as _weir_v1_DescribeNodeResponse, DescribeNodeResponse__Output as _weir_v1_DescribeNodeResponse__Output } from './weir/v1/DescribeNodeResponse.ts';
 import type { Divergence as _weir_v1_Divergence, Divergence__Output as _weir_v1_Divergence__Output } from './weir/v1/Divergence.ts';
 import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Output } from './weir/v1/Header.ts';
+import type { JoinStatus as _weir_v1_JoinStatus, JoinStatus__Output as _weir_v1_JoinStatus__Output } from './weir/v1/JoinStatus.ts';
 import type { JoinTransactionRequest as _weir_v1_JoinTransactionRequest, JoinTransactionRequest__Output as _weir_v1_JoinTransactionRequest__Output } from './weir/v1/JoinTransactionRequest.ts';
 import type { JoinTransactionResponse as _weir_v1_JoinTransactionResponse, JoinTransactionResponse__Output as _weir_v1_JoinTransactionResponse__Output } from './weir/v1/JoinTransactionResponse.ts';
 import type { KnownEpochRequest as _weir_v1_KnownEpochRequest, KnownEpochRequest__Output as _weir_v1_KnownEpochRequest__Output } from './weir/v1/KnownEpochRequest.ts';
 import type { KnownEpochResponse as _weir_v1_KnownEpochResponse, KnownEpochResponse__Output as _weir_v1_KnownEpochResponse__Output } from './weir/v1/KnownEpochResponse.ts';
 import type { Leader as _weir_v1_Leader, Leader__Output as _weir_v1_Leader__Output } from './weir/v1/Leader.ts';
 import type { MarkerResult as _weir_v1_MarkerResult, MarkerResult__Output as _weir_v1_MarkerResult__Output } from './weir/v1/MarkerResult.ts';
+import type { NodeClient as _weir_v1_NodeClient, NodeDefinition as _weir_v1_NodeDefinition } from './weir/v1/Node.ts';
+import type { NodeEndpoint as _weir_v1_NodeEndpoint, NodeEndpoint__Output as _weir_v1_NodeEndpoint__Output } from './weir/v1/NodeEndpoint.ts';
 import type { PingRequest as _weir_v1_PingRequest, PingRequest__Output as _weir_v1_PingRequest__Output } from './weir/v1/PingRequest.ts';
 import type { PingResponse as _weir_v1_PingResponse, PingResponse__Output as _weir_v1_PingResponse__Output } from './weir/v1/PingResponse.ts';
+import type { QuorumHint as _weir_v1_QuorumHint, QuorumHint__Output as _weir_v1_QuorumHint__Output } from './weir/v1/QuorumHint.ts';
 import type { ReadCopyRequest as _weir_v1_ReadCopyRequest, ReadCopyRequest__Output as _weir_v1_ReadCopyRequest__Output } from './weir/v1/ReadCopyRequest.ts';
 import type { ReadCopyResponse as _weir_v1_ReadCopyResponse, ReadCopyResponse__Output as _weir_v1_ReadCopyResponse__Output } from './weir/v1/ReadCopyResponse.ts';
 import type { Record as _weir_v1_Record, Record__Output as _weir_v1_Record__Output } from './weir/v1/Record.ts';
@@ -38,17 +44,23 @@ export interface ProtoGrpcType {
     v1: {
       ConfigEntry: MessageTypeDefinition<_weir_v1_ConfigEntry, _weir_v1_ConfigEntry__Output>
       DamagedRange: MessageTypeDefinition<_weir_v1_DamagedRange, _weir_v1_DamagedRange__Output>
+      DescribeNodeRequest: MessageTypeDefinition<_weir_v1_DescribeNodeRequest, _weir_v1_DescribeNodeRequest__Output>
+      DescribeNodeResponse: MessageTypeDefinition<_weir_v1_DescribeNodeResponse, _weir_v1_DescribeNodeResponse__Output>
       Divergence: MessageTypeDefinition<_weir_v1_Divergence, _weir_v1_Divergence__Output>
       Header: MessageTypeDefinition<_weir_v1_Header, _weir_v1_Header__Output>
       Isolation: EnumTypeDefinition
+      JoinStatus: MessageTypeDefinition<_weir_v1_JoinStatus, _weir_v1_JoinStatus__Output>
       JoinTransactionRequest: MessageTypeDefinition<_weir_v1_JoinTransactionRequest, _weir_v1_JoinTransactionRequest__Output>
       JoinTransactionResponse: MessageTypeDefinition<_weir_v1_JoinTransactionResponse, _weir_v1_JoinTransactionResponse__Output>
       KnownEpochRequest: MessageTypeDefinition<_weir_v1_KnownEpochRequest, _weir_v1_KnownEpochRequest__Output>
       KnownEpochResponse: MessageTypeDefinition<_weir_v1_KnownEpochResponse, _weir_v1_KnownEpochResponse__Output>
       Leader: MessageTypeDefinition<_weir_v1_Leader, _weir_v1_Leader__Output>
       MarkerResult: MessageTypeDefinition<_weir_v1_MarkerResult, _weir_v1_MarkerResult__Output>
+      Node: SubtypeConstructor<typeof grpc.Client, _weir_v1_NodeClient> & { service: _weir_v1_NodeDefinition }
+      NodeEndpoint: MessageTypeDefinition<_weir_v1_NodeEndpoint, _weir_v1_NodeEndpoint__Output>
       PingRequest: MessageTypeDefinition<_weir_v1_PingRequest, _weir_v1_PingRequest__Output>
       PingResponse: MessageTypeDefinition<_weir_v1_PingResponse, _weir_v1_PingResponse__Output>
+      QuorumHint: MessageTypeDefinition<_weir_v1_QuorumHint, _weir_v1_QuorumHint__Output>
       ReadCopyRequest: MessageTypeDefinition<_weir_v1_ReadCopyRequest, _weir_v1_ReadCopyRequest__Output>
       ReadCopyResponse: MessageTypeDefinition<_weir_v1_ReadCopyResponse, _weir_v1_ReadCopyResponse__Output>
       Record: MessageTypeDefinition<_weir_v1_Record, _weir_v1_Record__Output>

@@ -4,14 +4,12 @@ import type { Long } from '@grpc/proto-loader';
 
 export interface JoinStatus {
   'clusterId'?: (string);
-  'featureLevel'?: (number);
   'enabled'?: (boolean);
   'origin'?: (number | string | Long);
 }
 
 export interface JoinStatus__Output {
   'clusterId': (string);
-  'featureLevel': (number);
   'enabled': (boolean);
   'origin': (number);
 }

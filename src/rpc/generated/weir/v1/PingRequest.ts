@@ -1,10 +1,15 @@
 // Original file: proto/replica.proto
 
+import type { QuorumHint as _weir_v1_QuorumHint, QuorumHint__Output as _weir_v1_QuorumHint__Output } from '../../weir/v1/QuorumHint.ts';
 
 export interface PingRequest {
   'brokerId'?: (number);
+  'quorum'?: (_weir_v1_QuorumHint | null);
+  '_quorum'?: "quorum";
 }
 
 export interface PingRequest__Output {
   'brokerId': (number);
+  'quorum'?: (_weir_v1_QuorumHint__Output | null);
+  '_quorum'?: "quorum";
 }

@@ -1,0 +1,13 @@
+// Original file: proto/replica.proto
+
+import type { NodeEndpoint as _weir_v1_NodeEndpoint, NodeEndpoint__Output as _weir_v1_NodeEndpoint__Output } from '../../weir/v1/NodeEndpoint.ts';
+
+export interface QuorumHint {
+  'clusterId'?: (string);
+  'voters'?: (_weir_v1_NodeEndpoint)[];
+}
+
+export interface QuorumHint__Output {
+  'clusterId': (string);
+  'voters': (_weir_v1_NodeEndpoint__Output)[];
+}
