@@ -3,7 +3,7 @@
 
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
-import { partitionOfId } from './partition-of-id.ts'
+import { partitionOfId } from '../../src/metadata/partition-of-id.ts'
 
 export interface CoordinatorLocation {
   readonly topic: string

@@ -3,6 +3,13 @@
 /** The directions in which a group with members may migrate between the classic and the consumer protocol. */
 export type MigrationPolicy = 'bidirectional' | 'disabled' | 'downgrade' | 'upgrade'
 
+export interface GroupOverrides {
+  /** consumer.session.timeout.ms */
+  readonly consumerSessionTimeoutMs?: number | undefined
+  /** consumer.heartbeat.interval.ms */
+  readonly consumerHeartbeatIntervalMs?: number | undefined
+}
+
 export interface GroupCoordinatorSettings {
   /** group.min.session.timeout.ms and group.max.session.timeout.ms */
   readonly sessionTimeoutMinMs: number
@@ -31,4 +38,11 @@ export interface GroupCoordinatorSettings {
   readonly consumerHeartbeatIntervalMs: number
   /** group.consumer.migration.policy */
   readonly migrationPolicy: MigrationPolicy
+  /** Returns the settings that are set for one group. They take precedence over the broker's. */
+  overridesOf(groupId: string): GroupOverrides
+}
+
+/** Returns the session timeout of the members of a group that use the consumer protocol. */
+export function consumerSessionTimeoutOf(settings: GroupCoordinatorSettings, groupId: string): number {
+  return settings.overridesOf(groupId).consumerSessionTimeoutMs ?? settings.consumerSessionTimeoutMs
 }

@@ -41,7 +41,13 @@ import type { ActiveProducer, ProducerState, ProducerView } from './producer/pro
 import { reloadProducers } from './producer/producer-recovery.ts'
 import { segmentOptions, type LoadedLog } from './recovery.ts'
 import { checkReplicated } from './replicated-batches.ts'
-import { segmentsToDelete } from './retention.ts'
+import {
+  additionalDeletion,
+  segmentsToDelete,
+  type Deletion,
+  type RetentionInput,
+  type RetentionLimits
+} from './retention.ts'
 import { SegmentList } from './segment/segment-list.ts'
 import type { SegmentRead, SegmentReadRequest } from './segment/segment-reader.ts'
 import { mustRoll } from './segment/segment-roll.ts'
@@ -720,17 +726,26 @@ export class PartitionLog {
       const nowMs = this.#deps.clock.wallMs()
       this.#producers.expire(nowMs - this.#config.producerIdExpirationMs)
       for (const segment of this.#segments.all) if (segment.needsWriteTime) await segment.loadWriteTime(nowMs)
-      const count = segmentsToDelete({
-        segments: this.#segments.all,
-        retentionMs: this.#config.retentionMs,
-        retentionBytes: this.#config.retentionBytes,
-        highWatermark: this.#highWatermark,
-        logStartOffset: this.#logStartOffset,
-        nowMs
-      })
+      const count = segmentsToDelete(this.#retentionInput(nowMs))
       if (count > 0) await this.#retire(count)
       if (this.#deps.space.isFull) await this.#segments.removeRetired()
     })
+  }
+
+  /** Returns what `applyRetention` would delete now with `limits`, and keeps with the current limits. */
+  previewRetention(limits: RetentionLimits): Deletion {
+    return additionalDeletion(this.#retentionInput(this.#deps.clock.wallMs()), limits)
+  }
+
+  #retentionInput(nowMs: number): RetentionInput {
+    return {
+      segments: this.#segments.all,
+      retentionMs: this.#config.retentionMs,
+      retentionBytes: this.#config.retentionBytes,
+      highWatermark: this.#highWatermark,
+      logStartOffset: this.#logStartOffset,
+      nowMs
+    }
   }
 
   /**

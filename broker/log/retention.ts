@@ -1,4 +1,4 @@
-// A pure function that applies the retention policy to a log and decides which segments to delete.
+// Pure functions that apply the retention policy to a log and decide which segments to delete.
 
 export interface RetainedSegment {
   readonly baseOffset: number
@@ -43,4 +43,31 @@ export function segmentsToDelete(input: RetentionInput): number {
     count++
   }
   return count
+}
+
+export type RetentionLimits = Pick<RetentionInput, 'retentionMs' | 'retentionBytes'>
+
+export interface Deletion {
+  /** The number of offsets. A compacted log may have fewer records. */
+  readonly records: number
+  readonly sizeBytes: number
+}
+
+/** Returns true if either limit of `next` is lower than that of `current`. */
+export function isShorter(next: RetentionLimits, current: RetentionLimits): boolean {
+  const isLower = (name: keyof RetentionLimits) => next[name] >= 0 && (current[name] < 0 || next[name] < current[name])
+  return isLower('retentionMs') || isLower('retentionBytes')
+}
+
+/** Returns what `limits` would delete in addition to what the limits in `input` delete. */
+export function additionalDeletion(input: RetentionInput, { retentionMs, retentionBytes }: RetentionLimits): Deletion {
+  const { segments, logStartOffset } = input
+  const count = segmentsToDelete({ ...input, retentionMs, retentionBytes })
+  const deleted = segments.slice(segmentsToDelete(input), count)
+  if (deleted.length === 0) return { records: 0, sizeBytes: 0 }
+  const end = segments[count]?.baseOffset ?? deleted.at(-1)!.nextOffset
+  return {
+    records: end - Math.max(deleted[0]!.baseOffset, logStartOffset),
+    sizeBytes: deleted.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
+  }
 }

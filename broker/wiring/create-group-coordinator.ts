@@ -1,7 +1,7 @@
 // Creates the group coordinator runtime and the definition of its internal topic from the broker configuration.
 
 import type { Access } from '../../src/access/authorizer.ts'
-import type { BrokerConfig } from '../../src/config/keys.ts'
+import type { BrokerConfig, GroupKeyName } from '../../src/config/keys.ts'
 import { COORDINATOR_POLICY } from '../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
@@ -24,7 +24,7 @@ export function createGroupRuntime(
   access: Access
 ): CoordinatorRuntime<GroupRecord, GroupShard> {
   const { clock, timers, random, logger, metrics, onInternalError } = ports
-  const settings = groupSettings(config)
+  const settings = groupSettings(config, image)
   const limit = createIdLimit(
     {
       noun: 'groups',
@@ -74,8 +74,16 @@ export function offsetsTopic(config: BrokerConfig): MissingTopic {
   }
 }
 
-function groupSettings(config: BrokerConfig): GroupCoordinatorSettings {
+function groupSettings(config: BrokerConfig, image: () => MetadataImage): GroupCoordinatorSettings {
   return {
+    overridesOf: (groupId) => {
+      const entries = image().configs.groups.get(groupId)
+      const numberOf = (name: GroupKeyName) => (entries?.has(name) === true ? Number(entries.get(name)) : undefined)
+      return {
+        consumerSessionTimeoutMs: numberOf('consumer.session.timeout.ms'),
+        consumerHeartbeatIntervalMs: numberOf('consumer.heartbeat.interval.ms')
+      }
+    },
     get sessionTimeoutMinMs() {
       return config['group.min.session.timeout.ms']
     },

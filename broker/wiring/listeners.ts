@@ -99,6 +99,7 @@ function createKafkaListener(config: BrokerConfig, ports: Ports, backends: Reque
   const { coordinators, membership, replicas, security } = backends
   return kafkaListener({
     config,
+    live: membership.live,
     connectionsMax: limitConnections(membership.live, ports),
     ports,
     access: security.access,
@@ -166,6 +167,7 @@ function createClientHandlers(config: BrokerConfig, ports: Ports, backends: Requ
     }),
     ...logService({
       access,
+      config,
       replicas,
       timers,
       image,

@@ -1,5 +1,6 @@
 // Splits each mutating Admin request into the resources that it affects, for the audit log.
 
+import { adminResource } from '../../src/config/admin-resources.ts'
 import { aclKey, aclOf } from '../../src/metadata/acl.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Method } from '../../src/ports.ts'
@@ -26,7 +27,6 @@ export type SplitChanges<Req, Res> = (
   before: ChangeContext
 ) => readonly ResourceChange[]
 
-const TOPIC_SCOPE = 0
 const { admin } = methods
 
 function row<Req, Res>({ path }: Method<Req, Res>, split: SplitChanges<Req, Res>) {
@@ -65,7 +65,7 @@ export const ADMIN_CHANGES: ReadonlyMap<string, SplitChanges<unknown, unknown>> 
   ),
   row(admin.alterConfigs, ({ resources }, response) =>
     resources.map(({ resource, ...request }, index) => ({
-      resource: `${(resource?.scope ?? TOPIC_SCOPE) === TOPIC_SCOPE ? 'TOPIC' : 'BROKER'}:${resource?.name || '*'}`,
+      resource: `${adminResource(resource).scope.toUpperCase()}:${resource?.name || '*'}`,
       request,
       status: response?.resources[index]?.status
     }))

@@ -1,7 +1,9 @@
-// The Admin RPCs that describe and alter the configuration of topics and brokers.
+// The Admin RPCs that describe and alter the configuration of topics, groups and brokers.
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { runAuthorized } from '../../src/access/batch-authorization.ts'
+import { authorizeConfigs } from '../../src/access/config-access.ts'
+import { ADMIN_SCOPES, adminResource, resourceNames } from '../../src/config/admin-resources.ts'
 import { checkItemCount } from '../../src/metadata/item-limit.ts'
 import type { Handler } from '../../src/ports.ts'
 import type { AlterConfigsRequest, AlterConfigsResponse } from '../../src/rpc/messages.ts'
@@ -12,8 +14,6 @@ import type { BrokerSessions } from '../broker-sessions.ts'
 import { describeConfigs, type ConfigDependencies } from './describe-configs.ts'
 import type { Forwarder } from './forwarder.ts'
 import { waitForBrokers } from './topic-service.ts'
-
-const TOPIC_SCOPE = 0
 
 export interface ConfigServiceDependencies extends ConfigDependencies {
   readonly access: Access
@@ -30,24 +30,21 @@ export function configService(deps: ConfigServiceDependencies): readonly Handler
       const image = await controller.read()
       return {
         resources: await runAuthorized(resources, {
-          authorize: (resource) =>
-            resource.scope === TOPIC_SCOPE
-              ? access.authorize(principal, 'describeTopicConfigs', resource.name)
-              : access.authorize(principal, 'describeClusterConfigs'),
+          authorize: (resource) => authorizeConfigs(access, principal, 'describe', adminResource(resource)),
           denied: (resource, error) => ({ resource, status: statusOf(error), values: [] }),
           run: (allowed) => Promise.all(allowed.map((resource) => describeConfigs(deps, image, resource)))
         })
       }
     }),
+    forwarder.active(methods.admin.listConfigResources, async ({ scope }) => ({
+      names: resourceNames(await controller.read(), ADMIN_SCOPES[scope])
+    })),
     forwarder.idempotent(methods.admin.alterConfigs, async (request, { principal }) => {
       checkItemCount(request.resources)
       const resources = await runAuthorized(request.resources, {
-        authorize: ({ resource }) =>
-          (resource?.scope ?? TOPIC_SCOPE) === TOPIC_SCOPE
-            ? access.authorize(principal, 'alterTopicConfigs', resource?.name)
-            : access.authorize(principal, 'alterClusterConfigs'),
+        authorize: ({ resource }) => authorizeConfigs(access, principal, 'alter', adminResource(resource)),
         denied: ({ resource }, error) => ({ resource, status: statusOf(error) }),
-        run: async (allowed) => (await alterConfigs(controller, { ...request, resources: allowed })).resources
+        run: async (allowed) => (await alterConfigs(deps, { ...request, resources: allowed })).resources
       })
       if (!request.validateOnly) await waitForBrokers(deps)
       return { resources }
@@ -55,17 +52,16 @@ export function configService(deps: ConfigServiceDependencies): readonly Handler
   ]
 }
 
-async function alterConfigs(controller: ActiveController, request: AlterConfigsRequest): Promise<AlterConfigsResponse> {
+async function alterConfigs(
+  { controller, live }: ConfigServiceDependencies,
+  request: AlterConfigsRequest
+): Promise<AlterConfigsResponse> {
   const results = await controller.submit(
     {
       kind: 'alterConfigs',
       validateOnly: request.validateOnly,
-      resources: request.resources.map(({ resource, set, unset }) => ({
-        scope: (resource?.scope ?? TOPIC_SCOPE) === TOPIC_SCOPE ? 'topic' : 'broker',
-        name: resource?.name ?? '',
-        set,
-        unset
-      }))
+      groupLimits: live.values,
+      resources: request.resources.map(({ resource, set, unset }) => ({ ...adminResource(resource), set, unset }))
     },
     request.requestId
   )

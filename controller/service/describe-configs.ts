@@ -1,4 +1,4 @@
-// Describes the configuration of a topic or broker, listing every key with its value and its source.
+// Describes the configuration of a topic, group or broker, listing every key with its value and its source.
 
 import { err, ok, type Result } from '../../src/base/error-code.ts'
 import {
@@ -8,9 +8,11 @@ import {
   kafkaBrokerValues,
   type DescribedValue
 } from '../../src/config/admin-keys.ts'
+import { adminResource, type AdminResource } from '../../src/config/admin-resources.ts'
 import type { CONTROLLER_KEYS } from '../../src/config/keys.ts'
 import type { LiveConfig } from '../../src/config/live-config.ts'
-import { brokerLayers, clusterLayers, publishedLayers, topicLayers } from '../../src/config/resolver.ts'
+import { brokerLayers, clusterLayers, groupLayers, publishedLayers, topicLayers } from '../../src/config/resolver.ts'
+import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import {
   NO_CONFIGS,
   topicByName,
@@ -18,12 +20,13 @@ import {
   type ConfigEntries,
   type MetadataImage
 } from '../../src/metadata/image.ts'
+import { partitionOfId } from '../../src/metadata/partition-of-id.ts'
+import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
 import { NetworkError, type Network } from '../../src/ports.ts'
 import type { ConfigDescription, ConfigResource } from '../../src/rpc/messages.ts'
 import { okStatus, statusOf } from '../../src/rpc/status-codec.ts'
 import { methods } from '../../src/rpc/protos.ts'
 
-const TOPIC_SCOPE = 0
 const BROKER_TIMEOUT_MS = 2_000
 
 export interface ConfigDependencies {
@@ -36,7 +39,7 @@ export async function describeConfigs(
   image: MetadataImage,
   resource: ConfigResource
 ): Promise<ConfigDescription> {
-  const described = await valuesOf(deps, image, resource)
+  const described = await valuesOf(deps, image, adminResource(resource))
   return described.ok
     ? { resource, status: okStatus, values: described.value }
     : { resource, status: statusOf(described.fault), values: [] }
@@ -45,9 +48,14 @@ export async function describeConfigs(
 async function valuesOf(
   deps: ConfigDependencies,
   image: MetadataImage,
-  resource: ConfigResource
+  resource: AdminResource
 ): Promise<Result<DescribedValue[]>> {
-  if (resource.scope === TOPIC_SCOPE) {
+  if (resource.scope === 'group') {
+    if (resource.name === '') return err('INVALID_REQUEST', 'the group id is empty')
+    const inherited = publishedLayers(image, coordinatorOf(image, resource.name))
+    return ok(describeValues(ADMIN_KEYS.group, groupLayers(image, resource.name, inherited)))
+  }
+  if (resource.scope === 'topic') {
     const topic = topicByName(image, resource.name)
     if (topic === undefined) {
       return err(
@@ -75,6 +83,13 @@ async function valuesOf(
   if (!files.ok) return files
   const file = new Map([...common, ...kafkaBrokerValues(broker, files.value), ...files.value])
   return ok(describeValues(ADMIN_KEYS.broker, brokerLayers(image, { id: broker.id, file })))
+}
+
+/** Returns the broker whose defaults apply to a group. Until a coordinator has been elected, any broker will do. */
+function coordinatorOf(image: MetadataImage, group: string): number {
+  const partitions = coordinatorTopic(image, OFFSETS_TOPIC)?.partitions
+  const leader = partitions?.[partitionOfId(group, partitions.length)]?.leader ?? -1
+  return leader >= 0 ? leader : Math.min(...image.brokers.keys())
 }
 
 /** Fetches the static configuration from a broker, because only the broker can read its own configuration files. */

@@ -1,24 +1,31 @@
-// The commands that change the configuration of topics, brokers and the cluster. A node applies a setting as soon as it
-// has replayed the record.
+// The commands that change the configuration of topics, groups, brokers and the cluster. A node applies a setting as
+// soon as it has replayed the record.
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
-import { ADMIN_KEYS, checkTopicConfigs, normalizeTopicValue } from '../../src/config/admin-keys.ts'
-import { lookup, unknownKey } from '../../src/config/keys.ts'
+import { ADMIN_KEYS, checkTopicConfigs, normalizeSetting } from '../../src/config/admin-keys.ts'
+import type { AdminScope } from '../../src/config/admin-resources.ts'
+import { lookup, unknownKey, type GroupLimits } from '../../src/config/keys.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
-import { brokerFileDifference, configDifference, MetadataDelta } from '../../src/metadata/delta.ts'
+import {
+  brokerFileDifference,
+  configDifference,
+  groupConfigDifference,
+  MetadataDelta
+} from '../../src/metadata/delta.ts'
 import { NO_CONFIGS, topicByName, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
-import type { ConfigScope, MetadataRecord } from '../../src/metadata/records.ts'
+import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { checkBrokerKey, checkBrokerLayers, storedBrokerValues } from './broker-settings.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { uncleanElectionEnabled } from './election.ts'
 import { checkTopicSettingLevels } from './feature-commands.ts'
+import { checkGroup, checkGroupCount, checkGroupKey, checkGroupValue } from './group-settings.ts'
 import { compactionFault } from './internal-topic-commands.ts'
 import { electUncleanly } from './leadership.ts'
 
 export interface ConfigAlteration {
-  readonly scope: ConfigScope
-  /** The topic name or broker id. For the broker scope, an empty name selects the cluster-wide default. */
+  readonly scope: AdminScope
+  /** The topic name, group id or broker id. For the broker scope, an empty name selects the cluster-wide default. */
   readonly name: string
   readonly set: readonly { readonly key: string; readonly value: string }[]
   /** Keys to reset to their default. */
@@ -29,10 +36,12 @@ export interface AlterConfigs {
   readonly kind: 'alterConfigs'
   readonly resources: readonly ConfigAlteration[]
   readonly validateOnly: boolean
+  /** Without limits, only the ranges in the table of group settings apply. */
+  readonly groupLimits?: GroupLimits
 }
 
 export interface AlterConfigResult {
-  readonly scope: ConfigScope
+  readonly scope: AdminScope
   readonly name: string
   readonly fault: Fault | undefined
 }
@@ -40,6 +49,7 @@ export interface AlterConfigResult {
 export function alterConfigs(image: MetadataImage, command: AlterConfigs): CommandResult<readonly AlterConfigResult[]> {
   const records: MetadataRecord[] = []
   const seen = new Set<string>()
+  const groups = { limits: command.groupLimits, count: image.configs.groups.size }
   const reply = command.resources.map((resource): AlterConfigResult => {
     const { scope, name } = resource
     const key = `${scope}/${name}`
@@ -47,7 +57,9 @@ export function alterConfigs(image: MetadataImage, command: AlterConfigs): Comma
       ? err('INVALID_REQUEST', `${scope} ${name} appears more than once in the request`)
       : scope === 'topic'
         ? alterTopic(image, resource)
-        : alterBroker(image, resource)
+        : scope === 'group'
+          ? alterGroup(image, resource, groups)
+          : alterBroker(image, resource)
     seen.add(key)
     if (!change.ok) return { scope, name, fault: change.fault }
     records.push(...change.value)
@@ -59,7 +71,7 @@ export function alterConfigs(image: MetadataImage, command: AlterConfigs): Comma
 function alterTopic(image: MetadataImage, resource: ConfigAlteration): Result<readonly MetadataRecord[]> {
   const topic = topicByName(image, resource.name)
   const before = image.configs.topics.get(topic?.id ?? '') ?? NO_CONFIGS
-  const set = resource.set.map(({ key, value }) => ({ key, value: normalizeTopicValue(key, value) }))
+  const set = resource.set.map(({ key, value }) => ({ key, value: normalizeSetting('topic', key, value) }))
   const after = altered(before, { ...resource, set })
   if (topic === undefined) {
     return errFrom(
@@ -92,6 +104,26 @@ function alterBroker(image: MetadataImage, resource: ConfigAlteration): Result<r
   const invalid = checkUnset(resource, checkBrokerKey) ?? checkBrokerLayers(image, id, after)
   if (invalid !== undefined) return errFrom(invalid)
   return ok([...configDifference('broker', String(id ?? ''), before, after)])
+}
+
+/** `groups.count` is the number of groups with settings, and is incremented if this group is added to them. */
+function alterGroup(
+  image: MetadataImage,
+  resource: ConfigAlteration,
+  groups: { readonly limits: GroupLimits | undefined; count: number }
+): Result<readonly MetadataRecord[]> {
+  const before = image.configs.groups.get(resource.name) ?? NO_CONFIGS
+  const set = resource.set.map(({ key, value }) => ({ key, value: normalizeSetting('group', key, value) }))
+  const after = altered(before, { ...resource, set })
+  const isAdded = before.size === 0 && after.size > 0
+  const invalid =
+    checkGroup(image, resource.name) ??
+    set.map(({ key, value }) => checkGroupValue(key, value, groups.limits)).find((error) => error !== undefined) ??
+    checkUnset(resource, checkGroupKey) ??
+    (isAdded ? checkGroupCount(groups.count) : undefined)
+  if (invalid !== undefined) return errFrom(invalid)
+  if (isAdded) groups.count++
+  return ok([...groupConfigDifference(resource.name, before, after)])
 }
 
 /** Stores the `publishedSettings` of a broker's configuration file. */

@@ -3,7 +3,7 @@
 // and more brokers have become available.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
-import { normalizeTopicValue } from '../../src/config/admin-keys.ts'
+import { normalizeSetting } from '../../src/config/admin-keys.ts'
 import { COORDINATOR_POLICY, coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import { topicByName, type ConfigEntries, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { isReassigning } from '../../src/metadata/reassignment.ts'
@@ -24,7 +24,7 @@ export function newTopicConfigs(
   name: string,
   configs: readonly { readonly key: string; readonly value: string }[]
 ): ConfigEntries {
-  const entries = new Map(configs.map(({ key, value }) => [key, normalizeTopicValue(key, value)]))
+  const entries = new Map(configs.map(({ key, value }) => [key, normalizeSetting('topic', key, value)]))
   const { key, value } = COORDINATOR_POLICY
   return isInternalTopic(name) && !entries.has(key) ? new Map([[key, value], ...entries]) : entries
 }

@@ -40,7 +40,13 @@ export const ACTIONS = {
   addPartitions: on('TOPIC', 'ALTER', 'CreatePartitions', 'Admin/AddPartitions'),
   deleteRecords: on('TOPIC', 'DELETE', 'DeleteRecords', 'Data/TrimPartition'),
   describeProducers: on('TOPIC', 'READ', 'DescribeProducers', 'Data/DescribeProducers'),
-  describeTopicConfigs: on('TOPIC', 'DESCRIBE_CONFIGS', 'DescribeConfigs', 'Admin/DescribeConfigs'),
+  describeTopicConfigs: on(
+    'TOPIC',
+    'DESCRIBE_CONFIGS',
+    'DescribeConfigs',
+    'Admin/DescribeConfigs',
+    'Data/PreviewRetention'
+  ),
   alterTopicConfigs: on('TOPIC', 'ALTER_CONFIGS', 'AlterConfigs', 'IncrementalAlterConfigs', 'Admin/AlterConfigs'),
   joinGroup: on(
     'GROUP',
@@ -68,6 +74,8 @@ export const ACTIONS = {
     'Groups/DescribeGroups'
   ),
   deleteGroup: on('GROUP', 'DELETE', 'DeleteGroups', 'Groups/DeleteGroups'),
+  describeGroupConfigs: on('GROUP', 'DESCRIBE_CONFIGS', 'DescribeConfigs', 'Admin/DescribeConfigs'),
+  alterGroupConfigs: on('GROUP', 'ALTER_CONFIGS', 'AlterConfigs', 'IncrementalAlterConfigs', 'Admin/AlterConfigs'),
   useTransaction: on(
     'TRANSACTIONAL_ID',
     'WRITE',
@@ -149,9 +157,12 @@ export const ACTIONS = {
     'CLUSTER',
     'DESCRIBE_CONFIGS',
     'DescribeConfigs',
+    'ListConfigResources',
     'DescribeClientQuotas',
     'Data/DescribeStaticConfig',
+    'Data/PreviewRetention',
     'Admin/DescribeConfigs',
+    'Admin/ListConfigResources',
     'Admin/DescribeQuotas'
   ),
   alterClusterConfigs: on(

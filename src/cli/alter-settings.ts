@@ -1,8 +1,13 @@
-// Changes the configuration of a topic or of brokers. Shared by `weir topic alter` and `weir config alter`.
+// Changes the configuration of a topic, a group or brokers. Shared by `weir topic alter` and `weir config alter`.
 
-import type { ConfigResource } from '../client/types.ts'
+import { WeirError } from '../base/error-code.ts'
+import type { Admin, ConfigChange, ConfigResource, RetentionPreview } from '../client/types.ts'
 import type { CommandRun } from './command-run.ts'
+import { retentionText } from './output/retention-text.ts'
 import { UsageError } from './parse.ts'
+
+/** Matches the topic and broker settings that determine what retention deletes. */
+const RETENTION_KEY = /^(log\.)?(retention\.\w+|cleanup\.policy)$/
 
 export interface SettingChanges {
   readonly set?: Readonly<Record<string, string>>
@@ -21,8 +26,10 @@ export async function alterSettings(
   const both = unset.find((key) => Object.hasOwn(set, key))
   if (both !== undefined) throw new UsageError(`cannot both set and unset ${both}`)
   const { admin } = await run.connect()
+  const preview = await tryPreview(admin, { scope, name }, { set, unset })
   await admin.alterConfigs({ scope, name }, { set, unset, validateOnly: dryRun })
-  await run.print({ name, set, unset, dryRun }, () =>
+  const retention = preview === undefined || preview instanceof WeirError ? {} : { retention: preview }
+  await run.print({ name, set, unset, dryRun, ...retention }, () =>
     [
       `${dryRun ? 'would change' : 'changed'} ${name === '' ? 'all brokers' : `${scope} ${name}`}`,
       ...Object.entries(set).map(([key, value]) => `  ${key} = ${value}`),
@@ -30,4 +37,22 @@ export async function alterSettings(
       ''
     ].join('\n')
   )
+  // Scripts may parse the text on stdout, and cannot answer a prompt.
+  if (preview instanceof WeirError) run.io.note(`cannot tell what this change deletes: ${preview.message}\n`)
+  else if (preview !== undefined && !run.json) run.io.note(retentionText(preview, dryRun))
+}
+
+/** Returns undefined if the change does not concern retention. An error is returned, so that it prevents no change. */
+async function tryPreview(
+  admin: Admin,
+  resource: ConfigResource,
+  change: Required<Pick<ConfigChange, 'set' | 'unset'>>
+): Promise<RetentionPreview | WeirError | undefined> {
+  if (![...Object.keys(change.set), ...change.unset].some((key) => RETENTION_KEY.test(key))) return undefined
+  try {
+    return await admin.previewRetention(resource, change)
+  } catch (error) {
+    if (error instanceof WeirError) return error
+    throw error
+  }
 }

@@ -176,16 +176,16 @@ export interface TopicDescription {
   readonly configs: Readonly<Record<string, string>>
 }
 
-/** Identifies a topic by name or a broker by id. An empty broker name selects the cluster-wide defaults. */
+/** Identifies a topic by name, or a group or broker by id. An empty broker name selects the cluster-wide defaults. */
 export interface ConfigResource {
-  readonly scope: 'topic' | 'broker'
+  readonly scope: 'topic' | 'broker' | 'group'
   readonly name: string
 }
 
 export interface ConfigValue {
   readonly key: string
   readonly value: string
-  /** The source of the value: `topic`, `broker`, `cluster`, `static` or `default`. */
+  /** The source of the value: `topic`, `group`, `broker`, `cluster`, `static` or `default`. */
   readonly source: string
   /** The type of the value: `bool`, `int`, `long`, `double`, `text`, `enum`, `list` or `nodes`. */
   readonly type: string
@@ -195,6 +195,38 @@ export interface ConfigValue {
   readonly defaultValue: string
   /** True if the setting cannot be changed while the broker is running. */
   readonly readOnly: boolean
+  /**
+   * The value in every source that sets it, in order of precedence. The last one is the built-in default. Empty if the
+   * active controller runs release 0.2.
+   */
+  readonly synonyms?: readonly ConfigSynonym[]
+}
+
+export interface ConfigSynonym {
+  /** See `ConfigValue.source`. */
+  readonly source: string
+  /** The name under which the value is set, such as `log.retention.hours` for `retention.ms`. */
+  readonly key: string
+  /** The value, in the unit of `key`. */
+  readonly value: string
+}
+
+/** The effect of a configuration change on the records that are stored now. */
+export interface RetentionPreview {
+  /** The topics whose retention time or size the change would reduce, even if it would delete nothing yet. */
+  readonly topics: readonly TopicRetentionPreview[]
+  /** The brokers whose replicas are not included, because they are down or run release 0.2. */
+  readonly missingBrokers: readonly number[]
+}
+
+/** What the current retention keeps and the new retention would delete. One replica of each partition is counted. */
+export interface TopicRetentionPreview {
+  readonly topic: string
+  /** The number of partitions that would lose records. */
+  readonly partitions: number
+  /** The number of offsets. A compacted topic may have fewer records. */
+  readonly records: number
+  readonly sizeBytes: number
 }
 
 export interface ConfigChange {
@@ -301,10 +333,14 @@ export interface Admin extends AccessAdmin, BalanceAdmin {
   describeTopic(name: string): Promise<TopicDescription>
   /** Increases the partition count of a topic to `total`. */
   addPartitions(name: string, total: number): Promise<void>
-  /** Returns all settings of a topic or broker, with the source of each value. */
+  /** Returns all settings of a topic, group or broker, with the source of each value. */
   describeConfigs(resource: ConfigResource): Promise<readonly ConfigValue[]>
-  /** Sets or resets the given settings of a topic or broker. Other settings are unchanged. */
+  /** Sets or resets the given settings of a topic, group or broker. Other settings are unchanged. */
   alterConfigs(resource: ConfigResource, change: ConfigChange): Promise<void>
+  /** Lists all topics, all brokers, or the groups that have settings. */
+  listConfigResources(scope: ConfigResource['scope']): Promise<readonly ConfigResource[]>
+  /** Returns the records that a change to the settings of a topic or of brokers would delete. Changes nothing. */
+  previewRetention(resource: ConfigResource, change: ConfigChange): Promise<RetentionPreview>
   /** Returns the brokers, the controllers and the number of unhealthy partitions. */
   describeCluster(): Promise<ClusterDescription>
   /**

@@ -3,11 +3,13 @@
 // working. However, it rejects a value that would appear to enable an unsupported feature.
 
 import { fault, type Fault } from '../base/error-code.ts'
+import type { AdminScope } from './admin-resources.ts'
 import { fixed, KAFKA_BROKER_KEYS, shapeOf } from './kafka-broker-keys.ts'
 import {
   BROKER_KEYS,
   CONTROLLER_KEYS,
   formatValue,
+  GROUP_KEYS,
   lookup,
   parseValue,
   TOPIC_KEYS,
@@ -89,7 +91,8 @@ const CONTROLLER_KEYS_ON_BROKERS: KeyTable = Object.fromEntries(
     .map(([name, key]) => [name, { ...key, clusterWide: true }])
 )
 
-export const ADMIN_KEYS: Readonly<Record<'topic' | 'broker', KeyTable>> = {
+export const ADMIN_KEYS: Readonly<Record<AdminScope, KeyTable>> = {
+  group: GROUP_KEYS,
   topic: { ...TOPIC_KEYS, ...KAFKA_TOPIC_KEYS },
   broker: { ...KAFKA_BROKER_KEYS, ...BROKER_KEYS, ...CONTROLLER_KEYS_ON_BROKERS }
 }
@@ -115,8 +118,8 @@ export function normalizeValue(name: string, key: Key, text: string): string {
   return parseValue(name, key, plain).ok ? plain : text
 }
 
-export function normalizeTopicValue(name: string, text: string): string {
-  const key = lookup(ADMIN_KEYS.topic, name)
+export function normalizeSetting(scope: AdminScope, name: string, text: string): string {
+  const key = lookup(ADMIN_KEYS[scope], name)
   return key === undefined ? text : normalizeValue(name, key, text)
 }
 
@@ -180,7 +183,7 @@ export function checkTopicConfig(config: TopicConfig): Fault | undefined {
 export interface DescribedValue {
   readonly key: string
   readonly value: string
-  /** Where the value comes from: `topic`, `broker`, `cluster`, `static` or `default`. */
+  /** Where the value comes from: `topic`, `group`, `broker`, `cluster`, `static` or `default`. */
   readonly source: string
   readonly type: string
   readonly unit: string
@@ -188,13 +191,16 @@ export interface DescribedValue {
   readonly defaultValue: string
   /** True if the setting cannot be changed while the broker is running. */
   readonly readOnly: boolean
+  /** The value in every layer that sets it, in order of precedence. The last one is the built-in default. */
+  readonly synonyms: readonly { readonly source: string; readonly key: string; readonly value: string }[]
 }
 
 /** Returns every setting with its effective value and source. */
 export function describeValues(table: KeyTable, layers: readonly Layer[]): DescribedValue[] {
   return Object.entries(table)
     .flatMap(([key, row]) => {
-      const [{ source, value }] = layerValues(key, row, layers)
+      const layered = layerValues(key, row, layers)
+      const [{ source, value }] = layered
       if (source === 'default' && row.internal === true) return []
       return {
         key,
@@ -205,7 +211,8 @@ export function describeValues(table: KeyTable, layers: readonly Layer[]): Descr
         unit: 'unit' in row && row.defaultFor === undefined ? row.unit : '',
         doc: row.doc,
         defaultValue: formatValue(row.default),
-        readOnly: row.dynamic !== true
+        readOnly: row.dynamic !== true,
+        synonyms: layered.map((one) => ({ source: one.source, key: one.name, value: one.text }))
       }
     })
     .sort((a, b) => (a.key < b.key ? -1 : 1))

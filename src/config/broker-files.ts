@@ -2,6 +2,7 @@
 
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../metadata/image.ts'
 import { BROKER_KEYS } from './broker-keys.ts'
+import { GROUP_KEYS, groupDefaultOf } from './group-keys.ts'
 import { lookup, parseValue } from './key.ts'
 
 /**
@@ -14,14 +15,20 @@ const SAFER: ReadonlyMap<string, (a: string, b: string) => string> = new Map([
   ['unclean.leader.election.enable', (a, b) => (a === 'false' ? a : b)]
 ])
 
+/** The settings that are published in addition to the topic defaults. */
+const PUBLISHED: ReadonlySet<string> = new Set([
+  'broker.heartbeat.interval.ms',
+  ...Object.keys(GROUP_KEYS).map(groupDefaultOf)
+])
+
 const agreedCache = new WeakMap<object, ConfigEntries>()
 
-/** Selects the valid settings that a broker publishes: its topic defaults and its heartbeat interval. */
+/** Selects the valid settings that a broker publishes: its topic and group defaults and its heartbeat interval. */
 export function publishedSettings(file: Iterable<readonly [string, string]>): ConfigEntries {
   return new Map(
     [...file].filter(([name, text]) => {
       const key = lookup(BROKER_KEYS, name)
-      const isNeeded = key?.defaultFor !== undefined || name === 'broker.heartbeat.interval.ms'
+      const isNeeded = key?.defaultFor !== undefined || PUBLISHED.has(name)
       return isNeeded && parseValue(name, key!, text).ok
     })
   )

@@ -1,5 +1,6 @@
 // The controller settings. A dynamic controller setting is changed for the whole cluster.
 
+import { GROUP_LIMIT_KEYS } from './group-keys.ts'
 import { MIB, NODE_ID_MAX, type ConfigOf, type KeyTable } from './key.ts'
 import { NODE_KEYS } from './node-keys.ts'
 
@@ -169,6 +170,7 @@ export const CONTROLLER_KEYS = {
       'How long a preferred replica must be in sync before leadership moves back to it. 0 disables automatic ' +
       'leader rebalancing'
   },
+  ...GROUP_LIMIT_KEYS,
   'num.partitions': {
     type: 'int',
     unit: 'partitions',

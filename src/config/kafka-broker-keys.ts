@@ -3,7 +3,7 @@
 
 import { defaultProtocol } from './kafka-listeners.ts'
 import { BROKER_KEYS, formatValue, TOPIC_KEYS, type FixedKey, type Key, type KeyTable } from './keys.ts'
-import { defaultsOf } from './topic-default-keys.ts'
+import { defaultsOf, TOPIC_DEFAULT_KEYS } from './topic-default-keys.ts'
 
 /** The value that means "no limit" in Kafka's tools. */
 const NO_LIMIT = formatValue(Number.MAX_SAFE_INTEGER)
@@ -28,16 +28,17 @@ export function shapeOf(key: Key): FixedKey['shape'] {
 }
 
 /**
- * These topic settings take their default from a broker setting, but Kafka's DescribeConfigs response does not list
- * that broker setting as a synonym.
+ * The broker settings that have no default of their own in Kafka, each with the setting and value that Kafka falls back
+ * to. Kafka lists the fallback as a synonym only if the broker setting is set.
  */
-const WITHOUT_SYNONYM: ReadonlySet<string> = new Set([
-  'flush.mode',
-  'flush.ms',
-  'internal.segment.bytes',
-  'retention.ms',
-  'segment.jitter.ms',
-  'segment.ms'
+const FALLBACKS: ReadonlyMap<string, Synonym | undefined> = new Map([
+  ['log.flush.mode', undefined],
+  ['internal.log.segment.bytes', undefined],
+  ['log.flush.interval.ms', { key: 'log.flush.scheduler.interval.ms', value: NO_LIMIT }],
+  ...['log.retention', 'log.roll', 'log.roll.jitter'].map((stem) => {
+    const key = `${stem}.hours`
+    return [`${stem}.ms`, { key, value: formatValue(TOPIC_DEFAULT_KEYS[key]!.default) }] as const
+  })
 ])
 const SYNONYMS: ReadonlyMap<string, string> = new Map([
   ...Object.keys(TOPIC_KEYS).map((name) => [name, defaultsOf(name)[0]!.name] as const),
@@ -47,12 +48,24 @@ const SYNONYMS: ReadonlyMap<string, string> = new Map([
   )
 ])
 
+interface Synonym {
+  readonly key: string
+  readonly value: string
+}
+
 /**
- * Returns the broker setting that provides the default for `topicKey`. Returns undefined if Kafka's DescribeConfigs
- * response lists no such synonym for `topicKey`.
+ * Returns the synonym that Kafka's DescribeConfigs response lists for the built-in default of a setting, if any.
+ * `isInherited` is true if a broker, the cluster or a file sets a value.
  */
-export function defaultSynonymOf(topicKey: string): string | undefined {
-  return WITHOUT_SYNONYM.has(topicKey) ? undefined : SYNONYMS.get(topicKey)
+export function defaultSynonymOf(
+  scope: 'topic' | 'broker',
+  { key: name, defaultValue }: { readonly key: string; readonly defaultValue: string },
+  isInherited: boolean
+): Synonym | undefined {
+  const key = scope === 'topic' ? SYNONYMS.get(name) : name
+  if (key === undefined) return undefined
+  if (!FALLBACKS.has(key)) return { key, value: defaultValue }
+  return isInherited ? FALLBACKS.get(key) : undefined
 }
 
 export const KAFKA_BROKER_KEYS: KeyTable = {

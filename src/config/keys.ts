@@ -1,9 +1,10 @@
-// The tables of all topic, broker and controller settings, with their type, unit, range, default and description. The
-// tables validate configuration files, environment variables and admin requests, determine the TypeScript types of the
-// configuration, and are printed by `weir config list`.
+// The tables of all topic, group, broker and controller settings, with their type, unit, range, default and description.
+// The tables validate configuration files, environment variables and admin requests, determine the TypeScript types of
+// the configuration, and are printed by `weir config list`.
 
 export { BROKER_KEYS, type BrokerConfig } from './broker-keys.ts'
 export { CONTROLLER_KEYS, type ControllerConfig } from './controller-keys.ts'
+export { GROUP_KEYS, GROUP_RANGES, groupDefaultOf, type GroupKeyName, type GroupLimits } from './group-keys.ts'
 export { formatValue, lookup, parseValue, unknownKey } from './key.ts'
 export type { ConfigOf, FixedKey, Key, KeyTable, NodeAddress, ValueOf } from './key.ts'
 export { TOPIC_KEYS, type TopicConfig } from './topic-keys.ts'

@@ -1,17 +1,18 @@
-// Resolves the value of a setting from its layers. In order of precedence, these are the topic, the broker, the cluster,
-// the configuration file and the built-in default.
+// Resolves the value of a setting from its layers. In order of precedence, these are the topic or group, the broker,
+// the cluster, the configuration file and the built-in default.
 
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../metadata/image.ts'
 import { isInternalTopic } from '../metadata/topic-name.ts'
 import { withAgreedValues } from './broker-files.ts'
+import { groupDefaultOf } from './group-keys.ts'
 import { formatValue, lookup, parseValue, type Key, type KeyTable, type ValueOf } from './key.ts'
 import { defaultsOf, TOPIC_DEFAULT_KEYS, type Alias } from './topic-default-keys.ts'
 import { TOPIC_KEYS, type TopicConfig } from './topic-keys.ts'
 
 /** Where a value comes from. `static` is a node's configuration file, environment or flags. */
-export type ConfigSource = 'topic' | 'broker' | 'cluster' | 'static' | 'default'
+export type ConfigSource = 'topic' | 'group' | 'broker' | 'cluster' | 'static' | 'default'
 
-/** The values that one source sets. The `topic` layer uses topic names, and all other layers use broker names. */
+/** The values that one source sets. The `topic` and `group` layers have their own names; all others use broker names. */
 export type Layer = readonly [source: ConfigSource, entries: ConfigEntries]
 
 /** The value of a setting in one layer. Kafka calls this a synonym. */
@@ -75,6 +76,11 @@ export function topicLayers(topic: string, entries: ConfigEntries, inherited: re
   return [['topic', entries], ...allowed]
 }
 
+/** Returns the layers of a group. `inherited` are the layers of a broker. */
+export function groupLayers(image: MetadataImage, group: string, inherited: readonly Layer[]): readonly Layer[] {
+  return [['group', image.configs.groups.get(group) ?? NO_CONFIGS], ...inherited]
+}
+
 /** Returns true if no layer below the topic layer can differ between two images. */
 export function hasSameLayers({ configs, featureLevel }: MetadataImage, other: MetadataImage | undefined): boolean {
   if (featureLevel !== other?.featureLevel) return false
@@ -98,13 +104,13 @@ export function staticEntries(table: KeyTable, config: Readonly<Record<string, V
 
 /**
  * Returns the value of a setting in every layer that sets it, in order of precedence. The last value is the built-in
- * default. `name` is a topic setting if the first layer is a topic, and otherwise a broker or controller setting.
+ * default. `name` is a topic or group setting if the first layer is of that kind, and otherwise a node setting.
  */
 export function layerValues(name: string, key: Key, layers: readonly Layer[]): readonly [LayerValue, ...LayerValue[]] {
-  const aliases = layers[0]?.[0] === 'topic' ? defaultsOf(name) : aliasesOf(name)
+  const aliases = aliasesOf(name, layers[0]?.[0])
   const values: LayerValue[] = []
   for (const [source, entries] of layers) {
-    for (const alias of source === 'topic' ? [{ name }] : aliases) {
+    for (const alias of source === 'topic' || source === 'group' ? [{ name }] : aliases) {
       const text = entries.get(alias.name)
       if (text !== undefined) values.push({ source, name: alias.name, text, value: converted(text, alias) })
     }
@@ -114,7 +120,10 @@ export function layerValues(name: string, key: Key, layers: readonly Layer[]): r
   return values as [LayerValue, ...LayerValue[]]
 }
 
-function aliasesOf(name: string): readonly Alias[] {
+/** Returns the broker settings that can provide the value of `name`, which is a setting of the layer `first`. */
+function aliasesOf(name: string, first: ConfigSource | undefined): readonly Alias[] {
+  if (first === 'topic') return defaultsOf(name)
+  if (first === 'group') return [{ name: groupDefaultOf(name) }]
   const aliases = defaultsOf(lookup(TOPIC_DEFAULT_KEYS, name)?.defaultFor ?? '')
   return aliases[0]?.name === name ? aliases : [{ name }]
 }

@@ -215,6 +215,7 @@ const SCHEMAS: Schemas = {
   removeTopic: { number: 5, version: 0, level: 1, fields: { topicId } },
   config: { number: 6, version: 0, level: 1, fields: { scope, name: text, key: text, value: nullableText } },
   brokerFile: { number: 19, version: 0, level: 2, fields: { brokerId: int, key: text, value: nullableText } },
+  groupConfig: { number: 20, version: 0, level: 2, fields: { group: text, key: text, value: nullableText } },
   registerBroker: {
     number: 7,
     version: 1,

@@ -20,6 +20,7 @@ import { moveQueueDifference, MoveQueueDraft } from './move-queue.ts'
 import type {
   BrokerFileRecord,
   ConfigRecord,
+  GroupConfigRecord,
   MetadataRecord,
   PartitionChangeRecord,
   PartitionImage,
@@ -57,6 +58,7 @@ export class MetadataDelta {
   readonly #topicConfigs = new Map<string, Map<string, string>>()
   readonly #brokerConfigs = new Map<number, Map<string, string>>()
   readonly #brokerFiles = new Map<number, Map<string, string>>()
+  readonly #groupConfigs = new Map<string, Map<string, string>>()
   readonly #users = new Map<string, Map<ScramMechanism, ScramCredential>>()
   readonly #acls = new Map<string, Acl | undefined>()
   readonly #quotas = new Map<string, Map<string, string>>()
@@ -144,6 +146,7 @@ export class MetadataDelta {
         return this.#removeTopic(record.topicId)
       case 'config':
       case 'brokerFile':
+      case 'groupConfig':
         return this.#setConfig(record)
       case 'registerBroker':
         return this.#register(record)
@@ -339,14 +342,15 @@ export class MetadataDelta {
 
   // ---- configuration ------------------------------------------------------------------------------------
 
-  #setConfig(record: ConfigRecord | BrokerFileRecord): void {
+  #setConfig(record: ConfigRecord | BrokerFileRecord | GroupConfigRecord): void {
     const entries = this.#configDraft(record)
     if (record.value === null) entries.delete(record.key)
     else entries.set(record.key, record.value)
   }
 
-  #configDraft(record: ConfigRecord | BrokerFileRecord): Map<string, string> {
-    const { topics, brokers, cluster, files } = this.base.configs
+  #configDraft(record: ConfigRecord | BrokerFileRecord | GroupConfigRecord): Map<string, string> {
+    const { topics, brokers, cluster, files, groups } = this.base.configs
+    if (record.kind === 'groupConfig') return draftOf(this.#groupConfigs, record.group, groups.get(record.group))
     if (record.kind === 'brokerFile') return draftOf(this.#brokerFiles, record.brokerId, files.get(record.brokerId))
     const { scope, name } = record
     if (scope === 'topic') {
@@ -360,13 +364,14 @@ export class MetadataDelta {
 
   #applyConfigs(): MetadataImage['configs'] {
     const { configs } = this.base
-    const drafts = this.#topicConfigs.size + this.#brokerConfigs.size + this.#brokerFiles.size
+    const drafts = this.#topicConfigs.size + this.#brokerConfigs.size + this.#brokerFiles.size + this.#groupConfigs.size
     if (drafts === 0 && !this.clusterConfigsChanged) return configs
     return {
       topics: patched(configs.topics, emptyAsRemoved(this.#topicConfigs)),
       brokers: patched(configs.brokers, emptyAsRemoved(this.#brokerConfigs)),
       cluster: this.#clusterConfigs ?? configs.cluster,
-      files: patched(configs.files, emptyAsRemoved(this.#brokerFiles))
+      files: patched(configs.files, emptyAsRemoved(this.#brokerFiles)),
+      groups: patched(configs.groups, emptyAsRemoved(this.#groupConfigs))
     }
   }
 }
@@ -450,6 +455,9 @@ function* difference(base: MetadataImage, next: MetadataImage): Generator<Metada
   for (const id of next.topics.keys()) {
     yield* configDifference('topic', id, base.configs.topics.get(id), next.configs.topics.get(id))
   }
+  for (const group of new Set([...base.configs.groups.keys(), ...next.configs.groups.keys()])) {
+    yield* groupConfigDifference(group, base.configs.groups.get(group), next.configs.groups.get(group))
+  }
   for (const name of new Set([...base.users.keys(), ...next.users.keys()])) {
     yield* userDifference(name, base.users.get(name), next.users.get(name))
   }
@@ -495,6 +503,15 @@ export function* configDifference(
   next: ConfigEntries | undefined
 ): Generator<ConfigRecord> {
   for (const change of changedEntries(old, next)) yield { kind: 'config', scope, name, ...change }
+}
+
+/** Yields the records that change the settings of a group from `old` to `next`. */
+export function* groupConfigDifference(
+  group: string,
+  old: ConfigEntries | undefined,
+  next: ConfigEntries | undefined
+): Generator<GroupConfigRecord> {
+  for (const change of changedEntries(old, next)) yield { kind: 'groupConfig', group, ...change }
 }
 
 function* quotaDifference(

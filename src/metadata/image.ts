@@ -56,6 +56,8 @@ export interface ConfigsImage {
   readonly cluster: ConfigEntries
   /** The settings that brokers have published from their configuration files, keyed by broker id. */
   readonly files: ReadonlyMap<number, ConfigEntries>
+  /** The settings of groups, keyed by group id. They outlive the group. */
+  readonly groups: ReadonlyMap<string, ConfigEntries>
 }
 
 /** A user's SCRAM credentials, keyed by mechanism. Every user has at least one. */
@@ -104,7 +106,7 @@ export const EMPTY_IMAGE: MetadataImage = {
   topics: new Map(),
   topicIdByName: new Map(),
   moveQueue: new Map(),
-  configs: { topics: new Map(), brokers: new Map(), cluster: NO_CONFIGS, files: new Map() },
+  configs: { topics: new Map(), brokers: new Map(), cluster: NO_CONFIGS, files: new Map(), groups: new Map() },
   users: new Map(),
   acls: new Map(),
   quotas: new Map(),
@@ -169,6 +171,9 @@ export function recordsOf(image: MetadataImage): MetadataRecord[] {
   }
   for (const [id, entries] of sorted(image.configs.topics, byText)) {
     records.push(...configRecords('topic', id, entries))
+  }
+  for (const [group, entries] of sorted(image.configs.groups, byText)) {
+    for (const [key, value] of sorted(entries, byText)) records.push({ kind: 'groupConfig', group, key, value })
   }
   for (const [user, credentials] of sorted(image.users, byText)) {
     for (const [mechanism, credential] of sorted(credentials, byText)) {

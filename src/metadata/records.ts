@@ -115,6 +115,14 @@ export interface BrokerFileRecord {
   readonly value: string | null
 }
 
+/** Sets one setting of a group, which need not exist. A null value removes the setting. */
+export interface GroupConfigRecord {
+  readonly kind: 'groupConfig'
+  readonly group: string
+  readonly key: string
+  readonly value: string | null
+}
+
 /** Registers a broker process. The broker stays fenced until a BrokerChangeRecord unfences it. */
 export interface RegisterBrokerRecord {
   readonly kind: 'registerBroker'
@@ -212,6 +220,7 @@ export type MetadataRecord =
   | RemoveTopicRecord
   | ConfigRecord
   | BrokerFileRecord
+  | GroupConfigRecord
   | RegisterBrokerRecord
   | BrokerChangeRecord
   | UnregisterBrokerRecord

@@ -27,6 +27,7 @@ const produceInTransaction = {
 }
 const commit = { group: 'hidden', memberId: '', partitions: [{ ...partition, offset: 0, metadata: '' }] }
 const topicConfig = { scope: 0, name: 'secret' }
+const groupConfig = { scope: 2, name: 'hidden' }
 const clusterConfig = { scope: 1, name: '' }
 const acl = {
   resourceType: '',
@@ -68,6 +69,13 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Data/DescribeProducers': of(partition),
   'Data/DescribeLogDir': of({}),
   'Data/DescribeStaticConfig': of({}),
+  'describeTopicConfigs Data/PreviewRetention': of({ topic: 'secret', thisBroker: false, set: [], unset: [] }),
+  'describeClusterConfigs Data/PreviewRetention': of({
+    topic: '',
+    thisBroker: false,
+    set: [{ key: 'log.retention.bytes', value: '1' }],
+    unset: []
+  }),
   'Groups/Join': of({
     join: {
       group: 'hidden-join',
@@ -117,6 +125,13 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
     validateOnly: true,
     ...change
   }),
+  'describeGroupConfigs Admin/DescribeConfigs': of({ resources: [groupConfig] }),
+  'alterGroupConfigs Admin/AlterConfigs': of({
+    resources: [{ resource: groupConfig, set: [], unset: [] }],
+    validateOnly: true,
+    ...change
+  }),
+  'Admin/ListConfigResources': of({ scope: 0 }),
   'Admin/DescribeCluster': of({}),
   'Admin/BackupQuorum': of({ backupId: '', position: 0 }),
   'Admin/DescribeQuorum': of({}),

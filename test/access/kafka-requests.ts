@@ -7,6 +7,7 @@ import type { RequestSample } from './grpc-requests.ts'
 const topics = [{ name: 'secret', partitions: [{ partitionIndex: 0 }] }]
 const member = { groupId: 'hidden', generationId: -1, memberId: '' }
 const topicConfig = { resourceType: 2, resourceName: 'secret' }
+const groupConfig = { resourceType: 32, resourceName: 'hidden' }
 const clusterConfig = { resourceType: 4, resourceName: '' }
 const filter = { resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1 }
 const producer = { transactionalId: 'covert', producerId: 0, producerEpoch: 0 }
@@ -77,6 +78,10 @@ export const KAFKA_REQUESTS: Readonly<Record<string, RequestSample>> = {
     resources: [{ ...clusterConfig, configs: [] }],
     validateOnly: true
   }),
+  'describeGroupConfigs DescribeConfigs': of({ resources: [{ ...groupConfig, configurationKeys: null }] }),
+  'alterGroupConfigs AlterConfigs': of({ resources: [{ ...groupConfig, configs: [] }], validateOnly: true }),
+  'alterGroupConfigs IncrementalAlterConfigs': of({ resources: [{ ...groupConfig, configs: [] }], validateOnly: true }),
+  ListConfigResources: of({ resourceTypes: [] }),
   JoinGroup: of({
     ...member,
     sessionTimeoutMs: 10_000,

@@ -127,6 +127,7 @@ export function kafkaContents(topicId: string): Readonly<Record<string, Expected
       probes: [of({ topics: [byId], timeoutMs: 5_000 }), of({ topics: [byId, byId], timeoutMs: 5_000 })]
     },
     DescribeConfigs: { filtered: ['setting'] },
+    ListConfigResources: { filtered: ['topic'] },
     ConsumerGroupHeartbeat: {
       filtered: ['topic'],
       probes: [
@@ -243,6 +244,7 @@ export function grpcContents(topicId: string): Readonly<Record<string, ExpectedC
     },
     'Data/TrimPartition': { probes: [of({ ...byId, beforeOffset: 0 })] },
     'Data/GetMetadata': { filtered: ['topic'], probes: [of({ topics: ['secret'] })] },
+    'Data/PreviewRetention': { filtered: ['topic'] },
     'Data/DescribeLogDir': { operator: ['topic'] },
     'Groups/Join': {
       filtered: ['topic'],
@@ -290,6 +292,7 @@ export function grpcContents(topicId: string): Readonly<Record<string, ExpectedC
     'Admin/BackupQuorum': { filtered: ['topic', 'user', 'setting'] },
     'Admin/DescribeTopics': { filtered: ['setting'] },
     'Admin/DescribeConfigs': { filtered: ['setting'] },
+    'Admin/ListConfigResources': { filtered: ['topic'] },
     'Admin/ListTopics': { filtered: ['topic'] },
     'Admin/ListPartitions': { filtered: ['topic'], probes: [of({ topics: ['secret'], onlyUnhealthy: false })] },
     'Admin/ListUsers': { operator: ['user'] },

@@ -3,7 +3,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { partitionOfId } from '../../broker/coordinator/partition-of-id.ts'
+import { partitionOfId } from '../../src/metadata/partition-of-id.ts'
 import { findCoordinator, offsetCommit, offsetFetch } from '../../src/kafka/messages/group-messages.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 

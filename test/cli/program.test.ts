@@ -6,7 +6,7 @@ import { WeirError, weirError, type ErrorName } from '../../src/base/error-code.
 import { addConfig } from '../../src/cli/commands/config.ts'
 import { addTopic } from '../../src/cli/commands/topic.ts'
 import type { Weir } from '../../src/client/types.ts'
-import { BROKER_KEYS, CONTROLLER_KEYS, TOPIC_KEYS } from '../../src/config/keys.ts'
+import { BROKER_KEYS, CONTROLLER_KEYS, GROUP_KEYS, TOPIC_KEYS } from '../../src/config/keys.ts'
 import { failureOf } from '../support/failures.ts'
 import { FakeWeir, run } from './fake-process.ts'
 
@@ -235,7 +235,8 @@ describe('weir config list', () => {
     expect(keys.map(({ node, key }) => `${node} ${key}`)).to.have.members([
       ...Object.keys(BROKER_KEYS).map((key) => `broker ${key}`),
       ...Object.keys(CONTROLLER_KEYS).map((key) => `controller ${key}`),
-      ...Object.keys(TOPIC_KEYS).map((key) => `topic ${key}`)
+      ...Object.keys(TOPIC_KEYS).map((key) => `topic ${key}`),
+      ...Object.keys(GROUP_KEYS).map((key) => `group ${key}`)
     ])
     expect(keys.find(({ node, key }) => node === 'topic' && key === 'flush.mode')?.default).to.equal('sync')
     expect(keys.find(({ node, key }) => node === 'broker' && key === 'node.id')?.default).to.equal(null)

@@ -229,6 +229,22 @@ describe('weir topic', () => {
     ])
   })
 
+  it('alter reports what a shorter retention deletes on stderr, and is not stopped by a failed preview', async () => {
+    const retention = { topics: [{ topic: 'a', partitions: 2, records: 70, sizeBytes: 2048 }], missingBrokers: [3] }
+    const alter = (previewRetention: () => Promise<typeof retention>, ...args: readonly string[]) =>
+      run([addTopic], ['topic', 'alter', 'a', '--set', 'retention.ms=1', ...args], {
+        weir: new FakeWeir({ previewRetention, alterConfigs: () => Promise.resolve() }),
+        answer: 'no'
+      })
+    const out = 'changed topic a\n  retention.ms = 1\n'
+    const ran = await alter(() => Promise.resolve(retention))
+    expect(ran).to.include({ code: 0, out })
+    expect(ran.err).to.include('retention of a deletes 70 records').and.include('on these brokers: 3')
+    expect((await alter(() => Promise.resolve(retention), '--format', 'json')).json()).to.deep.include({ retention })
+    const failed = await alter(() => Promise.reject(weirError('REQUEST_TIMED_OUT', 'too slow')))
+    expect(failed).to.include({ code: 0, out, err: 'cannot tell what this change deletes: too slow\n' })
+  })
+
   it('describe shows every partition', async () => {
     const weir = new FakeWeir()
     const ran = await run([addTopic], ['topic', 'describe', 'a'], { weir })

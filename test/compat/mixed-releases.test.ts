@@ -8,7 +8,7 @@ import { pathToFileURL } from 'node:url'
 import { LocalCluster, type LocalNode } from '../../src/cli/local/local-cluster.ts'
 import { connect } from '../../src/client/index.ts'
 import type { Weir } from '../../src/client/types.ts'
-import { ADMIN_KEYS, checkTopicConfigs, normalizeTopicValue } from '../../src/config/admin-keys.ts'
+import { ADMIN_KEYS, checkTopicConfigs, normalizeSetting } from '../../src/config/admin-keys.ts'
 import { topicSettingLevel } from '../../src/config/level-one-settings.ts'
 import { imageHash } from '../../src/metadata/image.ts'
 import { encodeSnapshot } from '../../src/metadata/snapshot.ts'
@@ -40,7 +40,7 @@ describe('nodes of the previous release and of this one @slow', () => {
     for (const [name, key] of Object.entries(ADMIN_KEYS.topic)) {
       const own = key.type === 'int' ? [key.min, key.max] : key.type === 'enum' ? key.values : []
       for (const text of [...common, ...numbers, ...own, key.default].map(String)) {
-        const value = normalizeTopicValue(name, text)
+        const value = normalizeSetting('topic', name, text)
         const entries = new Map([[name, value]])
         if (checkTopicConfigs(entries) !== undefined) continue
         const isUnderstood = old.checkTopicConfigs(entries) === undefined

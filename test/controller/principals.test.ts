@@ -15,6 +15,7 @@ import { Forwarder } from '../../controller/service/forwarder.ts'
 import { fault, weirError } from '../../src/base/error-code.ts'
 import { ANONYMOUS, type Principal } from '../../src/base/principal.ts'
 import { BROKER_KEYS, type BrokerConfig } from '../../src/config/keys.ts'
+import { LiveConfig } from '../../src/config/live-config.ts'
 import { writeRequest, type Api } from '../../src/kafka/api.ts'
 import { describeQuorum, metadata } from '../../src/kafka/messages/cluster-messages.ts'
 import { alterConfigs, describeConfigs, incrementalAlterConfigs } from '../../src/kafka/messages/config-messages.ts'
@@ -193,6 +194,7 @@ describe('the principal of an admin request', () => {
       access: OPEN_ACCESS,
       quotas: new Quotas(time, () => new Map()),
       config: config as unknown as BrokerConfig,
+      live: new LiveConfig(BROKER_KEYS, config as unknown as BrokerConfig, ports.logger),
       ports,
       calls: callsOfBroker(),
       image: () => EMPTY_IMAGE,

@@ -5,6 +5,7 @@
 import { MAX_TIMESTAMP } from '../../broker/replica/list-offsets.ts'
 import { APIS } from '../kafka/apis.ts'
 import type { Difference } from './compare.ts'
+import { CONFIG_DIFFERENCES } from './config-differences.ts'
 import { COORDINATOR_DIFFERENCES } from './coordinator-differences.ts'
 import { repeatsAbortedBatch } from './coordinator-history.ts'
 import {
@@ -187,6 +188,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       Number(one.weir) < one.history.length,
     changesState: true
   },
+  ...CONFIG_DIFFERENCES,
   ...COORDINATOR_DIFFERENCES,
   {
     here:

@@ -9,6 +9,8 @@ import { ADMIN_KEYS } from '../../src/config/admin-keys.ts'
 import {
   BROKER_KEYS,
   CONTROLLER_KEYS,
+  GROUP_KEYS,
+  groupDefaultOf,
   formatValue,
   TOPIC_KEYS,
   type Key,
@@ -30,6 +32,8 @@ export const GENERATED_SECTIONS: Readonly<Record<string, () => string>> = {
   'global-options': globalOptions,
   commands: commands,
   'topic-settings': () => settings(TOPIC_KEYS, ['Broker setting for the default', defaultNames]),
+  'group-settings': () =>
+    settings(GROUP_KEYS, ['Broker setting for the default', (name) => code(groupDefaultOf(name))]),
   'broker-settings': () =>
     settings(Object.fromEntries(Object.entries<Key>(BROKER_KEYS).filter(([, key]) => key.defaultFor === undefined)), [
       'Live',

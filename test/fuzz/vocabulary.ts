@@ -2,7 +2,7 @@
 // number or arbitrary text.
 
 import { MESSAGE_KINDS } from '../../controller/raft/types.ts'
-import { TOPIC_KEYS } from '../../src/config/keys.ts'
+import { GROUP_KEYS, TOPIC_KEYS } from '../../src/config/keys.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../src/metadata/acl.ts'
 import { NEWEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
 import { IP_QUOTA_KEY, QUOTA_KEYS } from '../../src/metadata/quota.ts'
@@ -89,7 +89,20 @@ export const ODD_WORDS = [
  * their length.
  */
 const FREE_TEXTS = ['word', 'other', 'word', '', 'x'.repeat(32_767), 'x'.repeat(32_768)]
-const CONFIG_VALUES = ['1', '0', '1024', '-1', 'true', 'compact', 'gzip', 'LogAppendTime', '0.5', '2147483647']
+const CONFIG_VALUES = [
+  '1',
+  '0',
+  '1024',
+  '-1',
+  'true',
+  'compact',
+  'gzip',
+  'LogAppendTime',
+  '0.5',
+  '2147483647',
+  '50000',
+  'ERROR'
+]
 
 type SampleRule = readonly [
   path: RegExp,
@@ -112,7 +125,10 @@ const STRINGS: readonly SampleRule[] = [
   [/regex$/i, [null, null, 't.*', '.*']],
   [/(ops|Quotas:.*)\.(key|unset)$/, [...QUOTA_KEYS, IP_QUOTA_KEY]],
   [/(entityType|entity\.type)$/, ['user', 'client-id', 'ip']],
-  [/(configs\.(name|key)|set\.key|unset|configurationKeys)$/, ['retention.ms', ...Object.keys(TOPIC_KEYS)]],
+  [
+    /(configs\.(name|key)|set\.key|unset|configurationKeys)$/,
+    ['retention.ms', 'root', ...Object.keys({ ...TOPIC_KEYS, ...GROUP_KEYS })]
+  ],
   [/(configs|set)\.value$/, CONFIG_VALUES],
   [/(user|(users|deletions|upsertions|entity)\.name|entityName|match)$/, ['bob', 'carol', '127.0.0.1']],
   [/mechanism$|users\.remove$/, ['SCRAM-SHA-256', 'SCRAM-SHA-512', 'PLAIN', 'OAUTHBEARER']],
@@ -158,7 +174,7 @@ const NUMBERS: readonly SampleRule[] = [
   [/ListOffsets:.*timestamp$/, [-1, -2, -3, -4, 0]],
   [/iterations$/, [4_096]],
   [/mechanism$/, [1, 2]],
-  [/resourceType(Filter)?$/, [2, 3, 4, 5]],
+  [/resourceType(s|Filter)?$/, [2, 3, 4, 5, 8, 32]],
   [/patternType(Filter)?$/i, [3, 4]],
   [/[:.]operation$/, Object.values(OPERATIONS)],
   [/permissionType$/, [3, 2]],

@@ -491,6 +491,19 @@ describe('a consumer protocol group', () => {
     expect(response).to.have.nested.property('value.heartbeatIntervalMs', 1_333)
   })
 
+  it("expires a member after the group's own session timeout", async () => {
+    fixture.close()
+    fixture = await new CoordinatorFixture({
+      overridesOf: (groupId) => (groupId === 'g' ? { consumerSessionTimeoutMs: 60_000 } : {})
+    }).start()
+    const a = new TestMember(fixture, 'a')
+    await a.join()
+    await fixture.time.advance(59_000)
+    expect(await a.heartbeat()).to.have.property('ok', true)
+    await fixture.time.advance(61_000)
+    expect(await a.heartbeat()).to.have.property('ok', false)
+  })
+
   it('describes its recent rebalances', async () => {
     const [a, b] = await joinedOverGrpc('a', 'b')
     b!.client.disconnect()

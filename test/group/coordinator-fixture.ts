@@ -38,6 +38,7 @@ export const SETTINGS: GroupCoordinatorSettings = {
   offsetsRetentionMs: 86_400_000,
   offsetsCheckIntervalMs: 600_000,
   metadataBytesMax: 4_096,
+  overridesOf: () => ({}),
   consumerSessionTimeoutMs: 45_000,
   consumerHeartbeatIntervalMs: 5_000,
   migrationPolicy: 'bidirectional'

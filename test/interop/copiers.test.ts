@@ -4,7 +4,7 @@
 
 import { expect } from 'chai'
 
-import { partitionOfId } from '../../broker/coordinator/partition-of-id.ts'
+import { partitionOfId } from '../../src/metadata/partition-of-id.ts'
 import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../src/client/index.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../src/metadata/topic-name.ts'

@@ -100,6 +100,7 @@ export function samplesFor(random: () => number) {
     acl,
     removeAcl: acl,
     brokerFile: () => ({ brokerId: int(), key: text(), value: flag() ? null : text() }),
+    groupConfig: () => ({ group: text(), key: text(), value: flag() ? null : text() }),
     quota: () => ({ entity: text(), key: text(), value: flag() ? null : text() })
   }
   return { record: (kind: RecordKind) => ({ kind, ...bodies[kind]() }) as MetadataRecord }
@@ -218,6 +219,9 @@ export const EACH_KIND: readonly MetadataRecord[] = [
   { kind: 'brokerFile', brokerId: 1, key: 'gone', value: '1' },
   { kind: 'brokerFile', brokerId: 1, key: 'gone', value: null },
   { kind: 'brokerFile', brokerId: 1, key: 'k', value: '2' },
+  { kind: 'groupConfig', group: 'gone', key: 'k', value: '1' },
+  { kind: 'groupConfig', group: 'gone', key: 'k', value: null },
+  { kind: 'groupConfig', group: 'g', key: 'k', value: '2' },
   { kind: 'quota', entity: '{"user":"gone"}', key: 'k', value: '1' },
   { kind: 'quota', entity: '{"user":"gone"}', key: 'k', value: null },
   { kind: 'quota', entity: '{"user":null}', key: 'k', value: '1.5' },

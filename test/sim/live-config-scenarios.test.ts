@@ -62,6 +62,33 @@ describe('live configuration', () => {
       await produce(weir, 't', ['accepted'])
     }))
 
+  it('previews what a shorter retention deletes, also while a broker is down', () =>
+    withCluster({}, async ({ cluster, replicas, weir, world }) => {
+      await produce(weir, 't', numbered('v', 5))
+      await world.sleep(2_000)
+      const [topic, all] = [{ scope: 'topic', name: 't' } as const, { scope: 'broker', name: '' } as const]
+      const preview = async (...args: Parameters<Weir['admin']['previewRetention']>) =>
+        (await weir.admin.previewRetention(...args)).topics
+      const everything = [{ topic: 't', partitions: 1, records: 5, sizeBytes: replicas()[0]!.log.sizeBytes }]
+      const short = { set: { 'log.retention.ms': '1s' } }
+      expect(await preview(all, short)).to.deep.equal(everything)
+      expect(await preview({ scope: 'broker', name: '2' }, short)).to.deep.equal(everything)
+      expect(await preview(topic, { set: { 'retention.ms': '1h' } })).to.deep.equal([
+        { topic: 't', partitions: 0, records: 0, sizeBytes: 0 }
+      ])
+      expect(await preview(topic, { set: { 'retention.ms': '30d' } })).to.deep.equal([])
+
+      await weir.admin.alterConfigs(topic, { set: { 'retention.ms': '-1' } })
+      expect(await preview(all, short)).to.deep.equal([])
+      await weir.admin.alterConfigs(all, short)
+      cluster.brokers[2]!.kill()
+      expect(await weir.admin.previewRetention(topic, { unset: ['retention.ms'] })).to.deep.equal({
+        topics: everything,
+        missingBrokers: [3]
+      })
+      expect(replicas().map(({ log }) => log.logStartOffset)).to.deep.equal([0, 0])
+    }))
+
   it('applies a new retention and check interval to an existing topic within a second', () =>
     withCluster({}, async ({ alter, replicas, weir, world }) => {
       await produce(weir, 't', numbered('v', 5))

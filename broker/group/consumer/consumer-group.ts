@@ -111,6 +111,7 @@ export class ConsumerGroup implements Group {
     this.#deps = deps
     this.#history = new RebalanceHistory(context)
     this.#liveness = new MemberLiveness({
+      groupId: id,
       timers: context.timers,
       settings,
       onExpired: (memberId, cause) => {

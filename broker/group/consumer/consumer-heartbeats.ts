@@ -11,7 +11,7 @@ import { metadataAfter } from './consumer-view.ts'
 import { UNASSIGNED } from './reconciliation.ts'
 import type { GroupRecord } from '../group-records.ts'
 import type { ConsumerHeartbeat, ConsumerHeartbeatResponse, GroupClient } from '../requests.ts'
-import type { GroupCoordinatorSettings } from '../group-settings.ts'
+import { consumerSessionTimeoutOf, type GroupCoordinatorSettings } from '../group-settings.ts'
 
 const HEARTBEATS_PER_SESSION_MIN = 3
 
@@ -56,7 +56,7 @@ export async function heartbeat(
     : ok({
         memberId: member.id,
         memberEpoch: current.memberEpoch,
-        heartbeatIntervalMs: heartbeatIntervalMs(deps.settings),
+        heartbeatIntervalMs: heartbeatIntervalMs(deps.settings, group.id),
         assignment: mustSend || isFullRequest(request) ? current.assignedPartitions : null
       })
 }
@@ -65,11 +65,9 @@ export async function heartbeat(
  * Returns the configured heartbeat interval, capped at a third of the session timeout. The interval is never shortened
  * to speed up a rebalance, because librdkafka also uses it as the timeout for heartbeat requests.
  */
-function heartbeatIntervalMs({
-  consumerHeartbeatIntervalMs,
-  consumerSessionTimeoutMs
-}: GroupCoordinatorSettings): number {
-  return Math.min(consumerHeartbeatIntervalMs, Math.floor(consumerSessionTimeoutMs / HEARTBEATS_PER_SESSION_MIN))
+function heartbeatIntervalMs(settings: GroupCoordinatorSettings, groupId: string): number {
+  const intervalMs = settings.overridesOf(groupId).consumerHeartbeatIntervalMs ?? settings.consumerHeartbeatIntervalMs
+  return Math.min(intervalMs, Math.floor(consumerSessionTimeoutOf(settings, groupId) / HEARTBEATS_PER_SESSION_MIN))
 }
 
 type MemberLookup = Result<Pick<MemberStep, 'member' | 'replaced'>>

@@ -8,7 +8,7 @@ import type { ConsumerMember } from './consumer-state.ts'
 import { MemberSessions, type SessionMember } from '../member-sessions.ts'
 import { MemberState } from '../group-records.ts'
 import type { GroupClient, RebalanceCause } from '../requests.ts'
-import type { GroupCoordinatorSettings } from '../group-settings.ts'
+import { consumerSessionTimeoutOf, type GroupCoordinatorSettings } from '../group-settings.ts'
 
 interface LiveMember extends SessionMember {
   readonly id: string
@@ -19,6 +19,7 @@ interface LiveMember extends SessionMember {
 }
 
 export interface MemberLivenessDependencies {
+  readonly groupId: string
   readonly timers: Timers
   readonly settings: GroupCoordinatorSettings
   needsReconciliation(memberId: string): boolean
@@ -67,7 +68,8 @@ export class MemberLiveness {
 
   #liveMember({ id, metadata }: ConsumerMember): LiveMember {
     const { classicMemberMetadata, instanceId } = metadata
-    const sessionTimeoutMs = classicMemberMetadata?.sessionTimeoutMs ?? this.#deps.settings.consumerSessionTimeoutMs
+    const { groupId, settings } = this.#deps
+    const sessionTimeoutMs = classicMemberMetadata?.sessionTimeoutMs ?? consumerSessionTimeoutOf(settings, groupId)
     let live = this.#live.get(id)
     if (live === undefined) {
       live = {

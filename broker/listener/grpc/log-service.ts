@@ -1,5 +1,5 @@
 // The Data service methods that inspect or trim this broker's logs and report its configuration: TrimPartition,
-// DescribeProducers, DescribeLag, DescribeLogDir and DescribeStaticConfig.
+// DescribeProducers, DescribeLag, DescribeLogDir, DescribeStaticConfig and PreviewRetention.
 
 import { WeirError, weirError } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
@@ -11,12 +11,13 @@ import { describeLogDir, type LogDirDependencies } from '../../replica/log-dir.t
 import { authorizeAndFindLeader, authorizeAndFindReplica, type LookupDependencies } from '../../replica/lookup.ts'
 import { computeLag } from '../../replica/lag.ts'
 import { deleteRecordsBefore } from '../../replica/delete-records.ts'
+import { previewRetention, type RetentionPreviewDependencies } from '../../replica/retention-preview.ts'
 
 /** The margin subtracted from the caller's timeout, so that the response arrives before the caller's deadline. */
 const MARGIN_MS = 50
 const PARTITIONS_MAX = 10_000
 
-export interface LogServiceDependencies extends LookupDependencies, LogDirDependencies {
+export interface LogServiceDependencies extends LogDirDependencies, RetentionPreviewDependencies {
   readonly timers: Timers
   /** The non-default settings that came from configuration files, environment variables or flags. */
   readonly staticConfig: ReadonlyMap<string, string>
@@ -56,6 +57,9 @@ export function logService(deps: LogServiceDependencies): readonly Handler[] {
       return { partitions: await Promise.all(partitions.map((requested) => describeLag(deps, principal, requested))) }
     }),
     unary(methods.data.describeLogDir, (_request, { principal }) => describeLogDir(deps, principal)),
+    unary(methods.data.previewRetention, (request, { principal }) =>
+      Promise.resolve().then(() => ({ replicas: previewRetention(deps, principal, request) }))
+    ),
     unary(methods.data.describeStaticConfig, (_request, { principal }) => {
       const denied = deps.access.authorize(principal, 'describeClusterConfigs')
       return denied !== undefined

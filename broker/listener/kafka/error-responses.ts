@@ -22,7 +22,12 @@ import {
   saslHandshake,
   updateFeatures
 } from '../../../src/kafka/messages/cluster-messages.ts'
-import { alterConfigs, describeConfigs, incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
+import {
+  alterConfigs,
+  describeConfigs,
+  incrementalAlterConfigs,
+  listConfigResources
+} from '../../../src/kafka/messages/config-messages.ts'
 import {
   consumerGroupDescribe,
   consumerGroupHeartbeat,
@@ -303,6 +308,7 @@ const RESPONSES: ReadonlyMap<number, ErrorResponseRow[1]> = new Map<number, Erro
       configs: []
     }))
   })),
+  row(listConfigResources, (_request, errorCode) => ({ errorCode, configResources: [] })),
   row(alterConfigs, ({ resources }, ...error) => ({ responses: forResources(resources, ...error) })),
   row(incrementalAlterConfigs, ({ resources }, ...error) => ({ responses: forResources(resources, ...error) })),
 

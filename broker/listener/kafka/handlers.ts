@@ -2,7 +2,8 @@
 
 import type { Access } from '../../../src/access/authorizer.ts'
 import type { Quotas } from '../../../src/access/quotas.ts'
-import type { BrokerConfig } from '../../../src/config/keys.ts'
+import type { BROKER_KEYS, BrokerConfig } from '../../../src/config/keys.ts'
+import type { LiveConfig } from '../../../src/config/live-config.ts'
 import type { Authenticator } from '../../../src/authentication/authenticator.ts'
 import { mechanismsOf } from '../../../src/authentication/sasl.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
@@ -18,7 +19,9 @@ import { aclHandlers } from './acl-apis.ts'
 import { AutoCreation } from './auto-creation.ts'
 import { clusterHandlers } from './cluster-apis.ts'
 import { consumerGroupHandlers } from './consumer-group-apis.ts'
-import { configHandlers } from './config-apis.ts'
+import { alterConfigHandlers } from './alter-config-apis.ts'
+import { BrokerLoggers } from './broker-loggers.ts'
+import { describeConfigHandlers } from './describe-config-apis.ts'
 import { credentialHandlers } from './credential-apis.ts'
 import { Dispatch } from './dispatch.ts'
 import { clusterFeatures, updateFeaturesHandler } from './feature-apis.ts'
@@ -43,6 +46,7 @@ export interface HandlerDependencies {
   readonly access: Access
   readonly quotas: Quotas
   readonly config: BrokerConfig
+  readonly live: LiveConfig<typeof BROKER_KEYS>
   /** Returns the effective value of max.connections. */
   readonly connectionsMax: () => number
   readonly ports: Ports
@@ -78,6 +82,7 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
   const lookup = { access, replicas, image }
   const data = { ...lookup, quotas, clock, timers, logger, metrics, onInternalError, addOrVerifyPartition }
   const admin = { access, calls, random, image }
+  const configs = { ...admin, live: deps.live, loggers: new BrokerLoggers(deps.live, logger) }
   const autoCreation = new AutoCreation({
     get enabled() {
       return config['auto.create.topics.enable']
@@ -130,7 +135,8 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
         ...aclHandlers(admin),
         ...quotaHandlers(admin),
         ...credentialHandlers(admin),
-        ...configHandlers(admin),
+        ...describeConfigHandlers(configs),
+        ...alterConfigHandlers(configs),
         ...partitionHandlers({ ...data, ...admin }),
         ...logHandlers({ ...lookup, disk: ports.disk, dir: config['data.dir'] }),
         ...reassignmentHandlers(admin),

@@ -9,7 +9,12 @@ import type { Api } from '../../../src/kafka/api.ts'
 import { SLICE_ELEMENTS } from '../../../src/kafka/message-codec.ts'
 import { alterClientQuotas, createAcls, deleteAcls } from '../../../src/kafka/messages/access-messages.ts'
 import { describeQuorum, updateFeatures } from '../../../src/kafka/messages/cluster-messages.ts'
-import { alterConfigs, describeConfigs, incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
+import {
+  alterConfigs,
+  describeConfigs,
+  incrementalAlterConfigs,
+  listConfigResources
+} from '../../../src/kafka/messages/config-messages.ts'
 import { joinGroup, leaveGroup, syncGroup } from '../../../src/kafka/messages/group-messages.ts'
 import {
   alterPartitionReassignments,
@@ -94,6 +99,7 @@ export function requestLimits(groupMaxSize: () => number): (api: Api, request: u
       ['partitions', total(topicPartitions?.map(({ partitions }) => partitions) ?? []), ELECTIONS_MAX]
     ]),
     row(describeConfigs, ({ resources }) => [['resources', resources.length, ITEMS_MAX]]),
+    row(listConfigResources, ({ resourceTypes }) => [['resource types', resourceTypes.length, ITEMS_MAX]]),
     row(alterConfigs, ({ resources }) => settingLimits(resources)),
     row(incrementalAlterConfigs, ({ resources }) => settingLimits(resources)),
     row(createAcls, ({ creations }) => [['ACLs', creations.length, ITEMS_MAX]]),

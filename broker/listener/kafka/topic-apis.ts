@@ -2,7 +2,7 @@
 
 import { hiddenTopicIdFault } from '../../../src/access/visible-topics.ts'
 import { err, errFrom, ErrorCode, fault, ok, type Result } from '../../../src/base/error-code.ts'
-import { ADMIN_KEYS, checkTopicConfigs, describeValues, normalizeTopicValue } from '../../../src/config/admin-keys.ts'
+import { ADMIN_KEYS, checkTopicConfigs, describeValues, normalizeSetting } from '../../../src/config/admin-keys.ts'
 import { publishedLayers, topicLayers } from '../../../src/config/resolver.ts'
 import { createPartitions, createTopics, deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
@@ -10,7 +10,7 @@ import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { TopicCollisions, topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { AdminCaller, AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
-import { configEntries } from './config-apis.ts'
+import { configEntries } from './describe-config-apis.ts'
 import { handler, type ApiHandler } from './dispatch.ts'
 import { repeatedIn } from './distinct.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
@@ -146,7 +146,9 @@ function validateTopic(
       existing.check(name) ??
       checkTopicConfigs(
         new Map(
-          configs.flatMap(({ name: key, value }) => (value === null ? [] : [[key, normalizeTopicValue(key, value)]]))
+          configs.flatMap(({ name: key, value }) =>
+            value === null ? [] : [[key, normalizeSetting('topic', key, value)]]
+          )
         )
       ) ??
       converted.fault

@@ -1,19 +1,28 @@
-// `weir config`: lists settings, validates configuration files, and shows or changes the configuration of a topic or
-// broker. The list of settings comes from the same tables that validate files and requests.
+// `weir config`: lists settings, validates configuration files, and shows or changes the configuration of a topic, group
+// or broker. The list of settings comes from the same tables that validate files and requests.
 
 import type { Command } from 'commander'
 
-import { BROKER_KEYS, CONTROLLER_KEYS, formatValue, TOPIC_KEYS, type Key, type KeyTable } from '../../config/keys.ts'
+import type { ConfigValue } from '../../client/types.ts'
+import {
+  BROKER_KEYS,
+  CONTROLLER_KEYS,
+  formatValue,
+  GROUP_KEYS,
+  TOPIC_KEYS,
+  type Key,
+  type KeyTable
+} from '../../config/keys.ts'
 import { collectPair, collectText, oneOf, UsageError } from '../parse.ts'
 import { alterSettings, type SettingChanges } from '../alter-settings.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
 import type { NodeKind } from '../config-check.ts'
 import { table } from '../output/table.ts'
 
-const TABLES = { broker: BROKER_KEYS, controller: CONTROLLER_KEYS, topic: TOPIC_KEYS } as const
-const KINDS = ['broker', 'controller', 'topic'] as const
+const TABLES = { broker: BROKER_KEYS, controller: CONTROLLER_KEYS, topic: TOPIC_KEYS, group: GROUP_KEYS } as const
+const KINDS = ['broker', 'controller', 'topic', 'group'] as const
 type SettingKind = keyof typeof TABLES
-const SCOPES = ['topic', 'broker'] as const
+const SCOPES = ['topic', 'broker', 'group'] as const
 type SettingScope = (typeof SCOPES)[number]
 
 const NODES = ['broker', 'controller'] as const
@@ -47,10 +56,10 @@ export function addConfig(program: Command, cli: CommandLine): void {
     .command('describe')
     .argument(
       '<kind>',
-      'topic or broker',
+      'topic, broker or group',
       option((text) => oneOf(SCOPES, text))
     )
-    .argument('<name>', 'topic name or broker id')
+    .argument('[name]', 'topic name, broker id or group id (default: all brokers, or all groups that have settings)')
     .description('show the effective configuration and the source of each value')
     .option('--changed', 'show only settings that override the default')
     .action(cli.action(describe))
@@ -58,14 +67,14 @@ export function addConfig(program: Command, cli: CommandLine): void {
     .command('alter')
     .argument(
       '<kind>',
-      'topic or broker',
+      'topic, broker or group',
       option((text) => oneOf(SCOPES, text))
     )
-    .argument('[name]', 'topic name or broker id (default: all brokers)')
+    .argument('[name]', 'topic name, broker id or group id (default: all brokers)')
     .description('change dynamic configuration')
     .option('--set <k=v>', 'set a configuration value (repeatable)', option(collectPair))
     .option('--unset <key>', 'reset a setting to its default (repeatable)', option(collectText))
-    .option('--dry-run', 'validate the change without applying it')
+    .option('--dry-run', 'validate the change and show what it would delete, without applying it')
     .action(cli.action(alter))
 }
 
@@ -105,28 +114,56 @@ async function list(run: CommandRun, { node }: { readonly node?: SettingKind }):
 async function describe(
   run: CommandRun,
   scope: SettingScope,
-  name: string,
+  given: string | undefined,
   { changed }: { readonly changed?: boolean }
 ): Promise<void> {
+  if (given === undefined && scope === 'group') return describeGroups(run)
+  if (given === undefined && scope === 'topic')
+    throw new UsageError('missing topic name', 'usage: weir config describe topic NAME')
+  const name = given ?? ''
   const { admin } = await run.connect()
   const all = await admin.describeConfigs({ scope, name })
   const settings = changed === true ? all.filter(({ source }) => source !== 'default') : all
   await run.print({ kind: scope, name, settings }, () =>
     table(
       ['key', 'value', 'source', 'default'],
-      settings.map(({ defaultValue, key, source, value }) => [
-        key,
-        value,
-        source === 'default' ? '' : (SOURCE_LABELS[source] ?? source),
-        source === 'default' ? '' : defaultValue
+      settings.map((setting) => [
+        setting.key,
+        setting.value,
+        sourceText(setting),
+        setting.source === 'default' ? '' : setting.defaultValue
       ])
     )
   )
 }
 
+/** Shows the settings that are set for any group, including groups that no longer exist. */
+async function describeGroups(run: CommandRun): Promise<void> {
+  const { admin } = await run.connect()
+  const groups: { name: string; settings: ConfigValue[] }[] = []
+  for (const resource of await admin.listConfigResources('group')) {
+    const all = await admin.describeConfigs(resource)
+    groups.push({ name: resource.name, settings: all.filter(({ source }) => source === 'group') })
+  }
+  await run.print({ kind: 'group', groups }, () =>
+    table(
+      ['group', 'key', 'value'],
+      groups.flatMap(({ name, settings }) => settings.map(({ key, value }) => [name, key, value]))
+    )
+  )
+}
+
+/** Names the source of a value, and the setting that provides it if that has another name. */
+function sourceText({ key, source, synonyms }: ConfigValue): string {
+  if (source === 'default') return ''
+  const setAs = synonyms?.[0]?.key ?? key
+  return `${SOURCE_LABELS[source] ?? source}${setAs === key ? '' : ` (${setAs})`}`
+}
+
 /** The labels of configuration sources in text output. */
 const SOURCE_LABELS: Readonly<Record<string, string>> = {
   topic: 'topic',
+  group: 'group',
   broker: 'this broker',
   cluster: 'all brokers',
   static: 'configuration file'
@@ -138,8 +175,8 @@ async function alter(
   name: string | undefined,
   options: SettingChanges
 ): Promise<void> {
-  if (scope === 'topic' && name === undefined)
-    throw new UsageError('missing topic name', 'usage: weir config alter topic NAME …')
+  if (scope !== 'broker' && name === undefined)
+    throw new UsageError(`missing ${scope} name`, `usage: weir config alter ${scope} NAME …`)
   await alterSettings(run, { scope, name: name ?? '' }, options)
 }
 

@@ -80,7 +80,7 @@ export function addTopic(program: Command, cli: CommandLine): void {
     )
     .option('--set <k=v>', 'set a configuration value (repeatable)', option(collectPair))
     .option('--unset <key>', 'reset a setting to its default (repeatable)', option(collectText))
-    .option('--dry-run', 'validate the change without applying it')
+    .option('--dry-run', 'validate the change and show what it would delete, without applying it')
     .action(cli.action(alter))
   topic
     .command('add-partitions')

@@ -98,11 +98,11 @@ const MOVE = shape<Parameters<Admin['movePartitions']>[0][number]>(
   { unknownKeys: 'ignore', aliases: { brokers: 'replicas', to: 'replicas' } }
 )
 
-/** Any scope other than 'topic' is sent as 'broker'. A broker scope without a name refers to the whole cluster. */
+/** Any scope other than 'topic' and 'group' is sent as 'broker'. A broker scope without a name refers to the whole cluster. */
 const SCOPE: ArgumentRule = {
   check: (value, call, path) => {
-    if (value === 'topic' || /^(?:brokers?|cluster)$/i.test(String(value))) return
-    throw invalidArgumentError(call, path, '"topic" or "broker"', value)
+    if (value === 'topic' || value === 'group' || /^(?:brokers?|cluster)$/i.test(String(value))) return
+    throw invalidArgumentError(call, path, '"topic", "broker" or "group"', value)
   }
 }
 
@@ -209,6 +209,11 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
   ],
   describeConfigs: [['resource', configResource('warn')]],
   alterConfigs: [
+    ['resource', configResource('reject')],
+    ['change', CHANGE]
+  ],
+  listConfigResources: [['scope', required(SCOPE)]],
+  previewRetention: [
     ['resource', configResource('reject')],
     ['change', CHANGE]
   ],

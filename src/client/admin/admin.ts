@@ -11,6 +11,7 @@ import { WeirAccessAdmin } from './access-admin.ts'
 import { downloadBackup } from './backup-download.ts'
 import { toClusterDescription } from './cluster-description.ts'
 import { asWeirError } from '../errors.ts'
+import { previewRetention } from './retention-preview.ts'
 import { GroupAdmin } from './group-admin.ts'
 import { assessHealth } from './health-assessment.ts'
 import { HealthObserver } from './health-observer.ts'
@@ -33,6 +34,7 @@ import type {
   ClusterDescription,
   ConfigChange,
   ConfigResource,
+  RetentionPreview,
   ConfigValue,
   ControllerAddress,
   CreatedTopic,
@@ -71,6 +73,7 @@ import type {
 
 const TOPIC_SCOPE = 0
 const BROKER_SCOPE = 1
+const GROUP_SCOPE = 2
 const WAIT_POLL_MS = 20
 const MECHANISMS = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const
 
@@ -175,6 +178,28 @@ export class WeirAdmin implements Admin {
     throwIf(errorOf(singleResult(response.resources).status))
   }
 
+  async listConfigResources(scope: ConfigResource['scope']): Promise<readonly ConfigResource[]> {
+    const request = { scope: toWireResource({ scope, name: '' }).scope }
+    const { names } = await this.#call(methods.admin.listConfigResources, request)
+    return names.map((name) => ({ scope, name }))
+  }
+
+  async previewRetention({ scope, name = '' }: ConfigResource, change: ConfigChange): Promise<RetentionPreview> {
+    if (scope === 'group') return { topics: [], missingBrokers: [] }
+    if (scope === 'topic' && name === '') throw weirError('INVALID_TOPIC_EXCEPTION', 'the topic name is empty')
+    const thisBroker = scope !== 'topic' && name !== ''
+    const brokers = (await this.#cluster.fetchBrokers(this.#deadlineMs)).filter(
+      ({ id }) => !thisBroker || String(id) === name
+    )
+    if (thisBroker && brokers.length === 0) throw brokerNotRegistered(name)
+    return previewRetention(this.#cluster, brokers, {
+      topic: scope === 'topic' ? name : '',
+      thisBroker,
+      set: toConfigEntries(change.set),
+      unset: [...(change.unset ?? [])]
+    })
+  }
+
   async describeCluster(): Promise<ClusterDescription> {
     return toClusterDescription(await this.#call(methods.admin.describeCluster, {}))
   }
@@ -274,13 +299,7 @@ export class WeirAdmin implements Admin {
   async describeLogDir(brokerId: number): Promise<LogDirDescription> {
     const deadlineMs = this.#deadlineMs
     const broker = (await this.describeCluster()).brokers.find(({ id }) => id === brokerId)
-    if (broker === undefined) {
-      throw weirError(
-        'BROKER_ID_NOT_REGISTERED',
-        `broker ${brokerId} is not registered`,
-        'run `weir node list` to see the registered brokers'
-      )
-    }
+    if (broker === undefined) throw brokerNotRegistered(brokerId)
     return this.#cluster
       .callAt(broker.address, methods.data.describeLogDir, {}, deadlineMs - this.#cluster.nowMs)
       .catch((error: unknown) => {
@@ -470,6 +489,14 @@ export class WeirAdmin implements Admin {
   }
 }
 
+function brokerNotRegistered(id: number | string): WeirError {
+  return weirError(
+    'BROKER_ID_NOT_REGISTERED',
+    `broker ${id} is not registered`,
+    'run `weir node list` to see the registered brokers'
+  )
+}
+
 function throwIf(error: WeirError | undefined): void {
   if (error !== undefined) throw error
 }
@@ -494,8 +521,8 @@ function toConfigEntries(configs: Readonly<Record<string, string>> | undefined):
   return Object.entries(configs ?? {}).map(([key, value]) => ({ key, value }))
 }
 
-function toWireResource({ scope, name }: ConfigResource): { scope: 0 | 1; name: string } {
-  return { scope: scope === 'topic' ? TOPIC_SCOPE : BROKER_SCOPE, name }
+function toWireResource({ scope, name }: ConfigResource): { scope: 0 | 1 | 2; name: string } {
+  return { scope: scope === 'topic' ? TOPIC_SCOPE : scope === 'group' ? GROUP_SCOPE : BROKER_SCOPE, name }
 }
 
 function describePartition(wire: PartitionMetadata): PartitionDescription {

@@ -137,6 +137,11 @@ export class ClusterClient {
     return this.#lookup
   }
 
+  /** Fetches the registered brokers. Unlike DescribeCluster, this needs no permission. */
+  async fetchBrokers(deadlineMs: number): Promise<GetMetadataResponse['brokers']> {
+    return (await this.callBroker(methods.data.getMetadata, { topics: [NO_TOPIC] }, deadlineMs)).brokers
+  }
+
   /** Fetches the initial metadata, retrying until a node responds or the deadline passes. */
   async start(deadlineMs: number): Promise<void> {
     let failure: unknown

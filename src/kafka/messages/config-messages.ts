@@ -1,4 +1,4 @@
-// Schemas of the Kafka APIs for topic and broker configuration.
+// Schemas of the Kafka APIs for the configuration of topics, groups, brokers and loggers.
 
 import { api } from '../api.ts'
 import { bool, int16, int32, int8, list, string } from '../schema.ts'
@@ -32,6 +32,20 @@ export const describeConfigs = api({
         documentation: string.from(3).nullable()
       })
     })
+  }
+})
+
+export const listConfigResources = api({
+  name: 'ListConfigResources',
+  key: 74,
+  first: 0,
+  last: 1,
+  flexibleFrom: 0,
+  request: { resourceTypes: list(int8).from(1) },
+  response: {
+    throttleTimeMs: int32.or(0),
+    errorCode: int16,
+    configResources: list({ resourceName: string, resourceType: int8.from(1).or(16) })
   }
 })
 

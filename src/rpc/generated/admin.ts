@@ -29,6 +29,7 @@ import type { ConfigAlterationResult as _weir_v1_ConfigAlterationResult, ConfigA
 import type { ConfigDescription as _weir_v1_ConfigDescription, ConfigDescription__Output as _weir_v1_ConfigDescription__Output } from './weir/v1/ConfigDescription.ts';
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from './weir/v1/ConfigEntry.ts';
 import type { ConfigResource as _weir_v1_ConfigResource, ConfigResource__Output as _weir_v1_ConfigResource__Output } from './weir/v1/ConfigResource.ts';
+import type { ConfigSynonym as _weir_v1_ConfigSynonym, ConfigSynonym__Output as _weir_v1_ConfigSynonym__Output } from './weir/v1/ConfigSynonym.ts';
 import type { ConfigValue as _weir_v1_ConfigValue, ConfigValue__Output as _weir_v1_ConfigValue__Output } from './weir/v1/ConfigValue.ts';
 import type { ControllerDescription as _weir_v1_ControllerDescription, ControllerDescription__Output as _weir_v1_ControllerDescription__Output } from './weir/v1/ControllerDescription.ts';
 import type { CreateAclsRequest as _weir_v1_CreateAclsRequest, CreateAclsRequest__Output as _weir_v1_CreateAclsRequest__Output } from './weir/v1/CreateAclsRequest.ts';
@@ -89,6 +90,8 @@ import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Outp
 import type { LagPartition as _weir_v1_LagPartition, LagPartition__Output as _weir_v1_LagPartition__Output } from './weir/v1/LagPartition.ts';
 import type { Leader as _weir_v1_Leader, Leader__Output as _weir_v1_Leader__Output } from './weir/v1/Leader.ts';
 import type { LeaderlessPartition as _weir_v1_LeaderlessPartition, LeaderlessPartition__Output as _weir_v1_LeaderlessPartition__Output } from './weir/v1/LeaderlessPartition.ts';
+import type { ListConfigResourcesRequest as _weir_v1_ListConfigResourcesRequest, ListConfigResourcesRequest__Output as _weir_v1_ListConfigResourcesRequest__Output } from './weir/v1/ListConfigResourcesRequest.ts';
+import type { ListConfigResourcesResponse as _weir_v1_ListConfigResourcesResponse, ListConfigResourcesResponse__Output as _weir_v1_ListConfigResourcesResponse__Output } from './weir/v1/ListConfigResourcesResponse.ts';
 import type { ListMovesRequest as _weir_v1_ListMovesRequest, ListMovesRequest__Output as _weir_v1_ListMovesRequest__Output } from './weir/v1/ListMovesRequest.ts';
 import type { ListMovesResponse as _weir_v1_ListMovesResponse, ListMovesResponse__Output as _weir_v1_ListMovesResponse__Output } from './weir/v1/ListMovesResponse.ts';
 import type { ListOffsetsPartition as _weir_v1_ListOffsetsPartition, ListOffsetsPartition__Output as _weir_v1_ListOffsetsPartition__Output } from './weir/v1/ListOffsetsPartition.ts';
@@ -115,6 +118,8 @@ import type { PartitionMetadata as _weir_v1_PartitionMetadata, PartitionMetadata
 import type { PartitionMove as _weir_v1_PartitionMove, PartitionMove__Output as _weir_v1_PartitionMove__Output } from './weir/v1/PartitionMove.ts';
 import type { PlannedBroker as _weir_v1_PlannedBroker, PlannedBroker__Output as _weir_v1_PlannedBroker__Output } from './weir/v1/PlannedBroker.ts';
 import type { PlannedMove as _weir_v1_PlannedMove, PlannedMove__Output as _weir_v1_PlannedMove__Output } from './weir/v1/PlannedMove.ts';
+import type { PreviewRetentionRequest as _weir_v1_PreviewRetentionRequest, PreviewRetentionRequest__Output as _weir_v1_PreviewRetentionRequest__Output } from './weir/v1/PreviewRetentionRequest.ts';
+import type { PreviewRetentionResponse as _weir_v1_PreviewRetentionResponse, PreviewRetentionResponse__Output as _weir_v1_PreviewRetentionResponse__Output } from './weir/v1/PreviewRetentionResponse.ts';
 import type { ProducePartition as _weir_v1_ProducePartition, ProducePartition__Output as _weir_v1_ProducePartition__Output } from './weir/v1/ProducePartition.ts';
 import type { ProduceRequest as _weir_v1_ProduceRequest, ProduceRequest__Output as _weir_v1_ProduceRequest__Output } from './weir/v1/ProduceRequest.ts';
 import type { ProduceResponse as _weir_v1_ProduceResponse, ProduceResponse__Output as _weir_v1_ProduceResponse__Output } from './weir/v1/ProduceResponse.ts';
@@ -130,6 +135,7 @@ import type { RecordList as _weir_v1_RecordList, RecordList__Output as _weir_v1_
 import type { RemoveControllerRequest as _weir_v1_RemoveControllerRequest, RemoveControllerRequest__Output as _weir_v1_RemoveControllerRequest__Output } from './weir/v1/RemoveControllerRequest.ts';
 import type { RemoveControllerResponse as _weir_v1_RemoveControllerResponse, RemoveControllerResponse__Output as _weir_v1_RemoveControllerResponse__Output } from './weir/v1/RemoveControllerResponse.ts';
 import type { ReplicaList as _weir_v1_ReplicaList, ReplicaList__Output as _weir_v1_ReplicaList__Output } from './weir/v1/ReplicaList.ts';
+import type { ReplicaRetention as _weir_v1_ReplicaRetention, ReplicaRetention__Output as _weir_v1_ReplicaRetention__Output } from './weir/v1/ReplicaRetention.ts';
 import type { ReplicaSize as _weir_v1_ReplicaSize, ReplicaSize__Output as _weir_v1_ReplicaSize__Output } from './weir/v1/ReplicaSize.ts';
 import type { ResumeBrokerRequest as _weir_v1_ResumeBrokerRequest, ResumeBrokerRequest__Output as _weir_v1_ResumeBrokerRequest__Output } from './weir/v1/ResumeBrokerRequest.ts';
 import type { ResumeBrokerResponse as _weir_v1_ResumeBrokerResponse, ResumeBrokerResponse__Output as _weir_v1_ResumeBrokerResponse__Output } from './weir/v1/ResumeBrokerResponse.ts';
@@ -188,6 +194,7 @@ export interface ProtoGrpcType {
       ConfigEntry: MessageTypeDefinition<_weir_v1_ConfigEntry, _weir_v1_ConfigEntry__Output>
       ConfigResource: MessageTypeDefinition<_weir_v1_ConfigResource, _weir_v1_ConfigResource__Output>
       ConfigScope: EnumTypeDefinition
+      ConfigSynonym: MessageTypeDefinition<_weir_v1_ConfigSynonym, _weir_v1_ConfigSynonym__Output>
       ConfigValue: MessageTypeDefinition<_weir_v1_ConfigValue, _weir_v1_ConfigValue__Output>
       ControllerDescription: MessageTypeDefinition<_weir_v1_ControllerDescription, _weir_v1_ControllerDescription__Output>
       CreateAclsRequest: MessageTypeDefinition<_weir_v1_CreateAclsRequest, _weir_v1_CreateAclsRequest__Output>
@@ -250,6 +257,8 @@ export interface ProtoGrpcType {
       LagPartition: MessageTypeDefinition<_weir_v1_LagPartition, _weir_v1_LagPartition__Output>
       Leader: MessageTypeDefinition<_weir_v1_Leader, _weir_v1_Leader__Output>
       LeaderlessPartition: MessageTypeDefinition<_weir_v1_LeaderlessPartition, _weir_v1_LeaderlessPartition__Output>
+      ListConfigResourcesRequest: MessageTypeDefinition<_weir_v1_ListConfigResourcesRequest, _weir_v1_ListConfigResourcesRequest__Output>
+      ListConfigResourcesResponse: MessageTypeDefinition<_weir_v1_ListConfigResourcesResponse, _weir_v1_ListConfigResourcesResponse__Output>
       ListMovesRequest: MessageTypeDefinition<_weir_v1_ListMovesRequest, _weir_v1_ListMovesRequest__Output>
       ListMovesResponse: MessageTypeDefinition<_weir_v1_ListMovesResponse, _weir_v1_ListMovesResponse__Output>
       ListOffsetsPartition: MessageTypeDefinition<_weir_v1_ListOffsetsPartition, _weir_v1_ListOffsetsPartition__Output>
@@ -276,6 +285,8 @@ export interface ProtoGrpcType {
       PartitionMove: MessageTypeDefinition<_weir_v1_PartitionMove, _weir_v1_PartitionMove__Output>
       PlannedBroker: MessageTypeDefinition<_weir_v1_PlannedBroker, _weir_v1_PlannedBroker__Output>
       PlannedMove: MessageTypeDefinition<_weir_v1_PlannedMove, _weir_v1_PlannedMove__Output>
+      PreviewRetentionRequest: MessageTypeDefinition<_weir_v1_PreviewRetentionRequest, _weir_v1_PreviewRetentionRequest__Output>
+      PreviewRetentionResponse: MessageTypeDefinition<_weir_v1_PreviewRetentionResponse, _weir_v1_PreviewRetentionResponse__Output>
       ProducePartition: MessageTypeDefinition<_weir_v1_ProducePartition, _weir_v1_ProducePartition__Output>
       ProduceRequest: MessageTypeDefinition<_weir_v1_ProduceRequest, _weir_v1_ProduceRequest__Output>
       ProduceResponse: MessageTypeDefinition<_weir_v1_ProduceResponse, _weir_v1_ProduceResponse__Output>
@@ -291,6 +302,7 @@ export interface ProtoGrpcType {
       RemoveControllerRequest: MessageTypeDefinition<_weir_v1_RemoveControllerRequest, _weir_v1_RemoveControllerRequest__Output>
       RemoveControllerResponse: MessageTypeDefinition<_weir_v1_RemoveControllerResponse, _weir_v1_RemoveControllerResponse__Output>
       ReplicaList: MessageTypeDefinition<_weir_v1_ReplicaList, _weir_v1_ReplicaList__Output>
+      ReplicaRetention: MessageTypeDefinition<_weir_v1_ReplicaRetention, _weir_v1_ReplicaRetention__Output>
       ReplicaSize: MessageTypeDefinition<_weir_v1_ReplicaSize, _weir_v1_ReplicaSize__Output>
       ResumeBrokerRequest: MessageTypeDefinition<_weir_v1_ResumeBrokerRequest, _weir_v1_ResumeBrokerRequest__Output>
       ResumeBrokerResponse: MessageTypeDefinition<_weir_v1_ResumeBrokerResponse, _weir_v1_ResumeBrokerResponse__Output>

@@ -34,6 +34,8 @@ import type { ListOffsetsResponse as _weir_v1_ListOffsetsResponse, ListOffsetsRe
 import type { ListOffsetsResult as _weir_v1_ListOffsetsResult, ListOffsetsResult__Output as _weir_v1_ListOffsetsResult__Output } from './weir/v1/ListOffsetsResult.ts';
 import type { PartitionLag as _weir_v1_PartitionLag, PartitionLag__Output as _weir_v1_PartitionLag__Output } from './weir/v1/PartitionLag.ts';
 import type { PartitionMetadata as _weir_v1_PartitionMetadata, PartitionMetadata__Output as _weir_v1_PartitionMetadata__Output } from './weir/v1/PartitionMetadata.ts';
+import type { PreviewRetentionRequest as _weir_v1_PreviewRetentionRequest, PreviewRetentionRequest__Output as _weir_v1_PreviewRetentionRequest__Output } from './weir/v1/PreviewRetentionRequest.ts';
+import type { PreviewRetentionResponse as _weir_v1_PreviewRetentionResponse, PreviewRetentionResponse__Output as _weir_v1_PreviewRetentionResponse__Output } from './weir/v1/PreviewRetentionResponse.ts';
 import type { ProducePartition as _weir_v1_ProducePartition, ProducePartition__Output as _weir_v1_ProducePartition__Output } from './weir/v1/ProducePartition.ts';
 import type { ProduceRequest as _weir_v1_ProduceRequest, ProduceRequest__Output as _weir_v1_ProduceRequest__Output } from './weir/v1/ProduceRequest.ts';
 import type { ProduceResponse as _weir_v1_ProduceResponse, ProduceResponse__Output as _weir_v1_ProduceResponse__Output } from './weir/v1/ProduceResponse.ts';
@@ -41,6 +43,7 @@ import type { ProduceResult as _weir_v1_ProduceResult, ProduceResult__Output as 
 import type { Record as _weir_v1_Record, Record__Output as _weir_v1_Record__Output } from './weir/v1/Record.ts';
 import type { RecordError as _weir_v1_RecordError, RecordError__Output as _weir_v1_RecordError__Output } from './weir/v1/RecordError.ts';
 import type { RecordList as _weir_v1_RecordList, RecordList__Output as _weir_v1_RecordList__Output } from './weir/v1/RecordList.ts';
+import type { ReplicaRetention as _weir_v1_ReplicaRetention, ReplicaRetention__Output as _weir_v1_ReplicaRetention__Output } from './weir/v1/ReplicaRetention.ts';
 import type { ReplicaSize as _weir_v1_ReplicaSize, ReplicaSize__Output as _weir_v1_ReplicaSize__Output } from './weir/v1/ReplicaSize.ts';
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from './weir/v1/Status.ts';
 import type { TopicMetadata as _weir_v1_TopicMetadata, TopicMetadata__Output as _weir_v1_TopicMetadata__Output } from './weir/v1/TopicMetadata.ts';
@@ -90,6 +93,8 @@ export interface ProtoGrpcType {
       ListOffsetsResult: MessageTypeDefinition<_weir_v1_ListOffsetsResult, _weir_v1_ListOffsetsResult__Output>
       PartitionLag: MessageTypeDefinition<_weir_v1_PartitionLag, _weir_v1_PartitionLag__Output>
       PartitionMetadata: MessageTypeDefinition<_weir_v1_PartitionMetadata, _weir_v1_PartitionMetadata__Output>
+      PreviewRetentionRequest: MessageTypeDefinition<_weir_v1_PreviewRetentionRequest, _weir_v1_PreviewRetentionRequest__Output>
+      PreviewRetentionResponse: MessageTypeDefinition<_weir_v1_PreviewRetentionResponse, _weir_v1_PreviewRetentionResponse__Output>
       ProducePartition: MessageTypeDefinition<_weir_v1_ProducePartition, _weir_v1_ProducePartition__Output>
       ProduceRequest: MessageTypeDefinition<_weir_v1_ProduceRequest, _weir_v1_ProduceRequest__Output>
       ProduceResponse: MessageTypeDefinition<_weir_v1_ProduceResponse, _weir_v1_ProduceResponse__Output>
@@ -97,6 +102,7 @@ export interface ProtoGrpcType {
       Record: MessageTypeDefinition<_weir_v1_Record, _weir_v1_Record__Output>
       RecordError: MessageTypeDefinition<_weir_v1_RecordError, _weir_v1_RecordError__Output>
       RecordList: MessageTypeDefinition<_weir_v1_RecordList, _weir_v1_RecordList__Output>
+      ReplicaRetention: MessageTypeDefinition<_weir_v1_ReplicaRetention, _weir_v1_ReplicaRetention__Output>
       ReplicaSize: MessageTypeDefinition<_weir_v1_ReplicaSize, _weir_v1_ReplicaSize__Output>
       Status: MessageTypeDefinition<_weir_v1_Status, _weir_v1_Status__Output>
       TopicMetadata: MessageTypeDefinition<_weir_v1_TopicMetadata, _weir_v1_TopicMetadata__Output>

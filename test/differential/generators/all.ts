@@ -2,6 +2,7 @@
 
 import type { Generator } from '../conversation.ts'
 import { ACLS, CREDENTIALS, QUOTAS } from './access.ts'
+import { CONFIG_RESOURCES } from './config-resources.ts'
 import { CONFIGS } from './configs.ts'
 import { AUTHENTICATION, CLUSTER } from './connections.ts'
 import { COORDINATORS } from './coordinators.ts'
@@ -12,6 +13,7 @@ import { TOPICS } from './topics.ts'
 export const GENERATORS: readonly Generator[] = [
   TOPICS,
   CONFIGS,
+  CONFIG_RESOURCES,
   RECORDS,
   IDEMPOTENCE,
   FETCH_SESSIONS,

@@ -22,8 +22,8 @@ export const CONFIGS: Generator = {
       [4, () => increment(fixture)],
       [2, () => validate(fixture)],
       [0.5, () => fixture.recreate()],
-      [0.5, () => describeBroker(fixture)],
-      [0.5, () => validateForBroker(fixture)]
+      [1, () => describeBroker(fixture)],
+      [2, () => validateForBroker(fixture)]
     ])
   }
 }
@@ -84,6 +84,7 @@ function describeBroker(fixture: TopicFixture) {
   const { dice } = fixture.c
   const configurationKeys = dice.some(['message.max.bytes', 'log.cleanup.policy', 'log.segment.bytes', 'unknown'])
   return fixture.caller().send(describeConfigs, {
+    includeSynonyms: dice.chance(0.5),
     resources: [{ resourceType: BROKER, resourceName: dice.mostly('1', ['', 'one', '2'], 0.4), configurationKeys }]
   })
 }
@@ -91,18 +92,21 @@ function describeBroker(fixture: TopicFixture) {
 function validateForBroker(fixture: TopicFixture) {
   const { dice } = fixture.c
   const [name, value] = dice.pick([
-    ['log.cleanup.policy', 'delete'],
+    ['log.cleanup.policy', 'compact'],
+    ['log.cleanup.policy', 'never'],
+    ['log.retention.ms', '3600000'],
+    ['log.segment.bytes', '1'],
+    ['message.max.bytes', '2000000'],
     ['message.max.bytes', 'many'],
+    ['min.insync.replicas', '2'],
     ['node.id', '5']
   ])
+  // Kafka does not allow the cluster's min.insync.replicas to be deleted.
+  const configOperation = name === 'min.insync.replicas' ? SET : dice.mostly(SET, [DELETE, APPEND], 0.3)
   return fixture.caller().send(incrementalAlterConfigs, {
     validateOnly: true,
     resources: [
-      {
-        resourceType: BROKER,
-        resourceName: dice.pick(['1', '', 'one']),
-        configs: [{ name, value, configOperation: SET }]
-      }
+      { resourceType: BROKER, resourceName: dice.pick(['1', '', 'one']), configs: [{ name, value, configOperation }] }
     ]
   })
 }

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 
-import { partitionOfId } from '../../../../broker/coordinator/partition-of-id.ts'
+import { partitionOfId } from '../../../../src/metadata/partition-of-id.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import { makeTempDir } from '../../../support/paths.ts'
 import { commitFirst, ManyGroups, OFFSETS_PARTITIONS, measureFailoverMs } from '../../many-groups.ts'

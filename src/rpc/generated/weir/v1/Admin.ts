@@ -46,6 +46,8 @@ import type { ExplainAccessRequest as _weir_v1_ExplainAccessRequest, ExplainAcce
 import type { ExplainAccessResponse as _weir_v1_ExplainAccessResponse, ExplainAccessResponse__Output as _weir_v1_ExplainAccessResponse__Output } from '../../weir/v1/ExplainAccessResponse.ts';
 import type { FinalizeUpgradeRequest as _weir_v1_FinalizeUpgradeRequest, FinalizeUpgradeRequest__Output as _weir_v1_FinalizeUpgradeRequest__Output } from '../../weir/v1/FinalizeUpgradeRequest.ts';
 import type { FinalizeUpgradeResponse as _weir_v1_FinalizeUpgradeResponse, FinalizeUpgradeResponse__Output as _weir_v1_FinalizeUpgradeResponse__Output } from '../../weir/v1/FinalizeUpgradeResponse.ts';
+import type { ListConfigResourcesRequest as _weir_v1_ListConfigResourcesRequest, ListConfigResourcesRequest__Output as _weir_v1_ListConfigResourcesRequest__Output } from '../../weir/v1/ListConfigResourcesRequest.ts';
+import type { ListConfigResourcesResponse as _weir_v1_ListConfigResourcesResponse, ListConfigResourcesResponse__Output as _weir_v1_ListConfigResourcesResponse__Output } from '../../weir/v1/ListConfigResourcesResponse.ts';
 import type { ListMovesRequest as _weir_v1_ListMovesRequest, ListMovesRequest__Output as _weir_v1_ListMovesRequest__Output } from '../../weir/v1/ListMovesRequest.ts';
 import type { ListMovesResponse as _weir_v1_ListMovesResponse, ListMovesResponse__Output as _weir_v1_ListMovesResponse__Output } from '../../weir/v1/ListMovesResponse.ts';
 import type { ListPartitionsRequest as _weir_v1_ListPartitionsRequest, ListPartitionsRequest__Output as _weir_v1_ListPartitionsRequest__Output } from '../../weir/v1/ListPartitionsRequest.ts';
@@ -274,6 +276,15 @@ export interface AdminClient extends grpc.Client {
   finalizeUpgrade(argument: _weir_v1_FinalizeUpgradeRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_FinalizeUpgradeResponse__Output>): grpc.ClientUnaryCall;
   finalizeUpgrade(argument: _weir_v1_FinalizeUpgradeRequest, callback: grpc.requestCallback<_weir_v1_FinalizeUpgradeResponse__Output>): grpc.ClientUnaryCall;
   
+  ListConfigResources(argument: _weir_v1_ListConfigResourcesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListConfigResourcesResponse__Output>): grpc.ClientUnaryCall;
+  ListConfigResources(argument: _weir_v1_ListConfigResourcesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListConfigResourcesResponse__Output>): grpc.ClientUnaryCall;
+  ListConfigResources(argument: _weir_v1_ListConfigResourcesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListConfigResourcesResponse__Output>): grpc.ClientUnaryCall;
+  ListConfigResources(argument: _weir_v1_ListConfigResourcesRequest, callback: grpc.requestCallback<_weir_v1_ListConfigResourcesResponse__Output>): grpc.ClientUnaryCall;
+  listConfigResources(argument: _weir_v1_ListConfigResourcesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListConfigResourcesResponse__Output>): grpc.ClientUnaryCall;
+  listConfigResources(argument: _weir_v1_ListConfigResourcesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListConfigResourcesResponse__Output>): grpc.ClientUnaryCall;
+  listConfigResources(argument: _weir_v1_ListConfigResourcesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListConfigResourcesResponse__Output>): grpc.ClientUnaryCall;
+  listConfigResources(argument: _weir_v1_ListConfigResourcesRequest, callback: grpc.requestCallback<_weir_v1_ListConfigResourcesResponse__Output>): grpc.ClientUnaryCall;
+  
   ListMoves(argument: _weir_v1_ListMovesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListMovesResponse__Output>): grpc.ClientUnaryCall;
   ListMoves(argument: _weir_v1_ListMovesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListMovesResponse__Output>): grpc.ClientUnaryCall;
   ListMoves(argument: _weir_v1_ListMovesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListMovesResponse__Output>): grpc.ClientUnaryCall;
@@ -413,6 +424,8 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   
   FinalizeUpgrade: grpc.handleUnaryCall<_weir_v1_FinalizeUpgradeRequest__Output, _weir_v1_FinalizeUpgradeResponse>;
   
+  ListConfigResources: grpc.handleUnaryCall<_weir_v1_ListConfigResourcesRequest__Output, _weir_v1_ListConfigResourcesResponse>;
+  
   ListMoves: grpc.handleUnaryCall<_weir_v1_ListMovesRequest__Output, _weir_v1_ListMovesResponse>;
   
   ListPartitions: grpc.handleUnaryCall<_weir_v1_ListPartitionsRequest__Output, _weir_v1_ListPartitionsResponse>;
@@ -459,6 +472,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   ExecuteBalance: MethodDefinition<_weir_v1_BalanceRequest, _weir_v1_MovePlan, _weir_v1_BalanceRequest__Output, _weir_v1_MovePlan__Output>
   ExplainAccess: MethodDefinition<_weir_v1_ExplainAccessRequest, _weir_v1_ExplainAccessResponse, _weir_v1_ExplainAccessRequest__Output, _weir_v1_ExplainAccessResponse__Output>
   FinalizeUpgrade: MethodDefinition<_weir_v1_FinalizeUpgradeRequest, _weir_v1_FinalizeUpgradeResponse, _weir_v1_FinalizeUpgradeRequest__Output, _weir_v1_FinalizeUpgradeResponse__Output>
+  ListConfigResources: MethodDefinition<_weir_v1_ListConfigResourcesRequest, _weir_v1_ListConfigResourcesResponse, _weir_v1_ListConfigResourcesRequest__Output, _weir_v1_ListConfigResourcesResponse__Output>
   ListMoves: MethodDefinition<_weir_v1_ListMovesRequest, _weir_v1_ListMovesResponse, _weir_v1_ListMovesRequest__Output, _weir_v1_ListMovesResponse__Output>
   ListPartitions: MethodDefinition<_weir_v1_ListPartitionsRequest, _weir_v1_ListPartitionsResponse, _weir_v1_ListPartitionsRequest__Output, _weir_v1_ListPartitionsResponse__Output>
   ListTopics: MethodDefinition<_weir_v1_ListTopicsRequest, _weir_v1_ListTopicsResponse, _weir_v1_ListTopicsRequest__Output, _weir_v1_ListTopicsResponse__Output>

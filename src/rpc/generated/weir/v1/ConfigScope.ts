@@ -3,6 +3,7 @@
 export const ConfigScope = {
   TOPIC: 0,
   BROKER: 1,
+  GROUP: 2,
 } as const;
 
 export type ConfigScope =
@@ -10,5 +11,7 @@ export type ConfigScope =
   | 0
   | 'BROKER'
   | 1
+  | 'GROUP'
+  | 2
 
 export type ConfigScope__Output = typeof ConfigScope[keyof typeof ConfigScope]

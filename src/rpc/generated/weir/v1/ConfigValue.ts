@@ -1,5 +1,6 @@
 // Original file: proto/admin.proto
 
+import type { ConfigSynonym as _weir_v1_ConfigSynonym, ConfigSynonym__Output as _weir_v1_ConfigSynonym__Output } from '../../weir/v1/ConfigSynonym.ts';
 
 export interface ConfigValue {
   'key'?: (string);
@@ -10,6 +11,7 @@ export interface ConfigValue {
   'doc'?: (string);
   'defaultValue'?: (string);
   'readOnly'?: (boolean);
+  'synonyms'?: (_weir_v1_ConfigSynonym)[];
 }
 
 export interface ConfigValue__Output {
@@ -21,4 +23,5 @@ export interface ConfigValue__Output {
   'doc': (string);
   'defaultValue': (string);
   'readOnly': (boolean);
+  'synonyms': (_weir_v1_ConfigSynonym__Output)[];
 }

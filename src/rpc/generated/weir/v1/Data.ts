@@ -18,6 +18,8 @@ import type { GetMetadataRequest as _weir_v1_GetMetadataRequest, GetMetadataRequ
 import type { GetMetadataResponse as _weir_v1_GetMetadataResponse, GetMetadataResponse__Output as _weir_v1_GetMetadataResponse__Output } from '../../weir/v1/GetMetadataResponse.ts';
 import type { ListOffsetsRequest as _weir_v1_ListOffsetsRequest, ListOffsetsRequest__Output as _weir_v1_ListOffsetsRequest__Output } from '../../weir/v1/ListOffsetsRequest.ts';
 import type { ListOffsetsResponse as _weir_v1_ListOffsetsResponse, ListOffsetsResponse__Output as _weir_v1_ListOffsetsResponse__Output } from '../../weir/v1/ListOffsetsResponse.ts';
+import type { PreviewRetentionRequest as _weir_v1_PreviewRetentionRequest, PreviewRetentionRequest__Output as _weir_v1_PreviewRetentionRequest__Output } from '../../weir/v1/PreviewRetentionRequest.ts';
+import type { PreviewRetentionResponse as _weir_v1_PreviewRetentionResponse, PreviewRetentionResponse__Output as _weir_v1_PreviewRetentionResponse__Output } from '../../weir/v1/PreviewRetentionResponse.ts';
 import type { ProduceRequest as _weir_v1_ProduceRequest, ProduceRequest__Output as _weir_v1_ProduceRequest__Output } from '../../weir/v1/ProduceRequest.ts';
 import type { ProduceResponse as _weir_v1_ProduceResponse, ProduceResponse__Output as _weir_v1_ProduceResponse__Output } from '../../weir/v1/ProduceResponse.ts';
 import type { TrimPartitionRequest as _weir_v1_TrimPartitionRequest, TrimPartitionRequest__Output as _weir_v1_TrimPartitionRequest__Output } from '../../weir/v1/TrimPartitionRequest.ts';
@@ -92,6 +94,15 @@ export interface DataClient extends grpc.Client {
   listOffsets(argument: _weir_v1_ListOffsetsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListOffsetsResponse__Output>): grpc.ClientUnaryCall;
   listOffsets(argument: _weir_v1_ListOffsetsRequest, callback: grpc.requestCallback<_weir_v1_ListOffsetsResponse__Output>): grpc.ClientUnaryCall;
   
+  PreviewRetention(argument: _weir_v1_PreviewRetentionRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_PreviewRetentionResponse__Output>): grpc.ClientUnaryCall;
+  PreviewRetention(argument: _weir_v1_PreviewRetentionRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_PreviewRetentionResponse__Output>): grpc.ClientUnaryCall;
+  PreviewRetention(argument: _weir_v1_PreviewRetentionRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_PreviewRetentionResponse__Output>): grpc.ClientUnaryCall;
+  PreviewRetention(argument: _weir_v1_PreviewRetentionRequest, callback: grpc.requestCallback<_weir_v1_PreviewRetentionResponse__Output>): grpc.ClientUnaryCall;
+  previewRetention(argument: _weir_v1_PreviewRetentionRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_PreviewRetentionResponse__Output>): grpc.ClientUnaryCall;
+  previewRetention(argument: _weir_v1_PreviewRetentionRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_PreviewRetentionResponse__Output>): grpc.ClientUnaryCall;
+  previewRetention(argument: _weir_v1_PreviewRetentionRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_PreviewRetentionResponse__Output>): grpc.ClientUnaryCall;
+  previewRetention(argument: _weir_v1_PreviewRetentionRequest, callback: grpc.requestCallback<_weir_v1_PreviewRetentionResponse__Output>): grpc.ClientUnaryCall;
+  
   Produce(argument: _weir_v1_ProduceRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ProduceResponse__Output>): grpc.ClientUnaryCall;
   Produce(argument: _weir_v1_ProduceRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ProduceResponse__Output>): grpc.ClientUnaryCall;
   Produce(argument: _weir_v1_ProduceRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ProduceResponse__Output>): grpc.ClientUnaryCall;
@@ -134,6 +145,8 @@ export interface DataHandlers extends grpc.UntypedServiceImplementation {
   
   ListOffsets: grpc.handleUnaryCall<_weir_v1_ListOffsetsRequest__Output, _weir_v1_ListOffsetsResponse>;
   
+  PreviewRetention: grpc.handleUnaryCall<_weir_v1_PreviewRetentionRequest__Output, _weir_v1_PreviewRetentionResponse>;
+  
   Produce: grpc.handleUnaryCall<_weir_v1_ProduceRequest__Output, _weir_v1_ProduceResponse>;
   
   ProduceStream: grpc.handleBidiStreamingCall<_weir_v1_ProduceRequest__Output, _weir_v1_ProduceResponse>;
@@ -151,6 +164,7 @@ export interface DataDefinition extends grpc.ServiceDefinition {
   FetchStream: MethodDefinition<_weir_v1_FetchStreamRequest, _weir_v1_FetchStreamResponse, _weir_v1_FetchStreamRequest__Output, _weir_v1_FetchStreamResponse__Output>
   GetMetadata: MethodDefinition<_weir_v1_GetMetadataRequest, _weir_v1_GetMetadataResponse, _weir_v1_GetMetadataRequest__Output, _weir_v1_GetMetadataResponse__Output>
   ListOffsets: MethodDefinition<_weir_v1_ListOffsetsRequest, _weir_v1_ListOffsetsResponse, _weir_v1_ListOffsetsRequest__Output, _weir_v1_ListOffsetsResponse__Output>
+  PreviewRetention: MethodDefinition<_weir_v1_PreviewRetentionRequest, _weir_v1_PreviewRetentionResponse, _weir_v1_PreviewRetentionRequest__Output, _weir_v1_PreviewRetentionResponse__Output>
   Produce: MethodDefinition<_weir_v1_ProduceRequest, _weir_v1_ProduceResponse, _weir_v1_ProduceRequest__Output, _weir_v1_ProduceResponse__Output>
   ProduceStream: MethodDefinition<_weir_v1_ProduceRequest, _weir_v1_ProduceResponse, _weir_v1_ProduceRequest__Output, _weir_v1_ProduceResponse__Output>
   TrimPartition: MethodDefinition<_weir_v1_TrimPartitionRequest, _weir_v1_TrimPartitionResponse, _weir_v1_TrimPartitionRequest__Output, _weir_v1_TrimPartitionResponse__Output>

@@ -1,0 +1,14 @@
+// Original file: proto/admin.proto
+
+
+export interface ConfigSynonym {
+  'source'?: (string);
+  'key'?: (string);
+  'value'?: (string);
+}
+
+export interface ConfigSynonym__Output {
+  'source': (string);
+  'key': (string);
+  'value': (string);
+}
