@@ -6,6 +6,7 @@ import { RaftNode } from '../../controller/raft/node.ts'
 import type { LogEntry, HardState, Message, Ready, Snapshot, VoterState } from '../../controller/raft/types.ts'
 
 export interface ClusterOptions {
+  /** The number of initial voters. A node with a higher id joins with an empty store. */
   readonly nodes: number
   readonly electionTicks: number
   readonly heartbeatTicks: number
@@ -81,7 +82,7 @@ export class Member {
   constructor(id: number, options: ClusterOptions) {
     this.id = id
     this.#options = options
-    this.disk = options.fresh === true ? new Disk(10 * id, false) : new Disk(0, true)
+    this.disk = options.fresh === true || id > options.nodes ? new Disk(10 * id, false) : new Disk(0, true)
     this.start()
   }
 
@@ -95,7 +96,9 @@ export class Member {
     this.machine = snapshot === undefined ? [] : restored(snapshot)
     this.node = new RaftNode({
       id: this.id,
-      voters: Array.from({ length: nodes }, (_, at) => at + 1),
+      // A joining node lists itself too, which must not let it bootstrap or campaign.
+      voters: this.id > nodes ? [this.id] : Array.from({ length: nodes }, (_, at) => at + 1),
+      join: this.id > nodes,
       electionTicks,
       heartbeatTicks,
       maxInflightMessages,
@@ -175,7 +178,8 @@ export class Member {
     const index = this.machine.length
     if (this.node === undefined || index === 0 || index <= (this.disk.snapshot?.index ?? 0)) return
     const term = Number(this.machine[index - 1]!.split(':')[0])
-    const snapshot = { index, term, data: bytes(JSON.stringify(this.machine)) }
+    const membership = this.node.membershipAt(index)
+    const snapshot = { index, term, data: bytes(JSON.stringify(this.machine)), ...(membership && { membership }) }
     this.disk.snapshot = snapshot
     this.disk.entries = this.disk.entries.filter((entry) => entry.index > index)
     this.node.compact(snapshot)

@@ -7,7 +7,7 @@ import type { LogEntry, Message } from '../../controller/raft/types.ts'
 import { hard } from '../store/store-fixture.ts'
 import { bytes, Member, type ClusterOptions } from './raft-cluster.ts'
 
-export function cluster(nodes = 3, more: Partial<ClusterOptions> = {}) {
+export function cluster(nodes = 3, more: Partial<ClusterOptions> = {}, joiners = 0) {
   const wire: Message[] = []
   const away = new Set<number>()
   const applied = new Map<number, number[]>()
@@ -28,7 +28,7 @@ export function cluster(nodes = 3, more: Partial<ClusterOptions> = {}) {
     },
     ...more
   }
-  const members = Array.from({ length: nodes }, (_unset, at) => new Member(at + 1, options))
+  const members = Array.from({ length: nodes + joiners }, (_unset, at) => new Member(at + 1, options))
   const node = (id: number): RaftNode => members[id - 1]!.node!
   const settle = () => {
     do {

@@ -1,12 +1,14 @@
 // A small language for Raft traces. A script is a list of commands (`> propose 1 a`), each followed by its output.
 // After each command every node processes all pending work, unless `hold` has blocked its disk. The commands are:
-//   nodes 3 [fresh] [election=10] [heartbeat=3] [inflight=4] [append=1000] [tail=2]
+//   nodes 3 [fresh] [joiners=0] [election=10] [heartbeat=3] [inflight=4] [append=1000] [tail=2]
 //   disk 1 term=2 [vote=1] [commit=1] 1/1=a 2/2=b     restarts node 1 with this disk content
 //   campaign 1 · propose 1 a b · read 1 7 · transfer 1 2 · compact 1 · tick 1 5 · tick all 5
+//   add 1 4 · promote 1 4 · remove 1 4 (leader 1 changes the membership of node 4) · members
 //   deliver [to] · settle [rounds] · drop [from] [to] · duplicate · partition 1 | 2 3 · heal
+//   quietly COMMAND runs a command without recording its output
 //   hold 1 · release 1 · crash 1 · restart 1 · wipe 1 · unreachable 1 2 · snapshot-sent 1 2 ok|failed · status · logs
 
-import { describe as rendered, type LogEntry, type Message, type Ready } from '../../controller/raft/types.ts'
+import { describe as rendered, describeMembership, type LogEntry, type MembershipChange, type Message, type Ready } from '../../controller/raft/types.ts'
 import { bytes, Member, text } from './raft-cluster.ts'
 
 const SETTLE_ROUNDS = 50
@@ -48,6 +50,22 @@ class Trace {
     },
     transfer: ([id, to]) => {
       this.#reportRejection('transfer', this.#node(id).transfer(Number(to)))
+    },
+    add: ([id, other]) => {
+      this.#change(id, { kind: 'add-learner', id: Number(other), address: `node-${other}` })
+    },
+    promote: ([id, other]) => {
+      this.#change(id, { kind: 'promote', id: Number(other) })
+    },
+    remove: ([id, other]) => {
+      this.#change(id, { kind: 'remove', id: Number(other) })
+    },
+    members: () => {
+      for (const member of this.#members) this.#output.push(membershipOf(member))
+    },
+    quietly: (words) => {
+      this.run(words.join(' '))
+      this.#output = []
     },
     compact: ([id]) => {
       this.#member(id).compact()
@@ -137,7 +155,7 @@ class Trace {
       },
       applied: () => undefined
     }
-    this.#members = Array.from({ length: nodes }, (_, at) => new Member(at + 1, options))
+    this.#members = Array.from({ length: nodes + setting('joiners', 0) }, (_, at) => new Member(at + 1, options))
   }
 
   #prepare(member: Member, words: readonly string[]): void {
@@ -165,6 +183,11 @@ class Trace {
 
   #reportRejection(what: string, result: boolean | object | undefined): void {
     if (result === undefined || result === false) this.#output.push(`${what} rejected`)
+  }
+
+  #change(id: string | undefined, change: MembershipChange): void {
+    const result = this.#node(id).changeMembership(change)
+    if (!result.ok) this.#output.push(`refused: ${result.refusal}`)
   }
 
   #tick(target: string, count: number): void {
@@ -241,7 +264,14 @@ function formatReady(id: number, ready: Ready): string {
   return `${id} ${role} t${term} leader ${leaderId}: ${done.join('; ')}`.trimEnd().replace(/:$/, '')
 }
 
-function entryText({ index, term, data }: LogEntry): string {
+function membershipOf({ id, node }: Member): string {
+  if (node === undefined) return `${id} down`
+  const { membership, commit, role, term } = node
+  return `${id} ${role} t${term} ${describeMembership(membership)}${membership.index > commit ? ' uncommitted' : ''}`
+}
+
+function entryText({ index, term, data, membership }: LogEntry): string {
+  if (membership !== undefined) return `${index}/${term}=${describeMembership(membership)}`
   return `${index}/${term}=${data.length === 0 ? '∅' : text(data)}`
 }
 
@@ -255,7 +285,8 @@ function status({ id, node }: Member): string {
     ...(transferee === 0 ? [] : [`transferring to ${transferee}`]),
     ...followers.map((follower) => {
       const { state, match, next } = follower
-      return `${follower.id}: ${follower.canVote ? '' : 'non-voting '}${state} match ${match} next ${next}`
+      const kind = `${follower.canVote ? '' : 'non-voting '}${follower.role === 'voter' ? '' : `${follower.role} `}`
+      return `${follower.id}: ${kind}${state} match ${match} next ${next}`
     })
   ].join(' | ')
 }
