@@ -7,7 +7,14 @@ import type { SeededRandom } from '../../src/base/seeded-random.ts'
  * and absent from others.
  */
 export interface FaultProfile {
+  /** The number of initial voters. */
   readonly voters: number
+  /** The number of additional nodes, which wait to be added to the cluster. */
+  readonly spares: number
+  /** The percentage of steps in which each leader is asked for a membership change. */
+  readonly changes: number
+  /** The percentage of elections after which the network splits before the new leader has sent anything. */
+  readonly splitsAfterElection: number
   /** The maximum number of messages in flight. At the limit, each new message evicts a random one. */
   readonly wireMax: number
   /** `loss`, `duplicates` and `reorders` are percentages of message deliveries. */
@@ -36,8 +43,13 @@ export interface FaultProfile {
 
 export function drawFaultProfile(random: SeededRandom): FaultProfile {
   const one = (...values: readonly number[]) => values[random.below(values.length)]!
+  const changes = one(0, 0, 0, 1, 10, 60)
   return {
-    voters: one(3, 3, 3, 3, 5, 5, 1),
+    // Four voters are the fewest for which two competing changes can have disjoint majorities.
+    voters: changes === 0 ? one(3, 3, 3, 3, 5, 5, 1) : one(1, 2, 3, 3, 4, 4, 4, 5),
+    spares: changes === 0 ? 0 : one(0, 1, 1, 2),
+    changes,
+    splitsAfterElection: changes === 0 ? 0 : one(0, 50, 80),
     wireMax: one(15, 40, 80),
     loss: one(0, 2, 10, 30),
     duplicates: one(0, 5, 20),

@@ -1,11 +1,19 @@
-// Checks the Raft invariants (R1 to R14 in test/sim/INVARIANTS.md) after each event, write, sent message and applied
+// Checks the Raft invariants (R1 to R16 in test/sim/INVARIANTS.md) after each event, write, sent message and applied
 // entry. The oracle has a global view, which includes every disk and the acknowledged writes of crashed processes.
 
-import { describe as rendered, type LogEntry, type Message, type VoterState } from '../../controller/raft/types.ts'
+import {
+  describe as rendered,
+  type LogEntry,
+  type Membership,
+  type MembershipChange,
+  type Message,
+  type VoterState
+} from '../../controller/raft/types.ts'
 import type { StoreUpdate } from '../../controller/store/raft-store.ts'
 import type { LoadedStore } from '../../controller/store/load-store.ts'
 import { decodeState, type StoreState } from '../../controller/store/log-codec.ts'
 import { assert } from '../../src/base/assert.ts'
+import { afterChange, encodeMembers, isMajority, isMembership, votersIn } from './membership-model.ts'
 
 /** The content of a store as of its last acknowledged write. Snapshots are expanded, so the log starts at index 1. */
 export interface PersistedState {
@@ -14,6 +22,7 @@ export interface PersistedState {
   voterState: VoterState
   /** The term of each entry. Position 0 holds log index 1. */
   terms: number[]
+  /** The value of each entry; see `valueOf`. */
   values: number[]
 }
 
@@ -27,7 +36,13 @@ export interface ObservedVoter {
    */
   readonly wipedStores: readonly PersistedState[]
   readonly status:
-    | { readonly term: number; readonly role: string; readonly commit: number; readonly applied: number }
+    | {
+        readonly term: number
+        readonly role: string
+        readonly commit: number
+        readonly applied: number
+        readonly membership: Membership
+      }
     | undefined
   /** The highest commit index and applied index since the process started. */
   seen: { commit: number; applied: number }
@@ -46,12 +61,16 @@ const TERMS = 2 ** 16
 
 export class RaftOracle {
   readonly #nodes: readonly ObservedVoter[]
-  readonly #majority: number
+  /** The initial membership, followed by the committed ones. */
+  readonly #memberships: { readonly index: number; readonly value: number }[]
+  /** The memberships that leaders have appended at indexes that are not committed yet. */
+  #proposed: { readonly index: number; readonly value: number }[] = []
   /** The append-only committed log. Position 0 holds log index 1. Each hash covers all entries up to its index. */
   readonly #terms: number[] = []
   readonly #values: number[] = []
   readonly #hashes: number[] = []
-  readonly #leaders = new Map<number, number>()
+  /** The leader of each term, and the membership that it must be using. */
+  readonly #leaders = new Map<number, { readonly id: number; membership: number }>()
   /** The voters that granted a vote, keyed by term and then by candidate. */
   readonly #grants = new Map<number, Map<number, Set<number>>>()
   /** The value of each entry and the term of the preceding entry, keyed by index and term. */
@@ -59,9 +78,9 @@ export class RaftOracle {
   /** The candidate that received the vote, keyed by store and term. */
   readonly #votes = new Map<string, number>()
 
-  constructor(nodes: readonly ObservedVoter[]) {
+  constructor(nodes: readonly ObservedVoter[], voters: readonly number[]) {
     this.#nodes = nodes
-    this.#majority = Math.floor(nodes.length / 2) + 1
+    this.#memberships = [{ index: 0, value: encodeMembers(voters.map((id) => ({ id, voter: true }))) }]
   }
 
   get committed(): number {
@@ -69,6 +88,25 @@ export class RaftOracle {
   }
   get leaders(): number {
     return this.#leaders.size
+  }
+  /** The latest committed membership, encoded as in membership-model.ts. */
+  get membership(): number {
+    return this.#memberships.at(-1)!.value
+  }
+  /** The latest committed membership, and those that may yet be committed. */
+  get possibleMemberships(): number[] {
+    return [this.membership, ...this.#proposed.map(({ value }) => value)]
+  }
+
+  /** Called when a leader has accepted a membership change. Checks that the change is in effect at once (R16). */
+  changed({ id, status }: ObservedVoter, change: MembershipChange, at: { index: number; term: number }): void {
+    const leader = this.#leaders.get(at.term)!
+    leader.membership = afterChange(leader.membership, change)
+    this.#proposed.push({ index: at.index, value: leader.membership })
+    assert(
+      encodeMembers(status!.membership.members) === leader.membership,
+      () => `R16: after ${JSON.stringify(change)}, leader ${id} uses ${JSON.stringify(status!.membership)}`
+    )
   }
 
   // ---- after each event -------------------------------------------------------------------------------------
@@ -86,7 +124,8 @@ export class RaftOracle {
       term >= persisted.term,
       () => `R9: node ${id} is in term ${term}, below its persisted term ${persisted.term}`
     )
-    if (role === 'leader') {
+    // A sole voter is elected before its term is durable. `checkSent` verifies that no other node learns of it.
+    if (role === 'leader' && term === persisted.term) {
       this.#checkLeader(node, term)
       if (commit > this.#terms.length) this.#checkCommit(node, commit, term)
     }
@@ -94,17 +133,34 @@ export class RaftOracle {
       commit <= this.#terms.length,
       () => `R5: node ${id} has commit index ${commit}, but only ${this.#terms.length} entries are committed`
     )
+    this.#checkMembership(id, status.membership, commit)
+  }
+
+  /** Checks that a node uses the membership at its commit index, unless it has appended a later one (R16). */
+  #checkMembership(id: number, { index, members }: Membership, commit: number): void {
+    if (index > commit) return
+    const expected = this.#memberships.findLast((membership) => membership.index <= commit)!
+    assert(
+      index === expected.index && (index === 0 || encodeMembers(members) === expected.value),
+      () => `R16: node ${id} uses ${JSON.stringify(members)} from entry ${index}, expected entry ${expected.index}`
+    )
+  }
+
+  /** Returns the latest membership in a log, ignoring the entries of `term` and later terms. */
+  #membershipOf({ terms, values }: PersistedState, term = Infinity): number {
+    return values.findLast((value, at) => isMembership(value) && terms[at]! < term) ?? this.#memberships[0]!.value
   }
 
   /** Checks that the term has one leader (R1) and that a new leader has all committed entries (R4). */
   #checkLeader({ id, persisted }: ObservedVoter, term: number): void {
-    const known = this.#leaders.get(term)
+    const known = this.#leaders.get(term)?.id
     assert(known === undefined || known === id, () => `R1: nodes ${known} and ${id} are both leader in term ${term}`)
     if (known !== undefined) return
-    this.#leaders.set(term, id)
+    const membership = this.#membershipOf(persisted, term)
+    this.#leaders.set(term, { id, membership })
     const granted = this.#grantsOf(term, id).add(id)
     assert(
-      granted.size >= this.#majority,
+      isMajority(membership, (voter) => granted.has(voter)),
       () => `R1: node ${id} became leader in term ${term} with votes only from ${[...granted].join()}`
     )
     for (let at = 0; at < this.#terms.length; at++) {
@@ -119,11 +175,14 @@ export class RaftOracle {
   #checkCommit({ id }: ObservedVoter, commit: number, term: number): void {
     const at = commit - 1
     const holds = ({ voterState, terms }: PersistedState) => voterState.canVote && terms[at] === term
-    const holders = this.#nodes.flatMap(
-      ({ persisted, wipedStores: emptiedStores }) => [persisted, ...emptiedStores].find(holds) ?? []
-    )
+    const copyOn = (voter: number) => {
+      const { persisted, wipedStores } = this.#nodes[voter - 1]!
+      return [persisted, ...wipedStores].find(holds)
+    }
+    const { membership } = this.#leaders.get(term)!
+    const holders = votersIn(membership).flatMap((voter) => copyOn(voter) ?? [])
     assert(
-      holders.length >= this.#majority,
+      isMajority(membership, (voter) => copyOn(voter) !== undefined),
       () => `R2, R8: node ${id} committed index ${commit} in term ${term}, but it is on only ${holders.length} voters`
     )
     const { terms, values } = holders[0]!
@@ -131,7 +190,30 @@ export class RaftOracle {
       this.#terms.push(terms[next]!)
       this.#values.push(values[next]!)
       this.#hashes.push(chainHash(this.#hashes.at(-1) ?? 0, terms[next]!, values[next]!))
+      if (isMembership(values[next]!)) this.#memberships.push({ index: next + 1, value: values[next]! })
     }
+    this.#proposed = this.#proposed.filter(({ index }) => index > commit)
+    for (const node of this.#nodes) if (node.persisted.terms[at] !== term) this.#checkUnelectable(node, commit)
+  }
+
+  /**
+   * Checks that a node that lacks a committed entry could not win an election if all nodes restarted now (R15). This
+   * detects a violation of R4 without waiting for the unlucky election.
+   */
+  #checkUnelectable({ id, persisted }: ObservedVoter, commit: number): void {
+    if (!persisted.voterState.canVote) return
+    const position = ({ terms }: PersistedState) => (terms.at(-1) ?? 0) * 2 ** 32 + terms.length
+    const wouldGrant = (voter: number) => {
+      const other = this.#nodes[voter - 1]!.persisted
+      return other.voterState.canVote && position(other) <= position(persisted)
+    }
+    const membership = this.#membershipOf(persisted)
+    assert(
+      !isMajority(membership, wouldGrant),
+      () =>
+        `R15: node ${id} lacks the committed entry ${commit}, but ${votersIn(membership).filter(wouldGrant).join()} ` +
+        `of its voters ${votersIn(membership).join()} would elect it`
+    )
   }
 
   // ---- disks ------------------------------------------------------------------------------------------------
@@ -186,10 +268,11 @@ export class RaftOracle {
    * Adds an entry and checks invariant R3. If two entries have the same index and term, they must have the same value,
    * and the entries before them must have the same term.
    */
-  #put(persisted: PersistedState, { index, term, data }: LogEntry, id: number): void {
+  #put(persisted: PersistedState, entry: LogEntry, id: number): void {
+    const { index, term } = entry
     persisted.terms.length = index - 1
     persisted.values.length = index - 1
-    const value = valueOf(data)
+    const value = valueOf(entry)
     const previous = persisted.terms[index - 2] ?? 0
     const key = index * TERMS + term
     const slot = this.#slots.get(key)
@@ -237,7 +320,7 @@ export class RaftOracle {
       begin + entries.length - 1 === expected.terms.length &&
       (snapshot?.index ?? 0) <= expected.terms.length &&
       entries.every(
-        ({ index, term, data }) => expected.terms[index - 1] === term && expected.values[index - 1] === valueOf(data)
+        (entry) => expected.terms[entry.index - 1] === entry.term && expected.values[entry.index - 1] === valueOf(entry)
       )
     if (matches(persisted)) return
     assert(
@@ -308,9 +391,10 @@ export class RaftOracle {
   // ---- state machine ----------------------------------------------------------------------------------------
 
   /** Checks that only committed entries are applied, each exactly once and in order (R5, R7). */
-  applied(id: number, before: AppliedState, { index, term, data }: LogEntry): AppliedState {
+  applied(id: number, before: AppliedState, entry: LogEntry): AppliedState {
+    const { index, term } = entry
     assert(index === before.index + 1, () => `R7: node ${id} applies ${index} after ${before.index}`)
-    const value = valueOf(data)
+    const value = valueOf(entry)
     assert(
       this.#terms[index - 1] === term && this.#values[index - 1] === value,
       () =>
@@ -336,8 +420,12 @@ export class RaftOracle {
   }
 }
 
-/** Decodes the data of an entry, which is a three-byte number followed by padding. Returns 0 for empty data. */
-export function valueOf(data: Uint8Array): number {
+/**
+ * Decodes the data of an entry, which is a three-byte number followed by padding. Returns 0 for a no-op, and a negative
+ * number for a membership.
+ */
+function valueOf({ data, membership }: LogEntry): number {
+  if (membership !== undefined) return encodeMembers(membership.members)
   return data.length === 0 ? 0 : data[0]! * 65536 + data[1]! * 256 + data[2]!
 }
 

@@ -23,11 +23,21 @@ const EXPECTED: Readonly<Record<string, number>> = {
   failedWrites: 50,
   wipes: 20,
   wipesAfterPromise: 50,
-  levelDbCopies: 500
+  levelDbCopies: 500,
+  'add-learner': 5,
+  promote: 10,
+  remove: 5,
+  leaderRemovals: 10,
+  changesUndone: 100,
+  membershipsInstalled: 20,
+  addedAgainWithNewDisk: 50,
+  addedAgainWithOldDisk: 50,
+  'leader-not-ready': 10,
+  'no-live-majority': 50
 }
 
 describe('simulated Raft', () => {
-  it(`maintains R1 to R14 after every event and converges after the faults, for ${SEEDS} seeds @slow`, async () => {
+  it(`maintains R1 to R16 after every event and converges after the faults, for ${SEEDS} seeds @slow`, async () => {
     const coverage = new Map<string, number>()
     for (let seed = 1; seed <= SEEDS; seed++) {
       const run = await runRaftSeed(seed, STEPS)

@@ -11,9 +11,11 @@ import type { SeededRandom } from '../../src/base/seeded-random.ts'
 import { DiskError, type Logger, type Metrics, type Timers } from '../../src/ports.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { memoryStores, type MemoryStores } from '../../src/testing/memory-kv.ts'
+import { isMembership } from './membership-model.ts'
 import type { AppliedState, RaftOracle, PersistedState, ObservedVoter } from './raft-oracle.ts'
 
 export interface VoterSettings {
+  /** The initial voters. */
   readonly voters: readonly number[]
   readonly electionMs: number
   readonly snapshotEntries: number
@@ -24,6 +26,8 @@ export interface VoterDependencies {
   readonly settings: VoterSettings
   readonly random: SeededRandom
   oracle(): RaftOracle
+  /** Decides, each time the node starts, whether it is configured to join an existing cluster. */
+  joins(): boolean
   sent(message: Message): void
   /** Counts an event for the coverage report. */
   cover(what: string): void
@@ -182,7 +186,10 @@ export class SimVoter implements ObservedVoter {
     this.#driver = new RaftDriver(
       {
         nodeId: this.id,
-        voters: settings.voters,
+        // A spare node lists only itself, which must not let it start a cluster of its own.
+        voters: settings.voters.includes(this.id) ? settings.voters : [this.id],
+        addresses: new Map(settings.voters.map((id) => [id, addressOf(id)])),
+        join: this.#deps.joins(),
         timers: this.#timers(),
         random,
         logger: silent,
@@ -240,7 +247,10 @@ export class SimVoter implements ObservedVoter {
       this.#pending = undefined
       this.#acknowledged = this.#sequence()
       if (change.snapshot !== undefined) this.#deps.cover('installed')
-      if ((change.entries[0]?.index ?? Infinity) <= this.persisted.terms.length) this.#deps.cover('replaced')
+      if (change.snapshot?.membership !== undefined) this.#deps.cover('membershipsInstalled')
+      const overwritten = this.persisted.values.slice((change.entries[0]?.index ?? Infinity) - 1)
+      if (overwritten.some(isMembership)) this.#deps.cover('changesUndone')
+      if (overwritten.length > 0) this.#deps.cover('replaced')
       const { canVote, initialVoters = [] } = change.voterState ?? {}
       if (canVote === true) this.#deps.cover(initialVoters.length > 0 ? 'bootstrapped' : 'promoted')
       this.#deps.oracle().afterSave(this, change)
@@ -355,6 +365,10 @@ export class SimVoter implements ObservedVoter {
       }
     }
   }
+}
+
+export function addressOf(id: number): string {
+  return `node-${id}:9093`
 }
 
 function emptyState(): PersistedState {

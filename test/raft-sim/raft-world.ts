@@ -1,11 +1,14 @@
-// Simulates a Raft cluster for one seed. Each step picks random events (messages, timer ticks, I/O, proposals, faults),
-// and the oracle checks the Raft invariants after each. At the end the faults stop and all nodes must converge.
+// Simulates a Raft cluster for one seed. Each step picks random events (messages, timer ticks, I/O, proposals, faults,
+// membership changes), and the oracle checks the Raft invariants after each. At the end the faults stop and all members
+// must converge.
 
 import { assert } from '../../src/base/assert.ts'
 import { seededRandom, type SeededRandom } from '../../src/base/seeded-random.ts'
 import { describe as rendered, type Message } from '../../controller/raft/types.ts'
 import { dataOf, RaftOracle } from './raft-oracle.ts'
 import { drawFaultProfile, type FaultProfile } from './fault-profile.ts'
+import { learnersIn, membersIn } from './membership-model.ts'
+import { RaftOperator } from './raft-operator.ts'
 import { SimVoter, type VoterSettings } from './raft-voter.ts'
 
 /** The default number of steps per run. */
@@ -27,6 +30,8 @@ export class RaftWorld {
   readonly #profile: FaultProfile
   readonly #steps: number
   readonly #oracle: RaftOracle
+  readonly #operator: RaftOperator
+  /** The initial voters, followed by the spare nodes. */
   readonly #nodes: readonly SimVoter[]
   readonly #coverage = new Map<string, number>()
   readonly #trace: string[] | undefined
@@ -57,12 +62,14 @@ export class RaftWorld {
       snapshotEntries: [3, 8, 1e6][below(3)]!,
       tuning: { maxInflightMessages: 1 + below(4), maxAppendBytes: 1 + below(3) * 60, tailEntries: below(6) }
     }
-    this.#nodes = voters.map(
+    const spares = Array.from({ length: this.#profile.spares }, (_unset, at) => voters.length + at + 1)
+    this.#nodes = [...voters, ...spares].map(
       (id) =>
         new SimVoter(id, {
           settings,
           random: this.#random.fork(`node ${id}`),
           oracle: () => this.#oracle,
+          joins: () => this.#joins(id),
           sent: (message) => {
             this.#send(message)
           },
@@ -74,14 +81,25 @@ export class RaftWorld {
           }
         })
     )
-    this.#oracle = new RaftOracle(this.#nodes)
+    this.#oracle = new RaftOracle(this.#nodes, voters)
+    this.#operator = new RaftOperator({
+      nodes: this.#nodes,
+      oracle: this.#oracle,
+      random: this.#random.fork('operator'),
+      cover: (event) => {
+        this.#cover(event)
+      },
+      note: (line) => {
+        this.#note(line)
+      }
+    })
   }
 
   async run(): Promise<Pick<RaftRun, 'coverage' | 'failure' | 'trace'>> {
     try {
       for (const node of this.#nodes) await this.#startQuickly(node)
       // One run in six injects faults during the bootstrap. The other runs wait until it has finished.
-      if (this.#random.below(6) > 0) await this.#rounds(() => this.#nodes.every(({ trusted }) => trusted))
+      if (this.#random.below(6) > 0) await this.#rounds(() => this.#members().every(({ trusted }) => trusted))
       this.#noFaults = false
       for (let step = 0; step < this.#steps; step++) await this.#step()
       await this.#recover()
@@ -97,12 +115,18 @@ export class RaftWorld {
 
   async #step(): Promise<void> {
     const { profile, random } = { profile: this.#profile, random: this.#random }
+    const elections = this.#oracle.leaders
     for (let left = random.below(9); left > 0; left--) this.#deliver()
+    if (this.#oracle.leaders > elections && this.#chance(profile.splitsAfterElection)) this.#splitAroundLeader()
     if (this.#delayed.length > 0 && this.#chance(8)) {
       this.#post(this.#delayed.splice(random.below(this.#delayed.length), 1)[0]!)
     }
     for (const node of this.#nodes) if (this.#chance(profile.ticks)) node.tick()
     if (this.#chance(profile.proposals)) this.#propose(this.#someLeader())
+    // Ask at every step while a change is uncommitted, because a competing change is the most dangerous kind.
+    if (this.#oracle.possibleMemberships.length > 1 || this.#chance(profile.changes)) {
+      for (const leader of this.#leaders()) this.#operator.changeSomething(leader)
+    }
     // Read more often during a network partition, because an isolated leader could serve a stale read.
     if (this.#chance(this.#cut.size > 0 ? 15 : 5)) for (const node of this.#leaders()) node.read()
     await this.#injectFault(random.below(1000))
@@ -164,6 +188,22 @@ export class RaftWorld {
     return this.#nodes.filter(({ status }) => status?.role === 'leader')
   }
 
+  /** Returns the nodes in the latest committed membership. */
+  #members(): SimVoter[] {
+    return membersIn(this.#oracle.membership).map((id) => this.#nodes[id - 1]!)
+  }
+
+  /**
+   * An initial voter may be told to join once the cluster exists. It must be if no other initial voter has a store that
+   * may vote, because the initial voters would then bootstrap a second cluster.
+   */
+  #joins(id: number): boolean {
+    const { voters, changes } = this.#profile
+    if (id > voters) return true
+    if (changes === 0 || this.#oracle.leaders === 0) return false
+    return this.#chance(50) || !this.#nodes.some((node) => node.id !== id && node.id <= voters && node.trusted)
+  }
+
   #propose(node: SimVoter | undefined): void {
     for (let left = this.#random.below(3); left >= 0; left--) {
       node?.driver?.propose(dataOf(++this.#values, this.#random.below(60)))
@@ -191,6 +231,7 @@ export class RaftWorld {
     const leader = this.#someLeader()
     if (leader === undefined) return
     this.#cutOff((id) => id === leader.id)
+    if (this.#profile.changes > 0) this.#operator.changeSomething(leader)
     this.#propose(leader)
     for (const node of this.#nodes) {
       if (node === leader) continue
@@ -198,6 +239,14 @@ export class RaftWorld {
       for (let ticks = this.#random.below(4); ticks > 0; ticks--) node.tick()
     }
     this.#cover('leaderIsolations')
+  }
+
+  /** Leaves the newest leader in contact with only one other node. */
+  #splitAroundLeader(): void {
+    const [leader] = this.#leaders().sort((left, right) => right.status!.term - left.status!.term)
+    const others = this.#nodes.filter((node) => node !== leader)
+    const companion = others[this.#random.below(Math.max(others.length, 1))]
+    this.#cutOff((id) => id === leader?.id || id === companion?.id)
   }
 
   /** Either heals the network or splits the nodes into two groups. A split blocks traffic in one or both directions. */
@@ -246,7 +295,7 @@ export class RaftWorld {
 
   async #wipeAfterAck(node: SimVoter): Promise<void> {
     this.#toWipe = undefined
-    if (!this.#canLoseStore(node) || node.state === 'down') return
+    if (!this.#operator.canLoseStore(node) || node.state === 'down') return
     node.crash('power')
     node.wipe()
     this.#note(() => `${node.id} is wiped right after a vote or an acknowledgment`)
@@ -254,19 +303,10 @@ export class RaftWorld {
     await this.#startQuickly(node)
   }
 
-  /**
-   * Returns true if the node can safely lose its store. That requires the other nodes to form a majority, counting only
-   * those that can vote and were not restored from an older copy.
-   */
-  #canLoseStore(node: SimVoter): boolean {
-    const others = this.#nodes.filter((other) => other !== node && other.trusted)
-    return others.length >= Math.floor(this.#nodes.length / 2) + 1
-  }
-
   /** Wipes the data directory of a random node, or restores an older copy of its LevelDB store. */
   #loseStore(): void {
     const node = this.#nodes[this.#random.below(this.#nodes.length)]!
-    if (!this.#canLoseStore(node)) return
+    if (!this.#operator.canLoseStore(node)) return
     if (node.state !== 'down') node.crash('power')
     const copy = this.#levelDbCopies.get(node.id)
     this.#levelDbCopies.delete(node.id)
@@ -374,16 +414,23 @@ export class RaftWorld {
     assert(false, `liveness: the nodes did not converge after ${SETTLE_ROUNDS} rounds: ${JSON.stringify(states)}`)
   }
 
-  /** Stops the faults, and waits until all nodes are voters and have applied a newly committed entry. */
+  /**
+   * Stops the faults, and waits until all learners are promoted and all members have applied a newly committed entry.
+   * Removed nodes keep running.
+   */
   async #recover(): Promise<void> {
     this.#note(() => 'faults stopped')
     this.#cut.clear()
     this.#noFaults = true
-    /** The index of the entry that all nodes must apply, or 0 until it has been proposed. */
+    /** The index of the entry that all members must apply, or 0 until it has been proposed. */
     let target = 0
     await this.#rounds((round) => {
-      const { committed } = this.#oracle
-      const all = this.#nodes.every(({ machine, trusted }) => trusted && machine.index >= target)
+      const { committed, membership } = this.#oracle
+      if (learnersIn(membership).length > 0) {
+        for (const leader of this.#leaders()) this.#operator.promoteLearner(leader)
+        return false
+      }
+      const all = this.#members().every(({ machine, trusted }) => trusted && machine.index >= target)
       if (target > 0 && committed >= target && all) return true
       // Repeat the proposal periodically, because a leader change can discard it.
       const leader = target === 0 || round % 40 === 0 ? this.#someLeader() : undefined

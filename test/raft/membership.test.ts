@@ -12,7 +12,8 @@ const remove = (id: number): MembershipChange => ({ kind: 'remove', id })
 
 /** Returns a cluster with leader 1 and one joining node. `change` returns the refusal, or `accepted`. */
 function led(voters: number) {
-  const nodes = cluster(voters, {}, 1)
+  const nodes = cluster(voters, { fresh: true }, 1)
+  nodes.tick(1, ...nodes.members.map(({ id }) => id))
   nodes.lead(1)
   const change = (requested: MembershipChange, id = 1) => {
     const result = nodes.node(id).changeMembership(requested)
@@ -38,7 +39,8 @@ describe('Raft membership', () => {
   })
 
   it('limits the number of members', () => {
-    const { change } = led(1)
+    const { change, away } = led(1)
+    for (let id = 2; id <= MEMBERS_MAX; id++) away.add(id)
     for (let id = 2; id <= MEMBERS_MAX; id++) expect(change(add(id))).to.equal('accepted')
     expect(change(add(MEMBERS_MAX + 1))).to.equal('too-many-members')
   })

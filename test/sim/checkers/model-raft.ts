@@ -30,6 +30,8 @@ interface ModelUpdate {
 }
 
 const MAJORITY = 2
+/** The model never changes its membership, so the oracle reads only the index. */
+const INITIAL_MEMBERSHIP = { index: 0, origin: 0, members: [] }
 
 export class ModelVoter implements ControllerNode, ObservedVoter {
   readonly id: number
@@ -38,7 +40,7 @@ export class ModelVoter implements ControllerNode, ObservedVoter {
   readonly wipedStores: readonly PersistedState[] = []
   readonly persisted: PersistedState
   startCount = 1
-  status = { term: 0, role: 'follower', commit: 0, applied: 0 }
+  status = { term: 0, role: 'follower', commit: 0, applied: 0, membership: INITIAL_MEMBERSHIP }
   seen = { commit: 0, applied: 0 }
   failed = false
   hardState: HardState = { term: 0, vote: 0, commit: 0 }
@@ -121,7 +123,10 @@ export class ModelRaft implements ObservedCluster {
     this.controllers = Array.from({ length: voters }, (_unset, at) => new ModelVoter(at + 1))
     this.safety = new RaftSafety(this)
     this.images = new MetadataImages(this)
-    this.oracle = new RaftOracle(this.controllers)
+    this.oracle = new RaftOracle(
+      this.controllers,
+      this.controllers.map(({ id }) => id)
+    )
   }
 
   check(voter: ModelVoter): void {
@@ -225,7 +230,7 @@ export class ModelRaft implements ObservedCluster {
     const { voterState } = persisted
     this.oracle.checkOpened(voter, { hardState, voterState, snapshot: undefined, entries: log }, undefined)
     voter.startCount++
-    voter.status = { term: hardState.term, role: 'follower', commit: 0, applied: 0 }
+    voter.status = { ...voter.status, term: hardState.term, role: 'follower', commit: 0, applied: 0 }
     voter.seen = { commit: 0, applied: 0 }
     voter.machine = { index: 0, hash: 0 }
     voter.image = EMPTY_IMAGE
