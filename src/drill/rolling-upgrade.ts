@@ -1,6 +1,7 @@
 // The trial of the `rolling-upgrade` drill. It takes a cluster of an older release through an upgrade, a rollback, a
 // second upgrade and the finalization. Nodes are restarted in random order, and are killed along the way.
 
+import { sleep } from '../base/async.ts'
 import { ErrorCode, WeirError } from '../base/error-code.ts'
 import { RELEASE_VERSION } from '../base/release.ts'
 import { isQuorumInSync } from '../client/admin/health-assessment.ts'
@@ -13,6 +14,8 @@ import { until, untilSteady } from './polling.ts'
 const SCRATCH_TOPIC = 'drill-scratch'
 /** One in this many nodes is stopped with SIGKILL, so that the other release has to recover its data directory. */
 const KILL_ONE_IN = 3
+/** The pause before each check of the cluster's state. A check sends requests to every node. */
+const CHECK_INTERVAL_MS = 100
 
 export type Release = 'older' | 'current'
 
@@ -125,6 +128,7 @@ export class UpgradeDrill {
 
   /** True if all replicas and controllers are in sync, and every node reports the release that it was started with. */
   async #isRecovered(): Promise<boolean> {
+    await sleep(this.#deps.timers, CHECK_INTERVAL_MS)
     const { admin } = this.#deps.weir
     const cluster = await admin.describeCluster()
     if (cluster.health.underReplicated > 0 || cluster.health.leaderless > 0) return false
