@@ -5,11 +5,10 @@ import { WeirError } from '../src/base/error-code.ts'
 import type { ControllerConfig } from '../src/config/keys.ts'
 import type { ErrorBoundary } from '../src/error-boundary.ts'
 import { isActive, type MetadataImage } from '../src/metadata/image.ts'
-import { reassigningPartitions } from '../src/metadata/reassignment.ts'
+import { isReassigning } from '../src/metadata/reassignment.ts'
 import type { Clock, Logger, Metrics, Timer } from '../src/ports.ts'
 import { BALANCE_LEVEL, type Balancer, type ClusterPlan } from './balancer.ts'
 import { needsMovesOff } from './state/decommission.ts'
-import { countsOfCluster } from './state/replica-counts.ts'
 
 const TICK_MS = 1_000
 /** The pause after a check is at least this many times its planning time, which bounds the CPU use of large plans. */
@@ -44,6 +43,8 @@ interface Observations {
   readonly brokers: Map<number, { readonly state: string; readonly sinceMs: number }>
   /** The brokers that have joined and for which the cluster has not been balanced yet. */
   readonly joined: Set<number>
+  /** The members of `joined` that were already registered at the start. They may have joined long ago. */
+  readonly inherited: Set<number>
   lastCheckMs: number
   isChecking: boolean
   unbalancedChecks: number
@@ -65,6 +66,7 @@ export class AutoBalancer {
     const seen: Observations = {
       brokers: new Map(),
       joined: new Set(),
+      inherited: new Set(),
       lastCheckMs: this.#deps.clock.monotonicMs(),
       isChecking: false,
       unbalancedChecks: 0,
@@ -73,10 +75,7 @@ export class AutoBalancer {
     }
     this.#seen = seen
     this.#observeBrokers(seen)
-    // This controller has not seen the existing brokers join, so it goes by the number of their replicas.
-    const counts = countsOfCluster(this.#deps.image())
-    const mean = [...counts.values()].reduce((sum, { replicas }) => sum + replicas, 0) / seen.brokers.size
-    for (const id of seen.joined) if ((counts.get(id)?.replicas ?? 0) >= mean / 2) seen.joined.delete(id)
+    for (const id of seen.joined) seen.inherited.add(id)
     this.#schedule(seen)
   }
 
@@ -138,13 +137,10 @@ export class AutoBalancer {
       this.#deps.image().brokers.get(id)?.fenced === true &&
       clock.monotonicMs() - seen.brokers.get(id)!.sinceMs >= settings['balance.broker.timeout.ms']
     const brokerIds = [...seen.brokers.keys()].filter((id) => isGone(id) && needsMovesOff(this.#deps.image(), id))
-    const unregistered = [...countsOfCluster(this.#deps.image()).keys()].filter((id) => !seen.brokers.has(id))
-    if (brokerIds.length + unregistered.length === 0) return
+    if (brokerIds.length === 0) return
     await balancer.plan({ kind: 'replace', brokerIds }, (plan) => {
       const isStillWanted = this.#seen === seen && settings['balance.mode'] === 'continuous' && brokerIds.every(isGone)
-      return (
-        isStillWanted && this.#announce(plan, `brokers are gone (ids: ${[...brokerIds, ...unregistered].join(', ')})`)
-      )
+      return isStillWanted && this.#announce(plan, `brokers are gone (ids: ${brokerIds.join(', ')})`)
     })
   }
 
@@ -157,6 +153,7 @@ export class AutoBalancer {
       const settledMs = clock.monotonicMs() - settings['balance.interval.ms']
       const isSettled = [...seen.brokers.values()].every(({ sinceMs }) => sinceMs <= settledMs)
       if (this.#seen !== seen || !isSettled || plan.pendingMoves > 0) return false
+      forgetEstablished(seen, plan)
       const joined = [...seen.joined].filter((id) => isActive(this.#deps.image().brokers.get(id)))
       const isUnbalanced = plan.imbalance !== ''
       // A plan that skips partitions is incomplete, so it does not count as the balancing for a new broker.
@@ -187,6 +184,13 @@ export class AutoBalancer {
   }
 }
 
+/** An inherited broker counts as new only if it has less than half the average number of replicas. */
+function forgetEstablished({ inherited, joined }: Observations, { brokers }: ClusterPlan): void {
+  const mean = brokers.reduce((sum, { before }) => sum + before.replicas, 0) / brokers.length
+  for (const { id, before } of brokers) if (inherited.has(id) && before.replicas >= mean / 2) joined.delete(id)
+  inherited.clear()
+}
+
 function hasPendingMoves({ moveQueue, topics }: MetadataImage): boolean {
-  return moveQueue.size > 0 || [...topics.values()].some((topic) => reassigningPartitions(topic).length > 0)
+  return moveQueue.size > 0 || [...topics.values()].some(({ partitions }) => partitions.some(isReassigning))
 }

@@ -4,7 +4,6 @@ import { hostOf } from '../../src/base/address.ts'
 import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/metadata/image.ts'
 import { pendingTarget } from '../state/planned-moves.ts'
 import type { BrokerLimits } from '../state/replica-capacity.ts'
-import { countsOfCluster } from '../state/replica-counts.ts'
 import { shouldYieldAt } from './layout.ts'
 import type { PlannerBroker, PlannerInput, PlannerPartition, Work } from './types.ts'
 
@@ -52,44 +51,44 @@ export interface ModelPartition extends PlannerPartition {
   readonly producedBytesPerSecond: number
 }
 
-/** The measurements of one topic, indexed by partition. A size is -1 if no in-sync replica has reported it. */
-interface TopicLoad {
-  readonly sizes: number[]
-  readonly produced: number[]
-  readonly fetched: number[]
+/** The combined reports. Partitions are numbered across all topics, in the order of the image. */
+interface PartitionLoads {
+  /** A size is -1 if no in-sync replica has reported it. */
+  readonly sizes: Float64Array
+  readonly produced: Float64Array
+  readonly fetched: Float64Array
+  readonly meanSizeBytes: number
 }
 
 export function* modelOf(cluster: ClusterState, goal: Goal): Work<PlannerInput<ModelPartition>> {
   const { image } = cluster
-  const leaving = leavingBrokers(image, goal)
-  const loads = yield* loadsByTopic(cluster)
-  const pendingBytes = new Map<number, number>()
   const ids = new Set(image.brokers.keys())
-  const fenced = new Set([...ids].filter((id) => image.brokers.get(id)!.fenced))
+  const loads = yield* combineLoads(cluster)
+  const pendingBytes = new Map<number, number>()
+  const fenced = new Set([...image.brokers.keys()].filter((id) => image.brokers.get(id)!.fenced))
   const topics: ModelPartition[][] = []
   let count = 0
   for (const topic of image.topics.values()) {
-    const load = loads.byTopic.get(topic.id)
-    const estimate = meanSize(load?.sizes ?? []) ?? loads.meanSizeBytes
+    const estimate = meanSize(loads.sizes, count, topic.partitions.length) ?? loads.meanSizeBytes
     const factor = goal.kind === 'replicationFactor' && goal.topic === topic.name ? goal.replicationFactor : undefined
     const partitions: ModelPartition[] = []
-    for (let partition = 0; partition < topic.partitions.length; partition++) {
-      if (shouldYieldAt(++count)) yield
+    for (let partition = 0; partition < topic.partitions.length; partition++, count++) {
+      if (shouldYieldAt(count)) yield
       const state = topic.partitions[partition]!
       const pending = pendingTarget(image, topic, partition)
       // A queued move that would add a leaving broker is planned anew from the current replicas.
-      const isDiscarded = pending?.some((id) => leaving.includes(id) && !state.replicas.includes(id)) === true
+      const isDiscarded = pending?.some((id) => isLeaving(image, goal, id) && !state.replicas.includes(id)) === true
       const replicas = pending === undefined || isDiscarded ? state.replicas : pending
-      const size = load?.sizes[partition] ?? -1
+      const size = loads.sizes[count]!
       const sizeBytes = size < 0 ? estimate : size
       let isHealthy = state.leader !== -1
       for (const id of replicas) {
         ids.add(id)
         if (state.isr.includes(id)) continue
-        isHealthy &&= leaving.includes(id)
+        isHealthy &&= isLeaving(image, goal, id)
         if (pending !== undefined) pendingBytes.set(id, (pendingBytes.get(id) ?? 0) + sizeBytes)
       }
-      const producedBytesPerSecond = load?.produced[partition] ?? 0
+      const producedBytesPerSecond = loads.produced[count]!
       partitions.push({
         topic,
         partition,
@@ -101,25 +100,23 @@ export function* modelOf(cluster: ClusterState, goal: Goal): Work<PlannerInput<M
         replicationFactor: factor ?? (pending ?? replicas).length,
         sizeBytes,
         producedBytesPerSecond,
-        bytesPerSecond: producedBytesPerSecond + (load?.fetched[partition] ?? 0),
+        bytesPerSecond: producedBytesPerSecond + loads.fetched[count]!,
         isPinned: !isHealthy || pending !== undefined || (size < 0 && goal.kind === 'balance')
       })
     }
     topics.push(partitions)
   }
-  const brokers = [...ids]
-    .sort((a, b) => a - b)
-    .map((id) => brokerOf(cluster, id, leaving.includes(id), pendingBytes.get(id) ?? 0))
+  const brokers = [...ids].sort((a, b) => a - b).map((id) => brokerOf(cluster, goal, id, pendingBytes.get(id) ?? 0))
   return { brokers, topics, scope: goal.kind === 'balance' ? 'all' : 'required' }
 }
 
 /** A broker that was unregistered while it still had replicas counts as leaving for every goal. */
-export function leavingBrokers(image: MetadataImage, goal: Goal): readonly number[] {
-  const named = goal.kind === 'decommission' ? [goal.brokerId] : goal.kind === 'replace' ? goal.brokerIds : []
-  return [...named, ...[...countsOfCluster(image).keys()].filter((id) => !image.brokers.has(id))]
+export function isLeaving(image: MetadataImage, goal: Goal, id: number): boolean {
+  if (!image.brokers.has(id)) return true
+  return goal.kind === 'decommission' ? goal.brokerId === id : goal.kind === 'replace' && goal.brokerIds.includes(id)
 }
 
-function brokerOf(cluster: ClusterState, id: number, isLeaving: boolean, pendingBytes: number): PlannerBroker {
+function brokerOf(cluster: ClusterState, goal: Goal, id: number, pendingBytes: number): PlannerBroker {
   const { image, limits, loads } = cluster
   const broker = image.brokers.get(id)
   const spareBytes = loads.get(id)?.spareBytes ?? -1
@@ -127,7 +124,7 @@ function brokerOf(cluster: ClusterState, id: number, isLeaving: boolean, pending
     id,
     rack: broker?.rack ?? '',
     host: hostOf(broker?.address ?? ''),
-    status: isLeaving ? 'leaving' : isActive(broker) ? 'available' : 'unavailable',
+    status: isLeaving(image, goal, id) ? 'leaving' : isActive(broker) ? 'available' : 'unavailable',
     roomBytes: limits.full.includes(id) ? -1 : spareBytes < 0 ? Infinity : spareBytes * USABLE_SHARE - pendingBytes,
     replicasMax: limits.replicas.get(id) ?? Infinity
   }
@@ -137,37 +134,44 @@ function brokerOf(cluster: ClusterState, id: number, isLeaving: boolean, pending
  * Combines the reports of each partition's replicas. The size is that of the largest in-sync replica. The traffic is
  * the sum over all replicas, because a former leader has served part of it.
  */
-function* loadsByTopic({
-  image,
-  loads
-}: ClusterState): Work<{ readonly byTopic: ReadonlyMap<string, TopicLoad>; readonly meanSizeBytes: number }> {
-  const byTopic = new Map<string, TopicLoad>()
-  let count = 0
-  let measured = 0
-  let totalBytes = 0
-  for (const [brokerId, { replicas }] of loads) {
-    for (const { topicId, partition, sizeBytes, producedBytesPerSecond, fetchedBytesPerSecond } of replicas) {
-      if (shouldYieldAt(++count)) yield
-      const partitions = image.topics.get(topicId)?.partitions
-      const state = partitions?.[partition]
-      if (state === undefined) continue
-      let load = byTopic.get(topicId)
-      if (load === undefined) {
-        const filled = (value: number) => partitions!.map(() => value)
-        byTopic.set(topicId, (load = { sizes: filled(-1), produced: filled(0), fetched: filled(0) }))
-      }
-      load.produced[partition]! += producedBytesPerSecond
-      load.fetched[partition]! += fetchedBytesPerSecond
-      if (!state.isr.includes(brokerId)) continue
-      load.sizes[partition] = Math.max(load.sizes[partition]!, sizeBytes)
-      measured++
-      totalBytes += sizeBytes
+function* combineLoads({ image, loads }: ClusterState): Work<PartitionLoads> {
+  const firsts = new Map<string, number>()
+  const isrs: (readonly number[])[] = []
+  const ends: number[] = []
+  for (const { id, partitions } of image.topics.values()) {
+    firsts.set(id, isrs.length)
+    const end = isrs.length + partitions.length
+    for (const { isr } of partitions) {
+      ends.push(end)
+      if (shouldYieldAt(isrs.push(isr))) yield
     }
   }
-  return { byTopic, meanSizeBytes: Math.round(totalBytes / Math.max(measured, 1)) }
+  const sizes = new Float64Array(isrs.length).fill(-1)
+  const produced = new Float64Array(isrs.length)
+  const fetched = new Float64Array(isrs.length)
+  let count = 0
+  for (const [brokerId, { replicas }] of loads) {
+    for (const load of replicas) {
+      if (shouldYieldAt(++count)) yield
+      const first = firsts.get(load.topicId)
+      if (first === undefined || first + load.partition >= ends[first]!) continue
+      const at = first + load.partition
+      produced[at]! += load.producedBytesPerSecond
+      fetched[at]! += load.fetchedBytesPerSecond
+      if (load.sizeBytes > sizes[at]! && isrs[at]!.includes(brokerId)) sizes[at] = load.sizeBytes
+    }
+  }
+  return { sizes, produced, fetched, meanSizeBytes: meanSize(sizes, 0, sizes.length) ?? 0 }
 }
 
-function meanSize(sizes: readonly number[]): number | undefined {
-  const known = sizes.filter((size) => size >= 0)
-  return known.length === 0 ? undefined : Math.round(known.reduce((sum, size) => sum + size, 0) / known.length)
+/** Returns the mean of the known sizes among the `count` that start at `first`, or undefined if none is known. */
+function meanSize(sizes: Float64Array, first: number, count: number): number | undefined {
+  let known = 0
+  let total = 0
+  for (let at = first; at < first + count; at++) {
+    if (sizes[at]! < 0) continue
+    known++
+    total += sizes[at]!
+  }
+  return known === 0 ? undefined : Math.round(total / known)
 }

@@ -4,9 +4,9 @@ import { errFrom, fault, ok, type Fault, type Result } from '../../src/base/erro
 import { topicSetting } from '../../src/config/resolver.ts'
 import { isActive, topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
+import { needsMovesOff } from '../state/decommission.ts'
 import { pendingTarget, type ConditionalMove } from '../state/planned-moves.ts'
-import { countsOfCluster } from '../state/replica-counts.ts'
-import { leavingBrokers, modelOf, type ClusterState, type Goal, type ModelPartition } from './cluster-model.ts'
+import { isLeaving, modelOf, type ClusterState, type Goal, type ModelPartition } from './cluster-model.ts'
 import { shouldYieldAt } from './layout.ts'
 import { summarize, type PlanSummary } from './plan-summary.ts'
 import { plan } from './planner.ts'
@@ -80,12 +80,11 @@ function* cancellations(model: PlannerInput<ModelPartition>, planned: readonly M
 export function goalFault(image: MetadataImage, goal: Goal): Fault | undefined {
   if (goal.kind === 'replicationFactor') return replicationFactorFault(image, goal.topic, goal.replicationFactor)
   if (goal.kind !== 'balance') return undefined
-  const counts = countsOfCluster(image)
-  const down = [...image.brokers.values()].find(({ id, fenced }) => fenced && counts.has(id))
+  const down = [...image.brokers.values()].find(({ id, fenced }) => fenced && needsMovesOff(image, id))
   if (down === undefined) return undefined
   return fault(
     'INVALID_REPLICA_ASSIGNMENT',
-    `cannot balance the cluster while broker ${down.id} is fenced, because it has ${counts.get(down.id)!.replicas} replicas`,
+    `cannot balance the cluster while broker ${down.id} is fenced and has replicas`,
     `start the broker, or remove it with \`weir node decommission ${down.id}\``
   )
 }
@@ -134,9 +133,9 @@ function replicationFactorFault(image: MetadataImage, name: string, factor: numb
 function unplacedFault(image: MetadataImage, goal: Goal, { partition, replicas }: ModelMove): Fault | undefined {
   const { replicationFactor, sizeBytes, topic } = partition
   const name = `${topic.name}-${partition.partition}`
-  const leaving = leavingBrokers(image, goal)
+  const leaving = partition.replicas.filter((id) => isLeaving(image, goal, id))
   const others = [...image.brokers.values()].filter(
-    (broker) => isActive(broker) && !replicas.includes(broker.id) && !leaving.includes(broker.id)
+    (broker) => isActive(broker) && !replicas.includes(broker.id) && !isLeaving(image, goal, broker.id)
   )
   if (others.length > 0) {
     return fault(

@@ -53,6 +53,7 @@ class CountBalancer {
     const { available } = this.#units.layout
     for (let sources = available; sources.length > 0; ) {
       const from = this.#extreme(sources, 1)
+      if (this.#holdings.counts[from]! < 2) break
       const emptiest = this.#extreme(available, -1)
       if (!this.#isUneven(from, emptiest)) break
       if (!this.#moveDirectly(from, emptiest)) sources = sources.filter((broker) => broker !== from)
@@ -60,7 +61,7 @@ class CountBalancer {
     }
     for (let open = available; open.length > 0; ) {
       const fullest = this.#extreme(open, 1)
-      if (!this.#isUneven(fullest, this.#extreme(open, -1))) break
+      if (this.#holdings.counts[fullest]! < 2 || !this.#isUneven(fullest, this.#extreme(open, -1))) break
       open = yield* this.#moveAlongChain(fullest, open)
     }
   }
@@ -75,14 +76,19 @@ class CountBalancer {
 
   /** Returns the broker with the most units if `sign` is 1, and the broker with the fewest if it is -1. */
   #extreme(brokers: readonly number[], sign: 1 | -1): number {
+    const { counts } = this.#holdings
     let best = brokers[0]!
-    for (const broker of brokers) if (sign * this.#compare(broker, best) > 0) best = broker
+    for (let at = 1; at < brokers.length; at++) {
+      const broker = brokers[at]!
+      const lead = sign * (counts[broker]! - counts[best]!)
+      if (lead > 0 || (lead === 0 && sign * this.#units.compareLoad(broker, best) > 0)) best = broker
+    }
     return best
   }
 
   #canMove(partition: number, from: number, to: number): boolean {
     const units = this.#units
-    return units.canMove(partition, from, to) && (!this.#isTotal || units.keepsTopicEven(partition, from, to))
+    return (!this.#isTotal || units.keepsTopicEven(partition, from, to)) && units.canMove(partition, from, to)
   }
 
   #moveDirectly(from: number, emptiest: number): boolean {

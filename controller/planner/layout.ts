@@ -20,9 +20,13 @@ export class Layout<P extends PlannerPartition = PlannerPartition> {
   /** The first partition of each topic, followed by the total number of partitions. */
   readonly topicStarts = [0]
   readonly topicOf: number[] = []
+  /** The sizes and traffic of the partitions. Reading them from arrays is much faster than from the input. */
+  readonly sizes: number[] = []
+  readonly rates: number[] = []
   readonly original: (readonly number[])[] = []
   /** The planned replicas of each partition, preferred leader first. */
   readonly replicas: number[][] = []
+  readonly #mayChange: boolean[] = []
   readonly #rackOf: readonly number[]
   readonly #hostOf: readonly number[]
   readonly #availableByRack = new Map<number, number[]>()
@@ -49,7 +53,11 @@ export class Layout<P extends PlannerPartition = PlannerPartition> {
         layout.topicOf.push(topic)
         layout.original.push(replicas)
         layout.replicas.push(replicas.slice())
-        if (shouldYieldAt(layout.partitions.push(partition))) yield
+        layout.sizes.push(partition.sizeBytes)
+        layout.rates.push(partition.bytesPerSecond)
+        const count = layout.partitions.push(partition)
+        layout.#mayChange.push(!partition.isPinned && (input.scope === 'all' || layout.mustChange(count - 1)))
+        if (shouldYieldAt(count)) yield
       }
       layout.topicStarts.push(layout.partitions.length)
     }
@@ -71,7 +79,7 @@ export class Layout<P extends PlannerPartition = PlannerPartition> {
 
   /** True if the partition may change in order to improve the balance. */
   mayChange(partition: number): boolean {
-    return !this.partitions[partition]!.isPinned && (this.scope === 'all' || this.mustChange(partition))
+    return this.#mayChange[partition]!
   }
 
   /** Returns the penalty for the racks and hosts that `broker` shares with `replicas`, not counting `ignored`. */

@@ -1,5 +1,6 @@
 // Summarizes a plan: each broker before and after it, the bytes to copy, its duration, and the imbalance that it fixes.
 
+import { getOrCreate } from '../../src/base/maps.ts'
 import type { BrokerLoad, ModelPartition } from './cluster-model.ts'
 import { allowance, type Tolerance } from './even-weights.ts'
 import { shouldYieldAt } from './layout.ts'
@@ -84,7 +85,8 @@ export function* summarize(
     addShares(after, partition, partition.replicas, -1)
     addShares(after, partition, replicas, 1)
     for (const id of replicas) if (!partition.state.replicas.includes(id)) transfers.add(partition, id)
-    if (spreadOf(byId, replicas) > spreadOf(byId, partition.replicas)) spread++
+    const spreadBefore = spreadOf(byId, partition.replicas)
+    if (spreadBefore < 2 * replicas.length && spreadOf(byId, replicas) > spreadBefore) spread++
   }
   const brokers = model.brokers.map(({ id, rack, host }) => ({
     id,
@@ -93,10 +95,15 @@ export function* summarize(
     before: before.get(id)!,
     after: after.get(id)!
   }))
+  const emptied = brokers.find(
+    (one) => byId.get(one.id)!.status === 'leaving' && one.after.replicas < one.before.replicas
+  )
   const imbalance =
-    spread > 0
-      ? `${spread} partition${spread === 1 ? ' has' : 's have'} several replicas in one rack or on one host`
-      : unevenShare(brokers.filter(({ id }) => byId.get(id)!.status === 'available'))
+    emptied !== undefined
+      ? `broker ${emptied.id} has been removed, but still has ${emptied.before.replicas} replicas`
+      : spread > 0
+        ? `${spread} partition${spread === 1 ? ' has' : 's have'} several replicas in one rack or on one host`
+        : unevenShare(brokers.filter(({ id }) => byId.get(id)!.status === 'available'))
   const estimate = yield* transfers.estimate(loads, concurrentMovesMax)
   return { brokers, copyBytes: transfers.bytes, pendingMoves, skippedPartitions, imbalance, ...estimate }
 }
@@ -119,13 +126,19 @@ function addShares(
 
 /** Returns the number of different racks plus the number of different hosts. */
 function spreadOf(brokers: ReadonlyMap<number, PlannerBroker>, replicas: readonly number[]): number {
-  const used = replicas.map((id) => brokers.get(id)!)
-  const isFirst = (at: number, key: (broker: PlannerBroker) => string) =>
-    Number(used.findIndex((broker) => key(broker) === key(used[at]!)) === at)
-  return used.reduce(
-    (sum, _broker, at) => sum + isFirst(at, ({ rack, host }) => rack || host) + isFirst(at, ({ host }) => host),
-    0
-  )
+  let count = 0
+  for (let at = 0; at < replicas.length; at++) {
+    const { rack, host } = brokers.get(replicas[at]!)!
+    let isNewRack = true
+    let isNewHost = true
+    for (let earlier = 0; earlier < at; earlier++) {
+      const other = brokers.get(replicas[earlier]!)!
+      isNewRack &&= (other.rack || other.host) !== (rack || host)
+      isNewHost &&= other.host !== host
+    }
+    count += Number(isNewRack) + Number(isNewHost)
+  }
+  return count
 }
 
 function unevenShare(brokers: readonly BrokerSummary[]): string {
@@ -143,21 +156,22 @@ function unevenShare(brokers: readonly BrokerSummary[]): string {
   return ''
 }
 
+/** The copies that one broker sends or receives. */
+interface Flow {
+  bytes: number
+  /** The rates at which producers write to the copied partitions. */
+  readonly inflows: number[]
+}
+
 /** The copies of a plan, grouped by the broker that sends them and by the broker that receives them. */
 class Transfers {
   bytes = 0
-  readonly #byDirection = { send: new Map<number, ModelPartition[]>(), receive: new Map<number, ModelPartition[]>() }
+  readonly #byDirection = { send: new Map<number, Flow>(), receive: new Map<number, Flow>() }
 
   add(partition: ModelPartition, target: number): void {
     this.bytes += partition.sizeBytes
-    for (const [byBroker, id] of [
-      [this.#byDirection.send, partition.state.leader],
-      [this.#byDirection.receive, target]
-    ] as const) {
-      const partitions = byBroker.get(id)
-      if (partitions === undefined) byBroker.set(id, [partition])
-      else partitions.push(partition)
-    }
+    addToFlow(this.#byDirection.send, partition.state.leader, partition)
+    addToFlow(this.#byDirection.receive, target, partition)
   }
 
   /** The slowest broker determines the duration. The partitions that it is copying keep growing in the meantime. */
@@ -171,16 +185,16 @@ class Transfers {
     let seconds = 0
     const warnings: string[] = []
     for (const direction of ['send', 'receive'] as const) {
-      for (const [id, partitions] of this.#byDirection[direction]) {
+      for (const [id, { bytes, inflows }] of this.#byDirection[direction]) {
         yield
         const rate = loads.get(id)?.[`${direction}BytesPerSecond`]
         if (rate === undefined) continue
-        const inflow = Float64Array.from(partitions.map((one) => one.producedBytesPerSecond))
+        const inflow = Float64Array.from(inflows)
           .sort()
           .slice(-concurrentMovesMax)
           .reduce((sum, one) => sum + one, 0)
         if (inflow < rate) {
-          seconds = Math.max(seconds, partitions.reduce((sum, one) => sum + one.sizeBytes, 0) / (rate - inflow))
+          seconds = Math.max(seconds, bytes / (rate - inflow))
         } else {
           warnings.push(
             `broker ${id} may ${direction} ${rate} bytes/s, but producers write ${inflow} bytes/s to the partitions ` +
@@ -191,4 +205,10 @@ class Transfers {
     }
     return { durationMs: warnings.length > 0 ? -1 : Math.ceil(seconds * 1000), warnings }
   }
+}
+
+function addToFlow(flows: Map<number, Flow>, brokerId: number, partition: ModelPartition): void {
+  const flow = getOrCreate(flows, brokerId, (): Flow => ({ bytes: 0, inflows: [] }))
+  flow.bytes += partition.sizeBytes
+  flow.inflows.push(partition.producedBytesPerSecond)
 }

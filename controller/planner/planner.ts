@@ -113,9 +113,9 @@ function bestAddition(units: ReplicaUnits, partition: number, replaced: number):
   const replicas = layout.replicas[partition]!
   let best: { broker: number; penalty: number; topicCount: number } | undefined
   for (const broker of layout.available) {
-    const penalty = layout.penalty(replicas, broker, replaced)
-    if (best !== undefined && penalty > best.penalty) continue
     const topicCount = units.topicCount(partition, broker)
+    if (best?.penalty === 0 && topicCount > best.topicCount) continue
+    const penalty = layout.penalty(replicas, broker, replaced)
     const isBetter =
       best === undefined ||
       (penalty - best.penalty || topicCount - best.topicCount || units.compareLoad(broker, best.broker)) < 0

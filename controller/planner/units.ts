@@ -100,7 +100,7 @@ export class ReplicaUnits extends Units {
   }
 
   weightOf(partition: number): number {
-    return this.layout.partitions[partition]!.sizeBytes
+    return this.layout.sizes[partition]!
   }
 
   targets(partition: number, from: number): readonly number[] {
@@ -157,7 +157,7 @@ export class LeaderUnits extends Units {
   }
 
   weightOf(partition: number): number {
-    return this.layout.partitions[partition]!.bytesPerSecond
+    return this.layout.rates[partition]!
   }
 
   targets(partition: number): readonly number[] {

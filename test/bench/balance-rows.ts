@@ -75,13 +75,13 @@ function startLoad(weir: Weir) {
   const startMs = performance.now()
   let latencies = new Latencies()
   let sent = 0
-  let failure: unknown
+  let failure: Error | undefined
   const timer = setInterval(() => {
     for (let dueMs; (dueMs = startMs + (sent * 1000) / RECORDS_PER_SECOND) <= performance.now(); sent++) {
       const [into, fromMs] = [latencies, dueMs]
       producer.send({ topic: TOPIC, key: `key-${sent % KEYS}`, value }).then(
         () => into.add(performance.now() - fromMs),
-        (error: unknown) => (failure ??= error)
+        (error: Error) => (failure ??= error)
       )
     }
   }, 1)

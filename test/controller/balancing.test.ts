@@ -10,6 +10,7 @@ import type { Command } from '../../controller/state/commands.ts'
 import { NO_LIMITS } from '../../controller/state/replica-capacity.ts'
 import { fault } from '../../src/base/error-code.ts'
 import { ErrorBoundary } from '../../src/error-boundary.ts'
+import type { Method } from '../../src/ports.ts'
 import type { ReportLoadRequest } from '../../src/rpc/messages.ts'
 import { failOnInternalError, FakeLogger, FakeMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
@@ -48,7 +49,9 @@ class Fixture {
       read: () => Promise.resolve(cluster.image),
       submit: <C extends Command>(command: C) => Promise.resolve(cluster.run(command))
     })
-    cluster.create('t', { assignment: Array.from({ length: 12 }, (_, at) => [1 + (at % 3), 1 + ((at + 1) % 3)]) })
+    cluster.create('t', {
+      assignment: Array.from({ length: 12 }, (_, at) => [1 + (at % 3), 1 + ((at + 1 + (at % 2)) % 3)])
+    })
     this.settings = settings
     const deps = { clock: time, timers: time, metrics, controller, concurrentMovesMax: () => 8 }
     const balancer = (this.balancer = new Balancer(deps, this.reports, () => NO_LIMITS))
@@ -170,6 +173,24 @@ describe('balance modes', () => {
     expect(fixture.queued).to.equal(0)
   })
 
+  it('a long plan lets other work run', async () => {
+    const fixture = new Fixture('off')
+    const { balancer, cluster, time } = fixture
+    cluster.image = { ...cluster.image, featureLevel: 1 }
+    // Every reading of the clock takes a millisecond, so the planner uses up several slices.
+    const monotonicMs = time.monotonicMs.bind(time)
+    time.monotonicMs = () => {
+      time.advanceWithoutTimers(1)
+      return monotonicMs()
+    }
+    const planned = balancer.decommission(3, '')
+    let wasDrainingMeanwhile: boolean | undefined
+    time.soon(() => time.soon(() => (wasDrainingMeanwhile = cluster.image.brokers.get(3)!.draining)))
+    await time.advance(0)
+    await planned
+    expect([wasDrainingMeanwhile, cluster.image.brokers.get(3)!.draining]).to.deep.equal([false, true])
+  })
+
   it('balancing needs feature level 2, but decommissioning does not', async () => {
     const { balancer, cluster } = new Fixture('continuous')
     cluster.image = { ...cluster.image, featureLevel: 1 }
@@ -205,7 +226,7 @@ describe('load reports', () => {
       replicas: () => replicas,
       capacity: () => CAPACITY,
       link: {
-        call: <Req, Res>(_method: unknown, page: Req) => {
+        call: <Req, Res>(_method: Method<Req, Res>, page: Req) => {
           pages.push((page as ReportLoadRequest).replicas.length)
           reports.receive(page as ReportLoadRequest)
           return Promise.resolve({} as Res)

@@ -120,7 +120,8 @@ describe('cluster plans', () => {
     const cluster = start(3)
     cluster.fence(1)
     cluster.image = { ...cluster.image, brokers: new Map([...cluster.image.brokers].filter(([id]) => id !== 1)) }
-    const { moves } = planOf(cluster)
+    const { moves, imbalance } = planOf(cluster)
+    expect(imbalance).to.equal('broker 1 has been removed, but still has 4 replicas')
     expect(cluster.run({ kind: 'applyPlannedMoves', moves })).to.equal(4)
     for (const { replicas } of moves) expect(replicas).to.have.members([2, 3])
   })

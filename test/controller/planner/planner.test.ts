@@ -194,6 +194,25 @@ describe('planner', () => {
     expect(totals(applied({ brokers: brokers(3), topics: [lagging], scope: 'required' }))).to.deep.equal([0, 0, 6])
   })
 
+  it('yields after a bounded number of partitions', () => {
+    let read = 0
+    const counted = (one: PlannerPartition): PlannerPartition => ({
+      ...one,
+      get replicationFactor() {
+        read++
+        return one.replicationFactor
+      }
+    })
+    const partitions = Array.from({ length: 5_000 }, () => counted(partition([1])))
+    let steps = 0
+    for (const _ of plan({ brokers: brokers(2), topics: [partitions], scope: 'all' })) {
+      expect(read).to.be.at.most(2_048)
+      read = 0
+      steps++
+    }
+    expect(steps, 'once for each move').to.be.at.least(2_500)
+  })
+
   it('exchanges replicas to even out bytes, but not for a small gain', () => {
     const on = (id: number, mib: number) => partition([id], { sizeBytes: mib * MIB })
     const skewed: PlannerInput = {
