@@ -60,11 +60,14 @@ export function checkHello(deps: HandshakeDependencies, hello: RaftHello): strin
  * Detects a second quorum with the same cluster id. It comes into being if a cluster has grown from one controller, and
  * that controller restarts with an empty data directory and its original configuration.
  */
-function checkOrigin(deps: HandshakeDependencies, { from, origin = 0 }: RaftHello): string | undefined {
+function checkOrigin(
+  deps: HandshakeDependencies,
+  { from, membershipIndex = 0, origin = 0 }: RaftHello
+): string | undefined {
   const own = deps.raft()
   if (!isOtherOrigin(own.origin, origin)) return undefined
   const reason = `controller ${from} belongs to a different quorum with the same cluster.id`
-  if (own.membership.index === 0) {
+  if (own.membership.index === 0 && membershipIndex > 0 && from !== deps.nodeId) {
     deps.die(
       `${reason}. This controller formed a new quorum, because it started with an empty data.dir and without ` +
         'quorum.join. Empty its data.dir, set quorum.join=true and start it again'

@@ -40,7 +40,7 @@ export interface ControllerLinkDependencies {
   /** Keeps the learned voters across restarts. */
   readonly votersStore?: {
     readonly loaded: readonly NodeEndpoint[]
-    save(voters: readonly NodeEndpoint[]): Promise<void>
+    save(voters: readonly NodeEndpoint[]): void
   }
 }
 
@@ -87,7 +87,7 @@ export class ControllerLink {
       peer.close()
       this.#peers.delete(address)
     }
-    void this.#deps.votersStore?.save(voters)
+    this.#deps.votersStore?.save(voters)
   }
 
   /** Returns the addresses to try, in order. */

@@ -4,11 +4,12 @@
 
 import { SerialQueue } from '../../src/base/async.ts'
 import { BROKER_KEYS, formatValue, parseValue, type NodeAddress } from '../../src/config/keys.ts'
+import { ErrorBoundary } from '../../src/error-boundary.ts'
 import { DiskError, type Ports } from '../../src/ports.ts'
 import { VOTERS_FILE } from '../../src/storage/file-names.ts'
 import { readSmallFile, writeSmallFile } from '../../src/storage/small-file.ts'
 
-type FilePorts = Pick<Ports, 'disk' | 'logger'>
+type FilePorts = Pick<Ports, 'disk' | 'logger' | 'timers' | 'onInternalError'>
 
 export class VotersFile {
   /** The voters in the file when it was opened. Empty if it was missing or corrupt. */
@@ -37,9 +38,9 @@ export class VotersFile {
   }
 
   /** Replaces the file, or removes it if `voters` is empty. A disk error is logged, and the next call tries again. */
-  save(voters: readonly NodeAddress[]): Promise<void> {
+  save(voters: readonly NodeAddress[]): void {
     this.#latest = voters.length === 0 ? '' : `${formatValue(voters)}\n`
-    return this.#writes.run(() => this.#write())
+    new ErrorBoundary(this.#ports, { task: 'store voters' }).spawn(this.#writes.run(() => this.#write()))
   }
 
   close(): Promise<void> {

@@ -6,6 +6,7 @@ import { loadConfig } from '../../src/config/config.ts'
 import { CONTROLLER_KEYS } from '../../src/config/keys.ts'
 import { decodeRecord } from '../../src/metadata/codec.ts'
 import { MetadataDelta } from '../../src/metadata/delta.ts'
+import { OWN_RELEASE } from '../../src/metadata/feature-level.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../../src/metadata/image.ts'
 import type { MessageStream, Method, Network, Timer } from '../../src/ports.ts'
 import type { NewTopic, WatchRequest, WatchResponse } from '../../src/rpc/messages.ts'
@@ -189,6 +190,7 @@ export class FakeBroker {
           rack: '',
           previousBrokerEpoch: -1,
           directoryId: `d${this.id}`,
+          ...OWN_RELEASE,
           hasState: false,
           topicIds: []
         },
@@ -234,6 +236,7 @@ export class FakeBroker {
       disconnected: [],
       acceptsParts: false,
       missesResponses: false,
+      ...OWN_RELEASE,
       ...this.heartbeatFields
     })
     this.#timer = this.#fixture.time.after(100, () => {

@@ -155,6 +155,8 @@ const NUMBERS: readonly SampleRule[] = [
   [/featureLevel$/, [NEWEST_FEATURE_LEVEL]],
   // The only voter is the controller itself.
   [/Raft.*\.(from|to)$/, [1]],
+  // A controller deliberately exits if a peer reports that it is a member of a different quorum.
+  [/hello\.(origin|membershipIndex)$/, [0]],
   [/snapshot\.position$/, [0, 10]],
   [/snapshot\.totalBytes$/, [10, 20]],
   [/(sessionTimeout|transactionTimeout|InitProducerId:timeout)Ms$/, [10_000, 6_000]],
