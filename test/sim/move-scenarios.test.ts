@@ -1,0 +1,57 @@
+// Measures throttled moves on a simulated cluster, where rates and latencies do not depend on the machine's load.
+
+import { expect } from 'chai'
+
+import { scenario } from './scenario.ts'
+
+const PARTITIONS = 12
+const RECORDS_PER_PARTITION = 25
+const RATE = 500_000
+
+/** The simulated disks have occasional slow syncs, which make the p99 of a few hundred writes a matter of chance. */
+function p95(latenciesMs: readonly number[]): number {
+  return latenciesMs.toSorted((a, b) => a - b)[Math.floor(latenciesMs.length * 0.95)]!
+}
+
+describe('move scenarios', () => {
+  it("queued moves run at the throttle's rate, and at most double the producer's p95 latency @slow", () =>
+    scenario(
+      1,
+      1,
+      async ({ world, weir }) => {
+        const { admin } = weir
+        const partitions = Array.from({ length: PARTITIONS }, (_, partition) => partition)
+        await admin.createTopic({ name: 'm', assignment: partitions.map((index) => (index % 2 ? [1, 2] : [2, 1])) })
+        const set = { 'move.max.bytes.per.second': String(RATE), 'move.max.concurrent': '4' }
+        await admin.alterConfigs({ scope: 'broker', name: '' }, { set })
+        const producer = weir.producer()
+        for (let count = 0; count < RECORDS_PER_PARTITION; count++) {
+          const value = new Uint8Array(10_000)
+          await Promise.all(partitions.map((partition) => producer.send({ topic: 'm', partition, value })))
+        }
+        /** Writes to the partitions in turn until `isDone` resolves with true, and returns the latencies. */
+        const measure = async (isDone: (count: number) => Promise<boolean> | boolean) => {
+          const latenciesMs: number[] = []
+          while (!(await isDone(latenciesMs.length))) {
+            for (const partition of partitions) {
+              const startMs = world.nowMs
+              await producer.send({ topic: 'm', partition, value: 'x' })
+              latenciesMs.push(world.nowMs - startMs)
+              await world.sleep(5)
+            }
+          }
+          return latenciesMs
+        }
+        const before = await measure((count) => count >= 400)
+        const startMs = world.nowMs
+        const moves = partitions.map((partition) => ({ topic: 'm', partition, replicas: [3, 1 + (partition % 2)] }))
+        await admin.movePartitions(moves, { queue: true })
+        const during = await measure(async () => (await admin.listMoves()).length === 0)
+        const seconds = (world.nowMs - startMs) / 1000
+        const copied = (await admin.describeLogDir(3)).replicas.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
+        expect(copied / seconds / RATE).to.be.within(0.85, 1.15)
+        expect(p95(during)).to.be.at.most(2 * p95(before))
+      },
+      10_000
+    ))
+})
