@@ -13,7 +13,7 @@ const [TOPIC, BROKER, LOGGER, CLIENT_METRICS, GROUP] = [2, 4, 8, 16, 32]
 const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3]
 
 const GROUP_VALUES: Readonly<Record<string, readonly (string | null)[]>> = {
-  'consumer.session.timeout.ms': ['45000', '50000', ' 60000 ', '44999', '60001', 'long', null],
+  'consumer.session.timeout.ms': ['45000', '50000', '60000', '44999', '60001', 'long', null],
   'consumer.heartbeat.interval.ms': ['5000', '10000', '15000', '4999', '15001', '']
 }
 const GROUP_NAMES = Object.keys(GROUP_VALUES)
