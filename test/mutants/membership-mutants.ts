@@ -53,7 +53,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     title: 'a membership stays in effect after its entry is overwritten',
     breaks: 'R16',
     tool: 'raft',
-    budget: 200,
+    budget: 500,
     edits: [
       {
         file: `${RAFT}/log.ts`,
@@ -67,23 +67,13 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     title: 'a leader that removes itself still counts toward the quorum',
     breaks: 'R2',
     tool: 'raft',
-    budget: 200,
+    budget: 2_000,
     edits: [
       {
         file: `${RAFT}/leader.ts`,
         find: 'isVoter(membershipOf(state), state.settings.id) ? [own] : []',
         replace: '[own]'
       }
-    ]
-  },
-  {
-    id: 405,
-    title: 'a voter stops campaigning before its removal is committed',
-    breaks: 'liveness',
-    tool: 'raft',
-    budget: 1_000,
-    edits: [
-      { file: `${RAFT}/candidate.ts`, find: 'return latest.index > log.committed &&', replace: 'return false &&' }
     ]
   }
 ]

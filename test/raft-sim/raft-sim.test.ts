@@ -24,16 +24,16 @@ const EXPECTED: Readonly<Record<string, number>> = {
   wipes: 20,
   wipesAfterPromise: 50,
   levelDbCopies: 500,
-  'add-learner': 5,
-  promote: 10,
-  remove: 5,
-  leaderRemovals: 10,
+  'add-learner': 12,
+  promote: 30,
+  remove: 15,
+  leaderRemovals: 120,
   changesUndone: 100,
   membershipsInstalled: 20,
-  addedAgainWithNewDisk: 50,
-  addedAgainWithOldDisk: 50,
+  addedAgainWithNewDisk: 120,
+  addedAgainWithOldDisk: 80,
   'leader-not-ready': 10,
-  'no-live-majority': 50
+  'no-live-majority': 120
 }
 
 describe('simulated Raft', () => {
