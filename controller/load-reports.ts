@@ -9,7 +9,8 @@ import type { Timer, Timers } from '../src/ports.ts'
 import type { ReportLoadRequest } from '../src/rpc/messages.ts'
 import type { BrokerLoad, ReplicaLoad } from './planner/cluster-model.ts'
 
-export const COLLECTION_TIMEOUT_MS = 5_000
+/** It is shorter than one attempt of an SDK call, so that the caller learns which report is missing. */
+export const COLLECTION_TIMEOUT_MS = 3_000
 /** A longer report is discarded. */
 const REPORT_REPLICAS_MAX = 1_000_000
 /** The interval between checks for brokers that have been fenced instead of reporting. */

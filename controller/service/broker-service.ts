@@ -68,6 +68,7 @@ export function brokerService(deps: BrokerServiceDependencies): readonly Handler
     }),
     unary(methods.brokerLink.reportLoad, (request) =>
       Promise.resolve().then(() => {
+        if (!controller.isActive) throw new WeirError(controller.notController())
         deps.loadReports.receive(request)
         return { status: okStatus }
       })

@@ -53,6 +53,17 @@ describe('broker service', () => {
       })
     })
 
+    it('a load report is rejected by a standby too, so that the broker sends it to the active controller', async () => {
+      fixture = await new ControllerFixture(3).start()
+      await fixture.time.advance(200)
+      const capacity = { spareBytes: -1, sendBytesPerSecond: 1, receiveBytesPerSecond: 1 }
+      const page = { brokerId: 1, brokerEpoch: 1, replicas: [], replicasBefore: 0, hasMore: false, ...capacity }
+      const peer = fixture.network.node('b1').dial(fixture.standbys[0]!.address)
+      const failure = failureOf(peer.call(methods.brokerLink.reportLoad, page, 1_000))
+      await fixture.time.advance(100)
+      expect(await failure).to.deep.include({ name: 'NOT_CONTROLLER' })
+    })
+
     it('is rejected for a broker from another cluster', async () => {
       await alone()
       const failure = await failureOf(

@@ -1,5 +1,7 @@
 // Balances a cluster and changes a replication factor under load, through the command line.
 
+import { setTimeout as delay } from 'node:timers/promises'
+
 import { expect } from 'chai'
 
 import { addCluster } from '../../src/cli/commands/cluster.ts'
@@ -14,7 +16,7 @@ describe('balancing', () => {
   const replicaCounts = async () => (await fixture.weir.admin.describeCluster()).brokers.map(({ replicas }) => replicas)
   const weir = (...args: string[]) => {
     const fake = Object.assign(new FakeWeir(), { admin: fixture.weir.admin })
-    return run([addCluster, addTopic], [...args, '--timeout', '1000m'], { weir: fake })
+    return run([addCluster, addTopic], [...args, '--timeout', '2m'], { weir: fake, io: { sleep: () => delay(50) } })
   }
 
   it('hints at a skew, prints a plan, executes it, and changes the replication factor', async () => {
@@ -34,7 +36,8 @@ describe('balancing', () => {
     const { brokers, health } = await admin.describeCluster()
     for (const broker of brokers) expect(broker).to.include({ replicas: 4, leads: 2 })
     expect(health.imbalance).to.equal(undefined)
-    expect((await weir('cluster', 'balance')).out).to.contain('the cluster is balanced')
+    const again = await weir('cluster', 'balance')
+    expect(again.out, again.err).to.contain('the cluster is balanced')
 
     const tooMany = await weir('topic', 'alter', topic, '--replication-factor', '4')
     expect(tooMany.err).to.contain('the number of active brokers, which is 3')

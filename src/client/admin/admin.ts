@@ -3,7 +3,7 @@
 
 import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
 import type { Method } from '../../ports.ts'
-import type { NewTopic as WireTopic, PartitionMetadata } from '../../rpc/messages.ts'
+import type { MovePlan as WirePlan, NewTopic as WireTopic, PartitionMetadata } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
 import { newCredential } from '../../os/scram.ts'
 import { errorOf } from '../../rpc/status-codec.ts'
@@ -75,6 +75,8 @@ const TOPIC_SCOPE = 0
 const BROKER_SCOPE = 1
 const GROUP_SCOPE = 2
 const WAIT_POLL_MS = 20
+/** The timeout of one attempt to get a plan. Planning and queuing the moves of a large cluster takes seconds. */
+const PLAN_ATTEMPT_MS = 20_000
 const MECHANISMS = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const
 
 export class WeirAdmin implements Admin {
@@ -254,22 +256,20 @@ export class WeirAdmin implements Admin {
     }))
   }
 
-  async planBalance(): Promise<MovePlan> {
-    return toMovePlan(await this.#call(methods.admin.planBalance, {}))
+  planBalance(): Promise<MovePlan> {
+    return this.#plan(methods.admin.planBalance, {})
   }
 
-  async executeBalance(): Promise<MovePlan> {
-    return toMovePlan(await this.#call(methods.admin.executeBalance, {}))
+  executeBalance(): Promise<MovePlan> {
+    return this.#plan(methods.admin.executeBalance, {})
   }
 
-  async alterReplicationFactor(
+  alterReplicationFactor(
     topic: string,
     replicationFactor: number,
     { validateOnly = false }: { readonly validateOnly?: boolean } = {}
   ): Promise<MovePlan> {
-    return toMovePlan(
-      await this.#call(methods.admin.alterReplicationFactor, { topic, replicationFactor, validateOnly })
-    )
+    return this.#plan(methods.admin.alterReplicationFactor, { topic, replicationFactor, validateOnly })
   }
 
   async drainBroker(id: number): Promise<{ readonly moved: number; readonly remaining: number }> {
@@ -478,6 +478,10 @@ export class WeirAdmin implements Admin {
 
   #call<Req, Res>(method: Method<Req, Res>, request: Req): Promise<Res> {
     return this.#cluster.callAny(method, request, this.#deadlineMs)
+  }
+
+  async #plan<Req>(method: Method<Req, WirePlan>, request: Req): Promise<MovePlan> {
+    return toMovePlan(await this.#cluster.callAny(method, request, this.#deadlineMs, PLAN_ATTEMPT_MS))
   }
 
   /** Sends a mutating request. Every attempt carries the same request id, so the cluster applies the change once. */

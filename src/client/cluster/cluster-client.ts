@@ -245,9 +245,9 @@ export class ClusterClient {
     return this.#call(method, request, deadlineMs, () => this.#view.brokerAddresses())
   }
 
-  /** Like `callBroker`, but may also call controllers. */
-  callAny<Req, Res>(method: Method<Req, Res>, request: Req, deadlineMs: number): Promise<Res> {
-    return this.#call(method, request, deadlineMs, () => this.knownAddresses)
+  /** Like `callBroker`, but may also call controllers. `attemptMs` is the timeout of each attempt. */
+  callAny<Req, Res>(method: Method<Req, Res>, request: Req, deadlineMs: number, attemptMs?: number): Promise<Res> {
+    return this.#call(method, request, deadlineMs, () => this.knownAddresses, attemptMs)
   }
 
   /** Calls one node without retrying. Rejects with NetworkError or WeirError. */
@@ -311,7 +311,8 @@ export class ClusterClient {
     method: Method<Req, Res>,
     request: Req,
     deadlineMs: number,
-    nodes: () => readonly string[]
+    nodes: () => readonly string[],
+    attemptMs = ATTEMPT_TIMEOUT_MS
   ): Promise<Res> {
     let failure: unknown
     for (let attempt = 0; ; attempt++) {
@@ -321,7 +322,7 @@ export class ClusterClient {
           await this.#lookUpBefore(deadlineMs, 'the metadata request', failure)
           if (nodes().length > 0) continue
         } else {
-          const timeoutMs = Math.min(deadlineMs - this.nowMs, ATTEMPT_TIMEOUT_MS)
+          const timeoutMs = Math.min(deadlineMs - this.nowMs, attemptMs)
           return await this.callAt(address, method, request, timeoutMs)
         }
       } catch (error) {
