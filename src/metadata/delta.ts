@@ -179,12 +179,8 @@ export class MetadataDelta {
         draftOf(this.#users, user, this.base.users.get(user)).set(mechanism, credential)
         return
       }
-      case 'removeCredential': {
-        const { mechanism, user } = record
-        const existed = draftOf(this.#users, user, this.base.users.get(user)).delete(mechanism)
-        assert(existed, () => `user ${user} has no ${mechanism} credential to remove`)
-        return
-      }
+      case 'removeCredential':
+        return this.#removeCredential(record.user, record.mechanism)
       case 'acl': {
         const { kind: _kind, ...acl } = record
         this.#acls.set(aclKey(acl), acl)
@@ -338,6 +334,13 @@ export class MetadataDelta {
       () => `the epoch of broker ${id} must not decrease to ${epoch}`
     )
     this.#brokers.set(id, { id, epoch, ...registration, fenced: true, draining: false })
+  }
+
+  // ---- users --------------------------------------------------------------------------------------------
+
+  #removeCredential(user: string, mechanism: ScramMechanism): void {
+    const existed = draftOf(this.#users, user, this.base.users.get(user)).delete(mechanism)
+    assert(existed, () => `user ${user} has no ${mechanism} credential to remove`)
   }
 
   // ---- configuration ------------------------------------------------------------------------------------

@@ -110,7 +110,12 @@ describe('permissions', () => {
     expect(
       [...listed, ...UNRESTRICTED_APIS].filter((name) => !kafka.includes(name) && !METHODS.has(name))
     ).to.deep.equal([])
-    for (const name of METHODS.keys()) expect(actionsOf(`/weir.v1.${name}`), name).to.have.length.within(1, 2)
+    for (const name of METHODS.keys()) {
+      const resources = actionsOf(`/weir.v1.${name}`).map((action) => ACTIONS[action].resource)
+      expect(resources, name)
+        .to.have.length.above(0)
+        .and.to.deep.equal([...new Set(resources)])
+    }
   })
 
   for (const { name, operation, request, resource } of rows) {

@@ -186,7 +186,9 @@ export class WeirAdmin implements Admin {
     return names.map((name) => ({ scope, name }))
   }
 
-  async previewRetention({ scope, name = '' }: ConfigResource, change: ConfigChange): Promise<RetentionPreview> {
+  async previewRetention(resource: ConfigResource, change: ConfigChange): Promise<RetentionPreview> {
+    // JavaScript callers may omit the name of the cluster.
+    const { scope, name = '' }: Partial<ConfigResource> = resource
     if (scope === 'group') return { topics: [], missingBrokers: [] }
     if (scope === 'topic' && name === '') throw weirError('INVALID_TOPIC_EXCEPTION', 'the topic name is empty')
     const thisBroker = scope !== 'topic' && name !== ''
