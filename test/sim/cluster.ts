@@ -1,11 +1,14 @@
 // A complete cluster that runs on virtual time. It uses the real controller, broker and SDK code with a simulated
 // clock, disk and network.
 
+import { votersIn } from '../../controller/quorum-members.ts'
+import type { Membership } from '../../controller/raft/types.ts'
 import { connect } from '../../src/client/index.ts'
 import type { ClientPorts, Weir } from '../../src/client/types.ts'
 import { loadConfig } from '../../src/config/config.ts'
-import { BROKER_KEYS, CONTROLLER_KEYS } from '../../src/config/keys.ts'
+import { BROKER_KEYS, CONTROLLER_KEYS, formatValue, type NodeAddress } from '../../src/config/keys.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
+import type { ObservedCluster } from './checkers/observed-cluster.ts'
 import { SimNetwork } from './sim-network.ts'
 import { SimNode } from './sim-node.ts'
 import { SimClock, timePorts } from './sim-ports.ts'
@@ -17,6 +20,8 @@ export interface SimClusterOptions {
   readonly brokers?: number
   /** If true, broker n is placed in rack `rn`. */
   readonly hasRacks?: boolean
+  /** True if controllers may be added or removed during the run. */
+  readonly hasChangingQuorum?: boolean
   readonly brokerConfig?: Readonly<Record<string, string>>
   readonly controllerConfig?: Readonly<Record<string, string>>
 }
@@ -24,54 +29,137 @@ export interface SimClusterOptions {
 export class SimCluster {
   readonly world: World
   readonly network: SimNetwork
-  readonly controllers: readonly SimNode[]
-  readonly brokers: readonly SimNode[]
+  /** Every node that the cluster has ever had, including retired ones, keyed by name. */
+  readonly machines = new Map<string, SimNode>()
+  /** The cluster as the checkers see it. It includes retired nodes, whose earlier acknowledgments still count. */
+  readonly observed: ObservedCluster
+  readonly #options: SimClusterOptions
+  readonly #allControllers: SimNode[] = []
+  #controllers: readonly SimNode[] = []
+  #brokers: readonly SimNode[] = []
   #clients = 0
   #newest: MetadataImage | undefined
+  #membership: Membership
 
   constructor(world: World, options: SimClusterOptions = {}) {
     this.world = world
     this.network = new SimNetwork(world)
+    this.#options = options
     const numbers = (count: number) => Array.from({ length: count }, (_, index) => index + 1)
-    const controllers = numbers(options.controllers ?? 3)
-    const flags = (name: string, id: number) => ({
-      'node.id': String(id),
-      'cluster.id': 'sim',
-      listen: `${name}:9000`,
-      'data.dir': `/${name}/data`,
-      controllers: controllers.map((one) => `${one}@c${one}:9000`).join(',')
-    })
-    this.controllers = controllers.map(
-      (id) =>
-        new SimNode(world, this.network, `c${id}`, {
-          kind: 'controller',
-          config: loadConfig(CONTROLLER_KEYS, 'controller', {
-            flags: { ...flags(`c${id}`, id), ...options.controllerConfig }
-          })
-        })
-    )
-    this.brokers = numbers(options.brokers ?? 3).map(
-      (id) =>
-        new SimNode(world, this.network, `b${id}`, {
-          kind: 'broker',
-          config: loadConfig(BROKER_KEYS, 'broker', {
-            flags: {
-              ...flags(`b${id}`, id),
-              'kafka.listen': `b${id}:9092`,
-              ...(options.hasRacks === true ? { rack: `r${id}` } : {}),
-              ...options.brokerConfig
-            }
-          })
-        })
-    )
+    const members = numbers(options.controllers ?? 3).map((id) => ({ id, address: `c${id}:9000`, voter: true }))
+    this.#membership = { index: 0, origin: 0, members }
+    for (const _ of members) this.addController({ join: false })
+    const brokers = numbers(options.brokers ?? 3).map((id) => this.#addBroker(id))
+    const image = () => this.image
+    this.observed = {
+      world,
+      brokers,
+      controllers: this.#allControllers,
+      get image() {
+        return image()
+      }
+    }
   }
 
+  /** The controllers that are not retired. They need not be members of the quorum. */
+  get controllers(): readonly SimNode[] {
+    return this.#controllers
+  }
+  /** The brokers that are not retired. */
+  get brokers(): readonly SimNode[] {
+    return this.#brokers
+  }
   get nodes(): readonly SimNode[] {
     return [...this.controllers, ...this.brokers]
   }
 
+  /** Creates a controller with the next id and the current voters as its `controllers`, without starting it. */
+  addController({ join }: { readonly join: boolean }): SimNode {
+    const id = this.#allControllers.length + 1
+    const flags = { ...this.#flags(`c${id}`, id), 'quorum.join': String(join), ...this.#options.controllerConfig }
+    const config = loadConfig(CONTROLLER_KEYS, 'controller', { flags })
+    const node = new SimNode(this.world, this.network, `c${id}`, { kind: 'controller', config })
+    this.#allControllers.push(node)
+    this.#register(node)
+    return node
+  }
+
+  #addBroker(id: number): SimNode {
+    const { brokerConfig, hasRacks } = this.#options
+    const flags = {
+      ...this.#flags(`b${id}`, id),
+      'kafka.listen': `b${id}:9092`,
+      ...(hasRacks === true ? { rack: `r${id}` } : {}),
+      ...brokerConfig
+    }
+    const config = loadConfig(BROKER_KEYS, 'broker', { flags })
+    const node = new SimNode(this.world, this.network, `b${id}`, { kind: 'broker', config })
+    this.#register(node)
+    return node
+  }
+
+  #flags(name: string, id: number): Record<string, string> {
+    return {
+      'node.id': String(id),
+      'cluster.id': 'sim',
+      listen: `${name}:9000`,
+      'data.dir': `/${name}/data`,
+      controllers: formatValue(this.voters)
+    }
+  }
+
+  #register(node: SimNode): void {
+    this.machines.set(node.name, node)
+    const inService = [...this.machines.values()].filter(({ isRetired }) => !isRetired)
+    this.#controllers = inService.filter(({ kind }) => kind === 'controller')
+    this.#brokers = inService.filter(({ kind }) => kind === 'broker')
+  }
+
+  /** Kills a node and takes it out of service. It keeps its disks, but is neither restarted nor given any fault. */
+  retire(node: SimNode): void {
+    this.world.note(node.name, 'RETIRED')
+    node.kill()
+    node.isRetired = true
+    this.#register(node)
+  }
+
+  /** Starts a retired node again. */
+  reinstate(node: SimNode): void {
+    node.isRetired = false
+    this.#register(node)
+    node.start()
+  }
+
+  /** Replaces the disks of a controller. If the quorum can change, this also sets quorum.join, as the manual asks. */
+  wipeController(node: SimNode): void {
+    node.loseDisks()
+    if (this.#options.hasChangingQuorum === true) node.reconfigure({ 'quorum.join': true })
+  }
+
+  /** The latest membership of the quorum that any controller knows to be committed. */
+  get membership(): Membership {
+    for (const { controller } of this.controllers) {
+      const committed = controller?.driver.raft.committedMembership
+      if (committed !== undefined && committed.index > this.#membership.index) this.#membership = committed
+    }
+    return this.#membership
+  }
+
+  get voters(): readonly NodeAddress[] {
+    return votersIn(this.membership.members)
+  }
+
+  /** The names of the voters in the committed membership, and in each later one that a running controller uses. */
+  get voterSets(): readonly (readonly string[])[] {
+    const committed = this.membership
+    const pending = this.controllers.flatMap(({ controller }) => controller?.driver.raft.membership ?? [])
+    return [committed, ...pending.filter(({ index }) => index > committed.index)].map(({ members }) =>
+      votersIn(members).map(({ id }) => `c${id}`)
+    )
+  }
+
   node(name: string): SimNode {
-    const found = this.nodes.find((one) => one.name === name)
+    const found = this.machines.get(name)
     if (found === undefined) throw new Error(`unknown node ${name}`)
     return found
   }

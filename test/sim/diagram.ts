@@ -7,7 +7,7 @@ export interface TraceLine {
   readonly detail: string
 }
 
-const LANES = ['c1', 'c2', 'c3', 'c4', 'c5', 'b1', 'b2', 'b3', 'b4', 'b5']
+const LANES = ['c', 'b'].flatMap((kind) => Array.from({ length: 12 }, (_, index) => `${kind}${index + 1}`))
 const LEGEND = '(| serving, L active controller, : starting or fenced, . down, X exits, * subject of the row)'
 
 /** The events that change a node's symbol. The first matching pattern applies. */

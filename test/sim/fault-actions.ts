@@ -299,14 +299,16 @@ export class FaultActions {
   }
 
   /**
-   * Wipes the disks of one controller. This happens at most once per run and only while all controllers are serving, so
-   * that the other controllers still have the Raft entries that were wiped.
+   * Wipes the disks of one controller. This happens at most once per run and only while there are at least three voters
+   * and all of them are serving, so that the others still have the Raft entries that were wiped.
    */
   #emptyController(): void {
-    const { controllers } = this.#cluster
-    if (controllers.some(({ wasWiped: emptied, isServing }) => emptied || !isServing)) return
+    const cluster = this.#cluster
+    const { controllers, machines, voterSets } = cluster
+    if ([...machines.values()].some(({ wasWiped }) => wasWiped)) return
+    if (voterSets.some((names) => names.length < 3 || names.some((name) => !cluster.node(name).isServing))) return
     this.#takeDown([this.#pick(controllers)], (node) => {
-      node.loseDisks()
+      cluster.wipeController(node)
     })
   }
 

@@ -28,13 +28,14 @@ function treeOf({ mutant, simulator }: SimCase): string {
 }
 
 async function one(what: SimCase, tree: string): Promise<boolean> {
-  const { simulator, seed, ms, steps } = what
+  const { simulator, seed, ms, steps, features } = what
   const { failure, hash, summary, trace } = await runSeed({
     simulator,
     tree,
     seed,
     length: ms,
     only: steps,
+    features,
     traced: true
   })
   mkdirSync(DIR, { recursive: true })
@@ -57,6 +58,7 @@ const what: SimCase = {
   seed: numberOf('SEED') ?? 1,
   ms: numberOf('MS'),
   mutant: numberOf('MUTANT'),
+  features: process.env['FEATURES'] || undefined,
   steps: given === '' ? undefined : parseSteps(given)
 }
 const runs = numberOf('RUNS')
@@ -72,6 +74,7 @@ const good =
           from: what.seed,
           runs,
           length: what.ms,
+          features: what.features,
           keepGoing: process.env['KEEP'] === '1',
           json: process.env['FORMAT'] === 'json',
           commands: (seed) => ['sim', 'sim-shrink'].map((target) => `make ${target} ${caseText({ ...what, seed })}`)

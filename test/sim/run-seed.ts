@@ -19,6 +19,8 @@ export interface SeedTask {
   readonly length?: number | undefined
   /** The script steps to run in the cluster simulator, or undefined to run all steps. */
   readonly only?: readonly string[] | undefined
+  /** The swarm features to force on or off; see `parseFeatures`. */
+  readonly features?: string | undefined
   /** Whether to return a trace. */
   readonly traced?: boolean
 }
@@ -64,6 +66,7 @@ async function runCluster(task: SeedTask): Promise<SeedOutcome> {
   const report = await run(task.seed, {
     ...(task.length === undefined ? {} : { totalMs: task.length }),
     ...(task.only === undefined ? {} : { only: task.only }),
+    ...(task.features === undefined ? {} : { features: task.features }),
     keepTrace: task.traced === true ? 100_000 : 1
   })
   const { acknowledged, faults, hash, diagram, coverage, steps, violation, virtualMs } = report

@@ -14,7 +14,7 @@ const ENOUGH_RUNS = 1_000
 /** A batch with at least this many swarm simulations must exercise every pair of features. */
 const ENOUGH_SWARM_RUNS = 200
 
-export interface SeedBatchOptions extends Pick<SeedTask, 'simulator' | 'tree' | 'length'> {
+export interface SeedBatchOptions extends Pick<SeedTask, 'simulator' | 'tree' | 'length' | 'features'> {
   readonly from: number
   readonly runs: number
   /** Whether to continue after a seed has failed. */
@@ -73,16 +73,17 @@ class Tally {
   }
 
   get #neverReached(): readonly string[] {
+    if (this.#options.features !== undefined) return []
     if (!this.#features.isEmpty) return this.#passed < ENOUGH_SWARM_RUNS ? [] : this.#features.emptyCells
     if (this.#passed < ENOUGH_RUNS) return []
     return [...this.#coverage].filter(([, times]) => times === 0).map(([state]) => state)
   }
 
   next(): SeedTask | undefined {
-    const { from, keepGoing, length, runs, tree, simulator } = this.#options
+    const { features, from, keepGoing, length, runs, tree, simulator } = this.#options
     if (this.#failed.length > 0 && !keepGoing) return undefined
     const seed = this.#again.shift() ?? (this.#next < from + runs ? this.#next++ : undefined)
-    return seed === undefined ? undefined : { simulator, tree, length, seed }
+    return seed === undefined ? undefined : { simulator, tree, length, features, seed }
   }
 
   take({ seed }: SeedTask, response: TaskOutcome<SeedOutcome>): void {

@@ -91,9 +91,9 @@ class Shrinker {
     return outcome?.failure !== undefined && invariantOf(outcome.failure) === this.#invariant ? outcome : undefined
   }
 
-  #try({ ms, seed, simulator, steps }: SimCase): Promise<TaskOutcome<SeedOutcome>> {
+  #try({ features, ms, seed, simulator, steps }: SimCase): Promise<TaskOutcome<SeedOutcome>> {
     this.#runs++
-    return this.#pool.do({ simulator, tree: this.#tree, seed, length: ms, only: steps })
+    return this.#pool.do({ simulator, tree: this.#tree, seed, length: ms, only: steps, features })
   }
 }
 

@@ -9,16 +9,19 @@ export interface SimCase {
   readonly ms: number | undefined
   /** The id of the mutant to apply. */
   readonly mutant: number | undefined
+  /** The swarm features to force on or off; see `parseFeatures`. */
+  readonly features?: string | undefined
   /** The steps to run, or undefined to run all steps. */
   readonly steps: readonly string[] | undefined
 }
 
-export function caseText({ simulator, seed, ms, mutant, steps }: SimCase): string {
+export function caseText({ simulator, seed, ms, mutant, features, steps }: SimCase): string {
   return [
     ...(simulator === 'swarm' ? ['SWARM=1'] : []),
     `SEED=${seed}`,
     ...(ms === undefined ? [] : [`MS=${ms}`]),
     ...(mutant === undefined ? [] : [`MUTANT=${mutant}`]),
+    ...(features === undefined ? [] : [`FEATURES='${features}'`]),
     ...(steps === undefined ? [] : [`STEPS='${stepsText(steps)}'`])
   ].join(' ')
 }

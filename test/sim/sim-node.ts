@@ -44,7 +44,7 @@ export class SimNode {
   readonly clock: SimClock
   readonly #world: World
   readonly #network: SimNetwork
-  readonly #program: NodeProgram
+  #program: NodeProgram
   #startCount = 0
   #lifetime: ProcessLifetime | undefined
   #server: RunningBroker | RunningController | undefined
@@ -54,11 +54,15 @@ export class SimNode {
   failure: string | undefined
   /** The messages of all warnings and errors that the node has logged, without their fields. */
   readonly loggedProblems = new Set<string>()
+  /** The number of times that the node, as the active controller, has started to balance the cluster by itself. */
+  automaticPlans = 0
   /**
    * True if the node's disks were ever wiped. Acknowledgments that the node sent before the wipe may still count toward
    * a quorum.
    */
   wasWiped = false
+  /** True if the node is out of service; see `SimCluster.retire`. */
+  isRetired = false
   #stopping = false
 
   constructor(world: World, network: SimNetwork, name: string, program: NodeProgram) {
@@ -79,6 +83,9 @@ export class SimNode {
     network.assignAddress(this.kafkaAddress, name)
   }
 
+  get config(): NodeProgram['config'] {
+    return this.#program.config
+  }
   get lifetime(): ProcessLifetime | undefined {
     return this.#lifetime
   }
@@ -104,9 +111,14 @@ export class SimNode {
     return server === undefined ? 'starting' : 'state' in server ? server.state() : 'running'
   }
 
-  /** Starts a process unless one is already running. The process exits if the server fails. */
+  /** Edits the node's configuration file, which takes effect at the next start. */
+  reconfigure(changes: Partial<Pick<ControllerConfig, 'controllers' | 'quorum.join'>>): void {
+    this.#program = { ...this.#program, config: { ...this.#program.config, ...changes } } as NodeProgram
+  }
+
+  /** Starts a process unless one is already running or the node is retired. The process exits if the server fails. */
   start(): void {
-    if (this.#lifetime !== undefined) return
+    if (this.#lifetime !== undefined || this.isRetired) return
     const lifetime = new ProcessLifetime(this.name)
     this.#lifetime = lifetime
     this.failure = undefined
@@ -204,15 +216,24 @@ export class SimNode {
   #logger(lifetime: ProcessLifetime): Logger {
     return traceLogger(this.#world, lifetime, (level, text) => {
       if (level !== 'info') this.loggedProblems.add(text)
+      if (text === 'balancing automatically') this.automaticPlans++
       if (this.wasWiped && text === 'controller became a voter') {
         this.#world.coverage.reached('a wiped controller becomes a voter again')
       }
     })
   }
 
-  #launch(lifetime: ProcessLifetime): Promise<RunningBroker | RunningController> {
+  /** Runs an offline command, such as a recovery, in a process of its own on this machine. The node must be down. */
+  async runCommand(command: (ports: Ports) => Promise<unknown>): Promise<void> {
+    const lifetime = new ProcessLifetime(this.name)
+    await command(this.#ports(lifetime))
+    lifetime.alive = false
+    this.disk.killed(lifetime)
+  }
+
+  #ports(lifetime: ProcessLifetime): Ports {
     const world = this.#world
-    const ports: Ports = {
+    return {
       ...timePorts(world, lifetime, this.clock),
       // This name seeds the random number generator. Changing it would change the outcome of every simulation.
       random: world.random.fork(`${this.name} life ${this.#startCount}`),
@@ -229,7 +250,10 @@ export class SimNode {
         if (lifetime.alive) this.#failed('died', `${reason}${cause === undefined ? '' : `: ${describe(cause)}`}`)
       }
     }
-    const program = this.#program
+  }
+
+  #launch(lifetime: ProcessLifetime): Promise<RunningBroker | RunningController> {
+    const [world, program, ports] = [this.#world, this.#program, this.#ports(lifetime)]
     if (program.kind === 'broker') {
       return startBroker(program.config, ports, {
         recompress: simRecompression(world, lifetime),

@@ -166,7 +166,11 @@ export async function expectSoon(
 /** Resumes all brokers. A drain request whose response was lost may have left a broker drained. */
 export async function resumeAll(cluster: SimCluster): Promise<void> {
   const weir = await cluster.connect({ name: 'operator' })
-  for (const { id } of cluster.brokers) await weir.admin.resumeBroker(id)
+  for (const node of cluster.brokers) {
+    await weir.admin.resumeBroker(node.id).catch((error: unknown) => {
+      if (!node.isRetired) throw error
+    })
+  }
   await weir.close()
 }
 

@@ -3,6 +3,7 @@
 import type { RaftEnvelope } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import type { SimCluster } from '../cluster.ts'
+import { FeatureLevels } from './feature-levels.ts'
 import { MetadataImages } from './metadata-images.ts'
 import { MetadataSanity } from './metadata-sanity.ts'
 import { ProducerLogs } from './producer-logs.ts'
@@ -20,30 +21,33 @@ export class ClusterCheckers {
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster
-    this.raft = new RaftSafety(cluster)
-    this.images = new MetadataImages(cluster)
-    this.metadata = new MetadataSanity(cluster)
-    this.replication = new Replication(cluster)
+    this.raft = new RaftSafety(cluster.observed)
+    this.images = new MetadataImages(cluster.observed)
+    this.metadata = new MetadataSanity(cluster.observed)
+    this.replication = new Replication(cluster.observed)
     this.#producers = new ProducerLogs(cluster.world, this.replication.lossy)
-    const byName = new Map(cluster.nodes.map((node) => [node.name, node]))
+    const levels = new FeatureLevels(cluster.observed)
     cluster.network.onMessage = (host, path, message) => {
       if (isRepeated(message, cluster.image?.requests)) {
         cluster.world.coverage.reached('a completed request is retried')
       }
-      const node = byName.get(host)
+      const node = cluster.machines.get(host)
+      if (node !== undefined) levels.checkSent(node, path)
       if (node?.kind === 'controller' && path === methods.raft.exchange.path) {
         this.raft.checkSent(node, message as RaftEnvelope)
       }
     }
     cluster.world.onSettled = (name) => {
-      const node = byName.get(name)
+      const node = cluster.machines.get(name)
       if (node === undefined) return
       if (node.kind === 'broker') {
         this.replication.check(node)
+        levels.checkBroker(node)
         this.#producers.check(node, node.broker?.replicas.partitions() ?? [])
         if (node.broker !== undefined) this.images.check(node, node.broker.metadata.image)
       } else {
         this.raft.check(node)
+        levels.checkController(node)
         if (node.controller !== undefined) this.images.check(node, node.controller.controller.image)
         this.metadata.check()
         this.replication.checkIsrMembers()

@@ -1,6 +1,7 @@
 // Checks the brokers, topics and partitions in the committed metadata, and their changes between images.
 
 import type { MetadataImage, PartitionImage } from '../../../src/metadata/image.ts'
+import { awaitsLogEnds } from '../../../src/metadata/recovered-partition.ts'
 import type { RareState } from '../coverage.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
 
@@ -81,7 +82,7 @@ export class MetadataSanity {
 
   #check(name: string, before: PartitionImage | undefined, now: PartitionImage): void {
     if (before === now) return
-    if (now.isr.length === 0) this.#fail(`${name} has an empty ISR`)
+    if (now.isr.length === 0 && !awaitsLogEnds(now)) this.#fail(`${name} has an empty ISR`)
     if (!now.isr.every((id) => now.replicas.includes(id))) {
       this.#fail(`${name}: ISR ${now.isr.join(',')} is not a subset of replicas ${now.replicas.join(',')}`)
     }

@@ -5,6 +5,7 @@ import {
   plainMessage,
   type LogEntry,
   type HardState,
+  type Membership,
   type Message,
   type Snapshot
 } from '../../../controller/raft/types.ts'
@@ -47,6 +48,7 @@ export class ModelVoter implements ControllerNode, ObservedVoter {
   log: LogEntry[] = []
   machine: AppliedState = { index: 0, hash: 0 }
   image: MetadataImage = EMPTY_IMAGE
+  membership: Membership
   readonly #live = new Map<string, Uint8Array>()
   #durable: ReadonlyMap<string, Uint8Array> = new Map()
   readonly wasWiped = false
@@ -55,8 +57,9 @@ export class ModelVoter implements ControllerNode, ObservedVoter {
     peekDurable: (_path, key) => this.#durable.get(String(key))
   }
 
-  constructor(id: number) {
+  constructor(id: number, membership: Membership) {
     this.id = id
+    this.membership = membership
     this.name = `c${id}`
     this.dir = `/${this.name}`
     const voterState = { storeId: id, canVote: true, initialVoters: [] }
@@ -66,7 +69,7 @@ export class ModelVoter implements ControllerNode, ObservedVoter {
   }
 
   get controller(): NonNullable<ControllerNode['controller']> {
-    return { controller: { image: this.image }, driver: { raft: this.status } }
+    return { controller: { image: this.image }, driver: { raft: { ...this.status, membership: this.membership } } }
   }
 
   get last(): { readonly index: number; readonly term: number } {
@@ -120,7 +123,8 @@ export class ModelRaft implements ObservedCluster {
   #written = 0
 
   constructor(voters = 3) {
-    this.controllers = Array.from({ length: voters }, (_unset, at) => new ModelVoter(at + 1))
+    const members = Array.from({ length: voters }, (_unset, at) => ({ id: at + 1, address: '', voter: true }))
+    this.controllers = members.map(({ id }) => new ModelVoter(id, { index: 0, origin: 0, members }))
     this.safety = new RaftSafety(this)
     this.images = new MetadataImages(this)
     this.oracle = new RaftOracle(

@@ -1,6 +1,7 @@
 // The read-only view of a cluster that the checkers use. Both the simulated cluster and the test models implement it.
 
 import type { Partition } from '../../../broker/replica/partition.ts'
+import type { Membership } from '../../../controller/raft/types.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Coverage } from '../coverage.ts'
 
@@ -31,7 +32,14 @@ export interface ControllerNode extends ObservedNode {
   readonly controller:
     | {
         readonly controller: { readonly image: MetadataImage }
-        readonly driver: { readonly raft: { readonly role: string; readonly term: number; readonly commit: number } }
+        readonly driver: {
+          readonly raft: {
+            readonly role: string
+            readonly term: number
+            readonly commit: number
+            readonly membership: Membership
+          }
+        }
       }
     | undefined
   readonly stores: {

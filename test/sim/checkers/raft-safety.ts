@@ -1,7 +1,7 @@
 // Checks Raft safety on the controllers: one leader per term, monotonic terms and commit indexes, and one committed
 // log.
 
-import type { HardState } from '../../../controller/raft/types.ts'
+import type { HardState, Membership } from '../../../controller/raft/types.ts'
 import { decodeEntry, decodeState, entryKey, STATE_KEY } from '../../../controller/store/log-codec.ts'
 import type { RaftEnvelope } from '../../../src/rpc/messages.ts'
 import type { ControllerNode, ObservedCluster } from './observed-cluster.ts'
@@ -11,6 +11,7 @@ interface LastRaftState {
   term: number
   commit: number
   checkedTo: number
+  membership?: Membership
 }
 
 interface DurableRaftState {
@@ -36,7 +37,7 @@ export class RaftSafety {
   check(node: ControllerNode): void {
     const inside = node.controller
     if (inside === undefined) return
-    const { role, term, commit } = inside.driver.raft
+    const { role, term, commit, membership } = inside.driver.raft
     const seen = this.#seenOf(node)
     if (seen.startCount !== node.startCount) {
       seen.startCount = node.startCount
@@ -52,7 +53,9 @@ export class RaftSafety {
       if (leader !== node.name) this.#fail(`${leader} and ${node.name} are both leader in term ${term}`)
     }
     if (commit < seen.commit) this.#fail(`the commit index of ${node.name} decreased from ${seen.commit} to ${commit}`)
-    if (role === 'leader' && commit > seen.commit) this.#checkCommit(node, commit)
+    // Within one event, a leader can commit an entry and then change the membership, or do so in the opposite order.
+    if (role === 'leader' && commit > seen.commit) this.#checkCommit(node, commit, [membership, seen.membership])
+    seen.membership = membership
     seen.term = term
     seen.commit = commit
     // Every applied entry is either in this node's log or covered by its snapshot.
@@ -93,10 +96,13 @@ export class RaftSafety {
     )
   }
 
-  /** Checks that every entry committed by a leader is durable on a majority of the controllers. */
-  #checkCommit(node: ControllerNode, commit: number): void {
+  /** Checks that every entry committed by a leader is durable on a majority of its voters. */
+  #checkCommit(node: ControllerNode, commit: number, memberships: readonly (Membership | undefined)[]): void {
     const having = this.#cluster.controllers.filter((one) => one.wasWiped || this.#durable(one).lastIndex >= commit)
-    if (having.length * 2 > this.#cluster.controllers.length) return
+    for (const membership of memberships) {
+      const voters = membership?.members.filter(({ voter }) => voter) ?? []
+      if (voters.filter(({ id }) => having.some((one) => one.id === id)).length * 2 > voters.length) return
+    }
     const names = having.map(({ name }) => name).join(', ')
     this.#fail(`${node.name} committed entry ${commit}, which is durable only on ${names}`)
   }

@@ -114,6 +114,17 @@ const GOLDEN: Readonly<
     /c3 has entry [12] \(term 1, .*, but c1 committed/,
     undefined
   ],
+  'a commit that counts a learner': [
+    ({ raft, voters: [one, two] }) => {
+      const members = one.membership.members.map((member) => ({ ...member, voter: member.id !== 2 }))
+      one.membership = { ...one.membership, members }
+      raft.check(one)
+      raft.replicate(one, two, 1)
+      raft.commit(one)
+    },
+    /c1 committed entry 3, which is durable only on c1, c2/,
+    undefined
+  ],
   'an overwritten committed entry': [
     ({ raft, voters: [, two] }) => {
       raft.save(two, { entries: [entry(2, 2)] })

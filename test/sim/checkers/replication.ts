@@ -4,6 +4,7 @@
 // survive a restart.
 
 import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { RECOVERY_GAP } from '../../../src/metadata/recovered-partition.ts'
 import type { GroundTruth } from '../history.ts'
 import { mayBeCompacted } from './keyed-history.ts'
 import { ReplicaLogReader } from './known-batches.ts'
@@ -312,7 +313,8 @@ export class Replication implements GroundTruth {
       if (old === undefined || old === partitions) continue
       for (const [index, partition] of partitions.entries()) {
         const { replicas, isr, leaderEpoch, leader, leaderRecovering, partitionEpoch, adding, removing } = partition
-        if (leaderRecovering) this.#markLossy({ topicId, topic, index })
+        // The first election after a restore is marked like an unclean one, but must not lose any record.
+        if (leaderRecovering && leaderEpoch < RECOVERY_GAP) this.#markLossy({ topicId, topic, index })
         const history = this.#histories.of({ topicId, index })
         if (adding.length + removing.length === 0) history.isrSizes.set(partitionEpoch, isr.length)
         for (const id of old[index]?.replicas ?? []) if (!replicas.includes(id)) history.removedReplicas.add(id)

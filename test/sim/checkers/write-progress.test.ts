@@ -10,7 +10,7 @@ const IN_SYNC: PartitionState = { replicas: ['b1', 'b2', 'b3'], isr: ['b1', 'b2'
 /** Builds a topology. `b1|b2` is a cut link between two nodes, and a single name is a node that is down. */
 function topologyWith(...faults: readonly string[]): Topology {
   return {
-    controllers: ['c1', 'c2', 'c3'],
+    voterSets: () => [['c1', 'c2', 'c3']],
     canCommunicate: (one, other) =>
       ![one, other, `${one}|${other}`, `${other}|${one}`].some((name) => faults.includes(name))
   }
@@ -55,6 +55,17 @@ describe('write progress checker', () => {
       failWrites(0, 3 * WITHIN_MS, topologyWith(...faults))
     }
     expect(failures).to.deep.equal([])
+  })
+
+  it('needs a majority of every voter set that may take effect', () => {
+    const voterSets = [
+      ['c1', 'c2', 'c3'],
+      ['c1', 'c2', 'c3', 'c4']
+    ]
+    failWrites(0, 3 * WITHIN_MS, { ...topologyWith('c1', 'c4'), voterSets: () => voterSets })
+    expect(failures).to.deep.equal([])
+    failWrites(0, 3 * WITHIN_MS, { ...topologyWith('c1', 'c2', 'c3'), voterSets: () => [['c3', 'c4', 'c5']] })
+    expect(failures[0]).to.match(/^L6: .* c4, c5, b1, b2 reach each other/)
   })
 
   it('expects no write when only brokers that lack records are left', () => {

@@ -5,8 +5,8 @@
 export const HEALTH_WITHIN_MS = 5_000
 
 export interface Topology {
-  /** The names of all controllers. */
-  readonly controllers: readonly string[]
+  /** Returns the names of the voters. While a membership change is uncommitted, there is one list for each outcome. */
+  voterSets(): readonly (readonly string[])[]
   /**
    * Returns true if both nodes are up and connected in both directions. If both arguments name the same node, returns
    * true if that node is up.
@@ -116,11 +116,15 @@ export class WriteProgress {
 }
 
 /**
- * Finds a set of nodes that is sufficient to accept writes: a majority of the controllers, and `minIsr` replicas
+ * Finds a set of nodes that is sufficient to accept writes: a majority of the voters, and `minIsr` replicas
  * including at least one ISR member. All of these nodes must be able to reach each other.
  */
 function findWritableSet({ isr, minIsr, replicas }: PartitionState, topology: Topology): readonly string[] | undefined {
-  const majorities = subsets(topology.controllers, Math.floor(topology.controllers.length / 2) + 1)
+  const voterSets = topology.voterSets()
+  const voters = [...new Set(voterSets.flat())]
+  const majorities = voters
+    .flatMap((_, index) => subsets(voters, index + 1))
+    .filter((some) => voterSets.every((all) => 2 * all.filter((name) => some.includes(name)).length > all.length))
   return subsets(replicas, minIsr)
     .filter((brokers) => brokers.some((broker) => isr.includes(broker)))
     .flatMap((brokers) => majorities.map((controllers) => [...controllers, ...brokers]))

@@ -22,9 +22,39 @@ export const FEATURES = [
   'added broker',
   'moved replicas',
   'moved internal replicas',
-  'absent replica'
+  'absent replica',
+  'finalized upgrade',
+  'topic defaults',
+  'live settings',
+  'throttled moves',
+  'queued moves',
+  'canceled moves',
+  'balancing',
+  'automatic balancing',
+  'replication factor',
+  'decommission',
+  'added controller',
+  'removed controller',
+  'replaced controllers',
+  'backup',
+  'restore'
 ] as const
 export type Feature = (typeof FEATURES)[number]
+
+/** The features that are enabled (true) or disabled (false) regardless of the seed. */
+export type ForcedFeatures = Readonly<Partial<Record<Feature, boolean>>>
+
+/** Parses a list such as `trim,queued moves,-quotas`, in which a minus sign disables a feature. */
+export function parseFeatures(text: string): ForcedFeatures {
+  const items = text.split(',').map((item) => item.trim())
+  return Object.fromEntries(
+    items.filter(Boolean).map((item) => {
+      const feature = FEATURES.find((name) => item === name || item === `-${name}`)
+      if (feature === undefined) throw new Error(`unknown feature "${item}": expected one of ${FEATURES.join(', ')}`)
+      return [feature, item === feature]
+    })
+  )
+}
 
 /**
  * One list per topic, containing the features that affected the topic during one simulation run. A feature that was

@@ -34,7 +34,7 @@ export async function runOutage(swarm: Swarm, prober: Prober, random: Random): P
   const undo = faults.map((fault) => startFault(swarm, fault, random))
   const { links } = cluster.network
   prober.topology = {
-    controllers: cluster.controllers.map(({ name }) => name),
+    voterSets: () => cluster.voterSets,
     canCommunicate: (one, other) =>
       cluster.node(one).isUp && cluster.node(other).isUp && !links.isCut(one, other) && !links.isCut(other, one)
   }

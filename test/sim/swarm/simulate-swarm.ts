@@ -4,15 +4,17 @@
 
 import { codecByName } from '../../../src/records/compression.ts'
 import { ClusterCheckers } from '../checkers/cluster-checkers.ts'
+import { MoveConcurrency } from '../checkers/move-concurrency.ts'
 import { SimCluster } from '../cluster.ts'
 import { Nemesis } from '../nemesis.ts'
 import { Script } from '../script.ts'
 import { expectSoon, findUnderReplicated, resumeAll, type SimReport, type SimulateOptions } from '../simulate.ts'
 import { Violation, World } from '../world.ts'
-import type { Feature } from './features.ts'
+import { parseFeatures, type Feature } from './features.ts'
 import { KafkaConnections } from './kafka-connections.ts'
 import { readReplicas, rereadPartitions, runKafkaGroup, runDeniedClient } from './kafka-readers.ts'
 import { KafkaTransactions } from './kafka-writers.ts'
+import { findPendingMove } from './move-operations.ts'
 import { Operations } from './operations.ts'
 import { keepReplicaAway, runOutage } from './outage.ts'
 import { Prober } from './prober.ts'
@@ -23,6 +25,7 @@ import { Swarm } from './swarm.ts'
 const RECOVERED_WITHIN_MS = 15_000
 /** The time allowed for clients to catch up. It covers consecutive session, rebalance and transaction timeouts. */
 const CAUGHT_UP_WITHIN_MS = 40_000
+const MOVED_WITHIN_MS = 15_000
 const CLOSED_WITHIN_MS = 40_000
 const READABLE_WITHIN_MS = 5_000
 
@@ -40,8 +43,13 @@ const CLIENTS: readonly (readonly [string, Feature | undefined, (swarm: Swarm) =
   ['outsider', 'ACLs', runDeniedClient]
 ]
 
+export interface SwarmOptions extends Omit<SimulateOptions, 'plan'> {
+  /** The features to force on or off; see `parseFeatures`. */
+  readonly features?: string | undefined
+}
+
 /** Runs one swarm simulation. `totalMs` defaults to 30000. */
-export async function simulateSwarm(seed: number, options: Omit<SimulateOptions, 'plan'> = {}): Promise<SimReport> {
+export async function simulateSwarm(seed: number, options: SwarmOptions = {}): Promise<SimReport> {
   // Load the compression libraries now, because simulated code is not allowed to read files.
   for (const name of CODEC_NAMES) codecByName(name)!.compress(new Uint8Array(1))
   const world = new World(seed, { keepTrace: options.keepTrace ?? 2_000 })
@@ -51,10 +59,11 @@ export async function simulateSwarm(seed: number, options: Omit<SimulateOptions,
     ((client: string, what: string) => {
       world.note(client, what)
     })
-  const plan = drawSwarmPlan(seed, new Script(seed, options.only, note), options.totalMs ?? 30_000)
+  const script = new Script(seed, options.only, note)
+  const plan = drawSwarmPlan(seed, script, options.totalMs ?? 30_000, parseFeatures(options.features ?? ''))
   const cluster = new SimCluster(world, {
     ...plan,
-    brokers: plan.features.has('added broker') ? 4 : 3,
+    brokers: plan.initialBrokers + Number(plan.features.has('added broker')),
     hasRacks: plan.features.has('follower fetch')
   })
   cluster.network.highWaterBytes = plan.highWaterBytes
@@ -91,9 +100,9 @@ async function runPhases(swarm: Swarm, nemesis: Nemesis): Promise<void> {
   const { cluster, plan, world } = swarm
   const { script } = plan
   const checkers = new ClusterCheckers(cluster)
-  recordLogs(swarm)
+  observeEvents(swarm)
   world.note('swarm', 'features', [...plan.features].join(', '))
-  const first = [...cluster.controllers, ...cluster.brokers.slice(0, 3)]
+  const first = [...cluster.controllers, ...cluster.brokers.slice(0, plan.initialBrokers)]
   for (const node of first) node.start()
   await expectSoon(
     cluster,
@@ -124,54 +133,52 @@ async function runPhases(swarm: Swarm, nemesis: Nemesis): Promise<void> {
   await resumeAll(cluster)
   swarm.phase = 'draining'
   swarm.writes.check()
-  await expectNo(swarm, 'all admin operations have finished', CAUGHT_UP_WITHIN_MS, () =>
+  await swarm.expectNo('all admin operations have finished', CAUGHT_UP_WITHIN_MS, () =>
     running.has('admin') ? '' : undefined
   )
-  await expectNo(swarm, 'every replica is in sync', RECOVERED_WITHIN_MS, () => findUnderReplicated(cluster))
-  await expectNo(
-    swarm,
+  await expectSettled(swarm)
+  await operations.afterFaults()
+  await expectSettled(swarm)
+  await swarm.expectNo(
     'every client has caught up',
     CAUGHT_UP_WITHIN_MS,
     () => openTransaction(swarm) ?? [...swarm.goals.values()].map((goal) => goal()).find((left) => left !== undefined)
   )
   swarm.phase = 'stopping'
-  await expectNo(swarm, 'every client has closed', CLOSED_WITHIN_MS, () =>
+  await swarm.expectNo('every client has closed', CLOSED_WITHIN_MS, () =>
     running.size > 0 ? [...running].join() : undefined
   )
-  await expectNo(swarm, 'every transaction has completed', CLOSED_WITHIN_MS, () => openTransaction(swarm))
+  await swarm.expectNo('every transaction has completed', CLOSED_WITHIN_MS, () => openTransaction(swarm))
   swarm.writes.check()
+  await operations.checkAtEnd()
+  await swarm.expectNo('all nodes have the same metadata', RECOVERED_WITHIN_MS, () => checkers.behind)
   // A read that overlaps with compaction may miss a tombstone, so only a persistent difference is a violation.
   const connections = new KafkaConnections(swarm, 'last')
-  await expectNo(swarm, 'every replica has the same content', READABLE_WITHIN_MS, () =>
-    readReplicas(swarm, connections)
-  )
+  await swarm.expectNo('every replica has the same content', READABLE_WITHIN_MS, () => readReplicas(swarm, connections))
   checkers.checkAtEnd()
 }
 
-function recordLogs({ cluster, recorder, world }: Swarm): void {
+async function expectSettled(swarm: Swarm): Promise<void> {
+  const { cluster } = swarm
+  await swarm.expectNo('every move has finished', MOVED_WITHIN_MS, () => findPendingMove(cluster.image!))
+  await swarm.expectNo('every replica is in sync', RECOVERED_WITHIN_MS, () => findUnderReplicated(cluster))
+}
+
+function observeEvents({ cluster, images, plan, recorder, world }: Swarm): void {
   const check = world.onSettled
-  const nodes = new Map(cluster.nodes.map((node) => [node.name, node]))
+  const moves = new MoveConcurrency(cluster.observed, Number(plan.controllerConfig['move.max.concurrent']))
   world.onSettled = (name) => {
     check?.(name)
-    const node = nodes.get(name)
+    const node = cluster.machines.get(name)
     if (node !== undefined) recorder.observe(node)
+    const image = node?.controller?.controller.image
+    if (image === undefined) return
+    images.set(image.offset, image)
+    moves.check()
   }
 }
 
 function openTransaction({ recorder }: Swarm): string | undefined {
   const log = recorder.liveLogs.find(({ hasOpenTransaction }) => hasOpenTransaction)
   return log && `${log.name} has an open transaction`
-}
-
-/** Waits until `findProblem` returns undefined. */
-async function expectNo(
-  { cluster, world }: Swarm,
-  goal: string,
-  limitMs: number,
-  findProblem: () => string | undefined | Promise<string | undefined>
-): Promise<void> {
-  let problem: string | undefined
-  if (await world.until(async () => (problem = await findProblem()) === undefined, limitMs, 250)) return
-  world.fail('liveness', `timed out after ${limitMs} ms waiting until ${goal}: ${problem} (${cluster.detail})`)
-  await world.sleep(0)
 }

@@ -2,11 +2,12 @@
 // require.
 
 import { TOPIC_KEYS, type Key } from '../../../src/config/keys.ts'
+import { defaultsOf } from '../../../src/config/topic-default-keys.ts'
 import type { Random } from '../../../src/ports.ts'
 import { COMPACTED_TOPIC } from '../checkers/keyed-history.ts'
 import { drawPlan, type FaultName, type Plan, type TopicPlan } from '../plan.ts'
 import type { Script } from '../script.ts'
-import { FEATURES, type Feature } from './features.ts'
+import { FEATURES, type Feature, type ForcedFeatures } from './features.ts'
 
 /**
  * The faults that are never injected in swarm mode. `lostWrites` and `bitRot` would modify the files from which the
@@ -26,23 +27,32 @@ const OWNERS: Readonly<Record<string, Feature>> = {
 /** The settings that are never changed, because their non-default value can lose acknowledged records. */
 const LOSSY_SETTINGS: ReadonlySet<string> = new Set(['flush.mode', 'unclean.leader.election.enable'])
 
+const QUORUM_FEATURES: readonly Feature[] = ['added controller', 'removed controller', 'replaced controllers']
+
 export interface SwarmPlan extends Plan {
   readonly features: ReadonlySet<Feature>
+  /** The number of brokers that start with the cluster. */
+  readonly initialBrokers: number
+  readonly hasChangingQuorum: boolean
 }
 
 export function pick<T>(random: Random, choices: readonly T[]): T {
   return choices[random.below(choices.length)]!
 }
 
-export function drawSwarmPlan(seed: number, script: Script, totalMs: number): SwarmPlan {
+export function drawSwarmPlan(seed: number, script: Script, totalMs: number, forced: ForcedFeatures = {}): SwarmPlan {
   const base = drawPlan(seed, script, totalMs)
-  const features = new Set(FEATURES.filter((feature) => script.randomFor(`feature ${feature}`).below(2) === 0))
+  const features = new Set(
+    FEATURES.filter((feature) => forced[feature] ?? script.randomFor(`feature ${feature}`).below(2) === 0)
+  )
   const access = features.has('ACLs') ? { 'super.users': 'User:admin', 'allow.everyone.if.no.acl.found': 'true' } : {}
   const weights = base.weights.filter(([fault]) => !OMITTED_FAULTS.has(fault))
   const prefix = features.has('compaction') ? COMPACTED_TOPIC : 'mixed'
   return {
     ...base,
     features,
+    initialBrokers: features.has('decommission') ? 4 : 3,
+    hasChangingQuorum: QUORUM_FEATURES.some((feature) => features.has(feature)),
     warmupMs: totalMs / 10,
     faultsMs: totalMs * 0.4,
     weights: weights.length > 0 ? weights : [['kill', 1]],
@@ -50,12 +60,33 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number): Sw
     brokerConfig: {
       ...base.brokerConfig,
       ...access,
+      ...(features.has('topic defaults') && asDefaults(drawTopic('', features, script.randomFor('defaults')).configs)),
+      ...(features.has('throttled moves') && { 'move.max.bytes.per.second': '50000' }),
       'log.retention.check.interval.ms': '700',
       'log.scrub.bytes.per.second': '0'
     },
-    controllerConfig: { ...base.controllerConfig, ...access },
-    topics: ['a', 'b'].map((suffix) => drawTopic(`${prefix}.${suffix}`, features, script.randomFor(`topic ${suffix}`)))
+    controllerConfig: {
+      ...base.controllerConfig,
+      ...access,
+      ...(features.has('finalized upgrade') && { 'initial.feature.level': '1' }),
+      ...(features.has('automatic balancing') && { 'balance.interval.ms': '300', 'balance.broker.timeout.ms': '2000' }),
+      'move.max.concurrent': pick(script.randomFor('concurrent moves'), ['1', '1', '2'])
+    },
+    topics: ['a', 'b'].map((suffix) => {
+      const random = script.randomFor(`topic ${suffix}`)
+      const topic = drawTopic(`${prefix}.${suffix}`, features, random)
+      if (!features.has('topic defaults')) return topic
+      return {
+        ...topic,
+        configs: Object.fromEntries(Object.entries(topic.configs).filter(() => random.below(4) === 0))
+      }
+    })
   }
+}
+
+/** Renames topic settings to the broker settings that provide their defaults. */
+export function asDefaults(settings: Readonly<Record<string, string>>): Record<string, string> {
+  return Object.fromEntries(Object.entries(settings).map(([name, value]) => [defaultsOf(name)[0]!.name, value]))
 }
 
 function drawTopic(name: string, features: ReadonlySet<Feature>, random: Random): TopicPlan {

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { buildBatch, buildControlBatch } from '../../../src/records/builder.ts'
-import { FEATURES, FeatureTable } from './features.ts'
+import { FEATURES, FeatureTable, parseFeatures } from './features.ts'
 import { applyFetchRules } from './fetch-rules.ts'
 import { simulateSwarm } from './simulate-swarm.ts'
 
@@ -36,6 +36,13 @@ describe('feature table', () => {
     expect(table.emptyCells).to.include('quotas × trim').and.not.include('trim × compaction')
     table.add([FEATURES])
     expect(String(table)).to.match(/\n0 empty cells$/)
+  })
+})
+
+describe('parseFeatures', () => {
+  it('forces features on and off, and rejects an unknown name', () => {
+    expect(parseFeatures('queued moves, -quotas')).to.deep.equal({ 'queued moves': true, quotas: false })
+    expect(() => parseFeatures('queue')).to.throw(/unknown feature "queue"/)
   })
 })
 

@@ -1,7 +1,7 @@
 // The state that the clients of a swarm simulation share: the plan, the recorded histories, and the phase of the run.
 
 import { WeirError, weirError } from '../../../src/base/error-code.ts'
-import type { PartitionImage } from '../../../src/metadata/image.ts'
+import type { MetadataImage, PartitionImage } from '../../../src/metadata/image.ts'
 import { NetworkError, type Random } from '../../../src/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { ReaderChecker, type ReaderGuarantees } from '../checkers/reader-checker.ts'
@@ -25,6 +25,8 @@ export class Swarm {
    * done.
    */
   readonly goals = new Map<string, () => string | undefined>()
+  /** The committed images that a controller has had at the end of an event, keyed by offset. */
+  readonly images = new Map<number, MetadataImage>()
   readonly errors = new Map<string, number>()
   /** In the `draining` phase, clients write no new records, and SDK programs neither stall nor close. */
   phase: 'running' | 'draining' | 'stopping' = 'running'
@@ -75,6 +77,19 @@ export class Swarm {
     }
     const name = error instanceof KafkaResponseError ? error.message : error.name
     this.errors.set(name, (this.errors.get(name) ?? 0) + 1)
+  }
+
+  /** Waits until `findProblem` returns undefined, and fails the run after `limitMs`. */
+  async expectNo(
+    goal: string,
+    limitMs: number,
+    findProblem: () => string | undefined | Promise<string | undefined>
+  ): Promise<void> {
+    const { cluster, world } = this
+    let problem: string | undefined
+    if (await world.until(async () => (problem = await findProblem()) === undefined, limitMs, 250)) return
+    world.fail('liveness', `timed out after ${limitMs} ms waiting until ${goal}: ${problem} (${cluster.detail})`)
+    await world.sleep(0)
   }
 
   reading(name: string, rules: ReaderGuarantees): ReaderChecker {
