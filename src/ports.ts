@@ -425,6 +425,8 @@ export interface Logger {
   with(fields: LogFields): Logger
   /** Changes the minimum severity for this logger, its parents and all their children. */
   setLevel?(level: 'debug' | 'info' | 'warn' | 'error' | 'silent'): void
+  /** Returns a child logger that `setLevel` can make more verbose, but never quieter than the initial level. */
+  neverQuieter?(): Logger
 }
 
 /** Records the metrics defined in src/observe/metrics-table.ts. An unknown name fails an assertion. */

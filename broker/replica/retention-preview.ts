@@ -16,6 +16,8 @@ import { TopicConfigs } from './topic-configs.ts'
 
 export interface RetentionPreviewDependencies extends LookupDependencies {
   readonly config: BrokerConfig
+  /** The non-default settings that came from configuration files, environment variables or flags. */
+  readonly staticConfig: ReadonlyMap<string, string>
 }
 
 /** Throws a WeirError if the principal is not authorized, or if a setting is unknown or has an invalid value. */
@@ -34,7 +36,7 @@ export function previewRetention(
   if (denied !== undefined) throw new WeirError(denied)
   const image = deps.image()
   const retentionIn = (version: MetadataImage) => {
-    const configs = new TopicConfigs(brokerId, config)
+    const configs = new TopicConfigs(brokerId, config, deps.staticConfig)
     configs.updateDefaults(version)
     return (topic: string) => configs.of(version.topicIdByName.get(topic) ?? '', version).log
   }

@@ -1,7 +1,14 @@
 // Resolves the configuration of the topics on this broker. All partitions of a topic share one resolved configuration.
 
 import { BROKER_KEYS, type BrokerConfig, type TopicConfig } from '../../src/config/keys.ts'
-import { brokerLayers, hasSameLayers, staticEntries, topicConfig, topicLayers } from '../../src/config/resolver.ts'
+import {
+  brokerLayers,
+  hasSameLayers,
+  resolve,
+  staticEntries,
+  topicConfig,
+  topicLayers
+} from '../../src/config/resolver.ts'
 import type { BrokerFile, Layer } from '../../src/config/resolver.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
@@ -18,13 +25,15 @@ export class TopicConfigs {
   readonly #config: BrokerConfig
   #image: MetadataImage | undefined
   #inherited: readonly Layer[] = []
+  #isCleanupPaused = false
   /** The configuration of a topic that sets nothing, as JSON. It detects changes that affect every topic. */
   #defaults = ''
   /** Keyed by a topic's entries in the metadata. Topics without entries share a key, unless they are internal. */
   #cache = new WeakMap<object, ResolvedConfigs>()
 
-  constructor(brokerId: number, config: BrokerConfig) {
-    this.#broker = { id: brokerId, file: staticEntries(BROKER_KEYS, config) }
+  /** `file` is the broker's static configuration. It can be omitted as long as no metadata has changed `config`. */
+  constructor(brokerId: number, config: BrokerConfig, file = staticEntries(BROKER_KEYS, config)) {
+    this.#broker = { id: brokerId, file }
     this.#config = config
   }
 
@@ -34,7 +43,8 @@ export class TopicConfigs {
     this.#image = image
     if (isCurrent) return false
     this.#inherited = brokerLayers(image, this.#broker)
-    const defaults = JSON.stringify([this.#resolve('', NO_CONFIGS), this.#config['log.cleanup.paused']])
+    this.#isCleanupPaused = resolve('log.cleanup.paused', BROKER_KEYS['log.cleanup.paused'], this.#inherited) === true
+    const defaults = JSON.stringify([this.#resolve('', NO_CONFIGS), this.#isCleanupPaused])
     if (defaults === this.#defaults) return false
     this.#defaults = defaults
     this.#cache = new WeakMap()
@@ -52,7 +62,7 @@ export class TopicConfigs {
   #resolve(name: string, entries: ConfigEntries): ResolvedConfigs {
     const topic = topicConfig(topicLayers(name, entries, this.#inherited))
     const log = buildLogConfig(topic, this.#config)
-    const isPaused = this.#config['log.cleanup.paused'] && !isInternalTopic(name)
+    const isPaused = this.#isCleanupPaused && !isInternalTopic(name)
     return { topic, log: isPaused ? { ...log, retentionMs: -1, retentionBytes: -1, compaction: undefined } : log }
   }
 }

@@ -1,6 +1,6 @@
 // Determines which settings of its configuration file a broker still has to send to the controller.
 
-import { agreedNames, isPublished, publishedSettings } from '../../src/config/broker-files.ts'
+import { levelTwoNames, isPublished, publishedSettings } from '../../src/config/broker-files.ts'
 import { LIVE_CONFIG_LEVEL } from '../../src/config/resolver.ts'
 import type { Logger } from '../../src/ports.ts'
 import type { BrokerLifecycleHooks } from '../cluster/broker-lifecycle.ts'
@@ -12,14 +12,14 @@ export function createFilePublication(
 ): BrokerLifecycleHooks['unpublishedFile'] {
   const published = publishedSettings(live.file)
   const file = { settings: [...published].map(([key, value]) => ({ key, value })) }
-  let needsWarning = agreedNames(published).length > 0
+  let needsWarning = levelTwoNames(published).length > 0
   return () => {
     const current = image()
     if (current.featureLevel >= LIVE_CONFIG_LEVEL) return isPublished(current, brokerId, published) ? undefined : file
     if (needsWarning && current.brokers.has(brokerId)) {
       needsWarning = false
-      logger.warn('settings have no effect until `weir cluster upgrade finalize` has been run', {
-        settings: agreedNames(published).join()
+      logger.warn('settings do not apply as written until `weir cluster upgrade finalize` has been run', {
+        settings: levelTwoNames(published).join()
       })
     }
     return undefined

@@ -69,32 +69,40 @@ export function storedBrokerValues(
   return ok(stored)
 }
 
-/** Returns an error if storing `entries` would leave any broker with settings that contradict each other. */
+/**
+ * Returns an error if storing `entries` would give any broker settings that contradict each other. A contradiction that
+ * already exists, because a broker started with a new file, does not prevent other changes.
+ */
 export function checkBrokerLayers(
   image: MetadataImage,
   brokerId: number | undefined,
   entries: ConfigEntries
 ): Fault | undefined {
   const { brokers, cluster, files } = image.configs
-  for (const id of brokerId === undefined ? [-1, ...image.brokers.keys()] : [brokerId]) {
-    const layers: readonly Layer[] = [
-      ['broker', brokerId === undefined ? (brokers.get(id) ?? NO_CONFIGS) : entries],
-      ['cluster', brokerId === undefined ? entries : cluster],
+  const registered = image.brokers.size === 0 ? [-1] : image.brokers.keys()
+  for (const id of brokerId === undefined ? registered : [brokerId]) {
+    const before: readonly Layer[] = [
+      ['broker', brokers.get(id) ?? NO_CONFIGS],
+      ['cluster', cluster],
       ['static', files.get(id) ?? NO_CONFIGS]
     ]
-    const invalid =
-      checkTopicConfig(topicConfig([['topic', NO_CONFIGS], ...layers])) ??
-      checkSessionTimeout(layers) ??
-      checkGroupTimeouts(layers)
-    if (invalid !== undefined) return invalid
+    const after = brokerId === undefined ? before.with(1, ['cluster', entries]) : before.with(0, ['broker', entries])
+    for (const check of [checkTopicDefaults, checkSessionTimeout, checkGroupTimeouts, checkConsumerHeartbeat]) {
+      const invalid = check(after)
+      if (invalid !== undefined && invalid.message !== check(before)?.message) return invalid
+    }
   }
   return undefined
+}
+
+function checkTopicDefaults(layers: readonly Layer[]): Fault | undefined {
+  return checkTopicConfig(topicConfig([['topic', NO_CONFIGS], ...layers]))
 }
 
 function checkSessionTimeout(layers: readonly Layer[]): Fault | undefined {
   const timeoutMs = storedNumber(layers, 'broker.session.timeout.ms') ?? Infinity
   const name = 'broker.heartbeat.interval.ms'
-  const intervalMs = Number(resolve(name, BROKER_KEYS[name], layers))
+  const intervalMs = numberOf(layers, name)
   if (timeoutMs >= HEARTBEATS_PER_SESSION_MIN * intervalMs) return undefined
   return fault(
     'INVALID_CONFIG',
@@ -103,15 +111,30 @@ function checkSessionTimeout(layers: readonly Layer[]): Fault | undefined {
   )
 }
 
-/** Compares only stored values, because the controller does not know these settings of the brokers' files. */
 function checkGroupTimeouts(layers: readonly Layer[]): Fault | undefined {
-  const minMs = storedNumber(layers, 'group.min.session.timeout.ms') ?? 0
-  const maxMs = storedNumber(layers, 'group.max.session.timeout.ms') ?? Infinity
+  const minMs = numberOf(layers, 'group.min.session.timeout.ms')
+  const maxMs = numberOf(layers, 'group.max.session.timeout.ms')
   if (minMs <= maxMs) return undefined
   return fault(
     'INVALID_CONFIG',
     `group.min.session.timeout.ms=${minMs} is greater than group.max.session.timeout.ms=${maxMs}`
   )
+}
+
+function checkConsumerHeartbeat(layers: readonly Layer[]): Fault | undefined {
+  const intervalMs = numberOf(layers, 'group.consumer.heartbeat.interval.ms')
+  const timeoutMs = numberOf(layers, 'group.consumer.session.timeout.ms')
+  if (intervalMs < timeoutMs) return undefined
+  return fault(
+    'INVALID_CONFIG',
+    `group.consumer.heartbeat.interval.ms=${intervalMs} must be less than group.consumer.session.timeout.ms=${timeoutMs}`,
+    'change both settings in one request'
+  )
+}
+
+/** `name` must be one of the `publishedSettings`, because the controller knows no others of the brokers' files. */
+function numberOf(layers: readonly Layer[], name: keyof typeof BROKER_KEYS): number {
+  return Number(resolve(name, BROKER_KEYS[name], layers))
 }
 
 function storedNumber(layers: readonly Layer[], name: string): number | undefined {
@@ -120,14 +143,14 @@ function storedNumber(layers: readonly Layer[], name: string): number | undefine
 }
 
 /**
- * Returns the records that delete the stored topic defaults when the feature level rises to `level`. Until then, they
+ * Returns the records that delete the stored node settings when the feature level rises to `level`. Until then, they
  * can only repeat a built-in default. If they were kept, a forgotten log.retention.hours=168 would begin to override a
- * longer retention in the brokers' files.
+ * longer retention in the brokers' files. Settings that exist only for compatibility with Kafka are kept.
  */
 export function dropIneffectiveSettings(image: MetadataImage, level: number): readonly ConfigRecord[] {
   if (image.featureLevel >= LIVE_CONFIG_LEVEL || level < LIVE_CONFIG_LEVEL) return []
   const { brokers, cluster } = image.configs
   return [['', cluster] as const, ...brokers]
     .flatMap(([id, entries]) => [...configDifference('broker', String(id), entries, undefined)])
-    .filter(({ key }) => lookup(BROKER_KEYS, key)?.defaultFor !== undefined)
+    .filter(({ key }) => (lookup(BROKER_KEYS, key) ?? lookup(CONTROLLER_KEYS, key)) !== undefined)
 }

@@ -189,7 +189,7 @@ export function canTransferAny(image: MetadataImage, brokerId: number): boolean 
 /** Elects leaders for the leaderless partitions of a topic for which unclean elections have just been enabled. */
 export function electUncleanly(image: MetadataImage, topic: TopicImage): PartitionChangeRecord[] {
   return changeTopicPartitions(topic, (old) => {
-    const elected = old.leader === -1 ? electLeader(old, activeIn(image), true) : undefined
+    const elected = old.leader === -1 && !awaitsLogEnds(old) ? electLeader(old, activeIn(image), true) : undefined
     return elected === undefined || elected.leader === -1 ? undefined : electedChange(elected, undefined)
   })
 }

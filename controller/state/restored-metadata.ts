@@ -4,12 +4,14 @@
 // and their replica assignments, but not their settings, nor users, ACLs and quotas.
 
 import { err, ok, type Err, type Result } from '../../src/base/error-code.ts'
+import { BROKER_KEYS } from '../../src/config/keys.ts'
 import { COORDINATOR_POLICY } from '../../src/metadata/coordinator-topic.ts'
-import { MetadataDelta } from '../../src/metadata/delta.ts'
+import { brokerFileDifference, MetadataDelta } from '../../src/metadata/delta.ts'
 import { NEWEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
 import { topicByName, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
+import { dropIneffectiveSettings } from './broker-settings.ts'
 import { PARTITIONS_MAX } from './topic-commands.ts'
 
 export interface StoredReplica {
@@ -53,7 +55,11 @@ const KEEP_EVERYTHING = [
   { key: 'retention.ms', value: '-1' },
   { key: 'retention.bytes', value: '-1' }
 ]
-const INTERNAL_SETTINGS = [COORDINATOR_POLICY, { key: 'compression.type', value: 'producer' }]
+const INTERNAL_SETTINGS = [
+  COORDINATOR_POLICY,
+  { key: 'compression.type', value: 'producer' },
+  { key: 'segment.bytes', value: String(BROKER_KEYS['offsets.topic.segment.bytes'].default) }
+]
 
 /** The replicas that were found for one topic id. */
 interface FoundTopic {
@@ -70,6 +76,7 @@ export function restoredMetadata(backup: MetadataImage, survey: BrokerSurvey | u
   const delta = new MetadataDelta(backup)
   const differences: TopicDifference[] = []
   // The level may have been finalized after the backup, and it must never decrease.
+  for (const record of dropIneffectiveSettings(backup, NEWEST_FEATURE_LEVEL)) delta.replay(record)
   delta.replay({ kind: 'featureLevel', level: NEWEST_FEATURE_LEVEL })
   // Retention may have been extended after the backup, or compaction disabled.
   delta.replay({ kind: 'config', scope: 'broker', name: '', key: 'log.cleanup.paused', value: 'true' })
@@ -172,7 +179,9 @@ function* surveyRecords(
     }
   }
   for (const { id, epoch } of backup.brokers.values()) {
-    if (lostBrokers.includes(id)) yield { kind: 'unregisterBroker', brokerId: id, brokerEpoch: epoch }
+    if (!lostBrokers.includes(id)) continue
+    yield* brokerFileDifference(id, backup.configs.files.get(id), undefined)
+    yield { kind: 'unregisterBroker', brokerId: id, brokerEpoch: epoch }
   }
 }
 

@@ -58,7 +58,8 @@ export class AuditLog {
   readonly #failures: LogRateLimiter
 
   constructor({ clock, logger }: { readonly clock: Clock; readonly logger: Logger }) {
-    this.#logger = logger
+    // A user who may change log.level must not be able to hide that change, or later ones.
+    this.#logger = logger.neverQuieter?.() ?? logger
     this.#denials = new LogRateLimiter(clock)
     this.#failures = new LogRateLimiter(clock)
   }

@@ -7,7 +7,7 @@ import { retentionText } from './output/retention-text.ts'
 import { UsageError } from './parse.ts'
 
 /** Matches the topic and broker settings that determine what retention deletes. */
-const RETENTION_KEY = /^(log\.)?(retention\.\w+|cleanup\.policy)$/
+const RETENTION_KEY = /^(log\.)?(retention\.\w+|cleanup\.(policy|paused))$/
 
 export interface SettingChanges {
   readonly set?: Readonly<Record<string, string>>

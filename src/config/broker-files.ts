@@ -4,6 +4,7 @@ import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../metadata/
 import { BROKER_KEYS } from './broker-keys.ts'
 import { GROUP_KEYS, groupDefaultOf } from './group-keys.ts'
 import { lookup, parseValue } from './key.ts'
+import { levelOneFile } from './level-one-settings.ts'
 
 /**
  * The controller bases elections and ISR changes on these topic defaults, so all nodes must use the same value. If the
@@ -18,12 +19,14 @@ const SAFER: ReadonlyMap<string, (a: string, b: string) => string> = new Map([
 /** The settings that are published in addition to the topic defaults. */
 const PUBLISHED: ReadonlySet<string> = new Set([
   'broker.heartbeat.interval.ms',
+  'group.min.session.timeout.ms',
+  'group.max.session.timeout.ms',
   ...Object.keys(GROUP_KEYS).map(groupDefaultOf)
 ])
 
 const agreedCache = new WeakMap<object, ConfigEntries>()
 
-/** Selects the valid settings that a broker publishes: its topic and group defaults and its heartbeat interval. */
+/** Selects the valid settings that a broker publishes: its topic defaults, group timeouts and heartbeat interval. */
 export function publishedSettings(file: Iterable<readonly [string, string]>): ConfigEntries {
   return new Map(
     [...file].filter(([name, text]) => {
@@ -40,9 +43,10 @@ export function isPublished(image: MetadataImage, brokerId: number, published: C
   return stored.size === published.size && [...published].every(([name, text]) => stored.get(name) === text)
 }
 
-/** Returns the names of the settings in `file` that take effect only once they have been published. */
-export function agreedNames(file: ConfigEntries): readonly string[] {
-  return [...SAFER.keys()].filter((name) => file.has(name))
+/** Returns the names of the settings in `file` that do not apply as written at feature level 1. */
+export function levelTwoNames(file: ConfigEntries): readonly string[] {
+  const limited = levelOneFile(file)
+  return [...file.keys()].filter((name) => SAFER.has(name) || limited.get(name) !== file.get(name))
 }
 
 /** Returns `file`, with the values that all nodes agree on in place of its own. */

@@ -3,8 +3,11 @@
 // A broker of that release uses the default in place of any other value, and a controller of that release rejects every
 // later change to the topic's settings. This table describes a past release, so new settings are not added to it.
 
+import type { ConfigEntries } from '../metadata/image.ts'
+
 type Accepts = (value: string) => boolean
 
+const MESSAGE_BYTES_MAX = 8 * 1024 * 1024
 const LONG_MAX = ['9007199254740991', '9223372036854775807']
 
 const any: Accepts = () => true
@@ -35,7 +38,7 @@ const SETTINGS: ReadonlyMap<string, Accepts> = new Map(
     'local.retention.bytes': only('-2'),
     'local.retention.ms': only('-2'),
     'max.compaction.lag.ms': any,
-    'max.message.bytes': between(61, 8 * 1024 * 1024),
+    'max.message.bytes': between(61, MESSAGE_BYTES_MAX),
     'message.timestamp.after.max.ms': any,
     'message.timestamp.before.max.ms': any,
     'message.timestamp.type': any,
@@ -55,6 +58,12 @@ const SETTINGS: ReadonlyMap<string, Accepts> = new Map(
     'unclean.leader.election.enable': any
   })
 )
+
+/** Lowers message.max.bytes in a broker's file if necessary, so that release 0.2 can replicate and serve every batch. */
+export function levelOneFile(file: ConfigEntries): ConfigEntries {
+  const name = 'message.max.bytes'
+  return Number(file.get(name)) > MESSAGE_BYTES_MAX ? new Map([...file, [name, String(MESSAGE_BYTES_MAX)]]) : file
+}
 
 /** Returns the lowest feature level at which a topic may have the setting. `value` must be valid and normalized. */
 export function topicSettingLevel(name: string, value: string): number {

@@ -6,6 +6,7 @@ import { isInternalTopic } from '../metadata/topic-name.ts'
 import { withAgreedValues } from './broker-files.ts'
 import { groupDefaultOf } from './group-keys.ts'
 import { formatValue, lookup, parseValue, type Key, type KeyTable, type ValueOf } from './key.ts'
+import { levelOneFile } from './level-one-settings.ts'
 import { defaultsOf, TOPIC_DEFAULT_KEYS, type Alias } from './topic-default-keys.ts'
 import { TOPIC_KEYS, type TopicConfig } from './topic-keys.ts'
 
@@ -63,8 +64,9 @@ export function publishedLayers(image: MetadataImage, id: number): readonly Laye
  * effect. They must not override the file.
  */
 function withFile(image: MetadataImage, file: ConfigEntries, ...stored: readonly Layer[]): readonly Layer[] {
-  const layer: Layer = ['static', withAgreedValues(image, file)]
-  return image.featureLevel >= LIVE_CONFIG_LEVEL ? [...stored, layer] : [layer, ...stored]
+  const entries = withAgreedValues(image, file)
+  if (image.featureLevel >= LIVE_CONFIG_LEVEL) return [...stored, ['static', entries]]
+  return [['static', levelOneFile(entries)], ...stored]
 }
 
 /** Returns the layers of a topic that sets `entries`. `inherited` are the layers of a broker or of the cluster. */

@@ -27,15 +27,25 @@ export function createLogger(options: LoggerOptions): Logger {
     },
     options.destination
   )
-  return new PinoLogger(lines, { rank: LOG_LEVELS.indexOf(options.level) })
+  const rank = LOG_LEVELS.indexOf(options.level)
+  return new PinoLogger(lines, { rank, initialRank: rank }, Infinity)
+}
+
+/** Indexes in LOG_LEVELS. */
+interface Threshold {
+  rank: number
+  readonly initialRank: number
 }
 
 class PinoLogger implements Logger {
   readonly #pino: Pino
-  /** The index of the current level in LOG_LEVELS. It is shared, because pino's children do not follow their parent. */
-  readonly #threshold: { rank: number }
+  /** The current level. It is shared, because pino's children do not follow their parent. */
+  readonly #threshold: Threshold
+  /** Lines of this rank or higher are written whatever the current level is. */
+  readonly #alwaysRank: number
 
-  constructor(lines: Pino, threshold: { rank: number }) {
+  constructor(lines: Pino, threshold: Threshold, alwaysRank: number) {
+    this.#alwaysRank = alwaysRank
     this.#threshold = threshold
     this.#pino = lines
   }
@@ -53,13 +63,16 @@ class PinoLogger implements Logger {
     if (this.#isEnabled('error')) this.#pino.error(fields, text)
   }
   with(fields: LogFields): Logger {
-    return new PinoLogger(this.#pino.child(fields), this.#threshold)
+    return new PinoLogger(this.#pino.child(fields), this.#threshold, this.#alwaysRank)
+  }
+  neverQuieter(): Logger {
+    return new PinoLogger(this.#pino, this.#threshold, this.#threshold.initialRank)
   }
   setLevel(level: LogLevel): void {
     this.#threshold.rank = LOG_LEVELS.indexOf(level)
   }
 
   #isEnabled(level: LogLevel): boolean {
-    return LOG_LEVELS.indexOf(level) >= this.#threshold.rank
+    return LOG_LEVELS.indexOf(level) >= Math.min(this.#threshold.rank, this.#alwaysRank)
   }
 }

@@ -10,6 +10,7 @@ import { noop } from '../../src/base/async.ts'
 import { fault, WeirError } from '../../src/base/error-code.ts'
 import { NODE, userPrincipal } from '../../src/base/principal.ts'
 import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
+import { createLogger, type LogLevel } from '../../src/observe/logger.ts'
 import type { Caller } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { FakeLogger } from '../support/fake-ports.ts'
@@ -29,6 +30,18 @@ describe('the audit log', () => {
     time = new FakeTime()
     logger = new FakeLogger()
     audit = new AuditLog({ clock: time, logger })
+  })
+
+  it('is not silenced by a log level that is set at run time', () => {
+    const linesAt = (atStart: LogLevel, later: LogLevel) => {
+      const lines: string[] = []
+      const node = createLogger({ level: atStart, destination: { write: (line) => void lines.push(line) } })
+      const log = new AuditLog({ clock: time, logger: node })
+      node.setLevel!(later)
+      log.record(alice, change)
+      return lines.length
+    }
+    expect([linesAt('info', 'silent'), linesAt('warn', 'info'), linesAt('warn', 'error')]).to.deep.equal([1, 1, 0])
   })
 
   it('records the user, address and change, and omits secrets and node-initiated changes', () => {

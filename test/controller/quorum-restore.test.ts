@@ -142,6 +142,26 @@ describe('planning a restore', () => {
     })
   })
 
+  it('gives an internal topic that is newer than the backup small segments, so that its coordinator loads quickly', () => {
+    const replicas = [{ topic: '__consumer_offsets', topicId: NEW, partition: 0, lastEpoch: 0 }]
+    const { image } = plan([{ ...broker(1), replicas }], [2, 3])
+    expect(image.configs.topics.get(NEW)!.get('segment.bytes')).to.equal('2097152')
+  })
+
+  it('drops the settings that had no effect at feature level 1, because they would override the files', () => {
+    const configs = { ...backup.image.configs, cluster: new Map([['log.retention.hours', '168']]) }
+    const { image } = planRestore({ ...backup, image: { ...backup.image, configs } }, undefined, NOW_MS)
+    expect([...image.configs.cluster]).to.deep.equal([['log.cleanup.paused', 'true']])
+  })
+
+  it('forgets the file of a lost broker, whose defaults would otherwise apply forever', () => {
+    const file = new Map([['unclean.leader.election.enable', 'true']])
+    const configs = { ...backup.image.configs, files: new Map([1, 3].map((id) => [id, file])) }
+    const survey = { inventories: [broker(1)], lostBrokers: [2, 3] }
+    const { image } = planRestore({ ...backup, image: { ...backup.image, configs } }, survey, NOW_MS)
+    expect([...image.configs.files.keys()]).to.deep.equal([1])
+  })
+
   it('rejects missing, repeated and foreign inventories', () => {
     expect(() => plan([broker(1)], [3])).to.throw('have no inventory: 2')
     expect(() => plan([broker(1), broker(2)], [2, 3])).to.throw('broker 2 is listed twice')

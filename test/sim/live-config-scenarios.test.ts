@@ -89,6 +89,18 @@ describe('live configuration', () => {
       expect(replicas().map(({ log }) => log.logStartOffset)).to.deep.equal([0, 0])
     }))
 
+  it('keeps expired records while the cleanup is paused, and previews what resuming it deletes', () =>
+    withCluster({ 'log.retention.check.interval.ms': '200' }, async ({ alter, replicas, weir, world }) => {
+      await produce(weir, 't', numbered('v', 5))
+      await alter({ 'log.retention.ms': '1s', 'log.cleanup.paused': 'true' })
+      await world.sleep(2_000)
+      const resume = [{ scope: 'broker', name: '' }, { unset: ['log.cleanup.paused'] }] as const
+      expect((await weir.admin.previewRetention(...resume)).topics.map(({ records }) => records)).to.deep.equal([5])
+      await weir.admin.alterConfigs(...resume)
+      await world.sleep(1_000)
+      expect(replicas().map(({ log }) => log.logStartOffset)).to.deep.equal([5, 5, 5])
+    }))
+
   it('applies a new retention and check interval to an existing topic within a second', () =>
     withCluster({}, async ({ alter, replicas, weir, world }) => {
       await produce(weir, 't', numbered('v', 5))

@@ -19,8 +19,6 @@ const PARTITIONS_MAX = 10_000
 
 export interface LogServiceDependencies extends LogDirDependencies, RetentionPreviewDependencies {
   readonly timers: Timers
-  /** The non-default settings that came from configuration files, environment variables or flags. */
-  readonly staticConfig: ReadonlyMap<string, string>
 }
 
 export function logService(deps: LogServiceDependencies): readonly Handler[] {

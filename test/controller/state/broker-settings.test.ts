@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { publishedSettings } from '../../../src/config/broker-files.ts'
 import { publishedLayers, topicConfig, topicLayers, topicSetting } from '../../../src/config/resolver.ts'
 import { NO_CONFIGS } from '../../../src/metadata/image.ts'
 import { StateCluster } from './cluster.ts'
@@ -51,6 +52,34 @@ describe('broker and cluster settings', () => {
     }
   })
 
+  it('are rejected if no consumer could join or stay in a group', () => {
+    const cluster = new StateCluster().brokers(1)
+    expect(alter(cluster, '', { 'group.min.session.timeout.ms': '1h' })).to.include('is greater than')
+    expect(alter(cluster, '', { 'group.max.session.timeout.ms': '1s' })).to.include('is greater than')
+    expect(alter(cluster, '', { 'group.consumer.session.timeout.ms': '5s' })).to.include('must be less than')
+    expect(alter(cluster, '1', { 'group.consumer.heartbeat.interval.ms': '1m' })).to.include('must be less than')
+    const file = { 'group.min.session.timeout.ms': '100', 'group.consumer.heartbeat.interval.ms': '100' }
+    publish(cluster, 1, Object.fromEntries(publishedSettings(Object.entries(file))))
+    const short = { 'group.max.session.timeout.ms': '1s', 'group.consumer.session.timeout.ms': '5s' }
+    expect(alter(cluster, '', short)).to.equal('')
+  })
+
+  it('can be changed while a file contradicts another setting', () => {
+    const cluster = new StateCluster().brokers(1)
+    alter(cluster, '', { 'log.cleaner.max.compaction.lag.ms': '5' })
+    publish(cluster, 1, { 'log.cleaner.min.compaction.lag.ms': '6' })
+    expect(alter(cluster, '', { 'log.level': 'debug' })).to.equal('')
+    expect(alter(cluster, '', { 'broker.session.timeout.ms': '50' })).to.include('too short')
+  })
+
+  it('allow no larger batches at feature level 1 than release 0.2 does, even in a file', () => {
+    const cluster = new StateCluster().brokers(1)
+    publish(cluster, 1, { 'message.max.bytes': '33554432' })
+    expect(configOn(cluster, 1)['max.message.bytes']).to.equal(33_554_432)
+    cluster.image = { ...cluster.image, featureLevel: 1 }
+    expect(configOn(cluster, 1)['max.message.bytes']).to.equal(8_388_608)
+  })
+
   it('do not reach internal topics, except for min.insync.replicas', () => {
     const cluster = new StateCluster().brokers(1)
     const before = configOn(cluster, 1, '__consumer_offsets')
@@ -88,6 +117,7 @@ describe('broker and cluster settings', () => {
     expect(alter(cluster, '', { 'log.level': 'debug' })).to.include('needs feature level 2')
     expect(alter(cluster, '', { 'log.retention.ms': '604800000', 'delete.topic.enable': 'true' })).to.equal('')
     expect(alter(cluster, '1', { 'log.retention.hours': '168' })).to.equal('')
+    expect(alter(cluster, '', { 'offsets.retention.minutes': '7d', 'num.partitions': '1' })).to.equal('')
     expect(configOn(cluster, 1)['retention.ms']).to.equal(2160 * 3_600_000)
     const brokers = [{ id: 1, epoch: cluster.epoch(1), release: { version: '0.3.0', featureLevel: 2 } }]
     cluster.run({ kind: 'finalizeUpgrade', level: 2, validateOnly: false, controllers: [], brokers })

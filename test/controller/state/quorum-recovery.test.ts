@@ -85,6 +85,14 @@ describe('metadata of a recovered quorum', () => {
     expect(cluster.partition().leader).to.equal(-1)
   })
 
+  it("keeps waiting for the log ends when a broker's file enables unclean elections", () => {
+    cluster.create('t')
+    recover()
+    const file = new Map([['unclean.leader.election.enable', 'true']])
+    cluster.run({ kind: 'publishBrokerFile', brokerId: 3, brokerEpoch: cluster.epoch(3), file })
+    expect(cluster.partition().leader).to.equal(-1)
+  })
+
   it('does not elect a leader for a partition that had lost its last in-sync replica', () => {
     cluster.topic([1, 2, 3], [1]).fence(1)
     cluster.register(1, { incarnationId: 'new', directoryId: 'another' })
