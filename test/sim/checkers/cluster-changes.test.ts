@@ -60,10 +60,11 @@ class ModelCluster implements ObservedCluster {
 
   /** Queues a move that adds broker `to`, and starts it together with the records `alongside`. */
   move(partition: number, to: number, ...alongside: readonly MetadataRecord[]): void {
-    const replicas = [this.image.topics.get(topicId)!.partitions[partition]!.leader, to]
+    const old = this.image.topics.get(topicId)!.partitions[partition]!
+    const [replicas, partitionEpoch] = [[old.leader, to], old.partitionEpoch + 1]
     this.commit({ kind: 'queueMove', topicId, partition, replicas })
     this.commit(
-      { kind: 'partitionChange', topicId, partition, partitionEpoch: 1, replicas, adding: [to] },
+      { kind: 'partitionChange', topicId, partition, partitionEpoch, replicas, adding: [to] },
       ...alongside
     )
   }

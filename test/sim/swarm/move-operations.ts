@@ -139,5 +139,6 @@ export function assignmentOf({ topics }: MetadataImage, only?: string): string {
   return [...topics.values()]
     .filter(({ name }) => name === (only ?? name))
     .map(({ name, partitions }) => `${name} ${partitions.map(({ replicas }) => replicas.join('')).join()}`)
+    .sort()
     .join(' ')
 }
