@@ -56,14 +56,16 @@ export class QuorumAdmin {
     // The request itself succeeds for an unknown id, because a retry after a failover may find the controller removed.
     const { voters, learners = [] } = await this.describe()
     const ids = [...voters, ...learners].map((member) => member.id)
-    if (!ids.includes(id)) {
+    // Send it in any case. The description may show a removal that is not committed, and that a new leader would revert.
+    const request = { id, learnerOnly: false }
+    const { changed } = await this.#cluster.callAny(methods.admin.removeController, request, this.#deadlineMs)
+    if (!changed && !ids.includes(id)) {
       throw weirError(
         'VOTER_NOT_FOUND',
         `controller ${id} is not a member of the quorum`,
         `the members are ${ids.join(', ')}`
       )
     }
-    await this.#cluster.callAny(methods.admin.removeController, { id, learnerOnly: false }, this.#deadlineMs)
     return this.describe()
   }
 

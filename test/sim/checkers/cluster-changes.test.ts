@@ -63,10 +63,7 @@ class ModelCluster implements ObservedCluster {
     const old = this.image.topics.get(topicId)!.partitions[partition]!
     const [replicas, partitionEpoch] = [[old.leader, to], old.partitionEpoch + 1]
     this.commit({ kind: 'queueMove', topicId, partition, replicas })
-    this.commit(
-      { kind: 'partitionChange', topicId, partition, partitionEpoch, replicas, adding: [to] },
-      ...alongside
-    )
+    this.commit({ kind: 'partitionChange', topicId, partition, partitionEpoch, replicas, adding: [to] }, ...alongside)
   }
 }
 
