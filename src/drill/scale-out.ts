@@ -5,7 +5,7 @@ import { sleep } from '../base/async.ts'
 import type { Weir } from '../client/types.ts'
 import type { Clock, Random, Timers } from '../ports.ts'
 import type { GapTracker } from './gap-tracker.ts'
-import { until, untilSteady } from './polling.ts'
+import { STEADY_MS, until } from './polling.ts'
 
 const THROTTLE = 'move.max.bytes.per.second'
 /** The throttle per record that the workload produces each second. It is below the inflow of a single partition. */
@@ -97,12 +97,14 @@ export class ScaleOutDrill {
     const moves = (await admin.listMoves()).length
     this.verdict.movesInterrupted += moves
     if (moves === 0) this.verdict.killsTooLate++
-    const faultMs = clock.monotonicMs()
     broker.kill('SIGKILL')
     await admin.alterConfigs(allBrokers, { unset: [THROTTLE] })
     await sleep(timers, random.below(KILL_DELAY_MS_MAX))
     controller.kill('SIGKILL')
-    await untilSteady(this.#deps, partitions, (partition) => ackGaps.lastMs(partition), faultMs)
+    const recoveredMs = clock.monotonicMs() + STEADY_MS
+    await until(this.#deps, 'all partitions to accept records without the killed nodes', () =>
+      partitions.every((partition) => ackGaps.lastMs(partition) >= recoveredMs)
+    )
     await restart([controller, broker])
   }
 
