@@ -67,7 +67,6 @@ export class ScaleOutDrill {
     await until(this.#deps, 'the balancing to finish', async () => (await admin.listMoves()).length === 0)
     await this.#checkReplicas(before[0]!.replicas.length)
     await this.#interrupt(random, partitions, async () => {
-      for (const { id } of spare) await admin.drainBroker(id)
       for (const { id } of spare) await admin.decommissionBroker(id)
     })
     await removeBrokers(this.#deps, spare)
