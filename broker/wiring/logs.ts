@@ -20,7 +20,8 @@ export async function openLogs(
       'log.retention.check.interval.ms',
       'log.scrub.bytes.per.second',
       'log.scrub.interval.ms',
-      'log.cleaner.backoff.ms'
+      'log.cleaner.backoff.ms',
+      'log.cleaner.io.max.bytes.per.second'
     ],
     () => {
       logs.optionsChanged()

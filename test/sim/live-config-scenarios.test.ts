@@ -110,6 +110,18 @@ describe('live configuration', () => {
       expect(replicas().map(({ log }) => log.logStartOffset)).to.deep.equal([5, 5, 5])
     }))
 
+  it('applies a new rate limit to a compaction that is already running', () =>
+    withCluster({ 'log.cleaner.backoff.ms': '100' }, async ({ alter, replicas, weir, world }) => {
+      await alter({ 'log.cleaner.io.max.bytes.per.second': '1KB', 'log.segment.bytes': '32KB' })
+      for (let count = 0; count < 3; count++) await produce(weir, 't', ['v'.repeat(20_000)])
+      await alter({ 'log.cleanup.policy': 'compact' })
+      await world.sleep(1_000)
+      expect(replicas().map(({ log }) => log.compaction.isRunning)).to.deep.equal([true, true, true])
+      await alter({ 'log.cleaner.io.max.bytes.per.second': '100MB' })
+      await world.sleep(1_000)
+      expect(replicas().map(({ log }) => log.compaction.cleanedOffset)).to.deep.equal([2, 2, 2])
+    }))
+
   it('keeps broker and controller settings across a failover and restarts', () =>
     withCluster({}, async ({ alter, cluster, weir, world }) => {
       await alter({ 'num.partitions': '4', 'transaction.max.timeout.ms': '1s' })

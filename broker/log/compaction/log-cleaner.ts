@@ -37,6 +37,7 @@ export class LogCleaner {
   readonly #deps: LogCleanerDependencies
   readonly #failures = new Map<PartitionLog, CompactionFailure>()
   readonly #rounds: PeriodicTask
+  #pass: { readonly log: PartitionLog; readonly ioBytesPerSecond: number } | undefined
   #closed = false
 
   constructor(deps: LogCleanerDependencies) {
@@ -48,9 +49,11 @@ export class LogCleaner {
     )
   }
 
-  /** Must be called when the interval has changed. */
+  /** Must be called when the interval or the rate limit has changed. */
   reschedule(): void {
     this.#rounds.reschedule()
+    // A pass keeps its rate limit, and can take hours. Abort it, so that the next round repeats it at the new rate.
+    if (this.#pass?.ioBytesPerSecond !== this.#deps.limits().ioBytesPerSecond) this.#pass?.log.compaction.abort()
   }
 
   /** Aborts the running compaction pass. Once the promise resolves, the cleaner performs no more writes. */
@@ -91,12 +94,16 @@ export class LogCleaner {
   /** Runs one compaction pass on a log. Resolves with false if the pass was aborted. */
   async #clean(hosted: HostedLog): Promise<boolean> {
     const startMs = this.#deps.clock.monotonicMs()
+    const limits = this.#deps.limits()
+    this.#pass = { log: hosted.log, ioBytesPerSecond: limits.ioBytesPerSecond }
     try {
-      const result = await hosted.log.compaction.run(this.#deps.cleaning, this.#deps.limits())
+      const result = await hosted.log.compaction.run(this.#deps.cleaning, limits)
       if (result === undefined) return false
       this.#recordSuccess(hosted, result, this.#deps.clock.monotonicMs() - startMs)
     } catch (error) {
       this.#recordFailure(hosted, error)
+    } finally {
+      this.#pass = undefined
     }
     return true
   }
