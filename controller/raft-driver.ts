@@ -412,6 +412,8 @@ export class RaftDriver {
     const entries = this.#applied.index - this.#snapshotIndex
     const due = this.#bytesSinceSnapshot >= this.#deps.snapshotBytes || entries >= this.#deps.snapshotEntries
     if (!due || entries === 0 || this.#snapshotting !== undefined) return
+    // The log that knew the membership at the applied index is gone.
+    if (this.#node.hasPendingSnapshot) return
     const { index, data } = this.#stateMachine.takeSnapshot()
     this.#snapshotIndex = index
     this.#bytesSinceSnapshot = 0

@@ -333,6 +333,11 @@ export class RaftNode {
     return originOf(this.#state)
   }
 
+  /** True if a snapshot from the leader has replaced the log, but has not been persisted and restored yet. */
+  get hasPendingSnapshot(): boolean {
+    return this.#state.log.pendingSnapshot !== undefined
+  }
+
   /** Returns the membership that a snapshot at `index` must carry. `index` must not precede the latest snapshot. */
   membershipAt(index: number): Membership | undefined {
     return this.#state.log.membershipAt(index)

@@ -94,6 +94,7 @@ export class Voter {
   restores = 0
   #listener: Listener | undefined
   #runs = 0
+  #appliedIndex = 0
 
   constructor(fixture: RaftFixture, id: number, voters: readonly number[], options: DriverOptions) {
     this.id = id
@@ -187,8 +188,9 @@ export class Voter {
         committed: (entries) => {
           this.#apply(entries)
         },
-        takeSnapshot: () => ({ index: this.driver.status().applied, data: bytes(JSON.stringify(this.applied)) }),
-        restore: (_index, data) => {
+        takeSnapshot: () => ({ index: this.#appliedIndex, data: bytes(JSON.stringify(this.applied)) }),
+        restore: (index, data) => {
+          this.#appliedIndex = index
           this.restores++
           this.applied = JSON.parse(text(data)) as string[]
         }
@@ -225,6 +227,7 @@ export class Voter {
 
   #apply(entries: readonly CommittedEntry[]): void {
     for (const { data } of entries) if (data.length > 0) this.applied.push(text(data))
+    this.#appliedIndex = entries.at(-1)!.index
   }
 
   #recordSaves(): void {
