@@ -6,7 +6,6 @@ import { OLDEST_FEATURE_LEVEL, firstReleaseOf } from '../src/metadata/feature-le
 import { NetworkError, type Network } from '../src/ports.ts'
 import type { DescribeNodeResponse, NodeEndpoint } from '../src/rpc/messages.ts'
 import { methods } from '../src/rpc/protos.ts'
-import { isOtherOrigin } from './raft-handshake.ts'
 
 const DESCRIBE_TIMEOUT_MS = 1_500
 const ADDRESS_LENGTH_MAX = 260
@@ -79,8 +78,10 @@ export async function checkNewcomer(network: Network, newcomer: NodeEndpoint, qu
   }
   const restart = 'stop it, empty its data.dir, and start it with quorum.join=true'
   if (join?.enabled !== true) throw weirError('INVALID_REQUEST', `${name} is running without quorum.join`, restart)
-  if (isOtherOrigin(quorum.origin, join.origin)) {
-    throw weirError('INVALID_REQUEST', `${name} has the data of a different quorum`, restart)
+  // Raft cannot tell unrelated logs apart, so a quorum that does not know its origin must assume the worst.
+  if (join.origin !== 0 && join.origin !== quorum.origin) {
+    const has = quorum.origin === 0 ? 'may have' : 'has'
+    throw weirError('INVALID_REQUEST', `${name} ${has} the data of a different quorum`, restart)
   }
 }
 

@@ -77,7 +77,7 @@ function checkOrigin(
 }
 
 /** True if two logs are known to descend from different bootstraps. An origin of 0 is unknown. */
-export function isOtherOrigin(own: number, other: number): boolean {
+function isOtherOrigin(own: number, other: number): boolean {
   return own !== 0 && other !== 0 && own !== other
 }
 

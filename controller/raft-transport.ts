@@ -1,6 +1,7 @@
 // Sends and receives Raft messages over one stream per peer, reconnecting when a stream is lost. Lost messages are
 // harmless because Raft retransmits them. Snapshots are sent in chunks on the same stream.
 
+import { noop } from '../src/base/async.ts'
 import { LogThrottle } from '../src/base/log-throttle.ts'
 import type { NodeRelease } from '../src/base/release.ts'
 import { OWN_RELEASE } from '../src/metadata/feature-level.ts'
@@ -24,6 +25,8 @@ const REJECTION_LOG_MS = 10_000
 /** A peer that has been silent for longer than this may be running another release. It exceeds any heartbeat interval. */
 const RELEASE_VALID_MS = 15_000
 const JOINED_RECOVERY = 'this controller has joined a recovered quorum'
+/** The minimum interval between two announcements of a recovery, and so the time that each has to arrive. */
+const ANNOUNCEMENT_MS = 1_000
 /** The limit on controllers that this node keeps state for. Members are accepted regardless. */
 const PEERS_MAX = 64
 /** How long the connection to a controller that is not a member is kept after its last use. */
@@ -83,6 +86,7 @@ export class RaftTransport {
    */
   readonly #following = new Map<number, MessageStream<RaftReceipt, RaftEnvelope>>()
   #lastRejection = { last: '', atMs: 0 }
+  #announcement: { readonly peer?: Peer; readonly atMs: number } = { atMs: -Infinity }
   #checkedPeersMs = -Infinity
   /** This node's last address as a member. A leader that removes itself still needs replies. */
   #ownAddress = ''
@@ -248,6 +252,7 @@ export class RaftTransport {
           if (hello === null || problem !== undefined) {
             this.#logRejection(hello?.from, problem ?? 'no hello')
             stream.destroy(problem ?? 'no hello')
+            if (hello !== null) this.#announceRecovery(hello)
             return
           }
           from = hello.from
@@ -291,6 +296,25 @@ export class RaftTransport {
     return checkHello(this.#deps, hello)
   }
 
+  /**
+   * Sends a hello to a controller that predates a quorum recovery, which makes it exit (see recovery-gate.ts). Nothing
+   * else contacts it unless it is a member. A sole member stays silent, as it may have been recovered by mistake.
+   */
+  #announceRecovery({ address = '', clusterId, from, recoveryEpoch = 0 }: RaftHello): void {
+    const { members } = this.#deps.raft().membership
+    if (clusterId !== this.#deps.clusterId || recoveryEpoch >= this.#recoveryEpoch || members.length < 2) return
+    if (this.#closed || address === '' || members.some((member) => member.address === address)) return
+    const nowMs = this.#deps.clock.monotonicMs()
+    if (nowMs < this.#announcement.atMs + ANNOUNCEMENT_MS) return
+    this.#announcement.peer?.close()
+    const peer = this.#deps.network.dial(address)
+    this.#announcement = { peer, atMs: nowMs }
+    const stream = peer.open(methods.raft.exchange)
+    stream.handle({ message: noop, close: noop })
+    stream.send({ hello: createHello(this.#deps, from, this.#ownAddress), messages: [], nearlyFull: false })
+    stream.end()
+  }
+
   #isMember(nodeId: number): boolean {
     return this.#deps.raft().membership.members.some(({ id }) => id === nodeId)
   }
@@ -324,6 +348,7 @@ export class RaftTransport {
       link.stream?.destroy('controller is shutting down')
       link.peer?.close()
     }
+    this.#announcement.peer?.close()
     for (const stream of this.#accepted) stream.end()
   }
 }

@@ -177,7 +177,8 @@ export class BrokerLifecycle {
       const response = await this.#deps.link.call(
         methods.brokerLink.register,
         { ...this.#hooks.registration(), ...this.#heldState(), ...OWN_RELEASE },
-        REGISTER_TIMEOUT_MS
+        REGISTER_TIMEOUT_MS,
+        { skipsOtherClusters: true }
       )
       const code = response.status?.code ?? 0
       if (code !== 0) {

@@ -126,7 +126,7 @@ export class ControllerLink {
   }
 
   /** Logs a failure to reach a controller, at most once per `LOG_INTERVAL_MS` for each address. */
-  logUnreachable({ address }: Peer, error: NetworkError): void {
+  logUnreachable({ address }: Peer, error: Error): void {
     const { clock, logger } = this.#deps
     if (this.#closed || !this.#logThrottle.allows(address, clock.monotonicMs())) return
     logger.warn(
@@ -141,7 +141,8 @@ export class ControllerLink {
   /**
    * Calls the active controller, trying each candidate until `timeoutMs` has elapsed. Rejects with a WeirError (the
    * controller's error, or REQUEST_TIMED_OUT) or a NetworkError. A call that loses its connection has an unknown
-   * outcome, so it is retried only if `isIdempotent` is set.
+   * outcome, so it is retried only if `isIdempotent` is set. With `skipsOtherClusters`, INCONSISTENT_CLUSTER_ID is
+   * final only if it comes from a voter, because the address of a removed controller may belong to another cluster.
    */
   async call<Req, Res>(
     method: Method<Req, Res>,
@@ -149,6 +150,7 @@ export class ControllerLink {
     timeoutMs: number,
     options: {
       readonly isIdempotent?: boolean
+      readonly skipsOtherClusters?: boolean
       readonly forwarded?: ForwardedCaller
     } = {}
   ): Promise<Res> {
@@ -168,6 +170,9 @@ export class ControllerLink {
       } catch (error) {
         if (error instanceof WeirError && error.code === ErrorCode.NOT_CONTROLLER) {
           this.switchController(peer, error.leader?.address)
+        } else if (options.skipsOtherClusters === true && this.#isSeedOfOtherCluster(peer, error)) {
+          this.logUnreachable(peer, error)
+          this.switchController(peer)
         } else {
           if (error instanceof NetworkError) {
             this.logUnreachable(peer, error)
@@ -178,6 +183,11 @@ export class ControllerLink {
       }
       await sleep(this.#deps.timers, RETRY_MS)
     }
+  }
+
+  #isSeedOfOtherCluster(peer: Peer, error: unknown): error is WeirError {
+    const isOtherCluster = error instanceof WeirError && error.code === ErrorCode.INCONSISTENT_CLUSTER_ID
+    return isOtherCluster && this.#learned.length > 0 && !this.#learned.some(({ address }) => address === peer.address)
   }
 
   close(): void {

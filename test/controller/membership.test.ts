@@ -2,8 +2,11 @@
 
 import { expect } from 'chai'
 
+import { startBroker } from '../../broker/server.ts'
 import { recoverQuorum } from '../../controller/quorum-recovery.ts'
 import { connect } from '../../src/client/index.ts'
+import { loadConfig } from '../../src/config/config.ts'
+import { BROKER_KEYS } from '../../src/config/keys.ts'
 import { unary } from '../../src/ports.ts'
 import type { JoinStatus } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
@@ -189,6 +192,23 @@ describe('controller membership', () => {
     expect(await members()).to.equal('1 + ')
   })
 
+  it('rejects a newcomer with data if the quorum does not know its origin', async () => {
+    await start(3)
+    const replaced = fixture.standbys[0]!
+    await replaced.kill()
+    replaced.data = fakeData(fixture.time)
+    await replaced.start()
+    await fixture.time.advance(500)
+    await fixture.call(admin.transferLeadership, { to: replaced.id })
+    await fixture.active()
+    const mistaken = await newcomer(4, { 'quorum.join': 'false', controllers: '4@c4:1' })
+    await fixture.time.until('it has formed a quorum', () => mistaken.isActive)
+    await mistaken.stop()
+    mistaken.settings = { ...mistaken.settings, 'quorum.join': 'true' }
+    await mistaken.start()
+    expect(await errorOf(step(4))).to.contain('may have the data of a different quorum')
+  })
+
   it('needs feature level 2', async () => {
     await start(3, { 'initial.feature.level': '1' })
     await newcomer(4)
@@ -237,6 +257,52 @@ describe('controller membership', () => {
     await first.start()
     await fixture.time.advance(1_000)
     expect(await fixture.call(admin.transferLeadership, { to: 1 })).to.deep.equal({ leaderId: 1 })
+  })
+
+  it('keeps a broker running if its seed now belongs to another cluster', async () => {
+    await start(1)
+    const { time, network } = fixture
+    const ports = fakePorts({ time, network, name: 'b1', data: fakeData(time), seed: 1 })
+    const flags = { 'node.id': '1', 'cluster.id': 'c', listen: 'b1:1', 'data.dir': '/data', controllers: '1@c1:1' }
+    const config = loadConfig(BROKER_KEYS, 'broker', { flags: { ...flags, 'kafka.listen': '' } })
+    const broker = await time.result(startBroker(config, ports))
+    await time.until('the broker is active', () => broker.state() === 'active')
+    await add(2)
+    await remove(1)
+    await time.advance(1_000)
+    await node(1).kill()
+    node(1).data = fakeData(time)
+    await node(1).start()
+    await node(2).kill()
+    await time.advance(5_000)
+    expect(ports.deaths).to.deep.equal([])
+    await node(2).start()
+    await time.advance(2_000)
+    const { brokers } = await fixture.call(admin.describeCluster, {}, node(2))
+    expect(brokers.map(({ state }) => state)).to.deep.equal(['active'])
+    await time.result(broker.close())
+  })
+
+  it('stops old controllers that reappear once a recovered quorum has a second member', async () => {
+    await start(1)
+    await add(2, 3)
+    for (const one of fixture.nodes) await one.kill()
+    const { data, ports } = node(3)
+    const options = { ...ports, ...data, dir: '/data', nodeId: 3, clusterId: 'c', votersHash: 'stale' }
+    await fixture.time.result(recoverQuorum(options, 0, () => Promise.resolve(true)))
+    for (const one of fixture.nodes) await one.start()
+    await fixture.time.advance(2_000)
+    const dead = () => fixture.nodes.filter((one) => one.ports.deaths.length > 0)
+    expect(dead()).to.have.length(0)
+    await newcomer(4, { controllers: '3@c3:1' })
+    for (let stopped = 0; stopped < 2; stopped++) {
+      await fixture.time.until('an old controller exits', () => dead().some(({ running }) => running))
+      await dead()
+        .find(({ running }) => running)!
+        .kill()
+    }
+    expect(dead().map(({ id }) => id)).to.deep.equal([1, 2])
+    expect(node(1).ports.deaths[0]!.reason).to.contain('predates the quorum recovery')
   })
 
   it('recovers a changed quorum with the survivor as its only voter', async () => {
