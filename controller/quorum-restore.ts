@@ -15,6 +15,7 @@ import { identityPathIn } from './store/directory-identity.ts'
 import type { RaftStoreOptions } from './store/open-store.ts'
 import { RaftStore } from './store/raft-store.ts'
 
+export { encodeBackupFile } from '../src/storage/quorum-backup.ts'
 export type { BrokerInventory, BrokerSurvey, StoredReplica, TopicDifference } from './state/restored-metadata.ts'
 
 /**

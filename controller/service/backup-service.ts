@@ -9,8 +9,8 @@ import { recordsOf } from '../../src/metadata/image.ts'
 import type { Handler, Ports } from '../../src/ports.ts'
 import type { BackupQuorumRequest, BackupQuorumResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
-import { encodeBackupFile } from '../../src/storage/quorum-backup.ts'
 import type { ActiveController } from '../active-controller.ts'
+import { encodeBackupFile } from '../quorum-restore.ts'
 import type { Forwarder } from './forwarder.ts'
 
 const PAGE_BYTES = 512 * 1024

@@ -2,7 +2,7 @@
 
 import { err, type Err, type Fault } from '../../src/base/error-code.ts'
 import { RELEASE_VERSION, versionText, type NodeRelease } from '../../src/base/release.ts'
-import { topicSettingLevel } from '../../src/config/level-one-settings.ts'
+import { topicSettingLevel } from '../../src/config/admin-keys.ts'
 import {
   checkFeatureLevel,
   firstReleaseOf,

@@ -22,6 +22,7 @@ import { layerValues, topicConfig, type Layer } from './resolver.ts'
 import { withoutUnit } from './units.ts'
 
 export { kafkaBrokerValues } from './kafka-broker-keys.ts'
+export { topicSettingLevel } from './level-one-settings.ts'
 
 /** The maximum length of a value in older versions of Kafka's DescribeConfigs response. */
 const VALUE_CHARS_MAX = 32_767
