@@ -38,6 +38,13 @@ export async function openMemberStore(config: ControllerConfig, ports: Ports): P
     await store.close()
     throw notListed
   }
+  if (membership === undefined && store.votersHash !== identity.votersHash) {
+    logger.warn(
+      '`controllers` has been edited, so this controller waits for the leader of a changed quorum. If no ' +
+        'controller has been added or removed yet, restore the original value and use `weir quorum add`',
+      { originalIds: store.votersHash }
+    )
+  }
   if (membership !== undefined && !join) {
     logger.warn('the quorum has changed, so `controllers` is ignored; set quorum.join=true in case data.dir is lost', {
       voters: formatValue(votersIn(membership.members))

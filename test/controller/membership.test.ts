@@ -209,6 +209,17 @@ describe('controller membership', () => {
     expect(await errorOf(step(4))).to.contain('may have the data of a different quorum')
   })
 
+  it('explains why it elects no leader if `controllers` was edited before the first change', async () => {
+    await start(1)
+    const first = node(1)
+    await first.stop()
+    first.settings = { ...first.settings, controllers: '1@c1:1,2@c2:1,3@c3:1', 'quorum.join': 'true' }
+    await first.start()
+    await fixture.time.advance(1_000)
+    expect(first.isActive).to.equal(false)
+    expect(first.ports.logger.texts('warn').join()).to.contain('restore the original value')
+  })
+
   it('needs feature level 2', async () => {
     await start(3, { 'initial.feature.level': '1' })
     await newcomer(4)
