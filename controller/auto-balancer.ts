@@ -135,7 +135,7 @@ export class AutoBalancer {
     const { balancer, clock, settings } = this.#deps
     const isGone = (id: number) =>
       this.#deps.image().brokers.get(id)?.fenced === true &&
-      clock.monotonicMs() - seen.brokers.get(id)!.sinceMs >= settings['balance.broker.timeout.ms']
+      clock.monotonicMs() - (seen.brokers.get(id)?.sinceMs ?? Infinity) >= settings['balance.broker.timeout.ms']
     const brokerIds = [...seen.brokers.keys()].filter((id) => isGone(id) && needsMovesOff(this.#deps.image(), id))
     if (brokerIds.length === 0) return
     await balancer.plan({ kind: 'replace', brokerIds }, (plan) => {

@@ -11,6 +11,8 @@ import type { BrokerLoad, ReplicaLoad } from './planner/cluster-model.ts'
 
 /** It is shorter than one attempt of an SDK call, so that the caller learns which report is missing. */
 export const COLLECTION_TIMEOUT_MS = 3_000
+/** The time that is left when brokers are asked without waiting for their next heartbeat, which may be too late. */
+const REMINDER_LEFT_MS = 2_000
 /** A longer report is discarded. */
 const REPORT_REPLICAS_MAX = 1_000_000
 /** The interval between checks for brokers that have been fenced instead of reporting. */
@@ -30,6 +32,8 @@ interface Collection {
 }
 
 export class LoadReports {
+  /** Called once for each collection in which reports are still missing after a while. */
+  onOverdue: (() => void) | undefined
   readonly #deps: LoadReportsDependencies
   #collection: Collection | undefined
 
@@ -90,6 +94,7 @@ export class LoadReports {
 
   #poll(collection: Collection, leftMs: number): void {
     if (leftMs <= 0 || missingReports(this.#deps.image(), collection.complete).length === 0) return this.stop()
+    if (leftMs === REMINDER_LEFT_MS) this.onOverdue?.()
     collection.timer = this.#deps.timers.after(POLL_MS, () => this.#poll(collection, leftMs - POLL_MS))
   }
 }

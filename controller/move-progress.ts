@@ -6,6 +6,7 @@ import { moveKey, queuedMoveOf } from '../src/metadata/move-queue.ts'
 import {
   copyingReplicas,
   isReassigning,
+  newReplicas,
   reassignedLists,
   reassigningPartitions,
   targetReplicas
@@ -82,7 +83,7 @@ export class MoveTracker {
       removing,
       isr,
       ...(queued !== undefined && { queued: true }),
-      ...(copies.length > 0 && { progress: progressOf(copies, state.adding.length, stall !== undefined) }),
+      ...(copies.length > 0 && { progress: progressOf(copies, newReplicas(state).length, stall !== undefined) }),
       ...(stall !== undefined && { stall })
     }
   }

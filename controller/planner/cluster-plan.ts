@@ -31,7 +31,8 @@ export function* planCluster(cluster: ClusterState, goal: Goal, concurrentMovesM
   const planned = yield* plan(model)
   const accepted: ModelMove[] = []
   const moves: ClusterMove[] = []
-  for (const move of goal.kind === 'balance' ? planned : [...planned, ...(yield* cancellations(model, planned))]) {
+  for (const proposed of goal.kind === 'balance' ? planned : [...planned, ...(yield* cancellations(model, planned))]) {
+    const move = goal.kind === 'replace' ? withUnreplaced(cluster.image, proposed) : proposed
     const { partition: one, replicas } = move
     const isShort = replicas.length < one.replicationFactor
     const isOptional = goal.kind === 'balance' || goal.kind === 'replace'
@@ -51,6 +52,17 @@ export function* planCluster(cluster: ClusterState, goal: Goal, concurrentMovesM
     if (shouldYieldAt(accepted.push(move))) yield
   }
   return ok({ ...(yield* summarize(model, accepted, cluster.loads, concurrentMovesMax)), moves })
+}
+
+/**
+ * If only some of a partition's lost replicas can be replaced, keeps the others in the target. The move then cannot
+ * complete for now, but its new replicas join the ISR.
+ */
+function withUnreplaced(image: MetadataImage, move: ModelMove): ModelMove {
+  const { partition, replicas } = move
+  if (replicas.every((id) => partition.replicas.includes(id))) return move
+  const lost = partition.replicas.filter((id) => !replicas.includes(id) && image.brokers.has(id))
+  return { partition, replicas: [...replicas, ...lost].slice(0, partition.replicationFactor) }
 }
 
 function isAffected({ topic, state, pending }: ModelPartition, goal: Goal): boolean {

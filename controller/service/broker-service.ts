@@ -48,6 +48,9 @@ export interface BrokerServiceDependencies extends BoundaryDependencies {
 export function brokerService(deps: BrokerServiceDependencies): readonly Handler[] {
   const { controller } = deps
   const elections = new LogEndElections(controller, deps.logger)
+  deps.loadReports.onOverdue = () => {
+    for (const brokerStream of deps.brokerStreams) brokerStream.askForLoad()
+  }
   return [
     unary(methods.brokerLink.register, (request) => register(deps, request)),
     stream(methods.brokerLink.watch, (incoming) => {
@@ -168,6 +171,11 @@ export class BrokerStream {
         this.#closed()
       }
     })
+  }
+
+  /** Asks for the broker's load report if it is wanted, without waiting for a heartbeat. */
+  askForLoad(): void {
+    if (!this.#ended && this.#deps.loadReports.isWantedFrom(this.#broker!.id)) this.#sendHeartbeat()
   }
 
   /** Closes the stream with NOT_CONTROLLER, which makes the broker reconnect to the active controller. */

@@ -284,9 +284,16 @@ export function unregisterBroker(
   }
   return accept(undefined, [
     ...removeFromPartitions(image, brokerId, { diskLost: false }, keepAlive),
-    ...brokerFileDifference(brokerId, image.configs.files.get(brokerId), undefined),
-    { kind: 'unregisterBroker', brokerId, brokerEpoch: broker.epoch }
+    ...unregistrationRecords(image, broker)
   ])
+}
+
+/** Also removes the settings from the broker's file, which would otherwise keep affecting the topic defaults. */
+export function unregistrationRecords(image: MetadataImage, { id, epoch }: BrokerImage): MetadataRecord[] {
+  return [
+    ...brokerFileDifference(id, image.configs.files.get(id), undefined),
+    { kind: 'unregisterBroker', brokerId: id, brokerEpoch: epoch }
+  ]
 }
 
 // ---- producer ids ---------------------------------------------------------------------------------------

@@ -4,6 +4,7 @@ import type { MetadataImage } from '../../src/metadata/image.ts'
 import { moveKey, queuedMoveOf } from '../../src/metadata/move-queue.ts'
 import { isReassigning, targetReplicas } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { unregistrationRecords } from './broker-commands.ts'
 import { notRegistered } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { pendingTarget, PLANNED_MOVES_MAX, plannedMoveRecords, type ConditionalMove } from './planned-moves.ts'
@@ -52,9 +53,10 @@ export function decommissionBroker(
     )
   )
   if (held.length === 0 && broker.fenced) {
-    return accept({ remaining: 0, forgotten: true, leaderless: 0, firstLeaderless: [] }, [
-      { kind: 'unregisterBroker', brokerId, brokerEpoch: broker.epoch }
-    ])
+    return accept(
+      { remaining: 0, forgotten: true, leaderless: 0, firstLeaderless: [] },
+      unregistrationRecords(image, broker)
+    )
   }
   // Without the queue of moves, every move starts at once, so the number of running moves is limited here.
   const running =

@@ -52,7 +52,7 @@ export async function alterReplicationFactor(
  * controller would otherwise do only after leader.rebalance.delay.ms.
  */
 async function finish(run: CommandRun, admin: Admin, plan: MovePlan, topics: readonly string[]): Promise<void> {
-  await waitForMoves(run, () => admin.listMoves(topics))
+  await waitForMoves(run, admin, topics)
   const partitions = await admin.listPartitions(topics)
   const now = new Map(partitions.map(({ topic, partition, replicas }) => [`${topic}:${partition}`, replicas.join()]))
   const missed = plan.moves.filter(

@@ -34,9 +34,14 @@ export function reassignedLists(old: ReplicaLists, target: readonly number[]): R
   }
 }
 
-/** Returns the replicas that are being added and are not in sync yet. */
-export function copyingReplicas({ adding, isr }: Pick<PartitionImage, 'adding' | 'isr'>): readonly number[] {
-  return adding.filter((id) => !isr.includes(id))
+/** Returns the target replicas that are not original. */
+export function newReplicas({ adding, removing }: ReplicaLists): readonly number[] {
+  return adding.filter((id) => !removing.includes(id))
+}
+
+/** Returns the new replicas that are not in sync yet. */
+export function copyingReplicas(partition: ReplicaLists & Pick<PartitionImage, 'isr'>): readonly number[] {
+  return newReplicas(partition).filter((id) => !partition.isr.includes(id))
 }
 
 interface TopicPartitions {

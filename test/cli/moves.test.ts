@@ -37,6 +37,11 @@ function cluster(polls: readonly PartitionMove[]) {
   return { weir, requests }
 }
 
+function virtualTime() {
+  let nowMs = 0
+  return { nowMs: () => nowMs, sleep: (ms: number) => Promise.resolve(void (nowMs += ms)) }
+}
+
 describe('weir partition move', () => {
   it('waits for the reassignment to complete and reports its progress', async () => {
     const { weir, requests } = cluster([MOVE, MOVE, { ...MOVE, isr: [1, 2, 4] }])
@@ -71,11 +76,6 @@ describe('weir partition moves', () => {
   const queued = { ...MOVE, partition: 2, queued: true }
   const stalled = { ...MOVE, progress, stall: { reason: 'target-disk-full', message: 'broker 4 is full' } }
 
-  function virtualTime() {
-    let nowMs = 0
-    return { nowMs: () => nowMs, sleep: (ms: number) => Promise.resolve(void (nowMs += ms)) }
-  }
-
   it('lists each move with its progress, and estimates the time for all of them', async () => {
     const weir = new FakeWeir({ listMoves: () => Promise.resolve([running, queued]) })
     const { out } = await run([addPartition], ['partition', 'moves'], { weir })
@@ -95,6 +95,19 @@ describe('weir partition moves', () => {
     const timedOut = await wait(stalled)
     expect(timedOut.code).to.equal(3)
     expect(timedOut.err).to.contain('a:1 is stalled: broker 4 is full')
+  })
+
+  it('waits for a topic whose moves are queued behind the running moves of other topics', async () => {
+    const io = virtualTime()
+    const all = [{ ...running, topic: 'b' }, queued]
+    const weir = new FakeWeir({
+      listMoves: (topics = []) =>
+        Promise.resolve(
+          all.filter(({ topic }) => io.nowMs() < 200_000 && (topics.length === 0 || topics.includes(topic)))
+        )
+    })
+    const ran = await run([addPartition], ['partition', 'moves', '--wait', '--topic', 'a'], { weir, io })
+    expect([ran.code, io.nowMs()]).to.deep.equal([0, 200_000])
   })
 
   it('cancels all moves after a confirmation, starting with the queued ones', async () => {
@@ -119,6 +132,7 @@ describe('weir node decommission', () => {
     const weir = new FakeWeir({
       describeCluster: () =>
         Promise.resolve({ brokers: [{ id: 3, replicas: 2 } as BrokerDescription] } as unknown as ClusterDescription),
+      listMoves: () => Promise.resolve([]),
       decommissionBroker: (id) => {
         requests.push(id)
         return Promise.resolve({ remaining: responses.shift()!, forgotten: false, leaderless: 0, firstLeaderless: [] })
@@ -132,6 +146,42 @@ describe('weir node decommission', () => {
     expect(requests).to.deep.equal([3, 3, 3])
   })
 
+  it('empties several brokers together, and says why their moves are stalled', async () => {
+    const remaining = new Map([
+      [1, [2, 1, 0]],
+      [5, [1, 0]]
+    ])
+    const requests: number[] = []
+    const stall = { reason: 'target-disk-full', message: 'broker 4 is full' }
+    const weir = new FakeWeir({
+      describeCluster: () => Promise.resolve({ brokers: [] } as unknown as ClusterDescription),
+      listMoves: () => Promise.resolve([{ ...MOVE, stall }]),
+      decommissionBroker: (id) => {
+        requests.push(id)
+        return Promise.resolve({
+          remaining: remaining.get(id)!.shift()!,
+          forgotten: false,
+          leaderless: 0,
+          firstLeaderless: []
+        })
+      }
+    })
+    const ran = await run([addNode], ['node', 'decommission', '1,5', '--yes', '--format', 'json'], { weir })
+    expect(requests).to.deep.equal([1, 5, 1, 5, 1])
+    expect(ran.json()).to.deep.equal({ brokers: [1, 5].map((id) => ({ id, remaining: 0, forgotten: false })) })
+    const stalled = await run([addNode], ['node', 'decommission', '1', '--yes'], {
+      weir: new FakeWeir({
+        describeCluster: () => Promise.resolve({ brokers: [] } as unknown as ClusterDescription),
+        listMoves: () => Promise.resolve([{ ...MOVE, stall }]),
+        decommissionBroker: () =>
+          Promise.resolve({ remaining: 1, forgotten: false, leaderless: 0, firstLeaderless: [] })
+      }),
+      io: virtualTime()
+    })
+    expect(stalled.code).to.equal(3)
+    expect(stalled.err).to.contain('a:1 is stalled: broker 4 is full')
+  })
+
   it('fails as soon as only leaderless partitions remain, and lists them', async () => {
     const left = [
       { remaining: 2, leaderless: 1 },
@@ -140,6 +190,7 @@ describe('weir node decommission', () => {
     const weir = new FakeWeir({
       describeCluster: () =>
         Promise.resolve({ brokers: [{ id: 3, replicas: 2 } as BrokerDescription] } as unknown as ClusterDescription),
+      listMoves: () => Promise.resolve([]),
       decommissionBroker: () =>
         Promise.resolve({
           ...left.shift()!,

@@ -64,6 +64,16 @@ describe('broker service', () => {
       expect(await failure).to.deep.include({ name: 'NOT_CONTROLLER' })
     })
 
+    it('a broker is asked for its load even if its next heartbeat is not due', async () => {
+      fixture = await new ControllerFixture(1, { 'broker.session.timeout.ms': '60000' }).start()
+      const broker = await fixture.broker(1)
+      broker.freeze()
+      await fixture.time.advance(10)
+      const failure = await failureOf(fixture.call(methods.admin.planBalance, {}))
+      expect(failure).to.deep.include({ name: 'REQUEST_TIMED_OUT' })
+      expect(broker.responses.filter(({ wantsLoad }) => wantsLoad === true)).to.have.length(1)
+    })
+
     it('is rejected for a broker from another cluster', async () => {
       await alone()
       const failure = await failureOf(

@@ -54,6 +54,15 @@ describe('move progress', () => {
     expect(move().stall!.message).to.contain('broker 3 copies 50 bytes/s, but producers write 100 bytes/s')
   })
 
+  it('ignores a new replica that a later move has abandoned', () => {
+    const { cluster, move, report } = start()
+    cluster.fence(3)
+    cluster.run({ kind: 'movePartitions', moves: [{ topic: 't', partition: 0, replicas: [2] }] })
+    report({ bytesPerSecond: 0 })
+    expect(move().stall).to.equal(undefined)
+    expect(move().progress).to.include({ totalBytes: 1000, remainingBytes: 600, etaMs: 3000 })
+  })
+
   for (const queue of [false, true]) {
     it(`reports why a ${queue ? 'queued' : 'running'} move cannot reach a broker`, () => {
       const { cluster, move, tracker } = start(queue)

@@ -4,13 +4,16 @@ import type { Command } from 'commander'
 
 import { weirError, type WeirError } from '../../base/error-code.ts'
 import type { Decommission, TopicPartition } from '../../client/types.ts'
-import { integer } from '../parse.ts'
+import { integer, parseIds } from '../parse.ts'
+import { movesSummaryText, summarizeMoves } from '../output/move-text.ts'
 import { bytesText, startProgress } from '../output/progress-bar.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
 import { keyValueTable, table } from '../output/table.ts'
+import { stallNotes } from './partition-moves.ts'
 import { nodeVersionText } from './upgrade.ts'
 
 const POLL_MS = 100
+const LIST_MOVES_MS = 1_000
 /** The maximum number of partitions listed in an error message. */
 const NAMES_MAX = 10
 
@@ -38,8 +41,8 @@ export function addNode(program: Command, cli: CommandLine): void {
     .action(cli.action(resume))
   node
     .command('decommission')
-    .argument('<id>', 'broker id', id)
-    .description('move all replicas off a broker, and unregister it once it is stopped')
+    .argument('<ids>', 'broker ids, such as 4 or 4,5', option(parseIds))
+    .description('move all replicas off brokers, and unregister them once they are stopped')
     .option('-y, --yes', 'skip the confirmation prompt')
     .action(cli.action(decommission))
 }
@@ -153,52 +156,63 @@ async function resume(run: CommandRun, id: number): Promise<void> {
 }
 
 /**
- * Repeats the decommission request until the broker has no replicas or the timeout expires. Reassignments that are in
- * progress continue after a timeout.
+ * Repeats the decommission request for each broker until it has no replicas or the timeout expires. The requests take
+ * turns, so that none of the brokers keeps receiving replicas from another. The moves continue after a timeout.
  */
-async function decommission(run: CommandRun, id: number, options: { readonly yes?: boolean }): Promise<void> {
+async function decommission(
+  run: CommandRun,
+  ids: readonly number[],
+  { yes }: { readonly yes?: boolean }
+): Promise<void> {
   const { admin } = await run.connect()
   const { nowMs, sleep, isErrTerminal, note } = run.io
-  const total = (await admin.describeCluster()).brokers.find((broker) => broker.id === id)?.replicas ?? 0
-  if (!(await run.confirm(`this permanently moves ${total} replicas off broker ${id}`, options.yes))) return
+  const { brokers } = await admin.describeCluster()
+  const total = brokers.reduce((sum, { id, replicas }) => sum + (ids.includes(id) ? replicas : 0), 0)
+  const what = `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`
+  if (!(await run.confirm(`this permanently moves ${total} replicas off ${what}`, yes))) return
   const deadlineMs = nowMs() + run.timeoutMs
-  const progress = await startProgress({
-    total,
-    what: `broker ${id}`,
-    show: (done) => `${done} replicas`,
-    terminal: isErrTerminal,
-    nowMs,
-    write: note
-  })
+  const show = (done: number) => `${done} replicas`
+  const progress = await startProgress({ total, what, show, terminal: isErrTerminal, nowMs, write: note })
+  const noteStalls = stallNotes(run)
+  const steps = new Map<number, Decommission>()
   let warned = false
   try {
-    for (;;) {
-      const step = await admin.decommissionBroker(id)
-      const { remaining, forgotten } = step
-      progress.update(total - remaining)
-      if (remaining === 0) {
-        return await run.print({ id, remaining, forgotten }, () =>
-          forgotten
-            ? `unregistered broker ${id}\n`
-            : `broker ${id} has no replicas left; stop it and run this command again to unregister it\n`
-        )
-      }
-      const stuck = step.leaderless > 0 ? leaderlessError(id, step) : undefined
-      if (stuck !== undefined && remaining === step.leaderless) throw stuck
+    for (let listedMs = nowMs(), detail = ''; ; await sleep(POLL_MS)) {
+      for (const id of ids) if (steps.get(id)?.remaining !== 0) steps.set(id, await admin.decommissionBroker(id))
+      const unfinished = [...steps].filter(([, { remaining }]) => remaining > 0)
+      if (unfinished.length === 0) break
+      const left = unfinished.reduce((sum, [, { remaining }]) => sum + remaining, 0)
+      const [stuck] = unfinished
+        .filter(([, { leaderless }]) => leaderless > 0)
+        .map((entry) => leaderlessError(...entry))
+      if (stuck !== undefined && unfinished.every(([, step]) => step.remaining === step.leaderless)) throw stuck
       if (stuck !== undefined && !warned) run.note(`${stuck.message}; continuing with the other partitions`)
       warned = stuck !== undefined
+      if (nowMs() - listedMs >= LIST_MOVES_MS) {
+        const moves = (await admin.listMoves()).filter(({ removing }) => removing.some((id) => ids.includes(id)))
+        noteStalls(moves.filter(({ stall }) => stall?.reason !== 'no-leader'))
+        detail = `(${movesSummaryText(summarizeMoves(moves))})`
+        listedMs = nowMs()
+      }
+      progress.update(Math.max(total - left, 0), detail)
       if (nowMs() > deadlineMs) {
         throw weirError(
           'REQUEST_TIMED_OUT',
-          `broker ${id} still has ${remaining} replicas after ${run.timeoutMs} ms`,
-          'reassignments that have started will continue (see `weir partition moves`); retry with a longer --timeout to move the remaining replicas'
+          `${what} still ${ids.length === 1 ? 'has' : 'have'} ${left} replicas after ${run.timeoutMs} ms`,
+          'the moves continue (see `weir partition moves`); run this command again with a longer --timeout to finish'
         )
       }
-      await sleep(POLL_MS)
     }
   } finally {
     progress.stop()
   }
+  const results = [...steps].map(([id, { remaining, forgotten }]) => ({ id, remaining, forgotten }))
+  const lines = results.map(({ id, forgotten }) =>
+    forgotten
+      ? `unregistered broker ${id}\n`
+      : `broker ${id} has no replicas left; stop it and run this command again to unregister it\n`
+  )
+  await run.print(results.length === 1 ? results[0] : { brokers: results }, () => lines.join(''))
 }
 
 function leaderlessError(id: number, { leaderless, firstLeaderless }: Decommission): WeirError {

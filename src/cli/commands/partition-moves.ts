@@ -100,7 +100,7 @@ async function waitForMove(run: CommandRun, admin: Admin, target: TopicPartition
 }
 
 /** Returns a function that prints each reason for a stall when it first appears. */
-function stallNotes(run: CommandRun): (pending: readonly PartitionMove[]) => void {
+export function stallNotes(run: CommandRun): (pending: readonly PartitionMove[]) => void {
   let shown: ReadonlyMap<string, string> = new Map()
   return (pending) => {
     const lines = stallLines(pending)
@@ -112,17 +112,18 @@ function stallNotes(run: CommandRun): (pending: readonly PartitionMove[]) => voi
 async function moves(run: CommandRun, { topic, wait, cancel, yes }: MovesOptions): Promise<void> {
   if (wait === true && cancel === true) throw new UsageError('specify at most one of --wait and --cancel')
   const { admin } = await run.connect()
-  if (wait === true) await waitForMoves(run, () => admin.listMoves(topic))
+  if (wait === true) await waitForMoves(run, admin, topic ?? [])
   const listed = wait === true ? [] : await admin.listMoves(topic)
   if (cancel === true) return cancelMoves(run, admin, listed, yes)
   await run.print({ moves: listed, summary: summarizeMoves(listed) }, () => movesText(listed))
 }
 
 /**
- * Shows progress until `list` returns no moves. Moves can take hours, so the timeout applies only while they make no
- * progress. Throws REQUEST_TIMED_OUT in that case, and the cluster still continues the moves.
+ * Shows progress until `topics` have no moves. An empty list selects all topics. Moves can take hours, so the timeout
+ * applies only while they make no progress. Throws REQUEST_TIMED_OUT in that case, and the cluster still continues them.
  */
-export async function waitForMoves(run: CommandRun, list: () => Promise<readonly PartitionMove[]>): Promise<void> {
+export async function waitForMoves(run: CommandRun, admin: Admin, topics: readonly string[]): Promise<void> {
+  const list = () => admin.listMoves(topics)
   const { nowMs, sleep, isErrTerminal, note } = run.io
   let pending = await list()
   const total = pending.length
@@ -142,12 +143,18 @@ export async function waitForMoves(run: CommandRun, list: () => Promise<readonly
       const summary = summarizeMoves(pending)
       noteStalls(pending)
       display.update(Math.max(total - pending.length, 0), `(${movesSummaryText(summary)})`)
-      const isCopying = pending.some(({ progress }) => progress?.etaMs !== undefined)
-      if (isCopying || pending.length !== count) progressMs = nowMs()
-      count = pending.length
+      // Queued moves make progress as long as the moves ahead of them do.
+      const watched = topics.length > 0 && summary.running === 0 ? await admin.listMoves() : pending
+      const isCopying = watched.some(({ progress }) => progress?.etaMs !== undefined)
+      if (isCopying || watched.length !== count) progressMs = nowMs()
+      count = watched.length
       if (nowMs() - progressMs > timeoutMs) {
         const [cause = 'see `weir partition moves`, and check move.max.concurrent'] = stallLines(pending).values()
-        throw weirError('REQUEST_TIMED_OUT', `no move has made progress for ${timeoutMs} ms (${count} left)`, cause)
+        throw weirError(
+          'REQUEST_TIMED_OUT',
+          `no move has made progress for ${timeoutMs} ms (${pending.length} left)`,
+          cause
+        )
       }
       await sleep(POLL_ALL_MS)
     }

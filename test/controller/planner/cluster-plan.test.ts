@@ -116,6 +116,21 @@ describe('cluster plans', () => {
     expect(planOf(cluster, replace).moves, 'no broker is left to copy to').to.deep.equal([])
   })
 
+  it('replace one of two brokers that are gone if only one other broker is left', () => {
+    const cluster = new StateCluster().brokers(1, 2, 3, 4).topic([1, 2, 3])
+    for (const id of [2, 3]) cluster.fence(id)
+    const replace: Goal = { kind: 'replace', brokerIds: [2, 3] }
+    const { moves } = planOf(cluster, replace)
+    expect(moves.map(({ replicas }) => replicas)).to.deep.equal([[1, 4, 2]])
+    cluster.run({ kind: 'applyPlannedMoves', moves })
+    cluster.run({ kind: 'startQueuedMoves', concurrentMax: 8, full: [] })
+    cluster.setIsr([1, 4])
+    expect(planOf(cluster, replace).moves).to.deep.equal([])
+    cluster.brokers(5).run({ kind: 'applyPlannedMoves', moves: planOf(cluster, replace).moves })
+    cluster.setIsr([1, 4, 5])
+    expect(cluster.partition().replicas).to.have.members([1, 4, 5])
+  })
+
   it('replace the replicas of a broker that has been unregistered', () => {
     const cluster = start(3)
     cluster.fence(1)

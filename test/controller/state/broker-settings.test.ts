@@ -103,6 +103,15 @@ describe('broker and cluster settings', () => {
     expect(views()).to.deep.equal([2, 2, 2, 'replicated'])
   })
 
+  it('forget the file of a decommissioned broker', () => {
+    const cluster = new StateCluster().brokers(1, 2).topic([1])
+    publish(cluster, 1, { 'min.insync.replicas': '1' })
+    publish(cluster, 2, { 'min.insync.replicas': '3' })
+    cluster.fence(2)
+    cluster.decommission(2)
+    expect(topicSetting(cluster.image, cluster.topicId(), 'min.insync.replicas')).to.equal(1)
+  })
+
   it('elect leaders for leaderless partitions once a default allows unclean elections', () => {
     const cluster = new StateCluster().brokers(1, 2).topic([1, 2], [1])
     cluster.fence(1)

@@ -212,6 +212,15 @@ describe('decommission', () => {
     expect(queued()).to.deep.equal([[3, 5, 6]])
   })
 
+  it('keeps the replicas of two leaving brokers in sync until their replacements are', () => {
+    const cluster = start()
+    for (const id of [1, 2]) cluster.decommission(id)
+    step(cluster)
+    expect(cluster.partition().isr).to.have.members([1, 2, 3])
+    cluster.setIsr([1, 2, 3, 4, 5])
+    expect(cluster.partition().replicas).to.have.members([3, 4, 5])
+  })
+
   it('starts a queued move once its partition has lost its leader, so that an unclean election is possible', () => {
     const cluster = new StateCluster().brokers(1, 2).topic([1])
     cluster.decommission(1)
