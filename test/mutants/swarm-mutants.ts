@@ -119,5 +119,32 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
         replace: 'true'
       }
     ]
+  },
+  {
+    id: 108,
+    title: 'the queue of moves ignores how many partitions a broker is receiving',
+    breaks: 'B2',
+    tool: 'swarm',
+    budget: 200,
+    edits: [{ file: 'controller/state/move-queue-commands.ts', find: 'hasSlot(receiving, id) &&', replace: '' }]
+  },
+  {
+    id: 109,
+    title: 'moves are queued at feature level 1',
+    breaks: 'M11',
+    tool: 'swarm',
+    budget: 200,
+    edits: [
+      { file: 'controller/state/reassignment-commands.ts', find: 'MOVE_QUEUE_LEVEL = 2', replace: 'MOVE_QUEUE_LEVEL = 1' },
+      { file: 'src/metadata/codec.ts', find: 'number: 21, version: 0, level: 2', replace: 'number: 21, version: 0, level: 1' }
+    ]
+  },
+  {
+    id: 110,
+    title: 'a changed topic default does not reach the existing topics',
+    breaks: 'M13',
+    tool: 'swarm',
+    budget: 200,
+    edits: [{ file: 'broker/replica/topic-configs.ts', find: 'this.#cache = new WeakMap()', replace: '' }]
   }
 ]
