@@ -135,8 +135,16 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     tool: 'swarm',
     budget: 200,
     edits: [
-      { file: 'controller/state/reassignment-commands.ts', find: 'MOVE_QUEUE_LEVEL = 2', replace: 'MOVE_QUEUE_LEVEL = 1' },
-      { file: 'src/metadata/codec.ts', find: 'number: 21, version: 0, level: 2', replace: 'number: 21, version: 0, level: 1' }
+      {
+        file: 'controller/state/reassignment-commands.ts',
+        find: 'MOVE_QUEUE_LEVEL = 2',
+        replace: 'MOVE_QUEUE_LEVEL = 1'
+      },
+      {
+        file: 'src/metadata/codec.ts',
+        find: 'number: 21, version: 0, level: 2',
+        replace: 'number: 21, version: 0, level: 1'
+      }
     ]
   },
   {

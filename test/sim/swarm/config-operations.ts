@@ -16,7 +16,7 @@ import { asDefaults, drawExtremeSetting, drawSettings, pick } from './swarm-plan
 import type { Swarm } from './swarm.ts'
 
 const DAY_MS = 86_400_000
-/** A change must take effect within this time of reaching the broker. */
+/** A change must take effect within this time. */
 const APPLIED_WITHIN_MS = 1_000
 
 type SettingValues = Readonly<Record<string, readonly (number | boolean)[]>>
@@ -72,10 +72,17 @@ export class ConfigOperations implements OperationGroup {
     this.#swarm = operator.swarm
   }
 
-  checkAtEnd(): Promise<void> {
-    return this.#swarm.expectNo('every replica uses its settings', APPLIED_WITHIN_MS, () =>
-      findStaleSetting(this.#swarm)
-    )
+  /** Checks the settings, and then that further changes of the defaults take effect without a restart (M13). */
+  async afterFaults(): Promise<void> {
+    const swarm = this.#swarm
+    const check = () =>
+      swarm.expectNo('every replica uses its settings', APPLIED_WITHIN_MS, () => findStaleSetting(swarm))
+    await check()
+    if (!swarm.has('topic defaults')) return
+    for (const [name, bytes] of Object.entries({ '': '100', 1: '200' })) {
+      await this.#operator.admin.alterConfigs({ scope: 'broker', name }, { set: { 'log.index.interval.bytes': bytes } })
+    }
+    await check()
   }
 
   /**
@@ -146,7 +153,7 @@ export class ConfigOperations implements OperationGroup {
 }
 
 /** Describes a replica whose configuration differs from the metadata. It does not use the product's resolver. */
-export function findStaleSetting({ cluster, plan, topics }: Swarm): string | undefined {
+function findStaleSetting({ cluster, plan, topics }: Swarm): string | undefined {
   for (const { broker, id, name } of cluster.brokers) {
     for (const { config, topic, topicId } of broker?.replicas.partitions() ?? []) {
       for (const key of topics.includes(topic) ? (Object.keys(config) as (keyof TopicConfig)[]) : []) {
