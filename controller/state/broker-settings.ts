@@ -4,6 +4,7 @@
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import { ADMIN_KEYS, checkTopicConfig, normalizeValue } from '../../src/config/admin-keys.ts'
 import { BROKER_KEYS, CONTROLLER_KEYS, lookup, parseValue, unknownKey } from '../../src/config/keys.ts'
+import { LEVEL_ONE_BROKER_SETTINGS } from '../../src/config/level-one-settings.ts'
 import { clusterLayers, LIVE_CONFIG_LEVEL, resolve, topicConfig, type Layer } from '../../src/config/resolver.ts'
 import { configDifference } from '../../src/metadata/delta.ts'
 import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
@@ -53,9 +54,10 @@ export function storedBrokerValues(
     const value = normalizeValue(name, key, text)
     const parsed = parseValue(name, key, value)
     if (!parsed.ok) return parsed
-    // An older broker would ignore the value. Older releases accept the built-in default, so that remains allowed.
+    // An older broker would ignore the value. What release 0.2 accepts has no effect, and remains allowed.
+    const isLevelOne = LEVEL_ONE_BROKER_SETTINGS.has(name) && parsed.value === key.default
     const tooNew = checkFeatureLevel(image, LIVE_CONFIG_LEVEL, `changing ${name}`)
-    if (tooNew !== undefined && parsed.value !== key.default) return errFrom(tooNew)
+    if (tooNew !== undefined && !isLevelOne) return errFrom(tooNew)
     if (brokerId === undefined || key.clusterWide !== true) stored.push({ key: name, value })
     // Setting the cluster's value for one broker succeeds without any effect, so that existing scripts keep working.
     else if (parsed.value !== resolve(name, key, clusterLayers(image))) {
@@ -152,5 +154,5 @@ export function dropIneffectiveSettings(image: MetadataImage, level: number): re
   const { brokers, cluster } = image.configs
   return [['', cluster] as const, ...brokers]
     .flatMap(([id, entries]) => [...configDifference('broker', String(id), entries, undefined)])
-    .filter(({ key }) => (lookup(BROKER_KEYS, key) ?? lookup(CONTROLLER_KEYS, key)) !== undefined)
+    .filter(({ key }) => lookup(BROKER_KEYS, key) !== undefined)
 }

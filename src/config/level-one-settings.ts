@@ -1,7 +1,7 @@
-// The topic settings and values that release 0.2 understands, which are the only ones allowed at feature level 1.
+// The settings and values that release 0.2 understands, which are the only ones allowed at feature level 1.
 //
 // A broker of that release uses the default in place of any other value, and a controller of that release rejects every
-// later change to the topic's settings. This table describes a past release, so new settings are not added to it.
+// later change to the topic's settings. These tables describe a past release, so new settings are not added to them.
 
 import type { ConfigEntries } from '../metadata/image.ts'
 
@@ -58,6 +58,50 @@ const SETTINGS: ReadonlyMap<string, Accepts> = new Map(
     'unclean.leader.election.enable': any
   })
 )
+
+/**
+ * The broker settings that release 0.2 can store, and only with their default value. It cannot unset any other stored
+ * setting, so it also rejects every later request of Kafka's AlterConfigs, which replaces all settings of a broker.
+ */
+export const LEVEL_ONE_BROKER_SETTINGS: ReadonlySet<string> = new Set([
+  'authorizer.class.name',
+  'auto.leader.rebalance.enable',
+  'compression.type',
+  'controlled.shutdown.enable',
+  'delete.topic.enable',
+  'follower.replication.throttled.rate',
+  'leader.replication.throttled.rate',
+  'log.cleaner.delete.retention.ms',
+  'log.cleaner.enable',
+  'log.cleaner.max.compaction.lag.ms',
+  'log.cleaner.min.cleanable.ratio',
+  'log.cleaner.min.compaction.lag.ms',
+  'log.cleaner.threads',
+  'log.cleanup.policy',
+  'log.flush.interval.messages',
+  'log.flush.interval.ms',
+  'log.index.interval.bytes',
+  'log.index.size.max.bytes',
+  'log.message.timestamp.after.max.ms',
+  'log.message.timestamp.before.max.ms',
+  'log.message.timestamp.type',
+  'log.preallocate',
+  'log.retention.bytes',
+  'log.retention.hours',
+  'log.retention.ms',
+  'log.roll.hours',
+  'log.roll.ms',
+  'log.segment.bytes',
+  'log.segment.delete.delay.ms',
+  'message.max.bytes',
+  'min.insync.replicas',
+  'num.io.threads',
+  'num.network.threads',
+  'process.roles',
+  'remote.log.storage.system.enable',
+  'replica.alter.log.dirs.io.max.bytes.per.second',
+  'unclean.leader.election.enable'
+])
 
 /** Lowers message.max.bytes in a broker's file if necessary, so that release 0.2 can replicate and serve every batch. */
 export function levelOneFile(file: ConfigEntries): ConfigEntries {

@@ -9,7 +9,7 @@ import { LocalCluster, type LocalNode } from '../../src/cli/local/local-cluster.
 import { connect } from '../../src/client/index.ts'
 import type { Weir } from '../../src/client/types.ts'
 import { ADMIN_KEYS, checkTopicConfigs, normalizeSetting } from '../../src/config/admin-keys.ts'
-import { topicSettingLevel } from '../../src/config/level-one-settings.ts'
+import { LEVEL_ONE_BROKER_SETTINGS, topicSettingLevel } from '../../src/config/level-one-settings.ts'
 import { imageHash } from '../../src/metadata/image.ts'
 import { encodeSnapshot } from '../../src/metadata/snapshot.ts'
 import { featureLevelOf } from '../../src/metadata/codec.ts'
@@ -46,6 +46,16 @@ describe('nodes of the previous release and of this one @slow', () => {
         const isUnderstood = old.checkTopicConfigs(entries) === undefined
         expect(topicSettingLevel(name, value) === 1, `${name}=${value}`).to.equal(isUnderstood)
       }
+    }
+  })
+
+  it('agree on the broker settings that can be stored at feature level 1', async () => {
+    const old = await earlierModule<{ ADMIN_KEYS: typeof ADMIN_KEYS }>('src/config/admin-keys.js')
+    const stored = Object.entries(old.ADMIN_KEYS.broker).filter(([, key]) => key.dynamic === true)
+    expect([...LEVEL_ONE_BROKER_SETTINGS]).to.have.members(stored.map(([name]) => name))
+    for (const [name, key] of stored) {
+      expect(ADMIN_KEYS.broker[name]?.dynamic, name).to.equal(true)
+      expect(String(ADMIN_KEYS.broker[name]!.default), name).to.equal(key.default)
     }
   })
 
@@ -123,6 +133,17 @@ describe('nodes of the previous release and of this one @slow', () => {
       const { code, err } = await cli('cluster', 'upgrade', 'finalize')
       expect(code).to.not.equal(0)
       expect(err).to.include('controller 1, controller 2, controller 3, broker 2')
+    })
+
+    it('say that group settings need a newer release', async () => {
+      const group = { scope: 'group', name: 'billing' } as const
+      for (const call of [
+        () => weir.admin.describeConfigs(group),
+        () => weir.admin.alterConfigs(group, { set: { 'consumer.session.timeout.ms': '50s' } })
+      ]) {
+        const error = await call().catch((reason: unknown) => reason)
+        expect((error as Error).message).to.include('feature level 2')
+      }
     })
 
     it('cannot finalize while one broker runs the previous release', async () => {

@@ -190,7 +190,6 @@ function alterLoggers(
     loggers.checkBroker(resource.resourceName) ??
     resource.configs.map(checkLoggerOperation).find((error) => error !== undefined)
   if (validateOnly) return invalid
-  // Write the audit line first, because the new level may suppress it.
   access.audit(principal, {
     method: 'AlterConfigs',
     resource: `BROKER_LOGGER:${resource.resourceName}`,

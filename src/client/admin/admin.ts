@@ -20,7 +20,7 @@ import { callLeader } from '../cluster/leader-call.ts'
 import { resolvePositions } from '../consumer/offset-lookup.ts'
 import { QuorumAdmin } from './quorum-admin.ts'
 import { TransactionAdmin } from './transaction-admin.ts'
-import { observeUpgrade } from './upgrade-status.ts'
+import { observeUpgrade, rethrowConfigError } from './upgrade-status.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type {
   AccessAnswer,
@@ -164,7 +164,8 @@ export class WeirAdmin implements Admin {
   }
 
   async describeConfigs(resource: ConfigResource): Promise<readonly ConfigValue[]> {
-    const response = await this.#call(methods.admin.describeConfigs, { resources: [toWireResource(resource)] })
+    const request = { resources: [toWireResource(resource)] }
+    const response = await this.#call(methods.admin.describeConfigs, request).catch(rethrowConfigError)
     const { status, values } = singleResult(response.resources)
     throwIf(errorOf(status))
     return values
@@ -176,7 +177,7 @@ export class WeirAdmin implements Admin {
       resources: [
         { resource: toWireResource(resource), set: toConfigEntries(change.set), unset: [...(change.unset ?? [])] }
       ]
-    })
+    }).catch(rethrowConfigError)
     throwIf(errorOf(singleResult(response.resources).status))
   }
 

@@ -1,6 +1,6 @@
 // Determines the release of every node and whether an upgrade can be finalized.
 
-import { ErrorCode, WeirError } from '../../base/error-code.ts'
+import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
 import { UNREPORTED_RELEASE } from '../../base/release.ts'
 import { NetworkError } from '../../ports.ts'
 import { methods } from '../../rpc/protos.ts'
@@ -39,6 +39,16 @@ export function upgradeStatus(featureLevel: number, nodes: readonly NodeVersion[
   const hasNewerNode = levels.some((level) => level > featureLevel)
   const state = finalizableLevel > featureLevel ? 'ready' : hasNewerNode ? 'in-progress' : 'finalized'
   return { state, featureLevel, finalizableLevel, nodes }
+}
+
+/** Rethrows the error of a request about settings. Release 0.2 reports a group's settings as a malformed request. */
+export function rethrowConfigError(error: unknown): never {
+  if (!(error instanceof WeirError) || !error.message.includes('scope 2 is no ConfigScope')) throw error
+  throw weirError(
+    'INVALID_REQUEST',
+    'group settings need feature level 2, but the request reached a node of release 0.2',
+    'upgrade every node, then run `weir cluster upgrade finalize`'
+  )
 }
 
 async function probe(client: ClusterClient, node: NodeVersion): Promise<NodeVersion> {

@@ -126,7 +126,10 @@ describe('broker and cluster settings', () => {
     expect(alter(cluster, '', { 'log.level': 'debug' })).to.include('needs feature level 2')
     expect(alter(cluster, '', { 'log.retention.ms': '604800000', 'delete.topic.enable': 'true' })).to.equal('')
     expect(alter(cluster, '1', { 'log.retention.hours': '168' })).to.equal('')
-    expect(alter(cluster, '', { 'offsets.retention.minutes': '7d', 'num.partitions': '1' })).to.equal('')
+    expect(alter(cluster, '', { 'leader.replication.throttled.rate': '9223372036854775807' })).to.equal('')
+    // Release 0.2 could not unset these after a rollback.
+    expect(alter(cluster, '', { 'log.level': 'info' })).to.include('needs feature level 2')
+    expect(alter(cluster, '1', { 'log.retention.minutes': '10080' })).to.include('needs feature level 2')
     expect(configOn(cluster, 1)['retention.ms']).to.equal(2160 * 3_600_000)
     const brokers = [{ id: 1, epoch: cluster.epoch(1), release: { version: '0.3.0', featureLevel: 2 } }]
     cluster.run({ kind: 'finalizeUpgrade', level: 2, validateOnly: false, controllers: [], brokers })
