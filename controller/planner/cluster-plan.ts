@@ -2,6 +2,7 @@
 
 import { errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import { topicSetting } from '../../src/config/resolver.ts'
+import { OLDEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
 import { isActive, topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { needsMovesOff } from '../state/decommission.ts'
@@ -159,10 +160,15 @@ function unplacedFault(image: MetadataImage, goal: Goal, { partition, replicas }
   }
   // An internal topic gets its missing replicas back when another broker joins.
   if (isInternalTopic(topic.name) && replicas.length > 0 && goal.kind === 'decommission') return undefined
+  // A lost broker prevents finalization, so the hint must name a command that works at the current level.
+  const command =
+    image.featureLevel === OLDEST_FEATURE_LEVEL
+      ? `weir partition move ${topic.name}:${partition.partition} --to IDS`
+      : `weir topic alter ${topic.name} --replication-factor N`
   return fault(
     'INVALID_REPLICATION_FACTOR',
     `${name} has ${replicationFactor} replicas, ` +
       `and no other active broker is available to take over the replica on broker ${leaving.join(', ')}`,
-    `start another broker, or reduce the number of replicas with \`weir topic alter ${topic.name} --replication-factor N\``
+    `start another broker, or reduce the number of replicas with \`${command}\``
   )
 }

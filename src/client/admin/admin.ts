@@ -189,7 +189,7 @@ export class WeirAdmin implements Admin {
 
   async previewRetention(resource: ConfigResource, change: ConfigChange): Promise<RetentionPreview> {
     // JavaScript callers may omit the name of the cluster.
-    const { scope, name = '' }: Partial<ConfigResource> = resource
+    const { scope, name = '' } = resource as Partial<ConfigResource>
     if (scope === 'group') return { topics: [], missingBrokers: [] }
     if (scope === 'topic' && name === '') throw weirError('INVALID_TOPIC_EXCEPTION', 'the topic name is empty')
     const thisBroker = scope !== 'topic' && name !== ''

@@ -38,6 +38,17 @@ function planOf(cluster: StateCluster, goal = BALANCE, loads = reports(cluster))
 }
 
 describe('cluster plans', () => {
+  it('suggests a way to remove replicas that works at the current feature level', () => {
+    const cluster = start()
+    const hint = () => {
+      const plan = cluster.plan({ kind: 'decommission', brokerId: 2 }, { loads: reports(cluster) })
+      return plan.ok ? '' : plan.fault.hint
+    }
+    expect(hint()).to.include('weir topic alter t --replication-factor')
+    cluster.image = { ...cluster.image, featureLevel: 1 }
+    expect(hint()).to.include('weir partition move t:0 --to')
+  })
+
   it('show each broker before and after, the bytes to copy and the duration', () => {
     const plan = planOf(start(3, 4))
     expect(plan.brokers.map(({ before }) => before.replicas)).to.deep.equal([4, 4, 0, 0])
