@@ -4,6 +4,7 @@
 // survive a restart.
 
 import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { originalReplicas } from '../../../src/metadata/reassignment.ts'
 import { RECOVERY_GAP } from '../../../src/metadata/recovered-partition.ts'
 import type { GroundTruth } from '../history.ts'
 import { mayBeCompacted } from './keyed-history.ts'
@@ -318,6 +319,9 @@ export class Replication implements GroundTruth {
         const history = this.#histories.of({ topicId, index })
         if (adding.length + removing.length === 0) history.isrSizes.set(partitionEpoch, isr.length)
         for (const id of old[index]?.replicas ?? []) if (!replicas.includes(id)) history.removedReplicas.add(id)
+        // A replica that is now being added was removed in a skipped image.
+        const original = old[index] === undefined ? [] : originalReplicas(old[index])
+        for (const id of adding) if (original.includes(id)) history.removedReplicas.add(id)
         const startOffset = history.leaders.get(leaderEpoch)?.startOffset
         if (old[index] === undefined || isr === old[index].isr || startOffset === undefined) continue
         for (const id of isr) {

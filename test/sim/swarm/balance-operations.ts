@@ -48,10 +48,15 @@ export class BalanceOperations implements OperationGroup {
     const isAutomatic = swarm.has('automatic balancing')
     if (!isAutomatic && !swarm.has('balancing')) return
     if (isAutomatic) await admin.alterConfigs(CLUSTER, { set: { 'balance.mode': 'continuous' } })
-    else await admin.executeBalance()
-    await swarm.expectNo('the cluster is balanced', isAutomatic ? BALANCED_WITHIN_MS : MOVED_WITHIN_MS, async () => {
+    let isPlanned = isAutomatic
+    const findProblem = async () => {
+      // A broker can still be fenced briefly, and a plan leaves out the partitions that are under-replicated then.
+      if (!isPlanned) isPlanned = (await admin.executeBalance()).skippedPartitions === 0
       return findPendingMove(cluster.image!) ?? findImbalance(await admin.planBalance(), isAutomatic)
-    })
+    }
+    await swarm.expectNo('the cluster is balanced', isAutomatic ? BALANCED_WITHIN_MS : MOVED_WITHIN_MS, () =>
+      findProblem().catch(this.#describeError)
+    )
     if (!isAutomatic) return
     // A broker that has joined triggers one plan even if the imbalance is small.
     await world.sleep(STABLE_MS / 3)
@@ -60,6 +65,11 @@ export class BalanceOperations implements OperationGroup {
     if (await world.until(() => assignmentOf(cluster.image!) !== before, STABLE_MS, 250)) {
       swarm.fail(`B3: a balanced cluster keeps moving partitions: ${before}, then ${assignmentOf(cluster.image!)}`)
     }
+  }
+
+  readonly #describeError = (error: unknown): string => {
+    this.#swarm.note(error)
+    return String(error)
   }
 
   async #balance(step: OperationStep): Promise<void> {
@@ -123,10 +133,7 @@ export class BalanceOperations implements OperationGroup {
     trace(node.name)
     if (random.below(3) === 0) cluster.retire(node)
     await swarm.expectNo(`${node.name} is decommissioned`, DECOMMISSIONED_WITHIN_MS, () =>
-      this.#continueDecommission(node).catch((error: unknown) => {
-        swarm.note(error)
-        return String(error)
-      })
+      this.#continueDecommission(node).catch(this.#describeError)
     )
     for (const { identity } of hosted) swarm.used('decommission', identity.topic)
     if (isAssigned(cluster.image!, node.id)) swarm.fail(`B4: ${node.name} is unregistered, but still has replicas`)
@@ -137,8 +144,9 @@ export class BalanceOperations implements OperationGroup {
     const { cluster } = this.#swarm
     const reply = await this.#operator.admin.decommissionBroker(node.id).catch(ignoring('BROKER_ID_NOT_REGISTERED'))
     if (reply === undefined || reply.forgotten) {
-      if (!node.isRetired) cluster.retire(node)
-      return undefined
+      if (node.isRetired) return undefined
+      cluster.retire(node)
+      return 'a running broker may have registered again'
     }
     // Only this broker has the records of a partition whose last in-sync replica it is.
     if (node.isRetired && reply.firstLeaderless.some(({ isr }) => isr.join() === String(node.id)))

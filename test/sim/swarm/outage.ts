@@ -21,6 +21,8 @@ const OUTAGE_MS = 8_500
 /** How long a replica stays offline. This covers two compaction passes with delete.retention.ms between them. */
 const ABSENCE_MS = 7_000
 
+const CONTROLLER_NAMES = Array.from({ length: 16 }, (_, index) => `c${index + 1}`)
+
 interface OutageFault {
   readonly kind: (typeof KINDS)[number]
   readonly node: SimNode
@@ -75,20 +77,23 @@ function drawFault(swarm: Swarm, random: Random): OutageFault {
 }
 
 /** Injects the fault, and returns a function that heals it. */
-function startFault({ cluster, world }: Swarm, { kind, node, peer }: OutageFault, random: Random): () => void {
-  const cutFrom = (others: readonly SimNode[]) => {
-    const [names, way] = [others.map(({ name }) => name), pick(random, ['both', 'in', 'out'] as const)]
+function startFault({ cluster, plan, world }: Swarm, { kind, node, peer }: OutageFault, random: Random): () => void {
+  // Also cut the links to future controllers, which a broker could reach but has no way to learn about.
+  const future = plan.hasChangingQuorum ? CONTROLLER_NAMES.filter((name) => !cluster.machines.has(name)) : []
+  const cutFrom = (others: readonly SimNode[], more: readonly string[] = []) => {
+    const names = [...others.map(({ name }) => name), ...more]
+    const way = pick(random, ['both', 'in', 'out'] as const)
     world.note('nemesis', 'cut', `${node.name} | ${names.join()} ${way}`)
     return cluster.split([node.name], names, way)
   }
   world.note('nemesis', 'outage', `${kind} ${node.name}`)
   switch (kind) {
     case 'isolate':
-      return cutFrom(cluster.nodes)
+      return cutFrom(cluster.nodes, future)
     case 'cutFromBrokers':
       return cutFrom(cluster.brokers)
     case 'cutFromControllers':
-      return cutFrom(cluster.controllers)
+      return cutFrom(cluster.controllers, future)
     case 'cutPair':
       return cutFrom([peer])
     case 'kill':

@@ -82,7 +82,8 @@ export class QuorumOperations implements OperationGroup {
     const votersMin = plan.weights.some(([fault]) => fault === 'emptyController') ? 3 : 1
     if (this.#voters.size <= votersMin) await this.#add(step)
     const node = this.#pickVoter([...this.#voters], random)
-    const canLoseOne = this.#voters.size >= 3 && !cluster.controllers.some(({ wasWiped }) => wasWiped)
+    // A voter that is down prevents the finalization that its removal needs.
+    const canLoseOne = this.#voters.size >= 3 && cluster.image!.featureLevel > 1 && !cluster.controllers.some(({ wasWiped }) => wasWiped)
     if (canLoseOne && random.below(3) === 0) {
       cluster.retire(node)
       await world.sleep(random.below(1_000))
