@@ -28,6 +28,23 @@ export function electLeader(
   return uncleanAllowed && first !== undefined ? { leader: first, unclean: true } : { leader: -1, unclean: false }
 }
 
+/**
+ * Elects a successor for a leader that is leaving the partition. A draining ISR member is elected only if the partition
+ * would otherwise go offline or lose records. A broker drains for as long as it is being decommissioned.
+ */
+export function electSuccessor(
+  image: MetadataImage,
+  partition: Pick<PartitionImage, 'replicas' | 'isr'>,
+  leaving: number,
+  uncleanAllowed: boolean
+): ElectionOutcome {
+  const among = (canLead: CanLead) => (id: number) => id !== leaving && canLead(id)
+  const active = electLeader(partition, among(activeIn(image)), uncleanAllowed)
+  if (active.leader !== -1 && !active.unclean) return active
+  const draining = electLeader(partition, among(unfencedIn(image)), false)
+  return draining.leader === -1 ? active : draining
+}
+
 /** Returns a predicate for the brokers that are registered, unfenced and not draining in `image`. */
 export function activeIn(image: MetadataImage): CanLead {
   return (brokerId) => isActive(image.brokers.get(brokerId))

@@ -6,6 +6,7 @@ import { fault, type Fault } from '../../src/base/error-code.ts'
 import { normalizeSetting } from '../../src/config/admin-keys.ts'
 import { COORDINATOR_POLICY, coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import { topicByName, type ConfigEntries, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
+import { queuedMoveOf } from '../../src/metadata/move-queue.ts'
 import { isReassigning } from '../../src/metadata/reassignment.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
@@ -41,7 +42,7 @@ export function compactionFault(name: string, configs: ConfigEntries): Fault | u
 
 /**
  * Adds replicas to an internal topic that was created before `replicationFactor` brokers had joined. A partition gets
- * at most one replica per active broker.
+ * at most one replica per active broker. A partition with a running or queued move is left alone.
  */
 export function addReplicas(
   image: MetadataImage,
@@ -53,7 +54,7 @@ export function addReplicas(
   if (topic === undefined) return []
   placement.startTopic(topic.partitions.map(({ replicas }) => replicas))
   return topic.partitions.flatMap((state, partition) => {
-    if (isReassigning(state)) return []
+    if (isReassigning(state) || queuedMoveOf(image, topic.id, partition) !== undefined) return []
     const target = placement.extend(state.replicas, replicationFactor)
     if (capacity.reserve([target.filter((id) => !state.replicas.includes(id))]) !== undefined) return []
     const change = startReassignment(image, state, target)

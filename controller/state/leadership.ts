@@ -9,6 +9,7 @@ import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import {
   activeIn,
   electLeader,
+  electSuccessor,
   uncleanElectionEnabled,
   unfencedIn,
   type CanLead,
@@ -57,8 +58,6 @@ export function removeFromPartitions(
   { diskLost, responsive, restarted }: RemovalOptions,
   keepAlive: KeepAlive
 ): PartitionChangeRecord[] {
-  const active = activeIn(image)
-  const canLead: CanLead = (id) => id !== brokerId && active(id)
   const remaining = responsive && new Set(responsive.filter(unfencedIn(image)))
   return changePartitions(image, (topic, old) => {
     keepAlive()
@@ -74,7 +73,12 @@ export function removeFromPartitions(
           : old.isr
     const shrunk = isr.length < old.isr.length ? isr : undefined
     if (!leads) return shrunk === undefined ? undefined : { isr: shrunk }
-    const elected = electLeader({ replicas: old.replicas, isr }, canLead, uncleanElectionEnabled(image, topic.id))
+    const elected = electSuccessor(
+      image,
+      { replicas: old.replicas, isr },
+      brokerId,
+      uncleanElectionEnabled(image, topic.id)
+    )
     // By convention, the last element of a leaderless partition's ISR is its most recent leader.
     const isKeptLeaderless = elected.leader === -1 && shrunk === undefined && others.length > 0
     return electedChange(elected, isKeptLeaderless ? [...others, brokerId] : shrunk)

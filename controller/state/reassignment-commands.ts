@@ -14,7 +14,7 @@ import {
 import { queuedMoveOf } from '../../src/metadata/move-queue.ts'
 import { isReassigning, reassignedLists, targetReplicas, originalReplicas } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
-import { activeIn, electLeader, unfencedIn } from './election.ts'
+import { electSuccessor, unfencedIn } from './election.ts'
 import { partitionChange, type PartitionUpdate } from './leadership.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { replicasFault } from './placement.ts'
@@ -184,6 +184,6 @@ function withReplicas(image: MetadataImage, state: PartitionImage, replicas: rea
   const stays = replicas.includes(state.leader)
   return {
     ...change,
-    leader: stays ? state.leader : electLeader({ replicas, isr: state.isr }, activeIn(image), false).leader
+    leader: stays ? state.leader : electSuccessor(image, { replicas, isr: state.isr }, state.leader, false).leader
   }
 }

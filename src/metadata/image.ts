@@ -32,7 +32,7 @@ export interface BrokerImage {
   readonly rack: string
   /** A fenced broker cannot lead a partition or join an ISR. */
   readonly fenced: boolean
-  /** A draining broker cannot become the leader of more partitions or join an ISR. */
+  /** A draining broker cannot join an ISR, and becomes a leader only if no other ISR member can. */
   readonly draining: boolean
   readonly directoryId: string
 }

@@ -83,7 +83,8 @@ export class QuorumOperations implements OperationGroup {
     if (this.#voters.size <= votersMin) await this.#add(step)
     const node = this.#pickVoter([...this.#voters], random)
     // A voter that is down prevents the finalization that its removal needs.
-    const canLoseOne = this.#voters.size >= 3 && cluster.image!.featureLevel > 1 && !cluster.controllers.some(({ wasWiped }) => wasWiped)
+    const canLoseOne =
+      this.#voters.size >= 3 && cluster.image!.featureLevel > 1 && !cluster.controllers.some(({ wasWiped }) => wasWiped)
     if (canLoseOne && random.below(3) === 0) {
       cluster.retire(node)
       await world.sleep(random.below(1_000))
