@@ -397,7 +397,9 @@ export class StreamMember {
   }
 
   #applyResponse({ assignment, heartbeatIntervalMs, memberEpoch }: ConsumerHeartbeatResponse): void {
-    this.#memberEpoch = memberEpoch
+    // The negative epoch of a leave would pass the coordinator's check of a commit that has waited for the leave,
+    // although another member may own its partitions by then.
+    if (memberEpoch >= JOIN_EPOCH) this.#memberEpoch = memberEpoch
     this.#heartbeatIntervalMs = heartbeatIntervalMs
     if (assignment === null) return
     this.#handover.assign(
