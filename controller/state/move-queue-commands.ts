@@ -1,7 +1,7 @@
 // Starts queued moves, so that no broker sends or receives more than a given number of replicas at a time.
 
 import { isActive, type MetadataImage } from '../../src/metadata/image.ts'
-import { copyingReplicas, reassigningPartitions } from '../../src/metadata/reassignment.ts'
+import { reassigningPartitions } from '../../src/metadata/reassignment.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
 import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
 import { partitionChange } from './leadership.ts'
@@ -39,7 +39,9 @@ export function startQueuedMoves(
   for (const topic of image.topics.values()) {
     for (const partition of reassigningPartitions(topic)) {
       const state = topic.partitions[partition]!
-      if (state.leader !== -1) occupy(state.leader, copyingReplicas(state).filter(canReceive))
+      // This includes the targets of a superseded move, which keep copying until the reassignment completes.
+      const copying = state.adding.filter((id) => !state.isr.includes(id) && canReceive(id))
+      if (state.leader !== -1) occupy(state.leader, copying)
     }
   }
   const records: PartitionChangeRecord[] = []

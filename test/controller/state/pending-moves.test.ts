@@ -1,4 +1,4 @@
-// Tests how moves and decommissioning interact with elections and with the growth of internal topics.
+// Tests how moves and decommissioning interact with elections, the queue's limit and the growth of internal topics.
 
 import { expect } from 'chai'
 
@@ -24,6 +24,21 @@ describe('a draining broker that is the last in-sync replica', () => {
     const cluster = withDrainingFollower()
     cluster.brokers(1)
     expect(cluster.partition()).to.deep.include({ isr: [2], leader: 2, leaderRecovering: false })
+  })
+})
+
+describe('the target of a superseded move', () => {
+  // Found by the swarm. It still receives data, so the leader sent more partitions than move.max.concurrent allows.
+  it("occupies one of the leader's slots", () => {
+    const cluster = new StateCluster().brokers(1, 2, 3, 4).topic([1, 2], [1])
+    cluster.create('u', { assignment: [[1]] })
+    for (const replicas of [[3], [2, 1]]) {
+      cluster.run({ kind: 'movePartitions', moves: [{ topic: 't', partition: 0, replicas }] })
+    }
+    expect(cluster.partition()).to.deep.include({ adding: [3], removing: [3] })
+    cluster.run({ kind: 'movePartitions', queue: true, moves: [{ topic: 'u', partition: 0, replicas: [4] }] })
+    expect(cluster.run({ kind: 'startQueuedMoves', concurrentMax: 1, full: [] })).to.equal(0)
+    expect(cluster.run({ kind: 'startQueuedMoves', concurrentMax: 2, full: [] })).to.equal(1)
   })
 })
 
