@@ -20,8 +20,10 @@ export interface DisconnectionMonitorDependencies {
   image(): MetadataImage
   /** Returns the brokers that `brokerId` reported as unreachable in its last heartbeat. */
   reportedBy(brokerId: number): readonly number[]
+  /** Returns the brokers that receive this controller's responses. */
+  responsive(): readonly number[]
   /** Submits the `avoidDisconnections` command. Resolves with false if the command was not committed. */
-  avoid(disconnections: Disconnections): Promise<boolean>
+  avoid(disconnections: Disconnections, unresponsive: readonly number[]): Promise<boolean>
 }
 
 export class DisconnectionMonitor {
@@ -32,7 +34,7 @@ export class DisconnectionMonitor {
    * The input of the last submitted command. The command scans every partition, so the monitor submits it again only
    * when the input has changed.
    */
-  #handled: { readonly pairs: string; readonly offset: number } | undefined
+  #handled: { readonly pairs: string; readonly offset: number; readonly unresponsive: string } | undefined
 
   constructor(deps: DisconnectionMonitorDependencies) {
     this.#deps = deps
@@ -80,11 +82,13 @@ export class DisconnectionMonitor {
       .sort()
       .join()
     const { offset } = this.#deps.image()
+    const responsive = this.#deps.responsive()
+    const unresponsive = [...disconnections.keys()].filter((id) => !responsive.includes(id))
     if (this.#handled?.pairs !== pairs) this.#deps.logger.warn('brokers cannot reach each other', { pairs })
-    else if (this.#handled.offset === offset) return
-    this.#handled = { pairs, offset }
+    else if (this.#handled.offset === offset && this.#handled.unresponsive === unresponsive.join()) return
+    this.#handled = { pairs, offset, unresponsive: unresponsive.join() }
     this.#deps.boundary.spawn(
-      this.#deps.avoid(disconnections).then((isCommitted) => {
+      this.#deps.avoid(disconnections, unresponsive).then((isCommitted) => {
         if (!isCommitted) this.#handled = undefined
       })
     )

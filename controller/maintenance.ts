@@ -72,7 +72,9 @@ export class Maintenance {
       logger,
       image: () => deps.controller().image,
       reportedBy: (brokerId) => this.sessions.disconnectedPeers(brokerId),
-      avoid: (disconnections) => this.#submit({ kind: 'avoidDisconnections', disconnections })
+      responsive: () => this.sessions.responsive(),
+      avoid: (disconnections, unresponsive) =>
+        this.#submit({ kind: 'avoidDisconnections', disconnections, unresponsive })
     })
     this.#rebalancer = new PreferredLeaderRebalancer({
       clock,

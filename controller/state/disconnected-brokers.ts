@@ -17,6 +17,8 @@ export type Disconnections = ReadonlyMap<number, readonly number[]>
 export interface AvoidDisconnections {
   readonly kind: 'avoidDisconnections'
   readonly disconnections: Disconnections
+  /** The disconnected brokers that do not receive the controller's responses either, and may soon be fenced. */
+  readonly unresponsive: readonly number[]
 }
 
 /**
@@ -25,22 +27,22 @@ export interface AvoidDisconnections {
  */
 export function avoidDisconnections(
   image: MetadataImage,
-  { disconnections }: AvoidDisconnections,
+  command: AvoidDisconnections,
   keepAlive: KeepAlive
 ): CommandResult<number> {
   const records = changePartitions(image, (topic, old) => {
     keepAlive()
-    const lost = disconnections.get(old.leader)
+    const lost = command.disconnections.get(old.leader)
     if (lost === undefined || !old.isr.some((id) => lost.includes(id))) return undefined
     const minIsr = topicSetting(image.configs.topics.get(topic.id) ?? NO_CONFIGS, 'min.insync.replicas')
-    return decide(image, disconnections, old, Math.min(minIsr, replicationFactor(old)))
+    return decide(image, command, old, Math.min(minIsr, replicationFactor(old)))
   })
   return accept(records.length, records)
 }
 
 function decide(
   image: MetadataImage,
-  disconnections: Disconnections,
+  { disconnections, unresponsive }: AvoidDisconnections,
   old: PartitionImage,
   minIsr: number
 ): PartitionUpdate | undefined {
@@ -52,12 +54,13 @@ function decide(
   // unreachable peers in the whole cluster. With only two replicas, this second rule always decides.
   const betterFirst = (a: number, b: number) => reach(b) - reach(a) || lostBy(a).length - lostBy(b).length
   const remaining = reachedBy(old.leader, old.isr).filter(unfencedIn(image))
-  const canCommit = remaining.length >= minIsr
+  // An unresponsive leader is about to be replaced, so the ISR must keep the members that can take over.
+  const canCommit = remaining.length >= minIsr && !unresponsive.includes(old.leader)
   // If the current leader can still commit, consider only the ISR members that it cannot reach. Electing any other
   // member would leave the current leader in the ISR. The current leader could then be re-elected if the new leader had
   // a full disk or a corrupt replica.
   const best = old.replicas
-    .filter((id) => old.isr.includes(id) && activeIn(image)(id))
+    .filter((id) => old.isr.includes(id) && activeIn(image)(id) && !unresponsive.includes(id))
     .filter((id) => !canCommit || (reach(id) >= minIsr && !remaining.includes(id)))
     .sort(betterFirst)[0]
   if (best !== undefined && betterFirst(best, old.leader) < 0) {

@@ -20,6 +20,7 @@ describe('disconnection monitor', () => {
       logger,
       image: () => image,
       reportedBy: (id) => reports.get(id) ?? [],
+      responsive: () => [1, 2, 3],
       avoid: () => Promise.resolve(true)
     })
     monitor.start()
@@ -28,5 +29,25 @@ describe('disconnection monitor', () => {
     expect(logger.lines).to.deep.equal([
       { level: 'warn', text: 'brokers cannot reach each other', fields: { pairs: '1-2' } }
     ])
+  })
+
+  it('submits the command again when an unresponsive broker becomes responsive', async () => {
+    const [time, { image }] = [new FakeTime(), new StateCluster().brokers(1, 2)]
+    let responsive = [2]
+    const submitted: (readonly number[])[] = []
+    const monitor = new DisconnectionMonitor({
+      boundary: new ErrorBoundary({ timers: time, onInternalError: failOnInternalError }, {}),
+      logger: new FakeLogger(),
+      image: () => image,
+      reportedBy: (id) => [3 - id],
+      responsive: () => responsive,
+      avoid: (_, unresponsive) => Promise.resolve(submitted.push(unresponsive) > 0)
+    })
+    monitor.start()
+    await time.advance(2_000)
+    responsive = [1, 2]
+    await time.advance(2_000)
+    monitor.stop()
+    expect(submitted).to.deep.equal([[1], []])
   })
 })

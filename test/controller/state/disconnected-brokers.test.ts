@@ -11,10 +11,28 @@ interface DisconnectionCase {
   readonly minIsr: number
   /** The pairs of brokers that cannot reach each other, such as `12 13` for 1–2 and 1–3. */
   readonly cuts: string
+  readonly unresponsive?: readonly number[]
   readonly expected: { readonly leader: number; readonly isr: readonly number[] }
 }
 
 const CASES: readonly DisconnectionCase[] = [
+  {
+    title: 'the ISR does not shrink to an unresponsive leader',
+    replicas: [1, 2],
+    minIsr: 1,
+    cuts: '12',
+    unresponsive: [1],
+    expected: { leader: 1, isr: [1, 2] }
+  },
+  {
+    title: 'an unresponsive broker is not elected, even if it reaches more replicas',
+    replicas: [1, 2, 3],
+    isr: [1, 2],
+    minIsr: 1,
+    cuts: '12 13',
+    unresponsive: [2],
+    expected: { leader: 1, isr: [1] }
+  },
   {
     title: 'an isolated leader is replaced',
     replicas: [1, 2, 3],
@@ -89,24 +107,24 @@ const CASES: readonly DisconnectionCase[] = [
   }
 ]
 
-function avoid(cluster: StateCluster, cuts: string): number {
+function avoid(cluster: StateCluster, cuts: string, unresponsive: readonly number[] = []): number {
   const disconnections = new Map<number, number[]>()
   for (const pair of cuts.split(' ')) {
     const [a, b] = [Number(pair[0]), Number(pair[1])]
     disconnections.set(a, [...(disconnections.get(a) ?? []), b]).set(b, [...(disconnections.get(b) ?? []), a])
   }
-  return cluster.run({ kind: 'avoidDisconnections', disconnections })
+  return cluster.run({ kind: 'avoidDisconnections', disconnections, unresponsive })
 }
 
 describe('disconnected brokers', () => {
-  for (const { title, replicas, isr = replicas, minIsr, cuts, expected } of CASES) {
+  for (const { title, replicas, isr = replicas, minIsr, cuts, unresponsive, expected } of CASES) {
     it(title, () => {
       const cluster = new StateCluster().brokers(1, 2, 3, 4, 5)
       cluster.create('t', { assignment: [replicas], configs: [{ key: 'min.insync.replicas', value: `${minIsr}` }] })
       cluster.setIsr(isr)
-      avoid(cluster, cuts)
+      avoid(cluster, cuts, unresponsive)
       expect(cluster.partition()).to.deep.include({ ...expected, leaderRecovering: false })
-      expect(avoid(cluster, cuts), 'changes by a second command').to.equal(0)
+      expect(avoid(cluster, cuts, unresponsive), 'changes by a second command').to.equal(0)
     })
   }
 })

@@ -122,6 +122,7 @@ describe('an ISR without a responsive member', () => {
     fence(cluster, 3, [])
     cluster.run({
       kind: 'avoidDisconnections',
+      unresponsive: [],
       disconnections: new Map([
         [1, [2]],
         [2, [1]]
