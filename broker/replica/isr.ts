@@ -122,6 +122,10 @@ const BELOW_MIN_ISR_LAG_MS = 3_000
 /** Returns the ISR members that have been lagging for longer than `lagMaxMs`. */
 export function findOutOfSync(from: {
   readonly leaderId: number
+  /**
+   * The leader's `Partition.ackableEnd`. A follower that has reached it does not hold back the high watermark. If the
+   * leader's disk is stalled, such a follower must stay in the ISR so that it can take over.
+   */
   readonly leaderEnd: number
   readonly isr: readonly number[]
   readonly followers: ReadonlyMap<number, FollowerSyncState>

@@ -336,7 +336,6 @@ export class PartitionLeader {
     const {
       image: { isr },
       index,
-      log,
       minIsr,
       topic
     } = this.#partition
@@ -345,7 +344,7 @@ export class PartitionLeader {
     // to take over.
     const outOfSync = findOutOfSync({
       leaderId: this.#deps.brokerId,
-      leaderEnd: log.logEndOffset,
+      leaderEnd: this.#partition.ackableEnd,
       isr,
       followers: this.#followers,
       nowMs: this.#deps.lastControllerResponseMs(),

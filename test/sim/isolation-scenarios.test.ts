@@ -58,6 +58,21 @@ async function expectFullIsr(fixture: Scenario): Promise<void> {
 }
 
 describe('brokers that cannot reach each other', () => {
+  it('replaces an isolated leader whose disk is stalled, even with min.insync.replicas=1', () =>
+    scenario(39, 1, async (fixture) => {
+      const { cluster, leader, world } = fixture
+      const stopWriting = startWriting(fixture)
+      await world.sleep(1_000)
+      const old = leader()
+      old.disk.stall(5_000)
+      await world.sleep(200)
+      const heal = cluster.split([old.name], otherBrokers(fixture, old.name), 'both')
+      expect(await world.until(() => leader() !== old, FAILOVER_MS), 'new leader').to.equal(true)
+      heal()
+      await expectFullIsr(fixture)
+      await stopWriting()
+    }))
+
   for (const [seed, way] of (['both', 'in', 'out'] as const).entries()) {
     for (const minIsr of [1, 2]) {
       it(`replaces an isolated leader within 3 s and keeps it out (cut: ${way}, min.insync.replicas=${minIsr})`, () =>
