@@ -81,9 +81,9 @@ export class DisconnectionMonitor {
       .flatMap(([id, others]) => others.filter((other) => id < other).map((other) => `${id}-${other}`))
       .sort()
       .join()
-    const { offset } = this.#deps.image()
+    const { brokers, offset } = this.#deps.image()
     const responsive = this.#deps.responsive()
-    const unresponsive = [...disconnections.keys()].filter((id) => !responsive.includes(id))
+    const unresponsive = [...brokers.keys()].filter((id) => !responsive.includes(id))
     if (this.#handled?.pairs !== pairs) this.#deps.logger.warn('brokers cannot reach each other', { pairs })
     else if (this.#handled.offset === offset && this.#handled.unresponsive === unresponsive.join()) return
     this.#handled = { pairs, offset, unresponsive: unresponsive.join() }

@@ -17,7 +17,7 @@ export type Disconnections = ReadonlyMap<number, readonly number[]>
 export interface AvoidDisconnections {
   readonly kind: 'avoidDisconnections'
   readonly disconnections: Disconnections
-  /** The disconnected brokers that do not receive the controller's responses either, and may soon be fenced. */
+  /** The brokers that do not receive the controller's responses, and may soon be fenced. */
   readonly unresponsive: readonly number[]
 }
 

@@ -50,4 +50,28 @@ describe('disconnection monitor', () => {
     monitor.stop()
     expect(submitted).to.deep.equal([[1], []])
   })
+
+  it('does not elect an unresponsive broker that reaches both disconnected brokers', async () => {
+    const [time, cluster] = [new FakeTime(), new StateCluster().brokers(1, 2, 3)]
+    cluster.create('t', { assignment: [[1, 2, 3]], configs: [{ key: 'min.insync.replicas', value: '3' }] })
+    let responsive = [1, 2]
+    const monitor = new DisconnectionMonitor({
+      boundary: new ErrorBoundary({ timers: time, onInternalError: failOnInternalError }, {}),
+      logger: new FakeLogger(),
+      image: () => cluster.image,
+      reportedBy: (id) => (id === 3 ? [] : [3 - id]),
+      responsive: () => responsive,
+      avoid: (disconnections, unresponsive) => {
+        cluster.run({ kind: 'avoidDisconnections', disconnections, unresponsive })
+        return Promise.resolve(true)
+      }
+    })
+    monitor.start()
+    await time.advance(2_000)
+    expect(cluster.partition()).to.deep.include({ leader: 1, isr: [1, 2, 3] })
+    responsive = [1, 2, 3]
+    await time.advance(2_000)
+    monitor.stop()
+    expect(cluster.partition()).to.deep.include({ leader: 3, isr: [1, 2, 3] })
+  })
 })
