@@ -189,7 +189,7 @@ export class WeirAdmin implements Admin {
 
   async previewRetention(resource: ConfigResource, change: ConfigChange): Promise<RetentionPreview> {
     // JavaScript callers may omit the name of the cluster.
-    const { scope, name = '' } = resource as Partial<ConfigResource>
+    const [scope, name] = [resource.scope, (resource as Partial<ConfigResource>).name ?? '']
     if (scope === 'group') return { topics: [], missingBrokers: [] }
     if (scope === 'topic' && name === '') throw weirError('INVALID_TOPIC_EXCEPTION', 'the topic name is empty')
     const thisBroker = scope !== 'topic' && name !== ''
