@@ -196,8 +196,8 @@ export interface ConfigValue {
   /** True if the setting cannot be changed while the broker is running. */
   readonly readOnly: boolean
   /**
-   * The value in every source that sets it, in order of precedence. The last one is the built-in default. Empty if the
-   * active controller runs release 0.2.
+   * The value in every source that sets it, in order of precedence. The last one is the built-in default. Present only
+   * with `includeSynonyms`, and empty if the active controller runs release 0.2.
    */
   readonly synonyms?: readonly ConfigSynonym[]
 }
@@ -334,7 +334,10 @@ export interface Admin extends AccessAdmin, BalanceAdmin {
   /** Increases the partition count of a topic to `total`. */
   addPartitions(name: string, total: number): Promise<void>
   /** Returns all settings of a topic, group or broker, with the source of each value. */
-  describeConfigs(resource: ConfigResource): Promise<readonly ConfigValue[]>
+  describeConfigs(
+    resource: ConfigResource,
+    options?: { readonly includeSynonyms?: boolean }
+  ): Promise<readonly ConfigValue[]>
   /** Sets or resets the given settings of a topic, group or broker. Other settings are unchanged. */
   alterConfigs(resource: ConfigResource, change: ConfigChange): Promise<void>
   /** Lists all topics, all brokers, or the groups that have settings. */

@@ -122,7 +122,7 @@ async function describe(
     throw new UsageError('missing topic name', 'usage: weir config describe topic NAME')
   const name = given ?? ''
   const { admin } = await run.connect()
-  const all = await admin.describeConfigs({ scope, name })
+  const all = await admin.describeConfigs({ scope, name }, { includeSynonyms: true })
   const settings = changed === true ? all.filter(({ source }) => source !== 'default') : all
   await run.print({ kind: scope, name, settings }, () =>
     table(
@@ -142,7 +142,7 @@ async function describeGroups(run: CommandRun): Promise<void> {
   const { admin } = await run.connect()
   const groups: { name: string; settings: ConfigValue[] }[] = []
   for (const resource of await admin.listConfigResources('group')) {
-    const all = await admin.describeConfigs(resource)
+    const all = await admin.describeConfigs(resource, { includeSynonyms: true })
     groups.push({ name: resource.name, settings: all.filter(({ source }) => source === 'group') })
   }
   await run.print({ kind: 'group', groups }, () =>

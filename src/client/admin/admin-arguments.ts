@@ -207,7 +207,10 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
     ['name', NAME],
     ['total', ID]
   ],
-  describeConfigs: [['resource', configResource('warn')]],
+  describeConfigs: [
+    ['resource', configResource('warn')],
+    ['options', shape<NonNullable<Parameters<Admin['describeConfigs']>[1]>>({ includeSynonyms: BOOLEAN })]
+  ],
   alterConfigs: [
     ['resource', configResource('reject')],
     ['change', CHANGE]

@@ -163,12 +163,15 @@ export class WeirAdmin implements Admin {
     throwIf(errorOf(singleResult(response.topics).status))
   }
 
-  async describeConfigs(resource: ConfigResource): Promise<readonly ConfigValue[]> {
+  async describeConfigs(
+    resource: ConfigResource,
+    options?: { readonly includeSynonyms?: boolean }
+  ): Promise<readonly ConfigValue[]> {
     const request = { resources: [toWireResource(resource)] }
     const response = await this.#call(methods.admin.describeConfigs, request).catch(rethrowConfigError)
     const { status, values } = singleResult(response.resources)
     throwIf(errorOf(status))
-    return values
+    return options?.includeSynonyms === true ? values : values.map(({ synonyms: _, ...value }) => value)
   }
 
   async alterConfigs(resource: ConfigResource, change: ConfigChange): Promise<void> {
