@@ -56,7 +56,7 @@ export const METRICS: readonly MetricRow[] = [
   {
     name: 'weir_cluster_unbalanced',
     kind: 'gauge',
-    help: '1 on the active controller if its latest check found an imbalance that `weir cluster balance` would fix.'
+    help: 'Whether the active controller last found an imbalance that `weir cluster balance` would fix (1) or not (0).'
   },
   {
     name: 'weir_balance_automatic_plans_total',

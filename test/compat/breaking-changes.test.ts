@@ -47,6 +47,13 @@ describe('breakingChanges', () => {
     expect(breakingChanges(optional, required)).to.have.length(1)
   })
 
+  it('allows a required argument to become optional, but not the reverse', () => {
+    const required = ['weir config describe argument 2 = required']
+    const optional = ['weir config describe argument 2 = optional']
+    expect(breakingChanges(required, optional)).to.deep.equal([])
+    expect(breakingChanges(optional, required)).to.have.length(1)
+  })
+
   it('reports items that were removed, changed or made required', () => {
     expect(changed(THEN[1]!, '')).to.deep.equal([
       'weir topic create --partitions was removed (previously: with a value, default 1)'

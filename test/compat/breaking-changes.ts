@@ -55,11 +55,12 @@ function parentOf(name: string): string {
 /**
  * Returns true if the new description of an option, argument or setting is compatible with the old description. The
  * allowed changes are widening a range, adding a unit, making an argument variadic, and making a required option
- * optional.
+ * or argument optional.
  */
 function isCompatible(then: string, now: string): boolean {
   if (now === `${then}, and more`) return true
   if (then === 'with a value, required' && now === 'with a value') return true
+  if (then === 'required' && now === 'optional') return true
   const unit = /^long( in \w+)?,/
   const [before, range] = then.split('range ')
   const [after, wider] = (then.startsWith('long,') ? now.replace(unit, 'long,') : now).split('range ')

@@ -307,7 +307,14 @@ describe('admin service', () => {
         well.metadataOffset,
         well.metadataOffset
       ])
-      expect(well.controllers).to.deep.equal([{ id: 1, address: 'c1:1', active: true, nearlyFull: false }])
+      expect(well.controllers).to.have.length(1)
+      expect(well.controllers[0]).to.deep.include({
+        id: 1,
+        address: 'c1:1',
+        active: true,
+        nearlyFull: false,
+        maxFeatureLevel: 2
+      })
       first!.kill()
       await fixture.time.advance(50)
       const ill = await fixture.call(admin.describeCluster, {})

@@ -52,7 +52,7 @@ describe('startCluster', () => {
       const other = startCluster({ ...SMALL, controllers: 3, directory: scratch.path })
       expect(await failureOf(other))
         .to.have.property('hint')
-        .that.contains('the set of controllers cannot change')
+        .that.contains('does not change the quorum')
     } finally {
       scratch.remove()
     }
