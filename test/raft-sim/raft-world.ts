@@ -129,6 +129,8 @@ export class RaftWorld {
     }
     // Read more often during a network partition, because an isolated leader could serve a stale read.
     if (this.#chance(this.#cut.size > 0 ? 15 : 5)) for (const node of this.#leaders()) node.read()
+    // A node that has just been started must reach its first I/O before a crash, or it would keep running afterward.
+    if (this.#nodes.some((node) => node.state === 'opening' && node.pendingIo === 0)) await this.#flush()
     await this.#injectFault(random.below(1000))
     const busy = new Set<SimVoter>()
     for (const node of this.#nodes) {
