@@ -3,7 +3,7 @@
 const production = '^(src/(?!tools/)|controller/|broker/)'
 const ports = 'src/(ports|error-boundary)[.]ts$'
 /** The tables of configuration keys and their resolver. They do no I/O. */
-const keys = 'src/config/(keys|admin-keys|admin-resources|resolver|live-config|broker-files)[.]ts$'
+const keys = 'src/config/(keys|admin-keys|admin-resources|resolver|live-config|broker-files|level-one-settings)[.]ts$'
 /** The modules needed to open plain and TLS sockets. */
 const sockets = 'src/os/(sockets|certificates|certificate-identity|tls-server)[.]ts$'
 const checksum = 'src/records/crc32c[.]ts$'

@@ -171,7 +171,7 @@ export class WeirAdmin implements Admin {
     const response = await this.#call(methods.admin.describeConfigs, request).catch(rethrowConfigError)
     const { status, values } = singleResult(response.resources)
     throwIf(errorOf(status))
-    return options?.includeSynonyms === true ? values : values.map(({ synonyms: _, ...value }) => value)
+    return options?.includeSynonyms === true ? values : values.map(({ synonyms: _synonyms, ...value }) => value)
   }
 
   async alterConfigs(resource: ConfigResource, change: ConfigChange): Promise<void> {
