@@ -140,6 +140,9 @@ export class RaftNode {
     tickBootstrap(state)
     state.electionElapsed++
     if (state.electionElapsed < state.electionTimeout) return
+    // A node that cannot campaign must forget the leader too, or restarting the timer would renew the leader's lease.
+    // A learner would then ignore the candidates that need its vote because it has missed its promotion.
+    state.leaderId = 0
     state.electionElapsed = 0
     campaign(state, false)
   }

@@ -2,8 +2,9 @@
 
 import { expect } from 'chai'
 
+import { votersOf } from '../../controller/raft/state.ts'
 import { MEMBERS_MAX, plainMessage, type MembershipChange } from '../../controller/raft/types.ts'
-import { bytes } from './raft-cluster.ts'
+import { bytes, type ClusterOptions } from './raft-cluster.ts'
 import { cluster, done, single } from './small-cluster.ts'
 
 const add = (id: number, address = `node-${id}`): MembershipChange => ({ kind: 'add-learner', id, address })
@@ -11,8 +12,8 @@ const promote = (id: number): MembershipChange => ({ kind: 'promote', id })
 const remove = (id: number): MembershipChange => ({ kind: 'remove', id })
 
 /** Returns a cluster with leader 1 and one joining node. `change` returns the refusal, or `accepted`. */
-function led(voters: number) {
-  const nodes = cluster(voters, { fresh: true }, 1)
+function led(voters: number, more: Partial<ClusterOptions> = {}) {
+  const nodes = cluster(voters, { fresh: true, ...more }, 1)
   nodes.tick(1, ...nodes.members.map(({ id }) => id))
   nodes.lead(1)
   const change = (requested: MembershipChange, id = 1) => {
@@ -81,6 +82,34 @@ describe('Raft membership', () => {
     away.clear()
     tick(3, 1)
     expect(change(promote(2))).to.equal('accepted')
+  })
+
+  it('elects a leader with the vote of a learner that missed its promotion', () => {
+    // With the shortest election timeout, the learner's timer restarts on the very tick on which its lease expires.
+    const { change, node, away, tick, roles } = led(1, { random: () => 0 })
+    change(add(2))
+    away.add(2)
+    expect(change(promote(2))).to.equal('accepted')
+    tick(20, 1, 2)
+    expect(roles()).to.deep.equal(['follower', 'follower'])
+    away.clear()
+    tick(10, 1, 2)
+    expect(roles()).to.deep.equal(['leader', 'follower'])
+    expect(votersOf(node(2).committedMembership)).to.deep.equal([1, 2])
+  })
+
+  it('makes a learner forget a leader that is silent or disconnected, until it hears from it again', () => {
+    const { change, node, tick } = led(1, { random: () => 0 })
+    change(add(2))
+    tick(9, 2)
+    expect(node(2).status().leaderId).to.equal(1)
+    tick(1, 2)
+    expect(node(2).status().leaderId).to.equal(0)
+    tick(3, 1)
+    expect(node(2).status().leaderId).to.equal(1)
+    node(2).leaderLost(1)
+    tick(1, 2)
+    expect(node(2).status()).to.include({ role: 'follower', term: 1, leaderId: 0 })
   })
 
   it('refuses proposals once the removal of the leader is committed', () => {
