@@ -289,7 +289,10 @@ export class RaftWorld {
 
   async #startQuickly(node: SimVoter): Promise<void> {
     node.start()
-    while (node.state === 'opening') {
+    for (let round = 0; node.state === 'opening'; round++) {
+      assert(round < SETTLE_ROUNDS, () => `liveness: node ${node.id} did not start after ${SETTLE_ROUNDS} rounds`)
+      // If the disk is full, the store waits for a timer before it retries.
+      node.runCallbacks()
       while (node.pendingIo > 0) node.completeIo(0)
       await this.#flush()
     }
