@@ -279,6 +279,36 @@ describe('brokers that cannot reach each other', () => {
       DEFAULT_LAG_MS
     ))
 
+  // Swarm seed 170002: only the leader reported a stall, so a move hid it for another 3 s.
+  it('keeps reporting a stalled partition when a new replica becomes its leader', () =>
+    scenario(
+      58,
+      1,
+      async (fixture) => {
+        const { cluster, leader, weir, world } = fixture
+        const moveTo = async (replicas: number[]) => {
+          await weir.admin.movePartitions([{ topic: 't', partition: 0, replicas }])
+          const isMoved = () => partitionOf(fixture).replicas.join() === replicas.join()
+          expect(await world.until(isMoved, 2_000), 'moved').to.equal(true)
+        }
+        const [first, hung, added] = partitionOf(fixture).replicas as [number, number, number]
+        await moveTo([first, hung])
+        await weir.producer().send({ topic: 't', value: 'before' })
+        await world.sleep(4_000)
+        expect((await weir.admin.describeHealth()).problems).to.deep.equal([])
+        cluster.node(`b${hung}`).disk.stall(30_000)
+        await weir.producer({ acks: 1 }).send({ topic: 't', value: 'uncommitted' })
+        await world.sleep(4_000)
+        await moveTo([added, hung])
+        await world.sleep(500)
+        expect(leader().name).to.equal(`b${added}`)
+        const { problems } = await weir.admin.describeHealth()
+        expect(problems.map(({ code }) => code)).to.include('partitions-stalled')
+        await world.sleep(30_000)
+      },
+      DEFAULT_LAG_MS
+    ))
+
   it('keeps the leader and the ISR during a 500 ms cut', () =>
     scenario(
       55,

@@ -43,8 +43,9 @@ function describeNode(deps: NodeServiceDependencies): DescribeNodeResponse {
   const { brokerId, controllers, coordinators, metadata, peers, readiness, replicas } = deps
   let stalledPartitions = 0
   for (const { image, log } of replicas.partitions()) {
-    // Go by the metadata, because a hung disk can keep an elected replica from taking on the leader role.
-    if (image.leader === brokerId && log.stalledMs >= STALL_MS) stalledPartitions++
+    // Followers count too. After a leader change, the new leader may have a new replica that has not seen the start of
+    // the stall, or a hung disk that keeps it from learning of its role.
+    if (image.isr.includes(brokerId) && log.stalledMs >= STALL_MS) stalledPartitions++
   }
   return {
     kind: 'broker',

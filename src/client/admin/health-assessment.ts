@@ -128,7 +128,7 @@ function stallProblems({ id, node }: NodeProbe): HealthProblem[] {
     problems.push({
       code: 'partitions-stalled',
       message:
-        `broker ${id} leads ${pluralize(node.stalledPartitions, 'stalled partition', 'stalled partitions')}` +
+        `broker ${id} hosts ${pluralize(node.stalledPartitions, 'stalled partition', 'stalled partitions')}` +
         ' whose high watermark is not advancing: check the disks and the network on the brokers that host the replicas'
     })
   }

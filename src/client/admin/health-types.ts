@@ -28,8 +28,8 @@ export interface NodeStatus {
   /** The ids of the brokers that this broker cannot exchange pings with. */
   readonly disconnectedBrokers: readonly number[]
   /**
-   * The number of stalled partitions that this broker leads. A partition is stalled if it has new records but its high
-   * watermark has not advanced for 3 s.
+   * The number of stalled partitions of which this broker is an in-sync replica. A partition is stalled if it has new
+   * records but its high watermark has not advanced for 3 s.
    */
   readonly stalledPartitions: number
   /** True if the broker has been applying a single metadata change for at least 3 s. */
