@@ -79,6 +79,7 @@ export class SimCluster {
     const flags = { ...this.#flags(`c${id}`, id), 'quorum.join': String(join), ...this.#options.controllerConfig }
     const config = loadConfig(CONTROLLER_KEYS, 'controller', { flags })
     const node = new SimNode(this.world, this.network, `c${id}`, { kind: 'controller', config })
+    node.onExit = () => this.#recordCommits()
     this.#allControllers.push(node)
     this.#register(node)
     return node
@@ -136,12 +137,29 @@ export class SimCluster {
     if (this.#options.hasChangingQuorum === true) node.reconfigure({ 'quorum.join': true })
   }
 
-  /** The latest membership of the quorum that any controller knows to be committed. */
-  get membership(): Membership {
+  /** Remembers what the running controllers know to be committed, because all of them may exit before it is read. */
+  #recordCommits(): void {
+    this.#recordMembership()
+    this.#recordImage()
+  }
+
+  #recordMembership(): void {
     for (const { controller } of this.controllers) {
       const committed = controller?.driver.raft.committedMembership
       if (committed !== undefined && committed.index > this.#membership.index) this.#membership = committed
     }
+  }
+
+  #recordImage(): void {
+    for (const { controller } of this.controllers) {
+      const image = controller?.controller.image
+      if (image !== undefined && image.offset > (this.#newest?.offset ?? 0)) this.#newest = image
+    }
+  }
+
+  /** The latest membership of the quorum that any controller has known to be committed. */
+  get membership(): Membership {
+    this.#recordMembership()
     return this.#membership
   }
 
@@ -187,10 +205,7 @@ export class SimCluster {
 
   /** The latest committed image that any controller has applied. */
   get image(): MetadataImage | undefined {
-    for (const { controller } of this.controllers) {
-      const image = controller?.controller.image
-      if (image !== undefined && image.offset > (this.#newest?.offset ?? 0)) this.#newest = image
-    }
+    this.#recordImage()
     return this.#newest
   }
 

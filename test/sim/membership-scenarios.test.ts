@@ -20,4 +20,12 @@ describe('membership scenarios', () => {
       expect(cluster.voters).to.have.length(2)
       await first
     }))
+
+  // Swarm seed 170062: the simulator forgot a committed removal, and reported a violation of M14.
+  it('remembers a committed removal while all controllers are down', () =>
+    scenario(1, 1, async ({ cluster, weir }) => {
+      await weir.admin.removeController(3)
+      for (const node of cluster.controllers) node.losePower()
+      expect(cluster.voters.map(({ id }) => id)).to.deep.equal([1, 2])
+    }))
 })

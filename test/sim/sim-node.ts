@@ -63,6 +63,8 @@ export class SimNode {
   wasWiped = false
   /** True if the node is out of service; see `SimCluster.retire`. */
   isRetired = false
+  /** Called when the process ends, while its state can still be read. */
+  onExit: (() => void) | undefined
   #stopping = false
 
   constructor(world: World, network: SimNetwork, name: string, program: NodeProgram) {
@@ -197,6 +199,7 @@ export class SimNode {
     const { coverage } = this.#world
     if (lifetime !== undefined && this.#server === undefined) coverage.reached('a process is killed during startup')
     if (lifetime !== undefined && this.#stopping) coverage.reached('a process is killed during shutdown')
+    if (lifetime !== undefined) this.onExit?.()
     this.#lifetime = undefined
     this.#server = undefined
     this.broker = undefined
