@@ -13,6 +13,8 @@ import {
 } from '../src/metadata/reassignment.ts'
 import type { Clock } from '../src/ports.ts'
 import type {
+  ListMovesRequest,
+  ListMovesResponse,
   MoveListing,
   MoveProgress,
   MoveStall,
@@ -27,6 +29,8 @@ const REPORT_EXPIRY_MS = 3_000
 const COPIES_MAX = 1_000
 /** Rates that were measured over a shorter time are too noisy to declare a move stalled. */
 const STALL_MEASURED_MS_MIN = 3_000
+/** The maximum number of moves in one page of a listing. */
+const PAGE_MOVES_MAX = 2_000
 
 interface BrokerReport {
   readonly atMs: number
@@ -64,6 +68,28 @@ export class MoveTracker {
   forget(brokerId: number): void {
     this.#reports.delete(brokerId)
     this.#lowOnSpace.delete(brokerId)
+  }
+
+  /** Returns the running and queued moves of `topics`, or one page of them. */
+  list(
+    image: MetadataImage,
+    topics: readonly TopicImage[],
+    { afterPartition = -1, afterTopic = '', paged = false }: Omit<ListMovesRequest, 'topics'>
+  ): ListMovesResponse {
+    const moves: MoveListing[] = []
+    const selected = paged
+      ? topics.filter(({ name }) => name >= afterTopic).toSorted((a, b) => (a.name < b.name ? -1 : 1))
+      : topics
+    for (const topic of selected) {
+      const first = paged && topic.name === afterTopic ? Math.max(afterPartition + 1, 0) : 0
+      for (let partition = first; partition < topic.partitions.length; partition++) {
+        const move = this.describe(image, topic, partition)
+        if (move === undefined) continue
+        if (paged && moves.length === PAGE_MOVES_MAX) return { moves, more: true }
+        moves.push(move)
+      }
+    }
+    return { moves }
   }
 
   /** Returns the running or queued move of a partition, or undefined if it has none. */

@@ -48,14 +48,10 @@ export function reassignmentService({
         }))
       }
     }),
-    forwarder.active(methods.admin.listMoves, async ({ topics }, { principal }) => {
+    forwarder.active(methods.admin.listMoves, async (request, { principal }) => {
       const image = await controller.read()
       // Permission to describe the cluster covers all reassignments, so topics are not authorized individually.
-      return {
-        moves: resolveTopics(OPEN_ACCESS, principal, image, topics).flatMap((topic) =>
-          topic.partitions.flatMap((_, partition) => tracker.describe(image, topic, partition) ?? [])
-        )
-      }
+      return tracker.list(image, resolveTopics(OPEN_ACCESS, principal, image, request.topics), request)
     }),
     forwarder.idempotent(methods.admin.decommissionBroker, ({ id, requestId }) => balancer.decommission(id, requestId))
   ]

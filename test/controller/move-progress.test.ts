@@ -3,8 +3,9 @@
 import { expect } from 'chai'
 
 import { MoveTracker } from '../../controller/move-progress.ts'
+import { listAllMoves } from '../../src/base/move-pages.ts'
 import { topicByName } from '../../src/metadata/image.ts'
-import type { ReplicaCopy } from '../../src/rpc/messages.ts'
+import type { ListMovesRequest, ReplicaCopy } from '../../src/rpc/messages.ts'
 import { FakeTime } from '../support/fake-time.ts'
 import { StateCluster } from './state/cluster.ts'
 
@@ -79,4 +80,39 @@ describe('move progress', () => {
       expect(reasons()).to.deep.equal(['1 no-leader'])
     })
   }
+})
+
+describe('listing a long queue of moves', () => {
+  const tracker = new MoveTracker(new FakeTime())
+  const cluster = new StateCluster().brokers(1, 2)
+  const partitions = Array.from({ length: 1_500 }, (_, partition) => partition)
+  const expected = ['a', 'b', 'c'].flatMap((topic) => partitions.map((partition) => `${topic}:${partition}`))
+  const list = (request: ListMovesRequest) => tracker.list(cluster.image, [...cluster.image.topics.values()], request)
+
+  before(() => {
+    for (const topic of ['c', 'a', 'b']) {
+      cluster.create(topic, { assignment: partitions.map(() => [1]) })
+      const moves = partitions.map((partition) => ({ topic, partition, replicas: [2] }))
+      cluster.run({ kind: 'movePartitions', moves, queue: true })
+    }
+  })
+
+  it('returns every move once, in pages of at most 2,000', async () => {
+    const sizes: number[] = []
+    const moves = await listAllMoves((request) => {
+      const page = list(request)
+      sizes.push(page.moves.length)
+      return Promise.resolve(page)
+    }, [])
+    expect(sizes).to.deep.equal([2_000, 2_000, 500])
+    expect(moves.map(({ topic, partition }) => `${topic}:${partition}`)).to.deep.equal(expected)
+  })
+
+  it('returns every move once if a node of release 0.2 drops the position from a later request', async () => {
+    const moves = await listAllMoves(
+      (request) => Promise.resolve(list(request.afterTopic === undefined ? request : { topics: [] })),
+      []
+    )
+    expect(moves.map(({ topic, partition }) => `${topic}:${partition}`).sort()).to.deep.equal(expected.toSorted())
+  })
 })

@@ -1,6 +1,7 @@
 // Handlers for AlterPartitionReassignments, ListPartitionReassignments and UnregisterBroker. As in Kafka, a reassignment
 // starts immediately. Queued moves are listed as in progress, so that Kafka's tools wait for them and can cancel them.
 
+import { listAllMoves } from '../../../src/base/move-pages.ts'
 import {
   alterPartitionReassignments,
   listPartitionReassignments,
@@ -58,12 +59,13 @@ export function reassignmentHandlers({ calls, random, image }: AdminDependencies
       const requested = await partitionsByTopic(topics ?? [], (one) => [one.name, one.partitionIndexes], mapPaced)
       // Omit unknown topics. They have no reassignments, and the controller would reject them.
       const names = [...requested.keys()].filter((name) => image().topicIdByName.has(name))
-      const listed = await resultOf(calls.listMoves({ topics: names }, adminCaller(client, timeoutMs)))
+      const caller = adminCaller(client, timeoutMs)
+      const listed = await resultOf(listAllMoves((page) => calls.listMoves(page, caller), names))
       if (!listed.ok) return faultResponse(listPartitionReassignments, request, listed.fault)
       const isRequested = (topic: string, partition: number) =>
         topics === null || requested.get(topic)?.has(partition) === true
       const moves = byTopic(
-        listed.value.moves.filter(({ topic, partition }) => isRequested(topic, partition)),
+        listed.value.filter(({ topic, partition }) => isRequested(topic, partition)),
         ({ partition, replicas, adding, removing }) => ({
           partitionIndex: partition,
           replicas,

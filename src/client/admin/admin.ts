@@ -2,6 +2,7 @@
 // response.
 
 import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
+import { listAllMoves } from '../../base/move-pages.ts'
 import type { Method } from '../../ports.ts'
 import type { MovePlan as WirePlan, NewTopic as WireTopic, PartitionMetadata } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
@@ -254,7 +255,7 @@ export class WeirAdmin implements Admin {
   }
 
   async listMoves(topics: readonly string[] = []): Promise<readonly PartitionMove[]> {
-    const { moves } = await this.#call(methods.admin.listMoves, { topics })
+    const moves = await listAllMoves((request) => this.#call(methods.admin.listMoves, request), topics)
     return moves.map(({ progress, stall, ...move }) => ({
       ...move,
       ...(progress && { progress }),

@@ -4,8 +4,12 @@ import type { MoveListing as _weir_v1_MoveListing, MoveListing__Output as _weir_
 
 export interface ListMovesResponse {
   'moves'?: (_weir_v1_MoveListing)[];
+  'more'?: (boolean);
+  '_more'?: "more";
 }
 
 export interface ListMovesResponse__Output {
   'moves': (_weir_v1_MoveListing__Output)[];
+  'more'?: (boolean);
+  '_more'?: "more";
 }
