@@ -360,7 +360,10 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
       ...userService({ controller, forwarder }),
       ...accessService(services),
       ...upgradeService({ ...services, releaseOf }),
-      ...backupService({ ...ports, controller }, forwarder),
+      ...backupService(
+        { ...ports, controller, delays, boundary: new ErrorBoundary(ports, { task: 'backup expiry' }) },
+        forwarder
+      ),
       ...membershipService(forwarder, changes),
       ...nodeService({
         access,

@@ -4,6 +4,7 @@
 import { yieldToEventLoop } from '../../src/base/async.ts'
 import { weirError } from '../../src/base/error-code.ts'
 import { BACKUP_BYTES_MAX } from '../../src/base/size-limits.ts'
+import type { ErrorBoundary } from '../../src/error-boundary.ts'
 import { encodeRecords, joinRecords } from '../../src/metadata/codec.ts'
 import { recordsOf } from '../../src/metadata/image.ts'
 import type { Handler, Ports } from '../../src/ports.ts'
@@ -11,6 +12,7 @@ import type { BackupQuorumRequest, BackupQuorumResponse } from '../../src/rpc/me
 import { methods } from '../../src/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import { encodeBackupFile } from '../quorum-restore.ts'
+import type { CancellableDelays } from './cancellable-delays.ts'
 import type { Forwarder } from './forwarder.ts'
 
 const PAGE_BYTES = 512 * 1024
@@ -18,9 +20,13 @@ const PAGE_BYTES = 512 * 1024
 const RECORDS_PER_TICK = 2_000
 /** The maximum number of backups that are being built, and also of those that are being downloaded. */
 const BACKUPS_MAX = 4
+/** A backup is discarded if none of its pages has been requested for this long. */
+const IDLE_MS_MAX = 60_000
 
 export interface BackupDependencies extends Pick<Ports, 'clock' | 'metrics' | 'random' | 'timers'> {
   readonly controller: Pick<ActiveController, 'read' | 'leadership'>
+  readonly boundary: Pick<ErrorBoundary, 'spawn'>
+  readonly delays: CancellableDelays
 }
 
 interface BuiltBackup extends Pick<BackupQuorumResponse, 'backupId' | 'clusterId' | 'metadataOffset' | 'createdMs'> {
@@ -35,19 +41,21 @@ export function backupService(deps: BackupDependencies, forwarder: Forwarder): r
 export class QuorumBackups {
   readonly #deps: BackupDependencies
   /** The unfinished downloads by backup id, least recently used first. A new backup evicts the first one if needed. */
-  readonly #downloads = new Map<string, BuiltBackup>()
+  readonly #downloads = new Map<string, { readonly backup: BuiltBackup; readonly expiresMs: number }>()
   #building = 0
+  #isExpiring = false
 
   constructor(deps: BackupDependencies) {
     this.#deps = deps
   }
 
   async page({ backupId, position }: BackupQuorumRequest): Promise<BackupQuorumResponse> {
-    const backup = backupId === '' ? await this.#build() : this.#downloads.get(backupId)
+    const backup = backupId === '' ? await this.#build() : this.#downloads.get(backupId)?.backup
     if (backup === undefined) {
       throw weirError(
         'RESOURCE_NOT_FOUND',
-        `the backup is no longer available: the active controller changed, or ${BACKUPS_MAX} other backups have started`,
+        `the backup is no longer available: the active controller changed, ${BACKUPS_MAX} other backups have started, ` +
+          `or the download paused for ${IDLE_MS_MAX} ms`,
         'start a new backup'
       )
     }
@@ -57,9 +65,23 @@ export class QuorumBackups {
     }
     this.#downloads.delete(backup.backupId)
     if (position + PAGE_BYTES >= file.length) this.#deps.metrics.count('weir_quorum_backups_total')
-    else this.#downloads.set(backup.backupId, backup)
+    else this.#downloads.set(backup.backupId, { backup, expiresMs: this.#deps.clock.monotonicMs() + IDLE_MS_MAX })
     if (this.#downloads.size > BACKUPS_MAX) this.#downloads.delete(this.#downloads.keys().next().value!)
+    if (!this.#isExpiring) this.#deps.boundary.spawn(this.#expire())
     return { ...description, totalBytes: file.length, data: file.subarray(position, position + PAGE_BYTES) }
+  }
+
+  /** Discards abandoned downloads, until no download is left. */
+  async #expire(): Promise<void> {
+    const { clock, delays } = this.#deps
+    this.#isExpiring = true
+    while (this.#downloads.size > 0 && !delays.closed) {
+      const backupId = this.#downloads.keys().next().value!
+      const leftMs = this.#downloads.get(backupId)!.expiresMs - clock.monotonicMs()
+      if (leftMs > 0) await delays.for(Math.ceil(leftMs))
+      else this.#downloads.delete(backupId)
+    }
+    this.#isExpiring = false
   }
 
   async #build(): Promise<BuiltBackup> {

@@ -4,6 +4,7 @@ import { expect } from 'chai'
 
 import { decodeBackup, planRestore, type BrokerInventory } from '../../controller/quorum-restore.ts'
 import { QuorumBackups } from '../../controller/service/backup-service.ts'
+import { CancellableDelays } from '../../controller/service/cancellable-delays.ts'
 import { electNewestLogs } from '../../controller/state/recovered-metadata.ts'
 import { downloadBackup } from '../../src/client/admin/backup-download.ts'
 import { MetadataDelta } from '../../src/metadata/delta.ts'
@@ -11,9 +12,10 @@ import { NEWEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
 import { EMPTY_IMAGE, imageHash, topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
-import { systemClock, systemRandom, systemTimers } from '../../src/os/system.ts'
+import { systemRandom, systemTimers } from '../../src/os/system.ts'
 import { encodeBackupFile } from '../../src/storage/quorum-backup.ts'
-import { FakeMetrics } from '../support/fake-ports.ts'
+import { failOnInternalError, FakeMetrics } from '../support/fake-ports.ts'
+import { FakeTime } from '../support/fake-time.ts'
 
 const NOW_MS = Date.UTC(2027, 0, 1)
 const [OLD, NEW] = ['a'.repeat(32), 'b'.repeat(32)]
@@ -40,10 +42,12 @@ function imageWith(assignment: readonly (readonly number[])[]): MetadataImage {
 
 describe('downloading a quorum backup', () => {
   const image = imageWith(Array.from({ length: 12_000 }, () => [1, 2, 3]))
-  const controller = () =>
+  const controller = (time = new FakeTime()) =>
     new QuorumBackups({
       controller: { read: () => Promise.resolve(image), leadership: { leaderId: 1, term: 3 } },
-      clock: systemClock(),
+      boundary: { spawn: (task) => void task.catch(failOnInternalError) },
+      delays: new CancellableDelays(time),
+      clock: time,
       timers: systemTimers(),
       random: systemRandom(),
       metrics: new FakeMetrics()
@@ -58,6 +62,22 @@ describe('downloading a quorum backup', () => {
     )
     expect(positions).to.deep.equal([0, 524_288, 0, 524_288])
     expect(imageHash(decodeBackup(data, 'f').image)).to.equal(imageHash(image))
+  })
+
+  it('discards a download after a minute without a request', async () => {
+    const time = new FakeTime()
+    const backups = controller(time)
+    const { backupId } = await backups.page({ backupId: '', position: 0 })
+    const outcomeAfter = async (ms: number) => {
+      await time.advance(ms)
+      return backups.page({ backupId, position: 1 }).then(
+        () => 'served',
+        (error: Error) => error.name
+      )
+    }
+    expect([await outcomeAfter(59_000), await outcomeAfter(59_000)]).to.deep.equal(['served', 'served'])
+    expect(await outcomeAfter(60_000)).to.equal('RESOURCE_NOT_FOUND')
+    expect(time.pending).to.equal(0)
   })
 
   it('keeps at most four unfinished downloads, and rejects a position outside the backup', async () => {
