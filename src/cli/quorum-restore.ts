@@ -12,6 +12,7 @@ import {
   type RestorePlan
 } from '../../controller/quorum-restore.ts'
 import { BACKUP_BYTES_MAX } from '../base/size-limits.ts'
+import { decodeTextFile } from '../base/text-file.ts'
 import type { CommandRun } from './command-run.ts'
 import { parseInventory } from './log/log-inventory.ts'
 import { keyValueTable, table } from './output/table.ts'
@@ -82,7 +83,7 @@ created a new quorum from ${from}; its Raft log starts at index ${recoveryEpoch}
 
 function readSurvey({ inventory = [], lostBroker = [] }: RecoverOptions): BrokerSurvey | undefined {
   if (inventory.length > 0) {
-    const inventories = inventory.map((file) => parseInventory(readFile(file).toString(), file))
+    const inventories = inventory.map((file) => parseInventory(decodeTextFile(readFile(file)), file))
     return { inventories, lostBrokers: lostBroker }
   }
   if (lostBroker.length === 0) return undefined

@@ -6,6 +6,8 @@ import { createRequire } from 'node:module'
 
 import type * as Yaml from 'yaml'
 
+import { decodeTextFile } from '../base/text-file.ts'
+
 const FILE_BYTES_MAX = 1024 * 1024
 /** A no-break space looks like a normal space, and is common in text pasted from a web page or a word processor. */
 const NO_BREAK_SPACE = '\u00A0'
@@ -56,16 +58,10 @@ function readText(path: string): string {
   if (bytes.length > FILE_BYTES_MAX) {
     throw new ConfigError([`${path}: configuration file is too large: ${bytes.length} bytes, limit ${FILE_BYTES_MAX}`])
   }
-  // The decoder removes a byte-order mark.
-  const text = new TextDecoder(encodingOf(bytes)).decode(bytes).replaceAll(/\r\n?/g, '\n')
+  const text = decodeTextFile(bytes).replaceAll(/\r\n?/g, '\n')
   const invalid = /[\0\uFFFD]/.exec(text)
   if (invalid === null) return text
   throw new ConfigError([`${path}:${lineAt(text, invalid.index)}: invalid UTF-8; save the file as UTF-8`])
-}
-
-function encodingOf([first, second]: Uint8Array): string {
-  if (first === 0xff && second === 0xfe) return 'utf-16le'
-  return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
 }
 
 function lineAt(text: string, index: number): number {

@@ -146,6 +146,10 @@ describe('the manual: backup and restore', () => {
         .contain(message)
     }
     expect((await recover(backupFile(), '--inventory', bad)).err).to.contain('is not a valid inventory')
+    for (const encoding of ['utf8', 'utf16le'] as const) {
+      writeFileSync(bad, '\uFEFF{"version":0}', encoding)
+      expect((await recover(backupFile(), '--inventory', bad)).err).to.contain('expected version 1')
+    }
     writeConfig('another')
     expect((await recover(backupFile())).err).to.contain('but this controller has cluster.id another')
     writeConfig(clusterId)
