@@ -1,14 +1,16 @@
 // Permanently removes a broker from the cluster by reassigning all its replicas and then unregistering it.
 
+import { err } from '../../src/base/error-code.ts'
+import { OLDEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
-import { moveKey, queuedMoveOf } from '../../src/metadata/move-queue.ts'
+import { MOVE_QUEUE_LEVEL, moveKey, queuedMoveOf } from '../../src/metadata/move-queue.ts'
 import { isReassigning, targetReplicas } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { unregistrationRecords } from './broker-commands.ts'
 import { notRegistered } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { pendingTarget, PLANNED_MOVES_MAX, plannedMoveRecords, type ConditionalMove } from './planned-moves.ts'
-import { MOVE_QUEUE_LEVEL, startMove } from './reassignment-commands.ts'
+import { startMove } from './reassignment-commands.ts'
 
 /** The maximum number of leaderless partitions listed in one reply. */
 const LEADERLESS_MAX = 20
@@ -46,12 +48,26 @@ export function decommissionBroker(
   { brokerId, moves }: DecommissionBroker
 ): CommandResult<DecommissionReply> {
   const broker = image.brokers.get(brokerId)
-  if (broker === undefined) return notRegistered(brokerId)
   const held = [...image.topics.values()].flatMap((topic) =>
     topic.partitions.flatMap((state, partition) =>
       state.replicas.includes(brokerId) ? [{ topic, partition, state }] : []
     )
   )
+  if (broker === undefined) {
+    const [first] = held
+    if (first === undefined) return notRegistered(brokerId)
+    // Balancing is not available at the oldest level.
+    const command =
+      image.featureLevel === OLDEST_FEATURE_LEVEL
+        ? `weir partition move ${first.topic.name}:${first.partition} --to IDS`
+        : 'weir cluster balance --execute'
+    return err(
+      'BROKER_ID_NOT_REGISTERED',
+      `broker ${brokerId} has already been unregistered, but is still assigned to ${held.length} ` +
+        (held.length === 1 ? 'partition' : 'partitions'),
+      `replace its replicas with \`${command}\`; nothing else is needed to remove the broker`
+    )
+  }
   if (held.length === 0 && broker.fenced) {
     return accept(
       { remaining: 0, forgotten: true, leaderless: 0, firstLeaderless: [] },

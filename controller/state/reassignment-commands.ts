@@ -11,16 +11,13 @@ import {
   type PartitionImage,
   type TopicImage
 } from '../../src/metadata/image.ts'
-import { queuedMoveOf } from '../../src/metadata/move-queue.ts'
+import { MOVE_QUEUE_LEVEL, queuedMoveOf } from '../../src/metadata/move-queue.ts'
 import { isReassigning, reassignedLists, targetReplicas, originalReplicas } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { electSuccessor, unfencedIn } from './election.ts'
 import { partitionChange, type PartitionUpdate } from './leadership.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { replicasFault } from './placement.ts'
-
-/** The feature level at which moves can be queued. At lower levels, they start immediately. */
-export const MOVE_QUEUE_LEVEL = 2
 
 export interface PartitionMove {
   readonly topic: string

@@ -12,7 +12,9 @@ interface PageRequest {
 
 /** Returns the moves of `topics`, or of all topics if the list is empty. */
 export async function listAllMoves<Move extends TopicPartition>(
-  fetchPage: (request: PageRequest) => Promise<{ readonly moves: readonly Move[]; readonly more?: boolean | undefined }>,
+  fetchPage: (
+    request: PageRequest
+  ) => Promise<{ readonly moves: readonly Move[]; readonly more?: boolean | undefined }>,
   topics: readonly string[]
 ): Promise<readonly Move[]> {
   // A node of release 0.2 ignores the position and returns all moves, so a response can repeat earlier pages.

@@ -43,6 +43,20 @@ function virtualTime() {
 }
 
 describe('weir partition move', () => {
+  // A node of release 0.2 reports no level.
+  for (const featureLevel of [undefined, 1, 2]) {
+    it(`${featureLevel === 2 ? 'accepts' : 'rejects'} --queue at feature level ${featureLevel}`, async () => {
+      let requests = 0
+      const weir = new FakeWeir({
+        describeCluster: () => Promise.resolve({ featureLevel } as ClusterDescription),
+        movePartitions: () => Promise.resolve([{ topic: 'a', partition: requests++, error: undefined }])
+      })
+      const ran = await run([addPartition], ['partition', 'move', 'a:0', '--to', '4,2', '--queue'], { weir })
+      expect([ran.code, requests]).to.deep.equal(featureLevel === 2 ? [0, 1] : [1, 0])
+      expect(ran.out + ran.err).to.contain(featureLevel === 2 ? 'queued the move of a:0' : 'needs feature level 2')
+    })
+  }
+
   it('waits for the reassignment to complete and reports its progress', async () => {
     const { weir, requests } = cluster([MOVE, MOVE, { ...MOVE, isr: [1, 2, 4] }])
     const ran = await run([addPartition], ['partition', 'move', 'a:1', '--to', '4,2', '--format', 'json'], { weir })

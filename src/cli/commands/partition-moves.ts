@@ -2,9 +2,11 @@
 
 import type { Command } from 'commander'
 
-import { weirError } from '../../base/error-code.ts'
+import { WeirError, weirError } from '../../base/error-code.ts'
 import type { TopicPartition } from '../../base/topic-partition.ts'
 import type { Admin, PartitionMove } from '../../client/types.ts'
+import { checkFeatureLevel, OLDEST_FEATURE_LEVEL } from '../../metadata/feature-level.ts'
+import { MOVE_QUEUE_LEVEL } from '../../metadata/move-queue.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { moveProgressText, movesSummaryText, movesText, stallLines, summarizeMoves } from '../output/move-text.ts'
 import { startProgress } from '../output/progress-bar.ts'
@@ -54,6 +56,12 @@ async function move(run: CommandRun, target: TopicPartition, { to, queue, cancel
   if ((to === undefined) === (cancel !== true)) throw new UsageError('specify exactly one of --to and --cancel')
   if (queue === true && to === undefined) throw new UsageError('--queue requires --to')
   const { admin } = await run.connect()
+  if (queue === true) {
+    const { featureLevel = OLDEST_FEATURE_LEVEL } = await admin.describeCluster()
+    const tooLow = checkFeatureLevel({ featureLevel }, MOVE_QUEUE_LEVEL, 'queuing a move')
+    if (tooLow !== undefined)
+      throw new WeirError({ ...tooLow, hint: `omit --queue to start it now, or ${tooLow.hint}` })
+  }
   const name = `${target.topic}:${target.partition}`
   const [outcome] = await admin.movePartitions([{ ...target, replicas: to ?? [] }], { queue: queue === true })
   if (outcome?.error !== undefined) throw outcome.error

@@ -55,3 +55,19 @@ describe('adding replicas to an internal topic', () => {
     expect(cluster.partition(topic).replicas).to.deep.equal([1])
   })
 })
+
+describe('decommissioning an unregistered broker', () => {
+  it('explains how to replace its replicas at the current feature level', () => {
+    const cluster = new StateCluster().brokers(1, 2, 3).topic([1, 2])
+    cluster.fence(2)
+    cluster.run({ kind: 'unregisterBroker', brokerId: 2 })
+    const error = (brokerId: number) => {
+      const result = cluster.try({ kind: 'decommissionBroker', brokerId, moves: [] })
+      return result.ok ? '' : `${result.fault.message}; ${result.fault.hint}`
+    }
+    expect(error(2)).to.contain('still assigned to 1 partition;').and.contain('weir cluster balance --execute')
+    expect(error(9)).to.contain('broker 9 is not registered')
+    cluster.image = { ...cluster.image, featureLevel: 1 }
+    expect(error(2)).to.contain('weir partition move t:0 --to')
+  })
+})
