@@ -272,7 +272,11 @@ function accept(
   server.onClosed = () => {
     service.running--
   }
-  if (!service.accepting || handler?.kind !== 'stream') {
+  if (!service.accepting) {
+    server.abandon(new NetworkError('UNAVAILABLE', `${service.address} is shutting down`))
+    return
+  }
+  if (handler?.kind !== 'stream') {
     server.reject(weirError('UNSUPPORTED_VERSION', `${path} is not served`))
     return
   }

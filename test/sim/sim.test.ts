@@ -313,6 +313,25 @@ describe('simulated network', () => {
     }
   })
 
+  it('reports a closing listener as unavailable, and not as lacking the method', async () => {
+    const world = new World(1)
+    const network = new SimNetwork(world)
+    const errors: (NetworkError | undefined)[] = []
+    await world.run(async () => {
+      const handler = stream(method, (incoming) => incoming.handle({ message: () => {}, close: () => {} }))
+      const listener = await network.port('m', new ProcessLifetime('m')).listen('m:1', [handler])
+      const peer = network.port('n', new ProcessLifetime('n')).dial('m:1')
+      peer.open(method).handle({ message: () => {}, close: () => {} })
+      await world.sleep(100)
+      void listener.close(1_000)
+      peer.open(method).handle({ message: () => {}, close: (error) => void errors.push(error) })
+      await world.sleep(100)
+    })
+    expect(errors.map((error) => [error?.code, error?.message, error?.cause])).to.deep.equal([
+      ['UNAVAILABLE', 'm:1 is shutting down', undefined]
+    ])
+  })
+
   it('delivers what a process wrote before it was killed', async () => {
     const { got } = await numbers(1, async (world, _network, kill) => {
       await world.sleep(10.5)
