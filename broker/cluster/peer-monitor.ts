@@ -158,10 +158,13 @@ export class PeerMonitor {
       isWithoutController: false
     }
     this.#peers.set(id, peer)
-    if (!peer.supportsPing) return
+    const hint = fenced ? this.#quorumHint() : {}
+    // Every broker of a cluster whose voters have changed supports pings. A refusal then came from something else, such
+    // as a proxy in front of the stopped broker, and the broker still needs the hint when it restarts.
+    if (!peer.supportsPing && hint.quorum === undefined) return
     if (!fenced || peer.roundsWithoutResponse % FENCED_DIAL_ROUNDS === 0) peer.pings ??= this.#open(id, peer)
     // Ignore backpressure. The connection's keepalive closes a stalled stream long before the send buffer fills up.
-    peer.pings?.send({ brokerId: this.#deps.brokerId, ...(fenced && this.#quorumHint()) })
+    peer.pings?.send({ brokerId: this.#deps.brokerId, ...hint })
     peer.roundsWithoutResponse++
     peer.roundsWithoutPing++
     this.#update(id)

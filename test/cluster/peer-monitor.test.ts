@@ -4,6 +4,7 @@ import { expect } from 'chai'
 
 import { PeerMonitor } from '../../broker/cluster/peer-monitor.ts'
 import { noop } from '../../src/base/async.ts'
+import type { NodeEndpoint } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { StateCluster } from '../controller/state/cluster.ts'
 import { FakeNetwork } from '../support/fake-network.ts'
@@ -20,9 +21,17 @@ function twoBrokers() {
     const node = network.node(`h${brokerId}:1`)
     const changes: number[][] = []
     const [logger, metrics] = [new FakeLogger(), new FakeMetrics()]
+    const quorum = {
+      learnedVoters: [] as readonly NodeEndpoint[],
+      suggested: [] as readonly NodeEndpoint[],
+      suggestVoters: (voters: readonly NodeEndpoint[]) => {
+        quorum.suggested = voters
+      }
+    }
     const monitor = new PeerMonitor({
       clusterId: 'c',
       brokerId,
+      quorum,
       timers: time,
       network: node,
       logger,
@@ -32,6 +41,7 @@ function twoBrokers() {
     })
     return {
       monitor,
+      quorum,
       start: () => {
         monitor.start(() => {
           changes.push([...monitor.disconnected])
@@ -116,6 +126,20 @@ describe('peer monitor', () => {
     first.start()
     await time.advance(10_000)
     expect(first.changes).to.deep.equal([])
+  })
+
+  it('tells a fenced broker the voters even if its address refused pings while it was down', async () => {
+    const { cluster, first, second, time, withoutController } = twoBrokers()
+    cluster.fence(2)
+    const proxy = await second.listen([])
+    first.start()
+    await time.advance(2_000)
+    first.quorum.learnedVoters = [{ id: 4, address: 'c4:1' }]
+    await proxy.close(0)
+    withoutController.add(2)
+    await second.listen()
+    await time.advance(2_000)
+    expect(second.quorum.suggested).to.deep.equal(first.quorum.learnedVoters)
   })
 
   it('closes incoming ping streams on close, so that the listener does not wait for them', async () => {
