@@ -136,7 +136,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     budget: 200,
     edits: [
       {
-        file: 'controller/state/reassignment-commands.ts',
+        file: 'src/metadata/move-queue.ts',
         find: 'MOVE_QUEUE_LEVEL = 2',
         replace: 'MOVE_QUEUE_LEVEL = 1'
       },
