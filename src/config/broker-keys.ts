@@ -136,24 +136,24 @@ export const BROKER_KEYS = {
   },
   'leader.replication.throttled.rate': {
     type: 'int',
-    unit: '',
+    unit: 'bytes/s',
     min: 1,
     max: Number.MAX_SAFE_INTEGER,
     default: Number.MAX_SAFE_INTEGER,
     dynamic: true,
     doc:
-      'A rate in bytes per second. If set, it replaces move.max.bytes.per.second for the data that this broker ' +
+      'If set, this rate replaces move.max.bytes.per.second for the data that this broker ' +
       'sends, and also throttles the replicas in the topic setting leader.replication.throttled.replicas'
   },
   'follower.replication.throttled.rate': {
     type: 'int',
-    unit: '',
+    unit: 'bytes/s',
     min: 1,
     max: Number.MAX_SAFE_INTEGER,
     default: Number.MAX_SAFE_INTEGER,
     dynamic: true,
     doc:
-      'A rate in bytes per second. If set, it replaces move.max.bytes.per.second for the data that this broker ' +
+      'If set, this rate replaces move.max.bytes.per.second for the data that this broker ' +
       'receives, and also throttles the replicas in the topic setting follower.replication.throttled.replicas'
   },
   'replica.fetch.backoff.ms': {

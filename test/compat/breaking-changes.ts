@@ -61,7 +61,7 @@ function isCompatible(then: string, now: string): boolean {
   if (now === `${then}, and more`) return true
   if (then === 'with a value, required' && now === 'with a value') return true
   if (then === 'required' && now === 'optional') return true
-  const unit = /^long( in \w+)?,/
+  const unit = /^long( in [\w/]+)?,/
   const [before, range] = then.split('range ')
   const [after, wider] = (then.startsWith('long,') ? now.replace(unit, 'long,') : now).split('range ')
   return before === after && (range === wider || (range !== undefined && wider !== undefined && within(range, wider)))

@@ -28,6 +28,7 @@ describe('the settings of a node', () => {
       ['log.tail.cache.bytes', '64MB', '67108864'],
       ['log.tail.cache.bytes', '1.5 kib', '1536'],
       ['log.scrub.bytes.per.second', '1G/s', '1073741824'],
+      ['leader.replication.throttled.rate', '50MB', '52428800'],
       ['drain.timeout.ms', '10s', '10000'],
       ['drain.timeout.ms', '1.1m', '66000'],
       ['offsets.retention.minutes', '2h', '120'],
