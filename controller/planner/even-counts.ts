@@ -11,7 +11,7 @@ import type { Units } from './units.ts'
 /** The number of partitions that one greedy step compares, and the number that it inspects in order to find them. */
 const CANDIDATES_MAX = 24
 const INSPECTED_MAX = 256
-/** A prime. Each greedy step starts this much further along a broker's list, so that it sees other partitions. */
+/** A prime. Each search starts this much further along a broker's list, so that it sees other partitions. */
 const STRIDE = 7_919
 
 /** One move in a chain. The unit is at `position` in the list of broker `from`. */
@@ -62,7 +62,7 @@ class CountBalancer {
     for (let open = available; open.length > 0; ) {
       const fullest = this.#extreme(open, 1)
       if (this.#holdings.counts[fullest]! < 2 || !this.#isUneven(fullest, this.#extreme(open, -1))) break
-      open = yield* this.#moveAlongChain(fullest, open)
+      open = yield* this.#moveAlongAnyChain(fullest, open)
     }
   }
 
@@ -88,7 +88,7 @@ class CountBalancer {
 
   #canMove(partition: number, from: number, to: number): boolean {
     const units = this.#units
-    return (!this.#isTotal || units.keepsTopicEven(partition, from, to)) && units.canMove(partition, from, to)
+    return this.#isTotal ? units.canMoveEvenly(partition, from, to) : units.canMove(partition, from, to)
   }
 
   #moveDirectly(from: number, emptiest: number): boolean {
@@ -129,21 +129,33 @@ class CountBalancer {
     return candidates > 0
   }
 
+  /** Searches growing samples of each broker's units first, because reading them all for every move is quadratic. */
+  *#moveAlongAnyChain(source: number, open: readonly number[]): Work<readonly number[]> {
+    for (let unitsMax = CANDIDATES_MAX; 4 * unitsMax < this.#holdings.movable[source]!.length; unitsMax *= 4) {
+      if ((yield* this.#moveAlongChain(source, open, unitsMax)) === open) return open
+    }
+    return yield* this.#moveAlongChain(source, open, Infinity)
+  }
+
   /**
    * Searches the `open` brokers breadth-first for a chain of moves that takes one unit from `source` to a broker with at
-   * least two fewer, and applies it. Returns the brokers that remain open. If there is no chain, the brokers that the
-   * search reached are final, because no unit can leave them.
+   * least two fewer, and applies it. It inspects up to `unitsMax` units of each broker. Returns `open` itself if it found
+   * a chain, and otherwise the brokers that it did not reach. If it inspected all units, the others are final, because no
+   * unit can leave them.
    */
-  *#moveAlongChain(source: number, open: readonly number[]): Work<readonly number[]> {
+  *#moveAlongChain(source: number, open: readonly number[], unitsMax: number): Work<readonly number[]> {
     const { brokers } = this.#units.layout
     const isUnreached = new Uint8Array(brokers.length)
     for (const broker of open) isUnreached[broker] = Number(broker !== source)
     const links = new Map<number, Link>()
     const queue = [source]
+    this.#offset += STRIDE
+    let inspected = 0
     for (const from of queue) {
       const partitions = this.#holdings.movable[from]!
-      for (let position = 0; position < partitions.length; position++) {
-        if (position % INSPECTED_MAX === INSPECTED_MAX - 1) yield
+      for (let step = 0; step < Math.min(partitions.length, unitsMax); step++) {
+        if (++inspected % INSPECTED_MAX === 0) yield
+        const position = (this.#offset + step) % partitions.length
         const partition = partitions[position]!
         for (const to of this.#units.targets(partition, from)) {
           if (isUnreached[to] === 0 || !this.#canMove(partition, from, to)) continue

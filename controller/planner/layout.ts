@@ -1,10 +1,13 @@
 // The assignment of replicas to brokers while the planner changes it. Brokers, topics and partitions are identified by
 // their index in the input, and partitions are numbered across all topics.
 
+import { BrokerSets } from './broker-sets.ts'
 import type { PlannedMove, PlannerBroker, PlannerInput, PlannerPartition, Work } from './types.ts'
 
 /** The penalty for two replicas in one rack. It outweighs any number of shared hosts, each of which counts 1. */
 const SHARED_RACK = 2 ** 20
+/** With more racks than this, the few that a partition already uses exclude too few brokers to be worth tracking. */
+const TRACKED_RACKS_MAX = 12
 const PARTITIONS_PER_YIELD = 1_024
 
 export function shouldYieldAt(partition: number): boolean {
@@ -24,24 +27,27 @@ export class Layout<P extends PlannerPartition = PlannerPartition> {
   readonly sizes: number[] = []
   readonly rates: number[] = []
   readonly original: (readonly number[])[] = []
+  /** The same brokers as in `original`. */
+  readonly originalSets: BrokerSets
   /** The planned replicas of each partition, preferred leader first. */
   readonly replicas: number[][] = []
   readonly #mayChange: boolean[] = []
   readonly #rackOf: readonly number[]
   readonly #hostOf: readonly number[]
-  readonly #availableByRack = new Map<number, number[]>()
+  readonly #racks: number
+  /** The available brokers outside a set of racks, keyed by a mask with one bit for each of those racks. */
+  readonly #outsideRacks = new Map<number, readonly number[]>()
   readonly #lowestPenalties = new Map<number, number>()
 
-  private constructor({ brokers, scope }: PlannerInput<P>) {
+  private constructor({ brokers, scope, topics }: PlannerInput<P>) {
     this.brokers = brokers
     this.scope = scope
     this.available = [...brokers.keys()].filter((broker) => this.isAvailable(broker))
     this.#hostOf = numbered(brokers.map(({ host }) => host))
     this.#rackOf = numbered(brokers.map(({ host, rack }) => (rack === '' ? `host ${host}` : `rack ${rack}`)))
-    for (const broker of this.available) {
-      const rack = this.#rackOf[broker]!
-      this.#availableByRack.set(rack, [...(this.#availableByRack.get(rack) ?? []), broker])
-    }
+    this.#racks = new Set(this.#rackOf).size
+    const partitions = topics.reduce((sum, { length }) => sum + length, 0)
+    this.originalSets = new BrokerSets(partitions, brokers.length)
   }
 
   static *of<P extends PlannerPartition>(input: PlannerInput<P>): Work<Layout<P>> {
@@ -51,6 +57,7 @@ export class Layout<P extends PlannerPartition = PlannerPartition> {
       for (const partition of partitions) {
         const replicas = partition.replicas.map((id) => indexes.get(id)!)
         layout.topicOf.push(topic)
+        for (const broker of replicas) layout.originalSets.add(layout.original.length, broker)
         layout.original.push(replicas)
         layout.replicas.push(replicas.slice())
         layout.sizes.push(partition.sizeBytes)
@@ -118,13 +125,21 @@ export class Layout<P extends PlannerPartition = PlannerPartition> {
 
   /** Returns a superset of the brokers that can replace `from` in `replicas` without adding to a shared rack. */
   replacementsFor(replicas: readonly number[], from: number): readonly number[] {
-    if (this.#availableByRack.size > replicas.length) return this.available
+    if (this.#racks > TRACKED_RACKS_MAX) return this.available
     const own = this.#rackOf[from]!
     const inOwn = this.#countInRack(replicas, own)
-    for (const rack of this.#availableByRack.keys()) {
-      if (this.#countInRack(replicas, rack) < inOwn) return this.available
+    let excluded = 0
+    for (const broker of replicas) {
+      const rack = this.#rackOf[broker]!
+      if (rack !== own && this.#countInRack(replicas, rack) >= inOwn) excluded |= 1 << rack
     }
-    return this.#availableByRack.get(own) ?? []
+    return this.#outsideRacks.get(excluded) ?? this.#listOutside(excluded)
+  }
+
+  #listOutside(excluded: number): readonly number[] {
+    const brokers = this.available.filter((broker) => (excluded & (1 << this.#rackOf[broker]!)) === 0)
+    this.#outsideRacks.set(excluded, brokers)
+    return brokers
   }
 
   #countInRack(replicas: readonly number[], rack: number): number {
@@ -148,7 +163,8 @@ export class Layout<P extends PlannerPartition = PlannerPartition> {
   }
 }
 
-/** Replaces each name with the index of its first occurrence. */
+/** Numbers the different names from 0, and replaces each name with its number. */
 function numbered(names: readonly string[]): number[] {
-  return names.map((name) => names.indexOf(name))
+  const different = [...new Set(names)]
+  return names.map((name) => different.indexOf(name))
 }

@@ -30,7 +30,7 @@ export function* plan<P extends PlannerPartition>(input: PlannerInput<P>): Work<
     yield* evenOutCounts(replicas)
     yield* evenOutWeights(replicas, SIZE_TOLERANCE)
   }
-  const leaders = new LeaderUnits(layout)
+  const leaders = new LeaderUnits(replicas)
   yield* leaders.load()
   for (let before = -1; before !== leaders.changes; ) {
     before = leaders.changes

@@ -1,11 +1,13 @@
 // A unit is something that a partition places on a broker and that the planner evens out: a replica, weighted by its
 // size, or the preferred leadership, weighted by its traffic. The same algorithms balance both kinds.
 
+import { BrokerSets } from './broker-sets.ts'
 import { shouldYieldAt, type Layout } from './layout.ts'
 import type { Work } from './types.ts'
 
 /** Smaller topics are counted on demand, because a table for each of them would take too much memory. */
 const TABLE_PARTITIONS_MIN = 8
+const NO_TABLE = -1
 
 export abstract class Units {
   readonly layout: Layout
@@ -15,12 +17,23 @@ export abstract class Units {
   readonly weights: Float64Array
   /** The number of changes so far. */
   changes = 0
-  readonly #topicCounts: (Int32Array | undefined)[] = []
+  readonly #holders: BrokerSets
+  /** The tables of all topics that have one. A table holds the number of the topic's units on each broker. */
+  readonly #topicCounts: Int32Array
+  /** For each topic, the start of its table, or NO_TABLE. */
+  readonly #tableStarts: Int32Array
 
   constructor(layout: Layout) {
+    const { brokers, partitions, topicStarts } = layout
     this.layout = layout
-    this.counts = new Int32Array(layout.brokers.length)
-    this.weights = new Float64Array(layout.brokers.length)
+    this.counts = new Int32Array(brokers.length)
+    this.weights = new Float64Array(brokers.length)
+    this.#holders = new BrokerSets(partitions.length, brokers.length)
+    let tables = 0
+    this.#tableStarts = new Int32Array(topicStarts.length - 1).map((_, topic) =>
+      topicStarts[topic + 1]! - topicStarts[topic]! >= TABLE_PARTITIONS_MIN ? tables++ * brokers.length : NO_TABLE
+    )
+    this.#topicCounts = new Int32Array(tables * brokers.length)
   }
 
   /** Returns the number of units of a partition. They are on the first brokers in its list of replicas. */
@@ -35,15 +48,15 @@ export abstract class Units {
 
   /** Counts the units. It must run before any other method. */
   *load(): Work {
-    const { brokers, replicas, topicOf, topicStarts } = this.layout
-    for (let topic = 0; topic + 1 < topicStarts.length; topic++) {
-      const hasTable = topicStarts[topic + 1]! - topicStarts[topic]! >= TABLE_PARTITIONS_MIN
-      this.#topicCounts.push(hasTable ? new Int32Array(brokers.length) : undefined)
-    }
+    const { replicas, topicOf } = this.layout
     for (let partition = 0; partition < topicOf.length; partition++) {
       if (shouldYieldAt(partition)) yield
       for (let unit = 0; unit < this.unitsOf(partition); unit++) this.count(partition, replicas[partition]![unit]!, 1)
     }
+  }
+
+  holds(partition: number, broker: number): boolean {
+    return this.#holders.has(partition, broker)
   }
 
   move(partition: number, from: number, to: number): void {
@@ -60,15 +73,20 @@ export abstract class Units {
 
   /** Returns the number of units that the topic of `partition` has on `broker`. */
   topicCount(partition: number, broker: number): number {
-    const { replicas, topicOf, topicStarts } = this.layout
+    const { topicOf, topicStarts } = this.layout
     const topic = topicOf[partition]!
-    const table = this.#topicCounts[topic]
-    if (table !== undefined) return table[broker]!
+    const table = this.#tableStarts[topic]!
+    if (table !== NO_TABLE) return this.#topicCounts[table + broker]!
     let count = 0
     for (let other = topicStarts[topic]!; other < topicStarts[topic + 1]!; other++) {
-      for (let unit = this.unitsOf(other) - 1; unit >= 0; unit--) if (replicas[other]![unit] === broker) count++
+      if (this.holds(other, broker)) count++
     }
     return count
+  }
+
+  /** True if the unit can move, and its topic is then as even as before. */
+  canMoveEvenly(partition: number, from: number, to: number): boolean {
+    return this.keepsTopicEven(partition, from, to) && this.canMove(partition, from, to)
   }
 
   keepsTopicEven(partition: number, from: number, to: number): boolean {
@@ -83,8 +101,10 @@ export abstract class Units {
   protected count(partition: number, broker: number, change: 1 | -1): void {
     this.counts[broker]! += change
     this.weights[broker]! += change * this.weightOf(partition)
-    const table = this.#topicCounts[this.layout.topicOf[partition]!]
-    if (table !== undefined) table[broker]! += change
+    if (change === 1) this.#holders.add(partition, broker)
+    else this.#holders.delete(partition, broker)
+    const table = this.#tableStarts[this.layout.topicOf[partition]!]!
+    if (table !== NO_TABLE) this.#topicCounts[table + broker]! += change
   }
 }
 
@@ -108,23 +128,20 @@ export class ReplicaUnits extends Units {
   }
 
   isOriginal(partition: number, broker: number): boolean {
-    return this.layout.original[partition]!.includes(broker)
+    return this.layout.originalSets.has(partition, broker)
   }
 
   canMove(partition: number, from: number, to: number): boolean {
     const { layout } = this
+    if (!this.canAdd(partition, to) || (layout.scope !== 'all' && this.cost(partition, from, to) > 0)) return false
     const replicas = layout.replicas[partition]!
-    return (
-      this.canAdd(partition, to) &&
-      layout.penalty(replicas, to, from) <= layout.penalty(replicas, from) &&
-      (layout.scope === 'all' || this.cost(partition, from, to) <= 0)
-    )
+    return layout.penalty(replicas, to, from) <= layout.penalty(replicas, from)
   }
 
   canAdd(partition: number, broker: number): boolean {
-    const { brokers, partitions, replicas } = this.layout
+    const { brokers, partitions } = this.layout
     const { id, replicasMax, roomBytes, status } = brokers[broker]!
-    if (status !== 'available' || replicas[partition]!.includes(broker)) return false
+    if (status !== 'available' || this.holds(partition, broker)) return false
     if (this.isOriginal(partition, broker)) return partitions[partition]!.isr.includes(id)
     return this.counts[broker]! < replicasMax && this.#incomingBytes[broker]! + this.weightOf(partition) <= roomBytes
   }
@@ -152,6 +169,13 @@ export class ReplicaUnits extends Units {
 }
 
 export class LeaderUnits extends Units {
+  readonly #replicas: ReplicaUnits
+
+  constructor(replicas: ReplicaUnits) {
+    super(replicas.layout)
+    this.#replicas = replicas
+  }
+
   unitsOf(partition: number): number {
     return Math.min(this.layout.replicas[partition]!.length, 1)
   }
@@ -169,7 +193,12 @@ export class LeaderUnits extends Units {
   }
 
   canMove(partition: number, from: number, to: number): boolean {
-    return to !== from && this.layout.replicas[partition]!.includes(to) && this.layout.isAvailable(to)
+    return to !== from && this.#replicas.holds(partition, to) && this.layout.isAvailable(to)
+  }
+
+  /** Few brokers can lead a given partition, so that is the faster test to make first. */
+  override canMoveEvenly(partition: number, from: number, to: number): boolean {
+    return this.canMove(partition, from, to) && this.keepsTopicEven(partition, from, to)
   }
 
   protected reassign(partition: number, from: number, to: number): void {

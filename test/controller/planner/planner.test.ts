@@ -213,6 +213,33 @@ describe('planner', () => {
     expect(steps, 'once for each move').to.be.at.least(2_500)
   })
 
+  it('does not read all the partitions of a broker for each chain of moves', () => {
+    // Leadership can pass from broker 1 to broker 3 only through broker 2.
+    const stepsFor = (count: number) => {
+      const partitions = Array.from({ length: count }, (_, at) => partition(at % 3 === 0 ? [2, 3] : [1, 2]))
+      const input: PlannerInput = { brokers: brokers(3, () => ({ roomBytes: -1 })), topics: [partitions], scope: 'all' }
+      expect(range(totals(applied(input), leader))).to.equal(0)
+      return [...plan(input)].length
+    }
+    // Linear growth gives 4, and quadratic growth approaches 16.
+    expect(stepsFor(12_000) / stepsFor(3_000)).to.be.below(6)
+  })
+
+  it('follows the same rules with many brokers, in few racks or in many', () => {
+    for (const racks of [4, 12, 36]) {
+      const random = seededRandom(racks)
+      const all = brokers(72, (id) => ({ rack: `rack-${id % racks}` }))
+      const topics = [1, 3, 7, 8, 125].map((length) =>
+        Array.from({ length }, () => partition(randomReplicas(random, 40, 3)))
+      )
+      const after = applied({ brokers: all, topics, scope: 'all' })
+      for (const { replicas } of after.topics.flat()) expect(new Set(replicas.map((id) => id % racks)).size).to.equal(3)
+      for (const partitions of after.topics) expect(range(totals(after, () => 1, partitions))).to.be.at.most(1)
+      expect(range(totals(after))).to.equal(0)
+      expect(finish(plan(after))).to.deep.equal([])
+    }
+  })
+
   it('exchanges replicas to even out bytes, but not for a small gain', () => {
     const on = (id: number, mib: number) => partition([id], { sizeBytes: mib * MIB })
     const skewed: PlannerInput = {
