@@ -1,7 +1,7 @@
 // The requests and responses of the group coordinator, for both group protocols and all listeners. Fields are named as
 // in Kafka's messages, so that Kafka requests need no translation.
 
-import type { Fault } from '../../src/base/error-code.ts'
+import { ErrorCode, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { TopicPartitions } from './group-records.ts'
 
@@ -192,6 +192,11 @@ export interface FetchedOffset {
   readonly metadata: string
   /** Set if the offset could not be returned. */
   readonly fault?: Fault | undefined
+}
+
+/** True if the offset was withheld because an unfinished transaction has committed another one. */
+export function isPending({ fault }: FetchedOffset): boolean {
+  return fault?.code === ErrorCode.UNSTABLE_OFFSET_COMMIT
 }
 
 // ---- administration ---------------------------------------------------------------------------------------

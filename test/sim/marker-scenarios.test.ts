@@ -1,10 +1,11 @@
-// Tests how transaction markers are written when a topic is missing from the coordinator's metadata.
+// Tests transaction markers that are delayed, or whose topic is missing from the coordinator's metadata.
 
 import { expect } from 'chai'
 
 import { coordinatorPartition } from '../../broker/coordinator/coordinator-location.ts'
 import type { Weir } from '../../src/client/types.ts'
 import { TRANSACTIONS_TOPIC } from '../../src/metadata/topic-name.ts'
+import { methods } from '../../src/rpc/protos.ts'
 import { scenario } from './scenario.ts'
 
 const ID = 'billing'
@@ -36,6 +37,27 @@ describe('transaction marker scenarios', () => {
       },
       10_000
     ))
+
+  it('FetchOffsets waits briefly for the marker that completes a pending offset', () =>
+    scenario(33, 2, async ({ cluster, world }) => {
+      const peer = cluster.clientPorts('raw').network.dial(cluster.brokers[0]!.address)
+      const transaction = {
+        transactionalId: ID,
+        ...(await peer.call(methods.transactions.initProducerId, { transactionalId: ID, timeoutMs: 30_000 }, 5_000))
+      }
+      const partitions = [{ topic: 't', partition: 0, offset: 7, metadata: '' }]
+      await peer.call(methods.groups.commitOffsets, { group: 'g', memberId: '', partitions, transaction }, 5_000)
+      const fetchOffset = () =>
+        peer.call(methods.groups.fetchOffsets, { group: 'g', partitions }, 5_000).then(
+          (response) => response.partitions[0]!.offset,
+          (error: Error) => error.message
+        )
+      expect(await fetchOffset()).to.include('an open transaction has a pending offset')
+      const fetched = fetchOffset()
+      await world.sleep(200)
+      await peer.call(methods.transactions.endTransaction, { transaction, commit: true }, 5_000)
+      expect(await fetched).to.equal(7)
+    }))
 
   it('a transaction completes promptly when one of its topics is deleted', () =>
     scenario(32, 2, async ({ weir, world }) => {

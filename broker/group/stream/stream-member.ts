@@ -19,12 +19,13 @@ import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Caller, Clock, Timers } from '../../../src/ports.ts'
 import { JOIN_EPOCH, LEAVE_EPOCH, STATIC_LEAVE_EPOCH } from '../consumer/consumer-checks.ts'
 import type { CommitTransaction, GroupCoordinator } from '../group-coordinator.ts'
-import type {
-  PartitionCommitResult,
-  ConsumerHeartbeat,
-  ConsumerHeartbeatResponse,
-  GroupClient,
-  OffsetToCommit
+import {
+  isPending,
+  type PartitionCommitResult,
+  type ConsumerHeartbeat,
+  type ConsumerHeartbeatResponse,
+  type GroupClient,
+  type OffsetToCommit
 } from '../requests.ts'
 import { PartitionHandover } from './partition-handover.ts'
 import type {
@@ -449,7 +450,7 @@ export class StreamMember {
           this.#client.principal
         )
       )
-      const isStable = !found.ok || found.value.every((one) => one.fault?.code !== ErrorCode.UNSTABLE_OFFSET_COMMIT)
+      const isStable = !found.ok || !found.value.some(isPending)
       if (isStable || this.#state !== 'joined') return found
       await sleep(timers, UNSTABLE_RETRY_MS)
       if (clock.monotonicMs() - heartbeatMs < this.#heartbeatIntervalMs) continue

@@ -1,5 +1,6 @@
 // The gRPC Groups service. It routes each request to the group's coordinator and translates the messages.
 
+import { sleep } from '../../../src/base/async.ts'
 import { valueOf, WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import type { BoundaryDependencies } from '../../../src/error-boundary.ts'
@@ -16,7 +17,7 @@ import type {
 import { methods } from '../../../src/rpc/protos.ts'
 import { checkRepeatedIds } from '../../../src/metadata/repeated-names.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
-import { NOT_A_MEMBER } from '../../group/requests.ts'
+import { isPending, NOT_A_MEMBER } from '../../group/requests.ts'
 import { StreamMemberRegistry } from '../../group/stream/stream-member-registry.ts'
 import { describeGroup, NO_DESCRIPTION, wireListing, type GroupDescriptionDependencies } from './group-description.ts'
 import { serveJoinStream } from './group-join-stream.ts'
@@ -26,6 +27,9 @@ import { CoordinatorRouting, type CoordinatorRoutingDependencies } from './coord
 /** The maximum number of groups in one request. */
 const GROUPS_MAX = 1_000
 const PARTITIONS_MAX = 10_000
+/** How long FetchOffsets waits for a pending offset. EndTransaction responds before its marker reaches the group. */
+const PENDING_WAIT_MS = 1_000
+const PENDING_RETRY_MS = 50
 
 export interface GroupServiceDependencies
   extends CoordinatorRoutingDependencies,
@@ -171,21 +175,22 @@ async function commit(
 }
 
 async function fetchOffsets(
-  { groups }: GroupServiceDependencies,
+  { clock, groups, timers }: GroupServiceDependencies,
   { group, partitions }: FetchOffsetsRequest,
   principal: Principal
 ): Promise<FetchOffsetsResponse> {
-  const found = valueOf(
-    await groups.fetchOffsets(
-      {
-        groupId: group,
-        ...NOT_A_MEMBER,
-        requireStable: true,
-        partitions: partitions.length === 0 ? null : partitions
-      },
-      principal
-    )
-  )
+  const request = {
+    groupId: group,
+    ...NOT_A_MEMBER,
+    requireStable: true,
+    partitions: partitions.length === 0 ? null : partitions
+  }
+  const deadlineMs = clock.monotonicMs() + PENDING_WAIT_MS
+  let found = valueOf(await groups.fetchOffsets(request, principal))
+  while (found.some(isPending) && clock.monotonicMs() < deadlineMs) {
+    await sleep(timers, PENDING_RETRY_MS)
+    found = valueOf(await groups.fetchOffsets(request, principal))
+  }
   const failure = found.find((one) => one.fault !== undefined)?.fault
   if (failure !== undefined) throw new WeirError(failure)
   return {
