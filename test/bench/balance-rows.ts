@@ -1,21 +1,17 @@
 // Measures the expansion of a cluster from 3 to 5 brokers under a steady keyed load, and the planner on a large cluster.
 
-import type { BrokerLoad, ClusterState, ReplicaLoad } from '../../controller/planner/cluster-model.ts'
-import { planCluster } from '../../controller/planner/cluster-plan.ts'
-import { NO_LIMITS } from '../../controller/state/replica-capacity.ts'
 import { sleep } from '../../src/base/async.ts'
-import { seededRandom } from '../../src/base/seeded-random.ts'
 import { Latencies } from '../../src/bench/latencies.ts'
 import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect } from '../../src/client/index.ts'
 import type { Admin, Weir } from '../../src/client/types.ts'
 import { removeBrokers, restart } from '../../src/drill/scale-out.ts'
-import type { TopicImage } from '../../src/metadata/image.ts'
 import { systemClock, systemTimers } from '../../src/os/system.ts'
-import { deviation, MIB, randomReplicas, range, shortfall, sum } from '../controller/planner/clusters.ts'
-import { StateCluster } from '../controller/state/cluster.ts'
+import { deviation, MIB, range, shortfall, sum } from '../controller/planner/clusters.ts'
 import { pidsOf, type Harness } from './harness.ts'
 import type { Measurement } from './measurement.ts'
+import { measurePlans } from './plan-rows.ts'
+import { otherLoad } from './process-usage.ts'
 
 const TOPIC = 'balance'
 const PARTITIONS = 30
@@ -47,12 +43,12 @@ export async function balanceRow(harness: Harness): Promise<Measurement[]> {
     await preload(weir)
     await restart(spare)
     harness.setPriority(pidsOf(cluster))
-    expansion = await measureExpansion(weir)
+    expansion = await measureExpansion(weir, [process.pid, ...pidsOf(cluster)])
   } finally {
     cluster.killAll()
     await cluster.close()
   }
-  return [...expansion, ...measurePlanner(1_000), ...measurePlanner(1)]
+  return [...expansion, ...(await measurePlans())]
 }
 
 async function preload(weir: Weir): Promise<void> {
@@ -95,11 +91,12 @@ function startLoad(weir: Weir) {
   }
 }
 
-async function measureExpansion(weir: Weir): Promise<Measurement[]> {
+async function measureExpansion(weir: Weir, pids: readonly number[]): Promise<Measurement[]> {
   const { admin } = weir
   const logDirs = () => Promise.all([1, 2, 3, 4, 5].map(async (id) => (await admin.describeLogDir(id)).replicas))
   const bytesOf = (replicas: readonly { readonly sizeBytes: number }[]) => sum(replicas.map((one) => one.sizeBytes))
   const load = startLoad(weir)
+  const others = otherLoad(pids)
   let measured
   try {
     await sleep(timers, WARM_UP_MS)
@@ -156,6 +153,7 @@ async function measureExpansion(weir: Weir): Promise<Measurement[]> {
       value: p99During / p99Before,
       unit: '×',
       aim: { most: 2 },
+      otherLoad: others(),
       note: `${p99During} ms during, ${p99Before} ms before`
     },
     { figure: '  duration', value: seconds, unit: 's', note: `estimated ${(plan.durationMs / 1000).toFixed(1)} s` }
@@ -174,78 +172,4 @@ async function watchMoves(admin: Admin, brokerId: number): Promise<number> {
   }
   const at = (share: number) => samples.find(({ bytes }) => bytes >= share * samples.at(-1)!.bytes)!
   return (1000 * (at(0.9).bytes - at(0.1).bytes)) / (at(0.9).atMs - at(0.1).atMs)
-}
-
-function measurePlanner(topics: number): Measurement[] {
-  const work = planCluster(largeCluster(topics), { kind: 'balance' }, 8)
-  const startMs = performance.now()
-  let longestMs = 0
-  for (let stepMs = startMs; ; ) {
-    const step = work.next()
-    const nowMs = performance.now()
-    longestMs = Math.max(longestMs, nowMs - stepMs)
-    stepMs = nowMs
-    if (step.done !== true) continue
-    if (!step.value.ok) throw new Error(step.value.fault.message)
-    const note = `${topics} topics, 10 new brokers, ${step.value.value.moves.length} moves`
-    return [
-      {
-        figure: 'plan for 100,000 partitions on 100 brokers',
-        value: (nowMs - startMs) / 1000,
-        unit: 's',
-        aim: { most: 2 },
-        note
-      },
-      {
-        figure: '  longest time without yielding',
-        value: longestMs,
-        unit: 'ms',
-        aim: { most: 60 },
-        note: 'the target is the Raft heartbeat interval'
-      }
-    ]
-  }
-}
-
-/** Returns 100,000 partitions of very different sizes, placed at random on 90 of 100 brokers. */
-function largeCluster(topicCount: number): ClusterState {
-  const random = seededRandom(1)
-  const ids = Array.from({ length: 100 }, (_, index) => index + 1)
-  const reports = new Map(ids.map((id) => [id, [] as ReplicaLoad[]]))
-  const topics = Array.from({ length: topicCount }, (_, index): TopicImage => {
-    const topicId = index.toString(16).padStart(32, '0')
-    const scale = 10 ** random.below(4)
-    const partitions = Array.from({ length: 100_000 / topicCount }, (_unset, partition) => {
-      const replicas = randomReplicas(random, 90, 3)
-      const sizeBytes = scale * MIB * (1 + random.below(20))
-      for (const id of replicas) {
-        const rate = id === replicas[0] ? Math.round(sizeBytes / 100_000) : 0
-        reports
-          .get(id)!
-          .push({ topicId, partition, sizeBytes, producedBytesPerSecond: rate, fetchedBytesPerSecond: rate })
-      }
-      return {
-        replicas,
-        isr: replicas,
-        leader: replicas[0]!,
-        leaderEpoch: 0,
-        partitionEpoch: 0,
-        adding: [],
-        removing: [],
-        leaderRecovering: false
-      }
-    })
-    return { id: topicId, name: `topic-${index}`, partitions }
-  })
-  const loadOf = (replicas: ReplicaLoad[]): BrokerLoad => ({
-    spareBytes: 2 ** 46,
-    sendBytesPerSecond: 100 * MIB,
-    receiveBytesPerSecond: 100 * MIB,
-    replicas
-  })
-  return {
-    image: { ...new StateCluster().brokers(...ids).image, topics: new Map(topics.map((topic) => [topic.id, topic])) },
-    limits: NO_LIMITS,
-    loads: new Map([...reports].map(([id, replicas]) => [id, loadOf(replicas)]))
-  }
 }
