@@ -405,14 +405,15 @@ function createStrandedBrokers(
 ): StrandedBrokers {
   const { clock, logger, network } = ports
   const boundary = new ErrorBoundary(ports, { task: 'controller takeover' })
-  const takeOver = async (leaderId: number) => {
-    if (!controllers().some(({ id, voter }) => voter && id === config['node.id'])) return
+  const takeOver = async (leaderId: number, onFailure: () => void) => {
+    if (!controllers().some(({ id, voter }) => voter && id === config['node.id'])) return onFailure()
     const peer = network.dial(transport.addressOf(leaderId))
     try {
       await peer.call(methods.admin.transferLeadership, { to: config['node.id'] }, TAKEOVER_TIMEOUT_MS)
     } catch (error) {
       if (!(error instanceof WeirError || error instanceof NetworkError)) throw error
       logger.warn('failed to take over from the active controller', { leaderId, error: error.message })
+      onFailure()
     } finally {
       peer.close()
     }
@@ -421,8 +422,8 @@ function createStrandedBrokers(
     clock,
     logger,
     controller,
-    takeOver: (id) => {
-      boundary.spawn(takeOver(id))
+    takeOver: (id, onFailure) => {
+      boundary.spawn(takeOver(id, onFailure))
     }
   })
 }

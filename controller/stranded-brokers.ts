@@ -4,6 +4,7 @@
 // These brokers are called "stranded". Unlike a broker that is down, a stranded broker keeps asking the standbys for
 // the active controller. It is not necessarily fenced: if only responses are lost, its requests keep its session alive.
 
+import type { Fault } from '../src/base/error-code.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Clock, Logger } from '../src/ports.ts'
 
@@ -31,6 +32,8 @@ const INTERVAL_MS = 300_000
  * reach the active controller) for this long.
  */
 const BACKOFF_RESET_MS = 60_000
+/** Even after a failed takeover, one in this many redirects names the active controller, which a broker may not know. */
+const NAME_LEADER_EVERY = 10
 
 export interface StrandedBrokersDependencies {
   readonly clock: Clock
@@ -38,9 +41,10 @@ export interface StrandedBrokersDependencies {
   readonly controller: {
     readonly image: MetadataImage
     readonly leadership: { readonly leaderId: number; readonly term: number }
+    notController(): Fault
   }
-  /** Asks the active controller to transfer leadership to this controller. */
-  takeOver(leaderId: number): void
+  /** Asks the active controller to transfer leadership to this controller, and calls `onFailure` if it does not. */
+  takeOver(leaderId: number, onFailure: () => void): void
 }
 
 interface Redirects {
@@ -59,13 +63,28 @@ export class StrandedBrokers {
   #lastStrandedMs = -Infinity
   /** The number of takeover requests since the backoff was reset. */
   #requests = 0
+  /** The last term in which this standby failed to take over. */
+  #failedTerm = -1
 
   constructor(deps: StrandedBrokersDependencies) {
     this.#deps = deps
   }
 
-  /** Called when this standby redirects a broker to the active controller. */
-  redirected(brokerId: number, incarnationId: string | undefined): void {
+  /**
+   * Returns the error with which this standby redirects a broker. After a failed takeover, the error does not name the
+   * active controller, so that a stranded broker tries the next standby, which may be able to take over.
+   */
+  redirect(brokerId: number, incarnationId: string | undefined): Fault {
+    const { controller } = this.#deps
+    const { term } = controller.leadership
+    this.#countRedirect(brokerId, incarnationId)
+    const error = controller.notController()
+    const count = this.#redirects.get(brokerId)?.count ?? 0
+    const omitsLeader = term === this.#failedTerm && count >= REDIRECTS_MIN && count % NAME_LEADER_EVERY !== 0
+    return omitsLeader ? { ...error, leader: { id: -1, address: '', leaderEpoch: term } } : error
+  }
+
+  #countRedirect(brokerId: number, incarnationId: string | undefined): void {
     const {
       clock,
       controller: {
@@ -100,6 +119,8 @@ export class StrandedBrokers {
         brokers: stranded.join()
       }
     )
-    this.#deps.takeOver(leaderId)
+    this.#deps.takeOver(leaderId, () => {
+      this.#failedTerm = term
+    })
   }
 }

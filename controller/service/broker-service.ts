@@ -88,7 +88,7 @@ async function register(
   request: RegisterBrokerRequest
 ): Promise<RegisterBrokerResponse> {
   const { clusterId, brokerId, incarnationId, address, httpAddress, kafkaAddress, rack, directoryId } = request
-  if (!deps.controller.isActive) deps.stranded.redirected(brokerId, incarnationId)
+  if (!deps.controller.isActive) throw new WeirError(deps.stranded.redirect(brokerId, incarnationId))
   const { brokerEpoch } = await deps.controller.submit({
     kind: 'registerBroker',
     clusterId,
@@ -186,10 +186,7 @@ export class BrokerStream {
   #open(message: WatchRequest): void {
     const { controller, sessions, feed } = this.#deps
     const { brokerId, brokerEpoch, metadataOffset } = message
-    if (!controller.isActive) {
-      this.#deps.stranded.redirected(brokerId, message.incarnationId)
-      return this.redirect()
-    }
+    if (!controller.isActive) return this.#reject(this.#deps.stranded.redirect(brokerId, message.incarnationId))
     // Force the broker to restart. If it kept running, it would delete the replicas that are missing from the recovered
     // metadata. At startup, it moves those replicas aside instead.
     if (metadataOffset >= 0 && metadataOffset < this.#deps.recovery.epoch) {

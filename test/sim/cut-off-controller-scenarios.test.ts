@@ -65,6 +65,22 @@ describe('an active controller that brokers cannot reach', () => {
       expect(cluster.isFullyUp).to.equal(true)
     }))
 
+  // Found by swarm seed 173162. Brokers kept asking the one standby that could not take over.
+  for (const stalled of [0, 1]) {
+    it(`is replaced when the disk of standby ${stalled + 1} hangs`, () =>
+      scenario(79, 2, async ({ cluster, world }) => {
+        const old = cluster.activeController!
+        const standbys = cluster.controllers.filter((node) => node !== old)
+        standbys[stalled]!.stores.stall(60_000)
+        cluster.split(
+          [old.name],
+          cluster.brokers.map(({ name }) => name)
+        )
+        await world.sleep(12_000)
+        expect(cluster.activeController?.name).to.equal(standbys[1 - stalled]!.name)
+      }))
+  }
+
   it('is replaced when only its responses are lost', () =>
     scenario(76, 2, async ({ cluster, world }) => {
       const old = cluster.activeController!
