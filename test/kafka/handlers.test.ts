@@ -368,6 +368,8 @@ describe('Kafka listener', () => {
     expect(await codeOf('faults', batch('x', { codec: codecByName('zstd') }), -1, 6)).to.equal(
       ErrorCode.UNSUPPORTED_COMPRESSION_TYPE
     )
+    const truncated = batch('x', { codec: codecByName('zstd') }).subarray(0, -1)
+    expect(await codeOf('faults', truncated, -1, 6)).to.equal(ErrorCode.INVALID_RECORD)
     const ofTransaction = batch('x', { producerId: 5, producerEpoch: 0, baseSequence: 0, transactional: true })
     expect(await codeOf('faults', ofTransaction)).to.equal(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
     const { responses } = await client.send(fetch, 12, fetchRequest({ topic: 'faults', offset: 99 }))

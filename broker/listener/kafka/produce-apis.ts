@@ -7,7 +7,7 @@ import type { Principal } from '../../../src/base/principal.ts'
 import { initProducerId, produce as produceApi } from '../../../src/kafka/messages/record-messages.ts'
 import type { Received } from '../../../src/kafka/schema.ts'
 import type { Timers } from '../../../src/ports.ts'
-import { BATCH_HEADER_BYTES, codecOf, isTransactional } from '../../../src/records/batch.ts'
+import { BATCH_HEADER_BYTES, batchBytes, codecOf, isTransactional } from '../../../src/records/batch.ts'
 import { checkSingleBatch } from '../../../src/records/validate.ts'
 import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
 import { authorizeAndFindLeader } from '../../replica/lookup.ts'
@@ -149,7 +149,8 @@ function envelopeFault(records: Uint8Array, version: number): Fault | undefined 
       `record batch of ${records.length} bytes is shorter than the ${BATCH_HEADER_BYTES}-byte batch header`
     )
   }
-  if (version < ZSTD_FROM && codecOf(records) === ZSTD) {
+  // A truncated batch is invalid whatever its compression type.
+  if (version < ZSTD_FROM && codecOf(records) === ZSTD && batchBytes(records) <= records.length) {
     return fault('UNSUPPORTED_COMPRESSION_TYPE', `zstd requires Produce v${ZSTD_FROM} or later, got v${version}`)
   }
   return checkSingleBatch(records)
