@@ -124,11 +124,14 @@ function changeOf(record: MemberRecord, { current: before, held }: ConsumerMembe
     case 'currentAssignment': {
       const current = record.value ?? UNASSIGNED
       const now = ownedBy(current)
+      // A partition that was pending revocation and is assigned again has been released in between.
+      const regained = intersection(current.assignedPartitions, before.partitionsPendingRevocation)
+      const kept = difference(intersection(now, ownedBy(before)), regained)
       return {
         current,
         held: [
-          ...held.map(({ partitions, since }) => ({ since, partitions: intersection(partitions, now) })),
-          { since: current.memberEpoch, partitions: difference(now, ownedBy(before)) }
+          ...held.map(({ partitions, since }) => ({ since, partitions: intersection(partitions, kept) })),
+          { since: current.memberEpoch, partitions: difference(now, kept) }
         ].filter(({ partitions }) => partitions.length > 0)
       }
     }
