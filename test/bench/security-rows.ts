@@ -88,7 +88,8 @@ async function onSecureCluster(
   run: (secure: BenchContext, cluster: LocalCluster, ca: string) => Promise<readonly Measurement[]>
 ): Promise<readonly Measurement[]> {
   const plain = await harness.context()
-  const cluster = await harness.newCluster({}, true)
+  // The `open` connection mode re-authenticates, which requires sessions that expire.
+  const cluster = await harness.newCluster({ 'connections.max.reauth.ms': '86400000' }, true)
   const file = readClientFile(cluster.clientFile!)
   const admin = await connect(file)
   try {
