@@ -212,8 +212,8 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here:
-      "An InitProducerId request that fails with `PRODUCER_FENCED` does not affect the current producer's open " +
-      'transaction',
+      'An InitProducerId request that fails with `PRODUCER_FENCED` (`INVALID_PRODUCER_EPOCH` in version 3) does not ' +
+      "affect the current producer's open transaction",
     kafka: 'Aborts that transaction first, and also fences the current producer',
     why: 'A replaced instance must not be able to stop its successor',
     cost: 'None: the sender gets the same error',

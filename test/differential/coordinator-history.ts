@@ -335,8 +335,12 @@ export function repeatsAbortedBatch({ history, kafkaParents: [partition, topic] 
   )
 }
 
+/** True if the previous request was a fenced InitProducerId. Before version 4, its error is INVALID_PRODUCER_EPOCH. */
 export function followsFencedInit({ history }: Difference): boolean {
-  return callsOf(history.slice(-1), 'InitProducerId').some(({ response }) => errorAt([response]) === 'PRODUCER_FENCED')
+  return callsOf(history.slice(-1), 'InitProducerId').some(({ response }) => {
+    const error = errorAt([response])
+    return error === 'PRODUCER_FENCED' || error === 'INVALID_PRODUCER_EPOCH'
+  })
 }
 
 /** True if Weir lists the same topics as Kafka, except that Weir omits those for which the test created no ACL. */

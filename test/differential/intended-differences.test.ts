@@ -3,12 +3,13 @@
 import { expect } from 'chai'
 
 import { ErrorCode } from '../../src/base/error-code.ts'
+import { NO_UUID } from '../../src/kafka/schema.ts'
 import { classify } from './classify.ts'
 import { differencesOf } from './compare.ts'
 import { readCorpus } from './corpus.ts'
 import { identityOf } from './fields.ts'
 import { INTENDED_DIFFERENCES } from './intended-differences.ts'
-import { isStruct, requestOf, type StepOutcome } from './script.ts'
+import { isStruct, requestOf, type StepOutcome, type Struct } from './script.ts'
 
 const UNKNOWN_SERVER_ERROR = -1
 const corpus = readCorpus('random')
@@ -84,5 +85,17 @@ describe('intended differences from Kafka', function () {
       ['other', 'topics.errorCode'],
       ['other', 'topics.numPartitions']
     ])
+  })
+
+  it('allow the id symbol of a topic to shift only if one broker rejects another topic of the request', () => {
+    const step = { id: 1, kind: 'send', connection: 'admin#1', api: 'CreateTopics', version: 7, request: {} } as const
+    const created = (name: string, topicId: string) => ({ name, topicId, errorCode: 0 })
+    const rejected = { name: 'a.b', topicId: NO_UUID, errorCode: ErrorCode.INVALID_TOPIC_EXCEPTION }
+    const kafka = { topics: [created('a.b', 'first'), created('a_b', 'second')] }
+    const unlisted = (...topics: Struct[]) =>
+      classify(differencesOf(step, kafka, { topics }, [])).unlisted.map(({ path }) => path)
+    expect(unlisted(rejected, created('a_b', 'first'))).to.deep.equal([])
+    expect(unlisted(rejected, created('a_b', NO_UUID))).to.deep.equal(['topics.topicId'])
+    expect(unlisted(created('a.b', 'first'), created('a_b', 'first'))).to.deep.equal(['topics.topicId'])
   })
 })
