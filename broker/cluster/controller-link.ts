@@ -52,7 +52,7 @@ export class ControllerLink {
   #hinted: string | undefined
   /** The voters that the active controller has reported. Empty if the quorum's membership has never changed. */
   #learned: readonly NodeEndpoint[]
-  /** The voters according to another broker. They serve as additional seeds. */
+  /** The voters according to a broker that is in contact with the active controller, while this one is not. */
   #suggested: readonly NodeEndpoint[] = []
   #failedAttempts = SEEDS_AFTER_ATTEMPTS
   #closed = false
@@ -92,8 +92,8 @@ export class ControllerLink {
 
   /** Returns the addresses to try, in order. */
   #candidates(): readonly string[] {
-    const seeds = this.#failedAttempts < SEEDS_AFTER_ATTEMPTS ? [] : [...this.#deps.controllers(), ...this.#suggested]
-    return [...new Set([...this.voters, ...seeds].map(({ address }) => address))]
+    const seeds = this.#failedAttempts < SEEDS_AFTER_ATTEMPTS ? [] : this.#deps.controllers()
+    return [...new Set([...this.voters, ...this.#suggested, ...seeds].map(({ address }) => address))]
   }
 
   /** Returns the connection to the controller that should be tried next. */
