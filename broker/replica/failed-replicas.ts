@@ -35,6 +35,8 @@ export interface FailedReplicasDependencies {
   readonly link: ControllerLink
   /** Returns this broker's epoch, or -1 if it is not registered. */
   brokerEpoch(): number
+  /** Returns true if this broker's metadata assigns the replica to it, and the replica has no working log. */
+  isOffline(replica: ReplicaName): boolean
   /**
    * Reopens the log and returns the replica to service, with a leader epoch of at least `leaderEpoch`. Resolves with
    * the error if the log cannot be opened, in which case the call is retried.
@@ -110,12 +112,22 @@ export class FailedReplicas {
       for (const [index, failed] of batch.entries()) {
         this.#toReport.delete(failed)
         const leaderEpoch = leaderEpochs[index] ?? -1
-        // An epoch of -1 means that the replica is no longer assigned to this broker. A metadata change will remove it.
-        if (leaderEpoch < 0) this.#failed.delete(keyOf(failed.replica))
+        // An epoch of -1 means that the replica is no longer assigned to this broker.
+        if (leaderEpoch < 0) void this.#awaitRemoval(failed)
         else void this.#restore(failed, leaderEpoch)
       }
     }
     this.#reporting = false
+  }
+
+  /**
+   * Reports the failure again unless a metadata change removes the replica. If another move assigns it to this broker
+   * again, the broker may apply both changes at once and keep the failed log.
+   */
+  async #awaitRemoval({ replica }: ReplicaFailure): Promise<void> {
+    this.#failed.delete(keyOf(replica))
+    await sleep(this.#deps.timers, FIRST_BACKOFF_MS)
+    if (this.#deps.isOffline(replica)) this.add(replica)
   }
 
   /** Resolves with the new leader epoch of each replica, or with undefined if the report must be retried. */

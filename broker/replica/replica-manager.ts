@@ -225,6 +225,10 @@ export class ReplicaManager {
     await Promise.all(this.partitions().map((partition) => partition.transitions.idle()))
   }
 
+  isOffline(replica: ReplicaName): boolean {
+    return this.#roleOfFailed(replica) !== undefined
+  }
+
   /**
    * Reopens the log of a failed replica. The replica resumes its role as leader or follower once the partition's leader
    * epoch is at least `leaderEpoch`. Resolves with the error if the log cannot be opened.

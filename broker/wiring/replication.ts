@@ -50,6 +50,7 @@ export function createReplication(
     logger,
     link,
     brokerEpoch,
+    isOffline: (replica) => replicas.isOffline(replica),
     restore: (replica, leaderEpoch) => replicas.restore(replica, leaderEpoch)
   })
   const replicas: ReplicaManager = new ReplicaManager({

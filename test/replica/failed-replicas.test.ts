@@ -14,11 +14,12 @@ function createFixture() {
   const time = new FakeTime()
   const logger = new FakeLogger()
   const seen = { reports: 0, tries: [] as number[], reachable: true, opens: false, failsInUse: false }
+  const assigned = { byController: true, byBroker: true }
   const link = {
     call: () => {
       seen.reports++
       return seen.reachable
-        ? Promise.resolve({ status: { code: 0 }, leaderEpochs: [7] })
+        ? Promise.resolve({ status: { code: 0 }, leaderEpochs: [assigned.byController ? 7 : -1] })
         : Promise.reject(new NetworkError('UNAVAILABLE', 'gone'))
     }
   } as unknown as ControllerLink
@@ -29,6 +30,7 @@ function createFixture() {
     logger,
     link,
     brokerEpoch: () => 3,
+    isOffline: () => assigned.byBroker,
     restore: (_replica, leaderEpoch) => {
       expect(leaderEpoch).to.equal(7)
       seen.tries.push(time.monotonicMs())
@@ -36,7 +38,7 @@ function createFixture() {
       return Promise.resolve(seen.opens ? undefined : new DiskError('EIO', '/data', 'bad disk'))
     }
   })
-  return { time, logger, seen, failed }
+  return { time, logger, seen, assigned, failed }
 }
 
 describe('failed replicas of a broker', () => {
@@ -50,6 +52,28 @@ describe('failed replicas of a broker', () => {
     seen.reachable = true
     await time.advance(1_000)
     expect(seen.tries).to.have.length(1)
+  })
+
+  // Found by swarm seed 176320. The broker applied the removal and the new assignment at once.
+  it('are restored if a move removes them and another move adds them again', async () => {
+    const { time, seen, assigned, failed } = createFixture()
+    seen.opens = true
+    assigned.byController = false
+    failed.add(REPLICA)
+    await time.advance(2_000)
+    expect(seen.tries).to.deep.equal([])
+    assigned.byController = true
+    await time.advance(2_000)
+    expect(seen.tries).to.have.length(1)
+  })
+
+  it('are forgotten once the broker has removed them', async () => {
+    const { time, seen, assigned, failed } = createFixture()
+    assigned.byController = false
+    assigned.byBroker = false
+    failed.add(REPLICA)
+    await time.advance(5_000)
+    expect([seen.reports, seen.tries.length, failed.count]).to.deep.equal([1, 0, 0])
   })
 
   it('are retried with a backoff of at most 8 s, and the cause is logged once', async () => {
