@@ -141,7 +141,9 @@ export class BalanceOperations implements OperationGroup {
 
   /** Sends one request, and describes what is left to do. */
   async #continueDecommission(node: SimNode): Promise<string | undefined> {
-    const { cluster } = this.#swarm
+    const { cluster, phase } = this.#swarm
+    // A throttle that took effect only after it was undone would block the moves.
+    if (phase === 'draining') await this.#operator.repeatUndoCommands()
     const reply = await this.#operator.admin.decommissionBroker(node.id).catch(ignoring('BROKER_ID_NOT_REGISTERED'))
     if (reply === undefined || reply.forgotten) {
       if (node.isRetired) return undefined
