@@ -54,7 +54,7 @@ describe('configuration resources', () => {
 
   function config(args: string) {
     const admin = new FakeWeir({
-      describeConfigs: (resource) => weir.admin.describeConfigs(resource),
+      describeConfigs: (resource, options) => weir.admin.describeConfigs(resource, options),
       listConfigResources: (scope) => weir.admin.listConfigResources(scope)
     })
     return run([addConfig], ['config', ...args.split(' ')], { weir: admin })
