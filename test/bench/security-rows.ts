@@ -88,8 +88,7 @@ async function onSecureCluster(
   run: (secure: BenchContext, cluster: LocalCluster, ca: string) => Promise<readonly Measurement[]>
 ): Promise<readonly Measurement[]> {
   const plain = await harness.context()
-  // The `open` connection mode re-authenticates, which requires sessions that expire.
-  const cluster = await harness.newCluster({ 'connections.max.reauth.ms': '86400000' }, true)
+  const cluster = await harness.newCluster({}, true)
   const file = readClientFile(cluster.clientFile!)
   const admin = await connect(file)
   try {

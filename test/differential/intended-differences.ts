@@ -615,6 +615,17 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
+    here: 'A client can re-authenticate a SASL session that does not expire',
+    kafka: 'The SaslHandshake fails with `ILLEGAL_SASL_STATE`',
+    why: 'Programs written for earlier releases of Weir may do so',
+    cost: 'None: clients re-authenticate automatically only if the session expires',
+    allows: (difference) =>
+      difference.api === 'SaslHandshake' &&
+      hasErrors(difference, 'ILLEGAL_SASL_STATE', 'NONE', 'UNSUPPORTED_SASL_MECHANISM') &&
+      callsOf(difference.history, 'SaslAuthenticate').some(({ response }) => response['errorCode'] === 0),
+    changesState: true
+  },
+  {
     here: 'ElectLeaders for all partitions lists only the topics that had an election',
     kafka: 'Also lists the other topics, without partitions',
     why: 'The caller may not be authorized to see the other topic names',

@@ -39,15 +39,7 @@ describe('limits before authentication', () => {
   const cleanUps: (() => void)[] = []
 
   before(async () => {
-    cluster = await LocalCluster.start({
-      controllers: 1,
-      brokers: 1,
-      port: 'free',
-      secure: true,
-      logLevel: 'error',
-      // Only a session that expires can be re-authenticated.
-      brokerConfig: { 'connections.max.reauth.ms': '3600000' }
-    })
+    cluster = await LocalCluster.start({ controllers: 1, brokers: 1, port: 'free', secure: true, logLevel: 'error' })
     const options = readClientFile(cluster.clientFile!)
     ca = readFileSync(options.tls!.ca!)
     await using weir = await connect(options)
@@ -94,6 +86,7 @@ describe('limits before authentication', () => {
         client.send(metadata, 4, { topics, allowAutoTopicCreation: false })
       ])
       expect([code, response.topics.length]).to.deep.equal([0, 3_000])
+      // Unlike in Kafka, a session that does not expire can be re-authenticated.
       expect(await client.send(saslHandshake, 1, { mechanism: 'PLAIN' })).to.include({ errorCode: 0 })
       expect(await authenticate(client, Buffer.alloc(SASL_BYTES_MAX))).to.equal('closed')
     })

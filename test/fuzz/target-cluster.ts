@@ -204,8 +204,6 @@ function saslSettings(directory: string): Record<string, string> {
   const file = join(directory, 'jwks.json')
   writeFileSync(file, JSON.stringify({ keys: [{ ...TOKEN_KEYS.publicKey.export({ format: 'jwk' }), kid: 'key' }] }))
   return {
-    // Only a session that expires can be re-authenticated.
-    'connections.max.reauth.ms': '86400000',
     'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER',
     'sasl.oauthbearer.jwks.endpoint.url': pathToFileURL(file).href,
     'sasl.oauthbearer.expected.issuer': ISSUER,

@@ -36,8 +36,6 @@ export function saslHandlers(deps: SaslDependencies | undefined): readonly ApiHa
         client.finish()
         return { errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] }
       }
-      // As in Kafka, only a session that expires can be re-authenticated. Any other session stays usable.
-      if (client.saslSession?.expiresMs === Infinity) return { errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] }
       const mechanism = mechanisms.find((one) => one === requested)
       if (mechanism === undefined) {
         client.finish()
