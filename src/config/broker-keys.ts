@@ -103,7 +103,9 @@ export const BROKER_KEYS = {
     min: 10,
     max: 60_000,
     default: 100,
-    doc: "The interval between a broker's heartbeats to the active controller"
+    doc:
+      "The interval between a broker's heartbeats to the active controller. Keep it below a third of the controllers' " +
+      'broker.session.timeout.ms, or a network fault between brokers can fence healthy brokers'
   },
   'replica.lag.time.max.ms': {
     type: 'int',
