@@ -117,6 +117,10 @@ describe('min.insync.replicas=2', () => {
     await fixture.cluster.broker(leader).kill()
     await Promise.all([first!.restart(), second!.restart()])
     await fixture.cluster.ready()
+    await until(async () => {
+      const [partition] = (await fixture.weir.admin.describeTopic(topic)).partitions
+      return partition!.leader === -1 ? undefined : 'the dead leader is not fenced yet'
+    })
     await fixture.weir.admin.electLeaders([{ topic, partition: 0 }], { unclean: true })
     expect(await fixture.cluster.leaderOf(topic, 0)).to.not.equal(leader)
     await fixture.weir.producer().send({ topic, partition: 0, key: 'after', value: 'x' })
