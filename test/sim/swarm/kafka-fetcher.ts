@@ -92,8 +92,9 @@ export class KafkaFetcher {
     if (result === undefined) return []
     if (result.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
       // A follower's log start offset may be ahead of the leader's. Retry on the leader, unless the caller asked for a
-      // specific broker.
-      if (from === leader) this.position = undefined
+      // specific broker. A former leader may have an empty log by now. Kafka's Java consumer sends the leader epoch, and
+      // would get FENCED_LEADER_EPOCH from it.
+      if (from === leader && from === this.#swarm.stateOf(log)?.leader) this.position = undefined
       else if (from === brokerId) this.position = Math.max(fetchOffset, log.startOffset)
     }
     expectOk(result)
