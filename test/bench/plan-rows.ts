@@ -59,7 +59,7 @@ async function measurePlan(shape: Shape): Promise<Measurement[]> {
       note: `${shape.topics} topic${shape.topics === 1 ? '' : 's'}, ${racks}, ${moves.length} moves`
     },
     {
-      figure: '  longest hold of the event loop',
+      figure: '  longest event loop delay',
       value: longestMs,
       unit: 'ms',
       aim: { most: CONTROLLER_KEYS['raft.heartbeat.interval.ms'].default },
