@@ -1,6 +1,7 @@
 // A queue of fetched batches awaiting delivery, in arrival order. Records are decoded lazily, one at a time.
 
 import { weirError, WeirError } from '../../base/error-code.ts'
+import { Fifo } from '../../base/fifo.ts'
 import { checkFrame, batchBytes, isControl } from '../../records/batch.ts'
 import { batchesIn, RecordWalker } from '../../records/record.ts'
 import type { FetchedPartition } from './fetched-partition.ts'
@@ -29,13 +30,11 @@ export interface ChunkEvents {
   failed(partition: FetchedPartition, error: WeirError): void
 }
 
-const COMPACT_ABOVE = 1_000
-
 export class ChunkQueue {
   readonly #raw: boolean
   readonly #events: ChunkEvents
-  #chunks: FetchedChunk[] = []
-  #head = 0
+  /** Flow control bounds this queue, because a chunk uses up credit until it is removed. */
+  readonly #chunks = new Fifo<FetchedChunk>(Infinity)
   #records: ChunkRecords | undefined
 
   constructor(raw: boolean, events: ChunkEvents) {
@@ -49,7 +48,7 @@ export class ChunkQueue {
 
   /** Takes the next record and advances the partition's position to the offset after that record. */
   take(): DequeuedRecord | undefined {
-    for (let chunk = this.#chunks[this.#head]; chunk !== undefined; chunk = this.#chunks[this.#head]) {
+    for (let chunk = this.#chunks.peek(); chunk !== undefined; chunk = this.#chunks.peek()) {
       const { partition } = chunk
       const record = chunk.generation === partition.generation ? this.#decode(chunk) : undefined
       if (record === undefined) {
@@ -70,15 +69,13 @@ export class ChunkQueue {
 
   /** Discards the chunks that have been invalidated since they were fetched, for example by a seek or a pause. */
   purge(): void {
-    const kept: FetchedChunk[] = []
-    const head = this.#chunks[this.#head]
-    for (const chunk of this.#chunks.slice(this.#head)) {
-      if (chunk.generation === chunk.partition.generation) kept.push(chunk)
+    const head = this.#chunks.peek()
+    for (let left = this.#chunks.length; left > 0; left--) {
+      const chunk = this.#chunks.shift()!
+      if (chunk.generation === chunk.partition.generation) this.#chunks.push(chunk)
       else this.#events.released(chunk)
     }
-    if (kept[0] !== head) this.#records = undefined
-    this.#chunks = kept
-    this.#head = 0
+    if (this.#chunks.peek() !== head) this.#records = undefined
   }
 
   #decode(chunk: FetchedChunk): RecordWalker | undefined {
@@ -107,11 +104,7 @@ export class ChunkQueue {
 
   #drop(chunk: FetchedChunk): void {
     this.#records = undefined
-    this.#head++
-    if (this.#head > COMPACT_ABOVE) {
-      this.#chunks = this.#chunks.slice(this.#head)
-      this.#head = 0
-    }
+    this.#chunks.shift()
     this.#events.released(chunk)
   }
 }
