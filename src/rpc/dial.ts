@@ -12,7 +12,7 @@ import { checkServerCertificate } from '../os/certificate-identity.ts'
 import type { Certificates } from '../os/certificates.ts'
 import type { Socket } from '../os/sockets.ts'
 
-/** The size of a socket's read buffer, which is reused for every read. */
+/** The size of a socket's own read buffer. */
 const READ_BYTES = 256 * 1024
 
 export interface DialOptions {
@@ -24,24 +24,34 @@ export interface DialOptions {
   readonly authorization?: (() => string) | undefined
 }
 
+export interface SocketReader {
+  /** Returns the memory for the next read. `reusable` is the socket's own buffer, which later reads overwrite. */
+  nextBuffer(reusable: Uint8Array): Uint8Array
+  /** Receives the bytes that were read into the start of that memory. */
+  receive(bytes: Uint8Array): void
+}
+
 /**
- * Connects to `address`, which must be valid. `onData` receives the incoming bytes and must not retain them. `onReady`
- * is called when the connection, including any TLS handshake, is established.
+ * Connects to `address`, which must be valid. `onReady` is called when the connection, including any TLS handshake, is
+ * established.
  */
 export function dialSocket(
   address: string,
   { certificates }: DialOptions,
-  onData: (bytes: Uint8Array) => void,
+  reader: SocketReader,
   onReady: () => void
 ): Socket {
   const { host, port } = parseAddress(address)!
+  const reusable = Buffer.allocUnsafeSlow(READ_BYTES)
+  let next: Uint8Array = reusable
   const to = {
     host: bareHost(host),
     port,
     onread: {
-      buffer: Buffer.allocUnsafeSlow(READ_BYTES),
+      buffer: () => next,
       callback: (count: number, buffer: Uint8Array) => {
-        onData(buffer.subarray(0, count))
+        reader.receive(buffer.subarray(0, count))
+        next = reader.nextBuffer(reusable)
         return true
       }
     }

@@ -73,7 +73,12 @@ export class DirectConnection {
     else this.send(frameKind.open, [Buffer.from(opening)])
   }
 
-  /** Processes bytes read from the socket. The caller may reuse the buffer after this method returns. */
+  /** Returns the best memory for the next read from the socket. See `DirectFrameReader.nextBuffer`. */
+  nextBuffer(reusable: Uint8Array): Uint8Array {
+    return this.#ignoresInput ? reusable : this.#reader.nextBuffer(reusable)
+  }
+
+  /** Processes bytes read from the socket. The caller may reuse its own buffer after this method returns. */
   receive(bytes: Uint8Array): void {
     this.#missed = 0
     if (this.#ignoresInput) return

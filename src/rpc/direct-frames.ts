@@ -23,6 +23,10 @@ const FRAME_HEAD_BYTES = 5
 const INITIAL_BUFFER_BYTES = 2 * 1024 * 1024
 /** The maximum payload size of a client's first frame. */
 export const OPEN_BYTES_MAX = 1024
+/** Below this size, copying bytes is cheaper than reading them separately. */
+const SEPARATE_READ_BYTES_MIN = 16 * 1024
+/** After a frame of this size, the next frame is expected to be large too. */
+const LARGE_FRAME_BYTES = 128 * 1024
 const EMPTY = Buffer.alloc(0)
 
 export function frameHead(kind: number, length: number): Buffer {
@@ -49,6 +53,18 @@ export class DirectFrameReader {
   }
 
   /**
+   * Returns the memory into which the next bytes should be read: either part of `reusable`, or the missing part of the
+   * current payload, which saves a copy. The result is valid only until the next call to `push`.
+   */
+  nextBuffer(reusable: Uint8Array): Uint8Array {
+    if (this.#payload.length - this.#payloadBytes >= SEPARATE_READ_BYTES_MIN) {
+      return this.#payload.subarray(this.#payloadBytes)
+    }
+    // Read only the start of a frame that is probably large, so that the rest can be read in place.
+    return this.#length >= LARGE_FRAME_BYTES ? reusable.subarray(0, SEPARATE_READ_BYTES_MIN) : reusable
+  }
+
+  /**
    * Consumes `bytes`, copying any data that it retains. Throws RangeError for an oversized frame, after which the
    * stream cannot be read further.
    */
@@ -60,7 +76,10 @@ export class DirectFrameReader {
       } else {
         const count = Math.min(bytes.length - at, this.#length - this.#payloadBytes)
         this.#grow(this.#payloadBytes + count)
-        this.#payload.set(bytes.subarray(at, at + count), this.#payloadBytes)
+        const payload = this.#payload
+        const isInPlace =
+          bytes.buffer === payload.buffer && bytes.byteOffset + at === payload.byteOffset + this.#payloadBytes
+        if (!isInPlace) payload.set(bytes.subarray(at, at + count), this.#payloadBytes)
         this.#payloadBytes += count
         at += count
       }

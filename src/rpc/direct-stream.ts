@@ -55,8 +55,11 @@ export function openDirect<Req, Res>(
   const socket = dialSocket(
     address,
     { certificates: options.certificates },
-    (bytes) => {
-      connection.receive(bytes)
+    {
+      nextBuffer: (reusable) => connection.nextBuffer(reusable),
+      receive: (bytes) => {
+        connection.receive(bytes)
+      }
     },
     () => {
       silent = true

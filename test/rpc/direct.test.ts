@@ -49,6 +49,29 @@ describe('direct connections', () => {
     expect(frames).to.deep.equal(sent)
   })
 
+  it('read most of each large frame directly into its payload', () => {
+    const random = seededRandom(2)
+    const sizes = [500_000, 3, 0, 20_000, 140_000, 5_000_000, 500_000, 500_000, 16_384, 7]
+    const sent = sizes.map((size, at) => Buffer.alloc(size, `payload ${at}.`))
+    const wire = Buffer.concat(sent.flatMap((payload) => [frameHead(1, payload.length), payload]))
+    const payloads: Buffer[] = []
+    const reader = new DirectFrameReader(5_000_000, (_kind, payload) => {
+      payloads.push(payload)
+    })
+    const reusable = new Uint8Array(256 * 1024)
+    let copiedBytes = 0
+    for (let at = 0; at < wire.length; ) {
+      const buffer = reader.nextBuffer(reusable)
+      const count = wire.copy(buffer, 0, at, at + 1 + random.below(random.below(2) === 0 ? 400_000 : 10))
+      if (buffer.buffer === reusable.buffer) copiedBytes += count
+      reader.push(buffer.subarray(0, count))
+      reusable.fill(0xff)
+      at += count
+    }
+    expect(payloads.map((payload, at) => payload.equals(sent[at]!))).to.deep.equal(sizes.map(() => true))
+    expect(copiedBytes).to.be.below(wire.length / 10)
+  })
+
   it('reject an oversized frame based on its declared length', () => {
     const reader = new DirectFrameReader(1_000, () => {
       throw new Error('no frame should be complete')
