@@ -2,6 +2,7 @@
 
 import { deferred } from '../base/async.ts'
 import { WeirError, weirError } from '../base/error-code.ts'
+import type { Consumer } from '../client/types.ts'
 import type { Peer } from '../ports.ts'
 import { faultOf } from '../rpc/status-codec.ts'
 import { batchesIn } from '../records/record.ts'
@@ -39,21 +40,59 @@ export function benchFetch(context: BenchContext, load: Load, path: FetchPath): 
   })
 }
 
-/** Reads with the SDK consumer, as an application would. */
-export const fetchBySdk: FetchPath = async (context, load, topic) => {
+/** Reads with the SDK consumer's `poll`, and sums the lengths of all keys and values. */
+export const fetchBySdk: FetchPath = (context, load, topic) =>
+  measureConsumer(context, load, topic, async (consumer, count) => {
+    for (let shouldRead = true; shouldRead && !consumer.finished; ) {
+      const records = await consumer.poll(POLL_MS)
+      let bytes = 0
+      for (const { key, value } of records) bytes += (key?.length ?? 0) + (value?.length ?? 0)
+      shouldRead = count(records.length, bytes)
+    }
+  })
+
+/** Like `fetchBySdk`, but reads with `batches`. */
+export const fetchBatchesBySdk: FetchPath = (context, load, topic) =>
+  measureConsumer(context, load, topic, async (consumer, count) => {
+    // The loop has no timeout of its own, so a timer stops it if no records arrive.
+    const check = () => {
+      if (count(0, 0)) timer = context.timers.after(POLL_MS, check)
+      else void consumer.close()
+    }
+    let timer = context.timers.after(POLL_MS, check)
+    try {
+      for await (const batch of consumer.batches()) {
+        let bytes = 0
+        for (let index = 0; index < batch.length; index++) {
+          bytes += (batch.key(index)?.length ?? 0) + (batch.value(index)?.length ?? 0)
+        }
+        if (!count(batch.length, bytes)) break
+      }
+    } finally {
+      context.timers.cancel(timer)
+    }
+  })
+
+/** Runs `read`, which reports its progress to `count` and must stop when `count` returns false. */
+async function measureConsumer(
+  context: BenchContext,
+  load: Load,
+  topic: BenchTopic,
+  read: (consumer: Consumer, count: (records: number, bytes: number) => boolean) => Promise<void>
+): Promise<FetchReport> {
   const total = await recordsIn(context, load, topic)
   const endCost = await startCpuMeasurement(context)
   const consumer = context.weir.consumer({ topics: [topic.name], from: 'start', until: 'end' })
   const meter = new Meter(context.clock, { records: total, durationMs: load.durationMs })
+  const shouldRead = () => meter.records < total && shouldContinue(context, load, meter)
+  const count = (records: number, bytes: number) => {
+    meter.count(records, bytes)
+    meter.tick()
+    context.onProgress(meter.records)
+    return shouldRead()
+  }
   try {
-    while (!consumer.finished && meter.records < total && shouldContinue(context, load, meter)) {
-      const records = await consumer.poll(POLL_MS)
-      let bytes = 0
-      for (const { key, value } of records) bytes += (key?.length ?? 0) + (value?.length ?? 0)
-      meter.count(records.length, bytes)
-      meter.tick()
-      context.onProgress(meter.records)
-    }
+    if (shouldRead()) await read(consumer, count)
   } finally {
     await consumer.close()
   }

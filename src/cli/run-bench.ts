@@ -1,6 +1,6 @@
 // Runs the `weir bench` commands and prints their results.
 
-import { benchFetch, fetchBySdk, fetchRaw, type FetchReport } from '../bench/fetch.ts'
+import { benchFetch, fetchBatchesBySdk, fetchBySdk, fetchRaw, type FetchReport } from '../bench/fetch.ts'
 import { benchLatency } from '../bench/latency.ts'
 import type { Percentiles } from '../bench/latencies.ts'
 import type { CpuCost } from '../bench/node-metrics.ts'
@@ -21,6 +21,8 @@ import { keyValueTable } from './output/table.ts'
  */
 const TIMEOUT_MS_MIN = 60_000
 
+const FETCH_PATHS = { poll: fetchBySdk, batches: fetchBatchesBySdk, raw: fetchRaw }
+
 export async function benchProduceCommand(run: CommandRun, load: Load, raw: boolean): Promise<void> {
   await onCluster(run, load.records, async (context) => {
     const report = await (raw ? benchRawProduce : benchProduce)(context, load)
@@ -28,9 +30,9 @@ export async function benchProduceCommand(run: CommandRun, load: Load, raw: bool
   })
 }
 
-export async function benchFetchCommand(run: CommandRun, load: Load, raw: boolean): Promise<void> {
+export async function benchFetchCommand(run: CommandRun, load: Load, path: keyof typeof FETCH_PATHS): Promise<void> {
   await onCluster(run, load.records, async (context) => {
-    const report = await benchFetch(context, load, raw ? fetchRaw : fetchBySdk)
+    const report = await benchFetch(context, load, FETCH_PATHS[path])
     await run.print({ bench: 'fetch', ...loadDocument(load), ...report }, () => rateText(report))
   })
 }

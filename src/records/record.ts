@@ -5,6 +5,7 @@ import { readInt16, readInt32 } from '../base/int64.ts'
 import { STORED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import * as batch from './batch.ts'
 import { codecById } from './compression.ts'
+import { decodeHeaderKey } from './header-key.ts'
 import { RecordCursor } from './record-cursor.ts'
 import type { RecordHeader } from './record-writer.ts'
 
@@ -19,8 +20,6 @@ export interface StoredRecord {
 }
 
 const NO_HEADERS: readonly RecordHeader[] = []
-// Malformed UTF-8 in a header key is decoded as replacement characters, so that one bad record cannot stop a consumer.
-const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
 /** Yields the position of each batch in `bytes`. Throws WeirError CORRUPT_MESSAGE on reaching an incomplete batch. */
 export function* batchesIn(bytes: Uint8Array): Generator<number, void, undefined> {
@@ -84,6 +83,8 @@ export class RecordWalker {
   keyEnd = -1
   valueStart = -1
   valueEnd = -1
+  /** The position of the first header in `bytes`. */
+  headersStart = 0
   readonly #cursor: RecordCursor
   readonly #at: number
   readonly #count: number
@@ -91,7 +92,6 @@ export class RecordWalker {
   readonly #baseTimestamp: number
   readonly #appendTime: number | undefined
   #index = 0
-  #headersStart = 0
   #headers: readonly RecordHeader[] | undefined
 
   /** `maxBytes` limits the decompressed size of the records (see `cursorOver`). */
@@ -118,14 +118,12 @@ export class RecordWalker {
 
   /** The record headers. They are decoded lazily, because even a two-byte header allocates two objects. */
   get headers(): readonly RecordHeader[] {
-    if (this.headerCount === 0) return NO_HEADERS
-    this.#headers ??= readHeaders(this.headerCursor(), this.headerCount)
-    return this.#headers
+    return (this.#headers ??= readHeaders(this.bytes, this.headersStart, this.headerCount))
   }
 
   /** Returns a new cursor positioned before the first header of the current record. */
   headerCursor(): RecordCursor {
-    return new RecordCursor(this.bytes, this.#headersStart, this.#cursor.at)
+    return new RecordCursor(this.bytes, this.headersStart, this.#cursor.at)
   }
 
   /** Advances to the next record. Returns false if there are no more records. */
@@ -145,7 +143,7 @@ export class RecordWalker {
     this.valueEnd = cursor.at
     this.valueStart = valueBytes < 0 ? -1 : cursor.at - valueBytes
     this.headerCount = cursor.varint()
-    this.#headersStart = cursor.at
+    this.headersStart = cursor.at
     this.#headers = undefined
     skipHeaders(cursor, this.headerCount)
     if (cursor.fault === undefined && cursor.at !== end) cursor.fail('the record length does not match its fields')
@@ -171,12 +169,14 @@ function skipHeaders(cursor: RecordCursor, count: number): void {
   }
 }
 
-/** Decodes headers that `skipHeaders` has already validated. */
-function readHeaders(cursor: RecordCursor, count: number): readonly RecordHeader[] {
+/** Decodes the `count` headers at `at`, which a `RecordWalker` must already have validated. */
+export function readHeaders(bytes: Uint8Array, at: number, count: number): readonly RecordHeader[] {
+  if (count === 0) return NO_HEADERS
+  const cursor = new RecordCursor(bytes, at, bytes.length)
   const headers: RecordHeader[] = []
   for (let index = 0; index < count; index++) {
     const length = cursor.skipBytes('a header key', false)
-    const key = decoder.decode(cursor.bytes.subarray(cursor.at - length, cursor.at))
+    const key = decodeHeaderKey(bytes, cursor.at - length, length, index)
     headers.push({ key, value: cursor.nullableBytes('a header value') })
   }
   return headers

@@ -3,7 +3,7 @@
 
 import { expect } from 'chai'
 
-import { benchFetch, fetchBySdk, fetchRaw } from '../../src/bench/fetch.ts'
+import { benchFetch, fetchBatchesBySdk, fetchBySdk, fetchRaw } from '../../src/bench/fetch.ts'
 import { benchLatency } from '../../src/bench/latency.ts'
 import { benchPartitions } from '../../src/bench/partitions.ts'
 import { benchProduce } from '../../src/bench/produce.ts'
@@ -66,9 +66,11 @@ describe('benchmark workloads', () => {
   })
 
   it('fetch: reads what it wrote, with and without the SDK', async () => {
-    const sdk = await benchFetch(context, LOAD, fetchBySdk)
-    expect(sdk.records).to.be.within(500, 600)
-    expect(sdk.bytes).to.equal(sdk.records * 100)
+    for (const path of [fetchBySdk, fetchBatchesBySdk]) {
+      const sdk = await benchFetch(context, LOAD, path)
+      expect(sdk.records).to.be.within(500, 600)
+      expect(sdk.bytes).to.equal(sdk.records * 100)
+    }
     const raw = await benchFetch(context, LOAD, fetchRaw)
     expect(raw.records).to.be.within(500, 600)
   })

@@ -1,10 +1,20 @@
 // Tests the consumer against a fake cluster in virtual time: positions, end offsets, credit, errors and leader changes.
 
+import { inspect } from 'node:util'
+
 import { expect } from 'chai'
 
 import { openConnection } from '../../src/client/connection.ts'
 import type { WeirConsumer } from '../../src/client/consumer/consumer.ts'
-import type { ConsumedRecord, Consumer, ConsumerOptions, Weir, WeirError } from '../../src/client/index.ts'
+import type {
+  ConsumedBatch,
+  ConsumedRecord,
+  Consumer,
+  ConsumerOptions,
+  Weir,
+  WeirError
+} from '../../src/client/index.ts'
+import { seal } from '../../src/records/batch.ts'
 import { buildBatch, buildControlBatch } from '../../src/records/builder.ts'
 import { codecByName } from '../../src/records/compression.ts'
 import { FakeTime } from '../support/fake-time.ts'
@@ -303,6 +313,118 @@ describe('Consumer', () => {
     put(span(0, 3))
     cluster.topics.get(TOPIC)![0]!.batches[0]!.bytes[70]! ^= 1
     expect((await failure(only('start').poll(1_000))).name).to.equal('CORRUPT_MESSAGE')
+  })
+
+  describe('batches', () => {
+    async function collectBatches(batches: AsyncIterable<ConsumedBatch>, into: ConsumedBatch[] = []) {
+      for await (const batch of batches) into.push(batch)
+      return into
+    }
+    const offsetsOf = (batch: ConsumedBatch) => span(0, batch.length).map((index) => batch.offset(index))
+
+    it('yields consecutive records of one partition, up to maxRecords and `until`', async () => {
+      put(span(0, 3))
+      put(span(3, 9), 0, 'zstd')
+      put(span(0, 9), 1)
+      const consumer = weir.consumer({ topics: [TOPIC], from: 1, until: 8 })
+      await time.advance(100)
+      const batches = await time.result(collectBatches(consumer.batches({ maxRecords: 4 })))
+      for (const partition of [0, 1]) {
+        const own = batches.filter((batch) => batch.partition === partition)
+        expect(own.flatMap(offsetsOf)).to.deep.equal(span(1, 8))
+      }
+      expect(Math.max(...batches.map(({ length }) => length))).to.equal(4)
+      for (const batch of batches) {
+        expect(batch).to.include({ topic: TOPIC, firstOffset: batch.offset(0), lastOffset: offsetsOf(batch).at(-1) })
+        expect([...batch].map(({ partition }) => partition)).to.deep.equal(offsetsOf(batch).map(() => batch.partition))
+      }
+      expect(consumer.finished).to.equal(true)
+    })
+
+    it('delivers the same plain records as poll and iteration, which stay valid after close', async () => {
+      put([0])
+      put([1], 0, 'gzip')
+      const polling = only('start')
+      await time.advance(100)
+      const polled = await time.result(polling.poll(1_000))
+      const iterated = await time.result(collect(only('start', { until: 'end' })))
+      const batches = await time.result(collectBatches(only('start', { until: 'end' }).batches()))
+      await time.result(weir.close())
+      const fields = batches.flatMap((batch) =>
+        span(0, batch.length).map((index) => ({
+          topic: batch.topic,
+          partition: batch.partition,
+          offset: batch.offset(index),
+          timestamp: batch.timestamp(index),
+          key: batch.key(index),
+          value: batch.value(index),
+          headers: batch.headers(index)
+        }))
+      )
+      expect(values(fields)).to.deep.equal(['0', '1'])
+      const indexed = batches.flatMap((batch) => span(0, batch.length).map((index) => batch.record(index)))
+      for (const records of [polled, iterated, batches.flatMap((batch) => [...batch]), indexed]) {
+        expect(inspect(records, { depth: 4 })).to.equal(inspect(fields, { depth: 4 }))
+        for (const [index, record] of records.entries()) {
+          expect(Object.getPrototypeOf(record)).to.equal(Object.prototype)
+          expect(Object.getOwnPropertyDescriptors(record)).to.deep.equal(
+            Object.getOwnPropertyDescriptors(fields[index])
+          )
+        }
+      }
+    })
+
+    it('limits the decompressed size of a batch to maxBufferedBytes plus one record', async () => {
+      put(new Array<string>(10).fill('x'.repeat(20_000)), 0, 'gzip')
+      const consumer = only('start', { until: 'end', maxBufferedBytes: 65_536 })
+      const batches = await time.result(collectBatches(consumer.batches()))
+      expect(batches.map(({ length }) => length)).to.deep.equal([4, 4, 2])
+    })
+
+    it('moves the position past each batch, and follows seek and close', async () => {
+      put(span(0, 9))
+      const consumer = only('start')
+      const seen: number[][] = []
+      const read = async () => {
+        for await (const batch of consumer.batches({ maxRecords: 3 })) {
+          expect(consumer.position(TOPIC, 0)).to.equal(batch.lastOffset + 1)
+          await (seen.length === 0 ? consumer.seek(TOPIC, 0, 5) : consumer.close())
+          seen.push(offsetsOf(batch))
+        }
+      }
+      await time.result(read())
+      expect(seen).to.deep.equal([span(0, 3), span(5, 8)])
+    })
+
+    for (const isSealed of [false, true]) {
+      const problem = isSealed ? 'a malformed record' : 'an invalid checksum'
+      it(`delivers the records before ${problem}, and then fails like iteration`, async () => {
+        put([0, 1])
+        put([2, 3])
+        const { bytes } = cluster.topics.get(TOPIC)![0]!.batches[1]!
+        // The last byte is the length of a header value, which now extends past the end of the batch.
+        bytes[bytes.length - 1] = 20
+        if (isSealed) seal(bytes, 0)
+        const batches: ConsumedBatch[] = []
+        const { message, name } = await failure(collectBatches(only('start').batches(), batches))
+        expect(batches.flatMap(offsetsOf)).to.deep.equal(isSealed ? [0, 1, 2] : [0, 1])
+        expect(name).to.equal('CORRUPT_MESSAGE')
+        expect(message).to.contain(isSealed ? 'record 1 of 2: a header value' : 'CRC-32C mismatch')
+        expect(await failure(collect(only('start')))).to.include({ message, name })
+      })
+    }
+
+    it('rejects invalid options and indexes', async () => {
+      put([0, 1])
+      const consumer = only('start', { until: 'end' })
+      expect(() => consumer.batches({ maxRecords: 0 })).to.throw('maxRecords=0: expected an integer from 1 to 10000')
+      expect(() => consumer.batches({ batchSize: 5 } as never)).to.throw('did you mean maxRecords?')
+      expect(() => consumer.batches(5 as never)).to.throw('batches: options')
+      const [batch] = await time.result(collectBatches(consumer.batches()))
+      for (const index of [-1, 2, 0.5, 'length', undefined]) {
+        expect(() => batch!.value(index as number)).to.throw(`index ${index}: expected an integer from 0 to 1`)
+      }
+    })
   })
 
   it('discovers added partitions and reads them from the start', async () => {

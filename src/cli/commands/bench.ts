@@ -26,6 +26,7 @@ interface BenchOptions {
   readonly compression: CodecName
   readonly flushMode: 'sync' | 'replicated'
   readonly raw?: boolean
+  readonly batches?: boolean
   readonly rate: number
 }
 
@@ -44,9 +45,14 @@ export function addBench(program: Command, cli: CommandLine): void {
       .description('measure fetch throughput by reading a whole topic (without --topic, first fills a temporary topic)')
   )
     .option('--raw', 'measure maximum broker throughput: bypass the SDK and do not decode records')
+    .option('--batches', "read with the SDK's batches() instead of poll() (ignored with --raw)")
     .action(
       cli.action(async (run, options: BenchOptions) =>
-        (await runners()).benchFetchCommand(run, loadOf(options), options.raw === true)
+        (await runners()).benchFetchCommand(
+          run,
+          loadOf(options),
+          options.raw === true ? 'raw' : options.batches === true ? 'batches' : 'poll'
+        )
       )
     )
   withLoad(

@@ -20,6 +20,7 @@ import {
 } from './argument-rules.ts'
 import { shape, type FieldRules, type ShapeOptions } from './argument-shape.ts'
 import type {
+  BatchOptions,
   ClientTls,
   ConnectOptions,
   ConsumedHeader,
@@ -306,6 +307,15 @@ export function checkConsumerOptions(options: ConsumerOptions | undefined): void
     if (!('offset' in entry) || (entry.from ?? savedOffset(entry)) !== undefined) continue
     UNUSABLE_OFFSET.check({ offset: entry.offset ?? undefined }, 'consumer', `options.partitions[${index}]`)
   }
+}
+
+const BATCHES = shape<BatchOptions>(
+  { maxRecords: CHECKED_ON_USE },
+  { aliases: { maxPollRecords: 'maxRecords', batchSize: 'maxRecords' } }
+)
+
+export function checkBatchOptions(options: BatchOptions): void {
+  BATCHES.check(options, 'batches', 'options')
 }
 
 /** Validates the `maxWaitMs` argument of `poll` and returns it as a number. */

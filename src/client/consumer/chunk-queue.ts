@@ -1,10 +1,12 @@
-// A queue of fetched batches awaiting delivery, in arrival order. Records are decoded lazily, one at a time.
+// A queue of fetched batches awaiting delivery, in arrival order. A batch is verified and decompressed when its first
+// record is taken.
 
 import { weirError, WeirError } from '../../base/error-code.ts'
 import { Fifo } from '../../base/fifo.ts'
 import { checkFrame, batchBytes, isControl } from '../../records/batch.ts'
 import { batchesIn, RecordWalker } from '../../records/record.ts'
 import type { FetchedPartition } from './fetched-partition.ts'
+import { FetchedRecord } from './fetched-record.ts'
 import type { FetchSource } from './consumer-fetcher.ts'
 
 /** The complete record batches of one partition from one fetch response. */
@@ -14,12 +16,6 @@ export interface FetchedChunk {
   readonly bytes: Uint8Array
   readonly nextOffset: number
   readonly source: FetchSource
-}
-
-/** A record taken from the queue. The fields of `record` are valid only until the next record is taken. */
-export interface DequeuedRecord {
-  readonly partition: FetchedPartition
-  readonly record: RecordWalker
 }
 
 export interface ChunkEvents {
@@ -46,10 +42,14 @@ export class ChunkQueue {
     this.#chunks.push(chunk)
   }
 
-  /** Takes the next record and advances the partition's position to the offset after that record. */
-  take(): DequeuedRecord | undefined {
+  /**
+   * Takes the next record and advances the partition's position to the offset after that record. If `only` is set,
+   * returns undefined instead of continuing with another partition.
+   */
+  take(only?: FetchedPartition): FetchedRecord | undefined {
     for (let chunk = this.#chunks.peek(); chunk !== undefined; chunk = this.#chunks.peek()) {
       const { partition } = chunk
+      if (only !== undefined && partition !== only) break
       const record = chunk.generation === partition.generation ? this.#decode(chunk) : undefined
       if (record === undefined) {
         this.#drop(chunk)
@@ -62,7 +62,7 @@ export class ChunkQueue {
       }
       partition.position = record.offset + 1
       if (partition.finished) this.#finish(partition)
-      return { partition, record }
+      return new FetchedRecord(partition, record)
     }
     return undefined
   }

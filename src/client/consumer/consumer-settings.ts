@@ -2,12 +2,31 @@
 
 import { weirError } from '../../base/error-code.ts'
 import type { Isolation as WireIsolation, JoinGroup } from '../../rpc/messages.ts'
-import { savedOffset } from '../arguments/arguments.ts'
+import { checkBatchOptions, savedOffset } from '../arguments/arguments.ts'
 import { checkPosition } from './offset-lookup.ts'
 import { integerOption } from '../arguments/numeric-options.ts'
-import type { ConsumerOptions, GroupConsumerOptions, Isolation, Position } from './consumer-types.ts'
+import type { BatchOptions, ConsumerOptions, GroupConsumerOptions, Isolation, Position } from './consumer-types.ts'
 
 const ISOLATIONS: Readonly<Record<Isolation, WireIsolation>> = { read_uncommitted: 0, read_committed: 1 }
+
+/** Limits the records that are delivered at once. */
+export interface TakeLimits {
+  readonly maxRecords: number
+  /** If true, only consecutive records of one partition are delivered together. */
+  readonly isSinglePartition: boolean
+}
+
+export const POLL_LIMITS: TakeLimits = { maxRecords: 10_000, isSinglePartition: false }
+
+/** Returns the limits of one batch. Throws INVALID_REQUEST if an option is invalid. */
+export function batchLimits(options: BatchOptions): TakeLimits {
+  checkBatchOptions(options)
+  const max = POLL_LIMITS.maxRecords
+  return {
+    maxRecords: integerOption(options.maxRecords, { name: 'maxRecords', min: 1, max, defaultValue: max }),
+    isSinglePartition: true
+  }
+}
 
 export interface PartitionAssignment {
   readonly topic: string

@@ -33,8 +33,8 @@ export interface ConsumerOptions {
    */
   readonly until?: Position
   /**
-   * The maximum number of bytes to prefetch. A `poll` also stops collecting records once their decompressed size
-   * reaches this limit. Range: 64 KiB to 1 GiB. Default: 16 MiB.
+   * The maximum number of bytes to prefetch. A `poll` or a batch also stops collecting records once their
+   * decompressed size reaches this limit. Range: 64 KiB to 1 GiB. Default: 16 MiB.
    */
   readonly maxBufferedBytes?: number
   /** If true, transaction control records are delivered as well. Default: false. */
@@ -146,7 +146,38 @@ export interface ConsumedRecord {
   readonly headers: readonly ConsumedHeader[]
 }
 
-/** Reads records from partitions, either with `for await` or with `poll`. */
+/**
+ * One or more consecutive records of one partition. A key, value or header is decoded only when it is requested.
+ * Iterating over the batch yields the same plain objects as `poll`. The application may keep the batch.
+ *
+ * An `index` ranges from 0 to `length - 1`. The methods throw INVALID_REQUEST for any other index.
+ */
+export interface ConsumedBatch extends Iterable<ConsumedRecord> {
+  readonly topic: string
+  readonly partition: number
+  /** The offset of the first record. */
+  readonly firstOffset: number
+  /** The offset of the last record. Compaction and transactions leave gaps between offsets. */
+  readonly lastOffset: number
+  /** The number of records, which is at least 1. */
+  readonly length: number
+  offset(index: number): number
+  /** Returns a record's timestamp, in milliseconds since the Unix epoch. */
+  timestamp(index: number): number
+  key(index: number): Uint8Array | null
+  value(index: number): Uint8Array | null
+  headers(index: number): readonly ConsumedHeader[]
+  /** Returns a whole record as a new plain object. */
+  record(index: number): ConsumedRecord
+}
+
+/** Options for `Consumer.batches`. */
+export interface BatchOptions {
+  /** The maximum number of records in a batch. Range: 1 to 10000. Default: 10000. */
+  readonly maxRecords?: number
+}
+
+/** Reads records from partitions, with `for await`, `batches` or `poll`. */
 export interface Consumer extends AsyncIterable<ConsumedRecord>, AsyncDisposable {
   /**
    * Returns the buffered records immediately if there are any. Otherwise waits up to `maxWaitMs` (0 or more) for
@@ -154,6 +185,12 @@ export interface Consumer extends AsyncIterable<ConsumedRecord>, AsyncDisposable
    * position, or if the consumer is closed.
    */
   poll(maxWaitMs: number): Promise<readonly ConsumedRecord[]>
+  /**
+   * Iterates over batches of the records that have already arrived, without waiting for a batch to fill. A batch is
+   * delivered as a whole: `position` moves past it, and `seek` and `pause` affect only later batches. In a group, a
+   * batch is considered processed when the next one is requested, and is redelivered after a `break` or a `throw`.
+   */
+  batches(options?: BatchOptions): AsyncIterableIterator<ConsumedBatch>
   /** Moves to `position` in a partition and discards the partition's prefetched records. */
   seek(topic: string, partition: number, position: Position): Promise<void>
   /** Stops fetching and delivering the records of a partition until `resume` is called. */

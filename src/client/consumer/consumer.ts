@@ -2,16 +2,22 @@
 
 import { weirError, type WeirError } from '../../base/error-code.ts'
 import { checkMaxWait, checkSeekPosition } from '../arguments/arguments.ts'
-import { consumerSettings, type PartitionAssignment, type ConsumerSettings } from './consumer-settings.ts'
+import {
+  batchLimits,
+  consumerSettings,
+  POLL_LIMITS,
+  type PartitionAssignment,
+  type ConsumerSettings,
+  type TakeLimits
+} from './consumer-settings.ts'
 import { FetchedPartition } from './fetched-partition.ts'
+import { decodeRecord, type FetchedRecord } from './fetched-record.ts'
+import { LazyBatch } from './lazy-batch.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { TopicView } from '../cluster/cluster-view.ts'
 import { RecordReader } from './record-reader.ts'
 import { StartLookup, type ResolvedStart } from './start-lookup.ts'
-import type { ConsumedRecord, Consumer, ConsumerOptions, Position } from '../types.ts'
-
-/** The maximum number of records that one `poll` returns. */
-export const POLL_RECORDS_MAX = 10_000
+import type { BatchOptions, ConsumedBatch, ConsumedRecord, Consumer, ConsumerOptions, Position } from '../types.ts'
 
 /** A partition whose start offset is not known yet. */
 interface PendingPartition extends PartitionAssignment {
@@ -55,39 +61,25 @@ export class WeirConsumer implements Consumer {
   }
 
   async poll(maxWaitMs: number): Promise<readonly ConsumedRecord[]> {
-    const records: ConsumedRecord[] = []
-    await this.#drainAvailable(checkMaxWait(maxWaitMs), () => {
-      const next = this.#reader.next()
-      if (next !== undefined) records.push(next.record)
-      return next !== undefined
-    })
-    return records
+    const deadlineMs = this.#cluster.nowMs + checkMaxWait(maxWaitMs)
+    return (await this.#take(POLL_LIMITS, deadlineMs)).map(decodeRecord)
   }
 
   /**
-   * Like `poll`, but calls `visit` for each record without allocating a record object. The CLI uses this method. A
-   * record is valid only until `visit` returns. Stops early if `visit` returns false. Resolves with the number of
-   * records visited.
+   * Like `poll`, but calls `visit` for each record, and decodes only the fields that `visit` reads. The CLI uses this
+   * method. Stops early if `visit` returns false. Resolves with the number of records visited.
    */
-  pollEach(maxWaitMs: number, visit: (record: ConsumedRecord) => boolean): Promise<number> {
-    let shouldContinue = true
-    return this.#drainAvailable(maxWaitMs, () => {
-      const next = shouldContinue ? this.#reader.nextInPlace() : undefined
-      if (next !== undefined) shouldContinue = visit(next)
-      return next !== undefined
-    })
-  }
-
-  /**
-   * Calls `take` until it returns false or a limit is reached. If no record is available, waits up to `maxWaitMs` for
-   * one. Resolves with the number of records taken.
-   */
-  async #drainAvailable(maxWaitMs: number, take: () => boolean): Promise<number> {
+  async pollEach(maxWaitMs: number, visit: (record: ConsumedRecord) => boolean): Promise<number> {
     const deadlineMs = this.#cluster.nowMs + maxWaitMs
     for (;;) {
       let count = 0
-      const hasSpace = this.#reader.limitDecodedBytes()
-      while (count < POLL_RECORDS_MAX && hasSpace() && take()) count++
+      for (let bytes = 0; count < POLL_LIMITS.maxRecords && bytes < this.#settings.maxBufferedBytes; ) {
+        const record = this.#reader.next()
+        if (record === undefined) break
+        count++
+        bytes += record.sizeBytes
+        if (!visit(record)) break
+      }
       if (count > 0 || this.#isDone() || this.#cluster.nowMs >= deadlineMs) return count
       await this.#reader.waitForRecords(deadlineMs)
     }
@@ -95,10 +87,31 @@ export class WeirConsumer implements Consumer {
 
   async *[Symbol.asyncIterator](): AsyncIterator<ConsumedRecord> {
     for (;;) {
-      const next = this.#reader.next()
-      if (next !== undefined) yield next.record
+      const record = this.#reader.next()
+      if (record !== undefined) yield decodeRecord(record)
       else if (this.#isDone()) return
       else await this.#reader.waitForRecords(undefined)
+    }
+  }
+
+  batches(options: BatchOptions = {}): AsyncIterableIterator<ConsumedBatch> {
+    return this.#iterateBatches(batchLimits(options))
+  }
+
+  async *#iterateBatches(limits: TakeLimits): AsyncIterableIterator<ConsumedBatch> {
+    for (;;) {
+      const records = await this.#take(limits, undefined)
+      if (records.length === 0) return
+      yield new LazyBatch(records)
+    }
+  }
+
+  /** Waits for records and takes them. Resolves with none at the deadline, or if no more records will be delivered. */
+  async #take(limits: TakeLimits, deadlineMs: number | undefined): Promise<readonly FetchedRecord[]> {
+    for (;;) {
+      const records = this.#reader.take(limits)
+      if (records.length > 0 || this.#isDone() || this.#cluster.nowMs >= (deadlineMs ?? Infinity)) return records
+      await this.#reader.waitForRecords(deadlineMs)
     }
   }
 

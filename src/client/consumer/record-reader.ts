@@ -3,46 +3,17 @@
 
 import { deferred } from '../../base/async.ts'
 import { ErrorCode, fault, weirError, WeirError } from '../../base/error-code.ts'
-import { ChunkQueue, type DequeuedRecord } from './chunk-queue.ts'
+import { tuneAllocatorFor } from '../../os/allocator.ts'
+import { ChunkQueue } from './chunk-queue.ts'
 import { ConsumerFetcher } from './consumer-fetcher.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
-import type { ConsumerSettings } from './consumer-settings.ts'
+import type { ConsumerSettings, TakeLimits } from './consumer-settings.ts'
 import type { FetchedPartition } from './fetched-partition.ts'
+import type { FetchedRecord } from './fetched-record.ts'
 import { Lifetime } from '../lifetime.ts'
 import { nearestOffset, resolvePositions } from './offset-lookup.ts'
 import type { Isolation } from '../../rpc/messages.ts'
-import type { ConsumedRecord, Position } from '../types.ts'
-
-export interface DeliveredRecord {
-  readonly partition: FetchedPartition
-  readonly record: ConsumedRecord
-}
-
-/** A reusable record. Each time a field is accessed, its value is read from the fetched bytes. */
-class CurrentRecord implements ConsumedRecord {
-  taken!: DequeuedRecord
-  get topic(): string {
-    return this.taken.partition.topic
-  }
-  get partition(): number {
-    return this.taken.partition.partition
-  }
-  get offset(): number {
-    return this.taken.record.offset
-  }
-  get timestamp(): number {
-    return this.taken.record.timestamp
-  }
-  get key(): Uint8Array | null {
-    return this.taken.record.key
-  }
-  get value(): Uint8Array | null {
-    return this.taken.record.value
-  }
-  get headers(): ConsumedRecord['headers'] {
-    return this.taken.record.headers
-  }
-}
+import type { Position } from '../types.ts'
 
 export class RecordReader {
   readonly lifetime: Lifetime
@@ -51,15 +22,12 @@ export class RecordReader {
   readonly #isolation: Isolation
   readonly #maxBufferedBytes: number
   readonly #chunks: ChunkQueue
-  readonly #current = new CurrentRecord()
   readonly #partitions = new Map<string, Map<number, FetchedPartition>>()
   readonly #stopWatching: () => void
   /** Wakes up waiting reads when records may be available or reading has stopped. It is replaced after each use. */
   #wakeUp = deferred<void>()
   /** The fatal error that stopped the consumer, if any. */
   #failure: WeirError | undefined
-  /** The total decompressed size of all records taken so far. */
-  #takenBytes = 0
 
   constructor(
     cluster: ClusterClient,
@@ -73,6 +41,7 @@ export class RecordReader {
     this.lifetime = new Lifetime(cluster.ports.clock, cluster.ports.timers)
     this.#fetcher = new ConsumerFetcher(cluster, this.lifetime, settings, {
       fetched: (partition, bytes, nextOffset, source) => {
+        tuneAllocatorFor(bytes.buffer.byteLength)
         this.#chunks.push({ partition, generation: partition.generation, bytes, nextOffset, source })
         this.wake()
       },
@@ -171,51 +140,26 @@ export class RecordReader {
 
   // ---- delivery ---------------------------------------------------------------------------------------------
 
-  next(): DeliveredRecord | undefined {
-    const taken = this.#take()
-    if (taken === undefined) return undefined
-    const {
-      partition,
-      record: { offset, timestamp, key, value, headers }
-    } = taken
-    return {
-      partition,
-      record: {
-        topic: partition.topic,
-        partition: partition.partition,
-        offset,
-        timestamp,
-        key,
-        value,
-        headers
-      }
+  next(only?: FetchedPartition): FetchedRecord | undefined {
+    return this.lifetime.endError === undefined && this.#failure === undefined ? this.#chunks.take(only) : undefined
+  }
+
+  /**
+   * Takes the records that are available now. Also stops at `maxBufferedBytes` of decompressed records, because flow
+   * control counts only compressed bytes.
+   */
+  take({ isSinglePartition, maxRecords }: TakeLimits): FetchedRecord[] {
+    const first = this.next()
+    if (first === undefined) return []
+    const records = [first]
+    const only = isSinglePartition ? first.source : undefined
+    for (let bytes = first.sizeBytes; records.length < maxRecords && bytes < this.#maxBufferedBytes; ) {
+      const record = this.next(only)
+      if (record === undefined) break
+      records.push(record)
+      bytes += record.sizeBytes
     }
-  }
-
-  /**
-   * Returns the next record. The returned object is reused, so it is valid only until the following record is
-   * requested.
-   */
-  nextInPlace(): ConsumedRecord | undefined {
-    const taken = this.#take()
-    if (taken === undefined) return undefined
-    this.#current.taken = taken
-    return this.#current
-  }
-
-  #take(): DequeuedRecord | undefined {
-    const taken = this.lifetime.endError === undefined && this.#failure === undefined ? this.#chunks.take() : undefined
-    if (taken !== undefined) this.#takenBytes += taken.record.sizeBytes
-    return taken
-  }
-
-  /**
-   * Returns a predicate that becomes false once the caller has taken `maxBufferedBytes` of decompressed records.
-   * Callers that collect records need this limit, because flow control counts only compressed bytes.
-   */
-  limitDecodedBytes(): () => boolean {
-    const endBytes = this.#takenBytes + this.#maxBufferedBytes
-    return () => this.#takenBytes < endBytes
+    return records
   }
 
   /** True if no more records will be delivered. Throws if the consumer or a partition has a non-retriable error. */

@@ -9,10 +9,17 @@ import type { AssignedPartition, GroupPartition } from '../../rpc/messages.ts'
 import { checkMaxWait, checkSeekPosition } from '../arguments/arguments.ts'
 import { AutoCommit } from './auto-commit.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
-import { POLL_RECORDS_MAX } from '../consumer/consumer.ts'
-import { groupSettings, type GroupConsumerSettings } from '../consumer/consumer-settings.ts'
+import {
+  batchLimits,
+  groupSettings,
+  POLL_LIMITS,
+  type GroupConsumerSettings,
+  type TakeLimits
+} from '../consumer/consumer-settings.ts'
 import { CoordinatorTimeout } from './coordinator-timeout.ts'
 import { FetchedPartition } from '../consumer/fetched-partition.ts'
+import { decodeRecord, type FetchedRecord } from '../consumer/fetched-record.ts'
+import { LazyBatch } from '../consumer/lazy-batch.ts'
 import { GroupMembership } from './group-membership.ts'
 import { GroupOffsets } from './group-offsets.ts'
 import { PrecommittedRecords } from './precommitted-records.ts'
@@ -20,7 +27,16 @@ import { RecordReader } from '../consumer/record-reader.ts'
 import { StartLookup, type ResolvedStart, type StartRequest } from '../consumer/start-lookup.ts'
 import type { TopicPartition } from '../../base/topic-partition.ts'
 import { MemberTransactions, type TransactionOffsets } from '../transaction/transaction-offsets.ts'
-import type { ConsumedRecord, GroupConsumer, GroupConsumerOptions, Position } from '../consumer/consumer-types.ts'
+import type {
+  BatchOptions,
+  ConsumedBatch,
+  ConsumedRecord,
+  GroupConsumer,
+  GroupConsumerOptions,
+  Position
+} from '../consumer/consumer-types.ts'
+
+const ONE_RECORD: TakeLimits = { maxRecords: 1, isSinglePartition: true }
 
 /** An assigned partition whose start offset is not known yet. */
 interface PendingGroupPartition extends AssignedPartition, StartRequest {
@@ -94,15 +110,25 @@ export class WeirGroupConsumer implements GroupConsumer {
   // ---- delivery ---------------------------------------------------------------------------------------------
 
   async poll(maxWaitMs: number): Promise<readonly ConsumedRecord[]> {
-    return this.#take(POLL_RECORDS_MAX, this.#cluster.nowMs + checkMaxWait(maxWaitMs))
+    const deadlineMs = this.#cluster.nowMs + checkMaxWait(maxWaitMs)
+    return (await this.#take(POLL_LIMITS, deadlineMs)).map(decodeRecord)
   }
 
-  async *[Symbol.asyncIterator](): AsyncIterator<ConsumedRecord> {
+  [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord> {
+    return this.#iterate(ONE_RECORD, (records) => decodeRecord(records[0]!))
+  }
+
+  batches(options: BatchOptions = {}): AsyncIterableIterator<ConsumedBatch> {
+    return this.#iterate(batchLimits(options), (records) => new LazyBatch(records))
+  }
+
+  /** Yields the records that are taken together as one item. If the loop exits early, its last item is redelivered. */
+  async *#iterate<T>(limits: TakeLimits, toItem: (records: readonly FetchedRecord[]) => T): AsyncIterableIterator<T> {
     try {
       for (;;) {
-        const [record] = await this.#take(1, undefined)
-        if (record === undefined) return
-        yield record
+        const records = await this.#take(limits, undefined)
+        if (records.length === 0) return
+        yield toItem(records)
       }
     } finally {
       if (this.#offsets.isProcessing) this.#transactions.noteLoopExit()
@@ -111,7 +137,7 @@ export class WeirGroupConsumer implements GroupConsumer {
     }
   }
 
-  async #take(max: number, deadlineMs: number | undefined): Promise<readonly ConsumedRecord[]> {
+  async #take(limits: TakeLimits, deadlineMs: number | undefined): Promise<readonly FetchedRecord[]> {
     this.#transactions.notePoll()
     this.#markProcessed()
     if (!this.#isCatchingUp && this.#membership.heartbeats.hasStalled) void this.#catchUp()
@@ -129,7 +155,7 @@ export class WeirGroupConsumer implements GroupConsumer {
           })
           continue
         }
-        const records = this.#settings.atMostOnce ? this.#precommitted.take(max) : this.#takeFetched(max)
+        const records = this.#settings.atMostOnce ? this.#precommitted.take(limits) : this.#takeFetched(limits)
         if (records.length > 0) return records
       }
       if (this.#reader.isClosed || this.finished || this.#cluster.nowMs >= (deadlineMs ?? Infinity)) return []
@@ -137,15 +163,9 @@ export class WeirGroupConsumer implements GroupConsumer {
     }
   }
 
-  #takeFetched(max: number): ConsumedRecord[] {
-    const records: ConsumedRecord[] = []
-    const hasSpace = this.#reader.limitDecodedBytes()
-    while (records.length < max && hasSpace()) {
-      const next = this.#reader.next()
-      if (next === undefined) break
-      this.#offsets.markDelivered(next)
-      records.push(next.record)
-    }
+  #takeFetched(limits: TakeLimits): FetchedRecord[] {
+    const records = this.#reader.take(limits)
+    this.#offsets.markDelivered(records)
     return records
   }
 

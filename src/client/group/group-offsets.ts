@@ -5,8 +5,9 @@ import type { OffsetToCommit, Transaction } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { FetchedPartition } from '../consumer/fetched-partition.ts'
+import type { FetchedRecord } from '../consumer/fetched-record.ts'
 import type { GroupMembership } from './group-membership.ts'
-import type { DeliveredRecord, RecordReader } from '../consumer/record-reader.ts'
+import type { RecordReader } from '../consumer/record-reader.ts'
 
 interface PartitionProgress {
   /** The id that this member had when it was assigned the partition. */
@@ -62,9 +63,13 @@ export class GroupOffsets {
     return [...this.#processing.keys()]
   }
 
-  markDelivered({ partition, record: { offset } }: DeliveredRecord): void {
-    if (!this.#processing.has(partition)) this.#processing.set(partition, offset)
-    this.#progressOf(partition).deliveredEnd = offset + 1
+  markDelivered(records: readonly FetchedRecord[]): void {
+    for (let index = 0; index < records.length; index++) {
+      const { offset: first, source } = records[index]!
+      while (records[index + 1]?.source === source) index++
+      if (!this.#processing.has(source)) this.#processing.set(source, first)
+      this.#progressOf(source).deliveredEnd = records[index]!.offset + 1
+    }
   }
 
   /** Marks the delivered records of one partition, or of all, as processed. */

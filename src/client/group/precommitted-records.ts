@@ -2,18 +2,19 @@
 // records are not delivered, their partition is rewound. The next commit then moves the committed offset back to the
 // first undelivered record.
 
-import type { ConsumedRecord } from '../consumer/consumer-types.ts'
+import type { TakeLimits } from '../consumer/consumer-settings.ts'
 import type { FetchedPartition } from '../consumer/fetched-partition.ts'
+import type { FetchedRecord } from '../consumer/fetched-record.ts'
 import type { GroupOffsets } from './group-offsets.ts'
-import type { DeliveredRecord, RecordReader } from '../consumer/record-reader.ts'
+import type { RecordReader } from '../consumer/record-reader.ts'
 
-/** The maximum number of records whose offsets are committed ahead of delivery. */
-const RECORDS_MAX = 500
+/** Limits the records whose offsets are committed ahead of delivery. */
+const LIMITS: TakeLimits = { maxRecords: 500, isSinglePartition: false }
 
 export class PrecommittedRecords {
   readonly #reader: RecordReader
   readonly #offsets: GroupOffsets
-  #records: DeliveredRecord[] = []
+  #records: FetchedRecord[] = []
   /** The commit of `#records`, while it is in flight. */
   #commit: Promise<void> | undefined
 
@@ -28,7 +29,7 @@ export class PrecommittedRecords {
 
   /** Returns the offset of the partition's next buffered record, or undefined if there is none. */
   nextOffset(partition: FetchedPartition | undefined): number | undefined {
-    return this.#records.find((buffered) => buffered.partition === partition)?.record.offset
+    return this.#records.find(({ source }) => source === partition)?.offset
   }
 
   /**
@@ -37,12 +38,7 @@ export class PrecommittedRecords {
    */
   prepare(): Promise<void> | undefined {
     if (this.#commit !== undefined || !this.isEmpty) return this.#commit
-    const hasSpace = this.#reader.limitDecodedBytes()
-    while (this.#records.length < RECORDS_MAX && hasSpace()) {
-      const next = this.#reader.next()
-      if (next === undefined) break
-      this.#records.push(next)
-    }
+    this.#records = this.#reader.take(LIMITS)
     if (this.isEmpty) return undefined
     this.#commit = this.#offsets
       .commit()
@@ -56,17 +52,19 @@ export class PrecommittedRecords {
     return this.#commit
   }
 
-  take(max: number): ConsumedRecord[] {
-    return this.#records.splice(0, max).map(({ record }) => record)
+  take({ isSinglePartition, maxRecords }: TakeLimits): FetchedRecord[] {
+    const records = this.#records
+    const end = isSinglePartition ? records.findIndex(({ source }) => source !== records[0]!.source) : -1
+    return records.splice(0, end < 0 ? maxRecords : Math.min(end, maxRecords))
   }
 
   /** Discards the buffered records of these partitions, and rewinds each partition to its first discarded record. */
   rewind(partitions: readonly FetchedPartition[]): void {
     const selected = new Set(partitions)
     const unmoved = new Set(partitions)
-    for (const { partition, record } of this.#records) {
-      if (unmoved.delete(partition)) this.#reader.moveTo(partition, record.offset)
+    for (const { offset, source } of this.#records) {
+      if (unmoved.delete(source)) this.#reader.moveTo(source, offset)
     }
-    this.#records = this.#records.filter(({ partition }) => !selected.has(partition))
+    this.#records = this.#records.filter(({ source }) => !selected.has(source))
   }
 }

@@ -120,8 +120,9 @@ export async function consumeInGroup(swarm: Swarm): Promise<void> {
 }
 
 /**
- * Consumes by iterating or polling, and sometimes pauses a partition. If the process is shutting down, any records that
- * have not been handled yet are dropped. `afterHandling` is called with the first record of each handled batch.
+ * Consumes by polling or by iterating over records or batches, and sometimes pauses a partition. If the process is
+ * shutting down, any records that have not been handled yet are dropped. `afterHandling` is called with the first
+ * record of each handled batch.
  */
 async function consume(
   swarm: Swarm,
@@ -149,8 +150,9 @@ async function consume(
     .then(() => consumer.close())
     .catch(swarm.note)
   try {
-    for await (const record of consumer) {
-      await handleAll([record])
+    const maxRecords = pick(process.random, [undefined, undefined, 3, 10_000])
+    for await (const item of maxRecords === undefined ? consumer : consumer.batches({ maxRecords })) {
+      await handleAll(Symbol.iterator in item ? [...item] : [item])
       if (process.isClosing) break
     }
   } finally {
