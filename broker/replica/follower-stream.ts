@@ -2,7 +2,6 @@
 // amount of unacknowledged data, applies the throttles of both brokers, and passes acknowledgements to the partitions.
 
 import { errFrom, ErrorCode, errorName, ok, type Fault, type Result } from '../../src/base/error-code.ts'
-import { Fifo } from '../../src/base/fifo.ts'
 import type { ErrorBoundary } from '../../src/error-boundary.ts'
 import type { Partition } from './partition.ts'
 import { PushStream, type PushPolicy, type PushSubscription } from './push-stream.ts'
@@ -12,42 +11,68 @@ import type { ReplicationThrottle, ThrottleShare } from './replication-throttle.
 const UNACKED_MAX = 65_536
 /** How long a high watermark update may be delayed so that it can be sent together with records. */
 const HIGH_WATERMARK_DELAY_MS = 10
+/** See `PushPolicy.busyHighWatermarkDelayMs`. */
+const BUSY_HIGH_WATERMARK_DELAY_MS = 250
 
-/** Tracks the unacknowledged pushes of one subscription. */
-class InflightWindow {
-  readonly #unacked = new Fifo<{ readonly endOffset: number; readonly bytes: number }>(UNACKED_MAX)
-  #bytes = 0
-
-  get bytes(): number {
-    return this.#bytes
-  }
-  get full(): boolean {
-    return this.#unacked.full
-  }
-
-  sent(endOffset: number, bytes: number): void {
-    this.#unacked.push({ endOffset, bytes })
-    this.#bytes += bytes
-  }
-
-  acknowledged(offset: number): void {
-    for (;;) {
-      const first = this.#unacked.peek()
-      if (first === undefined || first.endOffset > offset) return
-      this.#unacked.shift()
-      this.#bytes -= first.bytes
-    }
-  }
+interface UnackedPush {
+  readonly endOffset: number
+  readonly bytes: number
+  next: UnackedPush | undefined
 }
 
-/** The state that limits how much is sent for one subscription. */
-interface FlowControl {
-  readonly window: InflightWindow
+/** A subscription with the state that limits how much is sent for it. */
+class FollowerSubscription implements PushSubscription {
+  readonly id: number
+  readonly partition: Partition
+  readonly leaderEpoch: number
+  offset: number
+  sentHighWatermark = -1
+  sentLogStart = -1
   /** The subscription's share of this broker's throttle. */
   readonly share: ThrottleShare
-  sentBytes: number
+  sentBytes = 0
   /** See `FollowerProgress.sendLimit`. */
-  sendLimit: number
+  sendLimit: number | undefined
+  #unackedBytes = 0
+  #unackedCount = 0
+  #oldestUnacked: UnackedPush | undefined
+  #newestUnacked: UnackedPush | undefined
+
+  constructor(partition: Partition, request: FollowRequest, share: ThrottleShare) {
+    this.id = request.subscription
+    this.partition = partition
+    this.leaderEpoch = request.leaderEpoch
+    this.offset = request.fetchOffset
+    this.share = share
+    this.sendLimit = request.sendLimit
+  }
+
+  /** Returns how many more bytes fit in a window of `windowBytes` unacknowledged bytes. */
+  freeWindowBytes(windowBytes: number): number {
+    return this.#unackedCount >= UNACKED_MAX ? 0 : windowBytes - this.#unackedBytes
+  }
+
+  /** Notes a push that ends at the current `offset`. */
+  recordSent(bytes: number): void {
+    const push: UnackedPush = { endOffset: this.offset, bytes, next: undefined }
+    if (this.#newestUnacked === undefined) this.#oldestUnacked = push
+    else this.#newestUnacked.next = push
+    this.#newestUnacked = push
+    this.#unackedCount++
+    this.#unackedBytes += bytes
+    this.sentBytes += bytes
+    this.share.spend(bytes)
+  }
+
+  recordAck(offset: number): void {
+    for (let push = this.#oldestUnacked; push !== undefined && push.endOffset <= offset; push = this.#oldestUnacked) {
+      this.#oldestUnacked = push.next
+      push.next = undefined
+      this.#unackedCount--
+      this.#unackedBytes -= push.bytes
+    }
+    if (this.#oldestUnacked === undefined) this.#newestUnacked = undefined
+  }
 }
 
 /**
@@ -155,11 +180,12 @@ function mayDivergeBeforeStart({ log }: Partition, request: FollowRequest): bool
 export class FollowerStream {
   readonly replicaId: number
   readonly #brokerEpoch: number
-  readonly #pushes: PushStream
+  readonly #pushes: PushStream<FollowerSubscription>
   readonly #windowBytes: () => number
   readonly #throttle: ReplicationThrottle
   readonly #boundary: ErrorBoundary
-  readonly #flows = new Map<number, FlowControl>()
+  /** The throttle shares by subscription ID. A share outlives a failed subscription until the follower cancels it. */
+  readonly #shares = new Map<number, ThrottleShare>()
 
   constructor(of: {
     readonly replicaId: number
@@ -176,15 +202,17 @@ export class FollowerStream {
     this.#windowBytes = () => of.windowBytes
     this.#throttle = of.throttle
     this.#boundary = of.boundary
-    this.#pushes = new PushStream(
+    this.#pushes = new PushStream<FollowerSubscription>(
       {
         bound: (partition) => partition.log.logEndOffset,
         followsAppends: true,
         budget: (subscription) => this.#budget(subscription),
         spent: (subscription, bytes) => {
-          this.#spent(subscription, bytes)
+          subscription.recordSent(bytes)
+          subscription.partition.leader?.recordSent(this.replicaId, bytes)
         },
         highWatermarkDelayMs: HIGH_WATERMARK_DELAY_MS,
+        busyHighWatermarkDelayMs: BUSY_HIGH_WATERMARK_DELAY_MS,
         emit: of.emit
       },
       of.boundary
@@ -201,25 +229,21 @@ export class FollowerStream {
    * acknowledgement.
    */
   subscribe(partition: Partition, request: FollowRequest): void {
-    const { subscription: id, leaderEpoch, fetchOffset: offset, ackOffset, logStartOffset } = request
-    const subscription = { id, partition, leaderEpoch, offset, sentHighWatermark: -1, sentLogStart: -1 }
+    const { subscription: id, fetchOffset, ackOffset, logStartOffset } = request
     const wake = this.#boundary.guard(() => {
       this.#pushes.replenished(id)
     })
-    this.#flows.get(id)?.share.close()
-    this.#flows.set(id, {
-      window: new InflightWindow(),
-      share: this.#throttle.open(partition, this.replicaId, wake),
-      sentBytes: 0,
-      sendLimit: request.sendLimit ?? Infinity
-    })
+    this.#shares.get(id)?.close()
+    const share = this.#throttle.open(partition, this.replicaId, wake)
+    this.#shares.set(id, share)
+    const subscription = new FollowerSubscription(partition, request, share)
     this.#pushes.add(subscription)
-    this.#report(subscription, Math.min(ackOffset, offset), logStartOffset)
+    this.#report(subscription, Math.min(ackOffset, fetchOffset), logStartOffset)
   }
 
   unsubscribe(id: number): void {
-    this.#flows.get(id)?.share.close()
-    this.#flows.delete(id)
+    this.#shares.get(id)?.close()
+    this.#shares.delete(id)
     this.#pushes.remove(id)
   }
 
@@ -227,11 +251,10 @@ export class FollowerStream {
     const subscription = this.#pushes.find(id)
     // Records that were not sent cannot be acknowledged.
     if (subscription === undefined || ackOffset > subscription.offset) return
-    const flow = this.#flows.get(id)!
-    flow.window.acknowledged(ackOffset)
-    flow.sendLimit = sendLimit ?? Infinity
+    subscription.recordAck(ackOffset)
+    subscription.sendLimit = sendLimit
     this.#report(subscription, ackOffset, logStartOffset)
-    this.#pushes.replenished(id)
+    if (subscription.offset < subscription.partition.log.logEndOffset) this.#pushes.replenished(id)
   }
 
   drained(): void {
@@ -239,25 +262,17 @@ export class FollowerStream {
   }
   close(): void {
     this.#pushes.close()
-    for (const { share } of this.#flows.values()) share.close()
+    for (const share of this.#shares.values()) share.close()
   }
 
-  #budget({ id, partition }: PushSubscription): number {
-    const { sendLimit, sentBytes, share, window } = this.#flows.get(id)!
-    const windowBytes = window.full ? 0 : this.#windowBytes() - window.bytes
+  #budget(subscription: FollowerSubscription): number {
+    const { partition, sendLimit = Infinity, sentBytes, share } = subscription
+    const windowBytes = subscription.freeWindowBytes(this.#windowBytes())
     // The follower learns that it is in sync later than the leader does, so its limit may be out of date.
-    if (windowBytes <= 0 || partition.isInSync(this.replicaId)) return windowBytes
+    if (windowBytes <= 0 || partition.isFullyInSync || partition.isInSync(this.replicaId)) return windowBytes
     const allowed = sentBytes < sendLimit ? Math.min(sendLimit - sentBytes, share.allowance()) : 0
     if (allowed === 0) partition.leader?.recordThrottled(this.replicaId)
     return Math.min(windowBytes, allowed)
-  }
-
-  #spent({ id, offset, partition }: PushSubscription, bytes: number): void {
-    const flow = this.#flows.get(id)!
-    flow.window.sent(offset, bytes)
-    flow.sentBytes += bytes
-    flow.share.spend(bytes)
-    partition.leader?.recordSent(this.replicaId, bytes)
   }
 
   #report({ leaderEpoch, partition }: PushSubscription, offset: number, logStartOffset: number): void {

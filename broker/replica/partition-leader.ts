@@ -15,7 +15,7 @@ import {
   recordAck,
   type FollowerSyncState
 } from './isr.ts'
-import { Purgatory, type WaiterLimit, type Wake } from './purgatory.ts'
+import { Purgatory, type Waiter, type WaiterLimit, type Wake } from './purgatory.ts'
 import type { Watchers } from './watchers.ts'
 
 /** The parts of a `Partition` that its leader uses. */
@@ -25,6 +25,8 @@ export interface LeaderView {
   readonly log: PartitionLog
   readonly watchers: Watchers
   readonly image: PartitionImage
+  readonly leaderEpoch: number
+  readonly isFullyInSync: boolean
   readonly ackableEnd: number
   readonly minIsr: number
 }
@@ -68,12 +70,17 @@ export class PartitionLeader {
   /** Sends an ISR proposal. The result arrives through `imageChanged` or `onIsrRejected`. */
   readonly #proposeIsr: (isr: readonly number[]) => void
   readonly #followers = new Map<number, FollowerSyncState>()
+  /** The values of `#followers`. A search of this short list touches less memory than a lookup in the map. */
+  #followerList: readonly FollowerSyncState[] = []
   /** The requests that are waiting for the high watermark. */
   readonly #produces: Purgatory
   /** The requests that are waiting for all in-sync replicas to delete old records. */
-  readonly #deletions: Purgatory
+  #deletions: Purgatory | undefined
+  /** True while this leader is in `unsettled`. */
+  #isUnsettled = false
   #proposedIsr: readonly number[] | undefined
   #appendedBytes = 0
+  #hasResigned = false
   /** The lagging followers that are kept in the ISR to remain eligible for leader election. See `checkIsr`. */
   #retained = NO_REPLICAS
 
@@ -83,13 +90,13 @@ export class PartitionLeader {
     this.#deps = deps
     this.#proposeIsr = proposeIsr
     this.#produces = new Purgatory(deps.waiterLimit, () => deps.parkedMax)
-    this.#deletions = new Purgatory(deps.waiterLimit, () => deps.parkedMax)
     this.epochStartOffset = partition.log.logEndOffset
     const { isr, replicas } = partition.image
     const nowMs = deps.clock.monotonicMs()
     for (const id of replicas) {
       if (id !== deps.brokerId) this.#followers.set(id, newFollower(id, isr.includes(id) ? nowMs : 0))
     }
+    this.#listFollowers()
   }
 
   get followers(): ReadonlyMap<number, FollowerSyncState> {
@@ -127,11 +134,17 @@ export class PartitionLeader {
 
   /** True if enough replicas are in sync to accept writes with acks=all. */
   get hasMinIsr(): boolean {
+    if (this.#partition.isFullyInSync && this.#retained.length === 0) return true
     return this.inSyncCount >= this.#partition.minIsr
   }
 
   /** True if `awaitHighWatermark` can park another request. False once max.parked.requests has been reached. */
   get canPark(): boolean {
+    return this.canAddWaiter && !this.#deps.waiterLimit.full
+  }
+
+  /** True if `addWaiter` would accept a waiter. */
+  get canAddWaiter(): boolean {
     return !this.#produces.isFull
   }
 
@@ -141,18 +154,20 @@ export class PartitionLeader {
   }
 
   start(): void {
-    this.#deps.unsettled.add(this)
+    this.#setUnsettled(true)
     this.advanceHighWatermark()
     this.#expandIsr()
   }
 
   /** Gives up leadership, and fails all parked requests with `code`. */
   resign(code: number): void {
-    this.#deps.unsettled.delete(this)
+    this.#setUnsettled(false)
     this.#proposedIsr = undefined
     this.#followers.clear()
+    this.#listFollowers()
+    this.#hasResigned = true
     this.#produces.fail(code)
-    this.#deletions.fail(code)
+    this.#deletions?.fail(code)
   }
 
   /** Called when the ISR or the replica set changes within this leader epoch. */
@@ -165,7 +180,24 @@ export class PartitionLeader {
     for (const id of this.#followers.keys()) {
       if (!replicas.includes(id)) this.#followers.delete(id)
     }
+    this.#listFollowers()
     this.start()
+  }
+
+  #listFollowers(): void {
+    this.#followerList = [...this.#followers.values()]
+  }
+
+  #findFollower(replicaId: number): FollowerSyncState | undefined {
+    for (const follower of this.#followerList) if (follower.id === replicaId) return follower
+    return undefined
+  }
+
+  #setUnsettled(isUnsettled: boolean): void {
+    if (isUnsettled === this.#isUnsettled) return
+    this.#isUnsettled = isUnsettled
+    if (isUnsettled) this.#deps.unsettled.add(this)
+    else this.#deps.unsettled.delete(this)
   }
 
   // ---- records --------------------------------------------------------------------------------------------
@@ -175,16 +207,16 @@ export class PartitionLeader {
    * leader epoch are overwritten in place. The log copies the bytes, so the caller may reuse them afterwards.
    */
   append(batch: Uint8Array): AppendResult {
-    const { image, log, watchers } = this.#partition
+    const { leaderEpoch, log, watchers } = this.#partition
     const endBefore = log.logEndOffset
-    const result = log.append(batch, image.leaderEpoch)
+    const result = log.append(batch, leaderEpoch)
     if (log.logEndOffset !== endBefore) {
       this.#appendedBytes += batch.length
       const nowMs = this.#deps.clock.monotonicMs()
-      for (const follower of this.#followers.values()) {
+      for (const follower of this.#followerList) {
         if (follower.ackOffset === endBefore) follower.lastCaughtUpMs = nowMs
       }
-      this.#deps.unsettled.add(this)
+      this.#setUnsettled(true)
       watchers.appended()
       this.advanceHighWatermark()
     }
@@ -200,6 +232,11 @@ export class PartitionLeader {
     return this.#produces.park(endOffset, wake)
   }
 
+  /** Wakes `waiter` when the high watermark, which must be lower now, reaches its end offset. See `Purgatory.add`. */
+  addWaiter(waiter: Waiter): boolean {
+    return this.#produces.add(waiter)
+  }
+
   /**
    * Deletes all records before `offset`, which must not exceed the high watermark. Calls `wake` once the deletion is
    * durable on all in-sync replicas. See `Purgatory.park`.
@@ -208,6 +245,7 @@ export class PartitionLeader {
     const { log } = this.#partition
     assert(offset <= log.highWatermark, 'only committed records may be deleted')
     log.deleteRecordsBefore(offset)
+    this.#deletions ??= new Purgatory(this.#deps.waiterLimit, () => this.#deps.parkedMax)
     const cancel = this.#deletions.park(log.logStartOffset, wake)
     void log.saveLogStart().then(() => {
       this.completeDeletions()
@@ -220,7 +258,7 @@ export class PartitionLeader {
    * the requested records.
    */
   completeDeletions(): void {
-    if (this.#deletions.isEmpty) return
+    if (this.#deletions === undefined || this.#deletions.isEmpty) return
     const { image, log } = this.#partition
     const members = [...image.isr, ...(this.#proposedIsr ?? [])]
     this.#deletions.reach(
@@ -236,8 +274,26 @@ export class PartitionLeader {
   /** Recomputes the high watermark. Call this after every change that can affect it. */
   advanceHighWatermark(): void {
     this.completeDeletions()
-    const { ackableEnd, image, log, minIsr, watchers } = this.#partition
-    const offset = highWatermark({
+    const offset = this.#replicatedEnd()
+    const { log, watchers } = this.#partition
+    if (offset === undefined || offset <= log.highWatermark) return
+    log.setHighWatermark(offset)
+    this.#produces.reach(offset)
+    watchers.highWatermarkMoved()
+  }
+
+  /** Returns the offset to which the high watermark may advance. See `highWatermark`. */
+  #replicatedEnd(): number | undefined {
+    if (this.#hasResigned) return undefined
+    const { ackableEnd } = this.#partition
+    // If all replicas are in the ISR, no follower can be added or awaited, and the ISR cannot be below its minimum.
+    if (this.#partition.isFullyInSync) {
+      let least = ackableEnd
+      for (const { ackOffset } of this.#followerList) if (ackOffset < least) least = ackOffset
+      return least
+    }
+    const { image, minIsr } = this.#partition
+    return highWatermark({
       leaderId: this.#deps.brokerId,
       ownEnd: ackableEnd,
       isr: image.isr,
@@ -245,10 +301,6 @@ export class PartitionLeader {
       minIsr,
       followers: this.#followers
     })
-    if (offset === undefined || offset <= log.highWatermark) return
-    log.setHighWatermark(offset)
-    this.#produces.reach(offset)
-    watchers.highWatermarkMoved()
   }
 
   /**
@@ -257,7 +309,6 @@ export class PartitionLeader {
    */
   #awaitedFollowers(): readonly number[] {
     const { isr, replicas } = this.#partition.image
-    if (isr.length === replicas.length) return NO_REPLICAS
     const { clock, lagMaxMs } = this.#deps
     const nowMs = clock.monotonicMs()
     return replicas.filter((id) => {
@@ -290,7 +341,7 @@ export class PartitionLeader {
   }
 
   recordSent(replicaId: number, bytes: number): void {
-    const follower = this.#followers.get(replicaId)
+    const follower = this.#findFollower(replicaId)
     if (follower !== undefined) follower.sentBytes += bytes
   }
 
@@ -303,6 +354,7 @@ export class PartitionLeader {
   /** Resets the progress of a follower that is about to clear its log. The follower must not be in the ISR. */
   forgetProgress(replicaId: number): void {
     if (this.#followers.has(replicaId)) this.#followers.set(replicaId, newFollower(replicaId, 0))
+    this.#listFollowers()
   }
 
   /**
@@ -310,9 +362,9 @@ export class PartitionLeader {
    * may refer to different records (KAFKA-9338).
    */
   acknowledge(ack: FollowerAck): void {
-    const { image, index, log, topic } = this.#partition
-    if (ack.leaderEpoch !== image.leaderEpoch) return
-    const follower = this.#followers.get(ack.replicaId)
+    const partition = this.#partition
+    if (ack.leaderEpoch !== partition.leaderEpoch) return
+    const follower = this.#findFollower(ack.replicaId)
     if (follower === undefined || ack.brokerEpoch < follower.brokerEpoch) return
     const nowMs = this.#deps.clock.monotonicMs()
     if (ack.brokerEpoch > follower.brokerEpoch) {
@@ -320,22 +372,22 @@ export class PartitionLeader {
       follower.brokerEpoch = ack.brokerEpoch
       follower.ackOffset = -1
       follower.logStartOffset = -1
-      follower.lastCaughtUpMs = image.isr.includes(follower.id) ? nowMs : 0
+      follower.lastCaughtUpMs = partition.image.isr.includes(follower.id) ? nowMs : 0
     }
-    const leaderEnd = log.logEndOffset
+    const leaderEnd = partition.log.logEndOffset
     if (ack.offset > leaderEnd) {
       this.#deps.logger.error('ignoring follower acknowledgement beyond the log end offset', {
-        topic,
-        partition: index,
+        topic: partition.topic,
+        partition: partition.index,
         replica: ack.replicaId,
         offset: ack.offset,
         leaderEnd
       })
       return
     }
-    this.#deps.unsettled.add(this)
+    this.#setUnsettled(true)
     recordAck(follower, { offset: ack.offset, logStartOffset: ack.logStartOffset, leaderEnd, nowMs })
-    if (!image.isr.includes(follower.id)) this.#expandIsr()
+    if (!partition.isFullyInSync && !partition.image.isr.includes(follower.id)) this.#expandIsr()
     this.advanceHighWatermark()
   }
 
@@ -376,7 +428,7 @@ export class PartitionLeader {
     const lagging = outOfSync.filter((id) => !this.#retained.includes(id))
     if (lagging.length === 0) {
       this.#expandIsr()
-      if (this.#isSettled) this.#deps.unsettled.delete(this)
+      if (this.#isSettled) this.#setUnsettled(false)
       return
     }
     this.#deps.logger.warn('followers are lagging, proposing to shrink the ISR', {

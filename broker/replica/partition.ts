@@ -39,11 +39,18 @@ export class Partition {
   /** The total bytes that clients have written to and read from this replica since it was opened. */
   producedBytes = 0
   fetchedBytes = 0
+  /** True once this replica has redirected a consumer to a follower (KIP-392). */
+  hasRedirectedConsumer = false
   #recompression: BatchRecompression | undefined
   #admission: TransactionAdmission | undefined
   readonly #deps: PartitionDependencies
   #config: TopicConfig
-  #image: PartitionImage
+  #image!: PartitionImage
+  // These three fields are derived from the image. They are needed for every batch, and with thousands of partitions
+  // each step through the image and its lists is a CPU cache miss.
+  #leaderEpoch = -1
+  #replicationFactor = 0
+  #isFullyInSync = false
   #leader: PartitionLeader | undefined
   #isFollower = false
   /** The latest high watermark received from the leader. */
@@ -65,7 +72,7 @@ export class Partition {
     this.index = of.index
     this.log = of.log
     this.#config = of.config
-    this.#image = of.image
+    this.#setImage(of.image)
     this.#deps = of.deps
     this.log.onFlushed = () => {
       if (this.#leader === undefined) this.onAckable?.()
@@ -106,7 +113,11 @@ export class Partition {
     return this.#image
   }
   get leaderEpoch(): number {
-    return this.#image.leaderEpoch
+    return this.#leaderEpoch
+  }
+  /** True if every replica is in the ISR. */
+  get isFullyInSync(): boolean {
+    return this.#isFullyInSync
   }
 
   /**
@@ -118,7 +129,7 @@ export class Partition {
   }
 
   get minIsr(): number {
-    return Math.min(this.#config['min.insync.replicas'], replicationFactor(this.#image))
+    return Math.min(this.#config['min.insync.replicas'], this.#replicationFactor)
   }
 
   /**
@@ -151,8 +162,8 @@ export class Partition {
   }
 
   #check(leaderEpoch: number, serves: boolean): number {
-    if (leaderEpoch >= 0 && leaderEpoch < this.#image.leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH
-    if (leaderEpoch > this.#image.leaderEpoch) return ErrorCode.UNKNOWN_LEADER_EPOCH
+    if (leaderEpoch >= 0 && leaderEpoch < this.#leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH
+    if (leaderEpoch > this.#leaderEpoch) return ErrorCode.UNKNOWN_LEADER_EPOCH
     if (serves) return 0
     return this.log.offline ? ErrorCode.KAFKA_STORAGE_ERROR : ErrorCode.NOT_LEADER_OR_FOLLOWER
   }
@@ -208,7 +219,7 @@ export class Partition {
       image.leaderEpoch === this.#image.leaderEpoch,
       `expected an update in leader epoch ${this.#image.leaderEpoch}, got ${image.leaderEpoch}`
     )
-    this.#image = image
+    this.#setImage(image)
     this.#leader?.imageChanged()
   }
 
@@ -221,8 +232,15 @@ export class Partition {
     this.watchers.lost(code)
   }
 
-  #leaveRole(image: PartitionImage): void {
+  #setImage(image: PartitionImage): void {
     this.#image = image
+    this.#leaderEpoch = image.leaderEpoch
+    this.#replicationFactor = replicationFactor(image)
+    this.#isFullyInSync = image.replicas.every((id) => image.isr.includes(id))
+  }
+
+  #leaveRole(image: PartitionImage): void {
+    this.#setImage(image)
     this.retire(ErrorCode.NOT_LEADER_OR_FOLLOWER)
   }
 

@@ -9,7 +9,6 @@ import { assert } from '../../src/base/assert.ts'
 import { ErrorCode, fault, isRetriable, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
-import { TimedWait } from '../../src/base/timed-wait.ts'
 import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../src/error-boundary.ts'
 import type { Clock, Metrics, Timer } from '../../src/ports.ts'
 import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-name.ts'
@@ -19,6 +18,7 @@ import { compressionLevel, RECOMPRESSION_QUEUE_MAX } from './batch-recompression
 import { authorizeAndFindLeader, leadershipFault, type LookupDependencies } from './lookup.ts'
 import type { PartitionLeader } from './partition-leader.ts'
 import type { Partition } from './partition.ts'
+import type { Waiter } from './purgatory.ts'
 import type { ConversionFault } from './record-conversion.ts'
 import type { AddOrVerifyPartition, TransactionGuard, TransactionName } from './transaction-admission.ts'
 
@@ -276,9 +276,9 @@ function appendToLeader(
   pending: PendingProduce,
   index: number
 ): void {
-  const { batch, leader, partition, requested } = valid
+  const { batch, leader, partition } = valid
   // Check this before appending. If the request failed after the append, a retry could duplicate the batch.
-  const notReplicable = request.acks === -1 ? checkCanReplicate(valid) : undefined
+  const notReplicable = request.acks === -1 ? checkCanReplicate(valid, pending) : undefined
   if (notReplicable !== undefined) return pending.rejectBatch(index, valid, notReplicable)
   const outOfOrder = checkFirstSequence(request, partition, batch)
   if (outOfOrder !== undefined) return pending.rejectBatch(index, valid, outOfOrder)
@@ -288,7 +288,7 @@ function appendToLeader(
   deps.metrics.count('weir_produced_batches_total')
   deps.metrics.count('weir_produced_bytes_total', batch.length)
   partition.producedBytes += batch.length
-  pending.onAppended(index, partition, leader, requested, result.value)
+  pending.onAppended(index, partition, leader, result.value)
 }
 
 /**
@@ -333,9 +333,9 @@ const NOT_FLUSHED = fault(
 )
 
 /** Returns an error if the leader cannot accept a batch with acks=-1 right now. */
-function checkCanReplicate({ leader, partition }: ValidBatch): Fault | undefined {
+function checkCanReplicate({ leader, partition }: ValidBatch, pending: PendingProduce): Fault | undefined {
   if (!leader.hasMinIsr) return notEnoughReplicasFault(partition, leader.inSyncCount)
-  if (leader.canPark) return undefined
+  if (pending.canWaitFor(leader)) return undefined
   return fault('THROTTLING_QUOTA_EXCEEDED', `${leader.describeParkedLimit()}; nothing was written`, 'retry later')
 }
 
@@ -354,6 +354,29 @@ function errorOutcome(error: Fault): ProduceOutcome {
 
 const ERROR_CONTEXT = { request: 'produce' }
 
+/** An appended batch that is waiting for the high watermark. */
+class ParkedBatch implements Waiter {
+  readonly endOffset: number
+  next: Waiter | undefined
+  /** Cleared when the request completes, so that a batch that timed out does not keep its request in memory. */
+  pending: PendingProduce | undefined
+  readonly index: number
+  readonly topicId: string
+  readonly outcome: ProduceOutcome
+
+  constructor(pending: PendingProduce, index: number, topicId: string, outcome: ProduceOutcome, endOffset: number) {
+    this.endOffset = endOffset
+    this.pending = pending
+    this.index = index
+    this.topicId = topicId
+    this.outcome = outcome
+  }
+
+  wake(code: number): void {
+    this.pending?.onWoken(this, code)
+  }
+}
+
 /** Tracks a produce request from its first append until its response. */
 class PendingProduce {
   /**
@@ -365,7 +388,9 @@ class PendingProduce {
   readonly #request: ProduceRequest
   readonly #done: (outcomes: ProduceOutcome[]) => void
   readonly #outcomes: (ProduceOutcome | undefined)[]
-  readonly #wait: TimedWait<Timer>
+  /** The batches that were parked. If there are any, the request counts once toward max.parked.requests. */
+  readonly #parked: ParkedBatch[] = []
+  #timer: Timer | undefined
   #pendingCount: number
   readonly #startedMs: number
   #finished = false
@@ -375,7 +400,6 @@ class PendingProduce {
     this.boundary = new ErrorBoundary(deps, ERROR_CONTEXT, () => {
       this.#failRemaining(INTERNAL_ERROR)
     })
-    this.#wait = new TimedWait(this.boundary)
     this.#deps = deps
     this.#request = request
     this.#done = done
@@ -387,6 +411,11 @@ class PendingProduce {
   /** The error that ended the whole request, such as a timeout. It is undefined if there has been no such error. */
   get failure(): Fault | undefined {
     return this.#failure
+  }
+
+  /** True if max.parked.requests allows this request to wait for the high watermark of `leader`. */
+  canWaitFor(leader: PartitionLeader): boolean {
+    return this.#parked.length > 0 ? leader.canAddWaiter : leader.canPark
   }
 
   reject(index: number, error: Fault): void {
@@ -406,7 +435,6 @@ class PendingProduce {
     index: number,
     partition: Partition,
     leader: PartitionLeader,
-    requested: ProducePartition,
     result: {
       readonly baseOffset: number
       readonly lastOffset: number
@@ -430,17 +458,12 @@ class PendingProduce {
       return
     }
     if (this.#request.acks !== -1) return this.#settle(index, outcome)
-    const unpark = leader.awaitHighWatermark(
-      result.lastOffset + 1,
-      this.boundary.guard((code) => {
-        if (code !== 0) {
-          outcome.fault = leadershipFault(this.#deps.image(), partition.topicId, requested, code)
-          outcome.baseOffset = -1
-        }
-        this.#settle(index, outcome)
-      })
-    )
-    if (this.#wait.add(unpark)) return
+    if (partition.log.highWatermark > result.lastOffset) return this.#settle(index, outcome)
+    const parked = new ParkedBatch(this, index, partition.topicId, outcome, result.lastOffset + 1)
+    if (this.canWaitFor(leader) && leader.addWaiter(parked)) {
+      if (this.#parked.push(parked) === 1) this.#deps.replicas.waiterLimit.enter()
+      return
+    }
     // The number of waiting requests reached its limit during the append.
     outcome.fault = fault(
       'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
@@ -451,20 +474,34 @@ class PendingProduce {
     this.#settle(index, outcome)
   }
 
+  onWoken({ index, outcome, topicId }: ParkedBatch, code: number): void {
+    try {
+      if (code !== 0) {
+        outcome.fault = leadershipFault(this.#deps.image(), topicId, this.#request.partitions[index]!, code)
+        outcome.baseOffset = -1
+      }
+      this.#settle(index, outcome)
+    } catch (error) {
+      this.boundary.fail(error)
+    }
+  }
+
   /** Called once every batch is appended, rejected or deferred. Starts the timeout if any outcome is still pending. */
   awaitOutcomes(): void {
+    if (this.#finished) return
     if (this.#pendingCount === 0) this.#finish()
-    else
-      this.#wait.startTimer(this.#request.timeoutMs, () => {
+    else {
+      this.#timer = this.boundary.after(this.#request.timeoutMs, () => {
         this.#onTimeout()
       })
+    }
   }
 
   #settle(index: number, outcome: ProduceOutcome): void {
     if (this.#finished || this.#outcomes[index] !== undefined) return
     this.#outcomes[index] = outcome
     this.#pendingCount--
-    if (this.#pendingCount === 0 && this.#wait.isTimerStarted) this.#finish()
+    if (this.#pendingCount === 0 && this.#timer !== undefined) this.#finish()
   }
 
   #onTimeout(): void {
@@ -486,7 +523,9 @@ class PendingProduce {
 
   #finish(): void {
     this.#finished = true
-    this.#wait.close()
+    if (this.#timer !== undefined) this.boundary.cancel(this.#timer)
+    if (this.#parked.length > 0) this.#deps.replicas.waiterLimit.leave()
+    for (const parked of this.#parked) parked.pending = undefined
     this.#deps.metrics.observe('weir_produce_ms', this.#deps.clock.monotonicMs() - this.#startedMs)
     this.#done(this.#outcomes as ProduceOutcome[])
   }

@@ -3,14 +3,18 @@
 //
 // Requests are parked in offset order, so the next one to complete is always at the front of the queue.
 
-import { currentBound, Fifo, type Bound } from '../../src/base/fifo.ts'
+import { currentBound, type Bound } from '../../src/base/fifo.ts'
 
 /** Completes a parked request. `code` is 0 if the offset was reached, and otherwise an error code. */
 export type Wake = (code: number) => void
 
-interface Parked {
+/** An entry in a `Purgatory`. The entries are linked, so that waiting needs no allocation other than the entry. */
+export interface Waiter {
   readonly endOffset: number
-  wake: Wake | undefined
+  /** The next entry. It is initially undefined, and only the purgatory changes it. */
+  next: Waiter | undefined
+  /** Called once, like `Wake`. An entry cannot be removed earlier, so a canceled waiter must ignore the call. */
+  wake(code: number): void
 }
 
 /** Limits the number of parked requests across all partitions of a broker (max.parked.requests). */
@@ -38,19 +42,23 @@ export class WaiterLimit {
 
 export class Purgatory {
   readonly #limit: WaiterLimit
-  readonly #parked: Fifo<Parked>
+  readonly #bound: Bound
+  #first: Waiter | undefined
+  #last: Waiter | undefined
+  #length = 0
 
+  /** `bound` is the maximum number of entries, including those that were canceled. */
   constructor(limit: WaiterLimit, bound: Bound) {
     this.#limit = limit
-    this.#parked = new Fifo(bound)
+    this.#bound = bound
   }
 
   get isEmpty(): boolean {
-    return this.#parked.length === 0
+    return this.#length === 0
   }
-  /** True if `park` would reject a request now. */
+  /** True if `add` would reject a waiter now. */
   get isFull(): boolean {
-    return this.#limit.full || this.#parked.full
+    return this.#length > 0 && this.#length >= currentBound(this.#bound)
   }
 
   /**
@@ -58,36 +66,46 @@ export class Purgatory {
    * the wait, or undefined if the limit on parked requests has been reached.
    */
   park(endOffset: number, wake: Wake): (() => void) | undefined {
-    if (this.#limit.full) return undefined
-    const parked: Parked = { endOffset, wake }
-    if (!this.#parked.push(parked)) return undefined
-    this.#limit.enter()
-    return () => {
-      if (parked.wake === undefined) return
-      parked.wake = undefined
-      this.#limit.leave()
+    let pending: Wake | undefined = wake
+    const take = () => {
+      const taken = pending
+      pending = undefined
+      if (taken !== undefined) this.#limit.leave()
+      return taken
     }
+    if (this.#limit.full || !this.add({ endOffset, next: undefined, wake: (code) => take()?.(code) })) return undefined
+    this.#limit.enter()
+    return take
+  }
+
+  /**
+   * Adds a waiter, or returns false if the queue is full. The caller must count its request toward the `WaiterLimit`,
+   * which allows a request that waits for many partitions to count only once.
+   */
+  add(waiter: Waiter): boolean {
+    if (this.isFull) return false
+    if (this.#last === undefined) this.#first = waiter
+    else this.#last.next = waiter
+    this.#last = waiter
+    this.#length++
+    return true
   }
 
   reach(offset: number): void {
-    for (;;) {
-      const first = this.#parked.peek()
-      if (first === undefined || first.endOffset > offset) return
-      this.#parked.shift()
-      this.#release(first, 0)
-    }
+    while (this.#first !== undefined && this.#first.endOffset <= offset) this.#wakeFirst(this.#first, 0)
   }
 
   /** Wakes all waiting requests with `code`. */
   fail(code: number): void {
-    for (let first = this.#parked.shift(); first !== undefined; first = this.#parked.shift()) this.#release(first, code)
+    while (this.#first !== undefined) this.#wakeFirst(this.#first, code)
   }
 
-  #release(parked: Parked, code: number): void {
-    const wake = parked.wake
-    if (wake === undefined) return
-    parked.wake = undefined
-    this.#limit.leave()
-    wake(code)
+  #wakeFirst(first: Waiter, code: number): void {
+    this.#first = first.next
+    if (this.#first === undefined) this.#last = undefined
+    // A dead entry in the old generation would otherwise keep all later entries alive until a full garbage collection.
+    first.next = undefined
+    this.#length--
+    first.wake(code)
   }
 }

@@ -17,6 +17,8 @@ import type { Watcher } from './watchers.ts'
 const READ_BYTES_MAX = 512 * 1024
 /** Once a message reaches this size, no more partitions are added to it. */
 const MESSAGE_BYTES_MAX = 1024 * 1024
+/** A stream is busy while more subscriptions than this have unsent offsets. */
+const BUSY_SUBSCRIPTIONS = 32
 
 export interface PushSubscription {
   readonly id: number
@@ -51,7 +53,7 @@ export interface BatchRead extends Pick<Push, 'bytes' | 'decoded'> {
   readonly nextOffset: number
 }
 
-export interface PushPolicy {
+export interface PushPolicy<Subscription extends PushSubscription = PushSubscription> {
   /** Returns the exclusive upper bound of the offsets that the reader may see. */
   bound(partition: Partition): number
   /** True when the reader sees records before they are committed. */
@@ -65,8 +67,8 @@ export interface PushPolicy {
     | ((subscription: PushSubscription, read: BatchRead) => DecodedRecords | Promise<DecodedRecords>)
     | undefined
   /** Returns the number of bytes that may be sent to this subscription now. Nothing is sent if it is 0 or less. */
-  budget(subscription: PushSubscription): number
-  spent(subscription: PushSubscription, bytes: number): void
+  budget(subscription: Subscription): number
+  spent(subscription: Subscription, bytes: number): void
   /** The reader's quota. Followers have none, because their `budget` includes the replication throttle. */
   readonly quota?: {
     /** Returns the maximum size of one read, or Infinity if no quota is set. */
@@ -80,17 +82,47 @@ export interface PushPolicy {
    */
   readonly highWatermarkDelayMs: number | undefined
   /**
+   * How much longer a busy stream may delay high watermarks. Most of its partitions send their next records within this
+   * time, which saves a separate update for each batch. The delay does not apply if a consumer may depend on them.
+   */
+  readonly busyHighWatermarkDelayMs?: number
+  /**
    * Sends one message, like `MessageStream.send`. If `emit` returns false, no more records are read until `drained` is
    * called.
    */
   emit(pushes: readonly Push[], whenSent: () => void): boolean
 }
 
-interface SubscriptionState {
-  readonly subscription: PushSubscription
-  readonly watcher: Watcher
-  reading: boolean
-  ended: boolean
+/** The handlers that all subscriptions of a stream share. They run inside the stream's error boundary. */
+interface SubscriptionEvents<Subscription extends PushSubscription> {
+  appended(entry: SubscriptionState<Subscription>): void
+  offsetsMoved(entry: SubscriptionState<Subscription>, isUrgent: boolean): void
+  lost(entry: SubscriptionState<Subscription>, code: number): void
+}
+
+class SubscriptionState<Subscription extends PushSubscription> implements Watcher {
+  readonly subscription: Subscription
+  reading = false
+  ended = false
+  readonly #events: SubscriptionEvents<Subscription>
+
+  constructor(subscription: Subscription, events: SubscriptionEvents<Subscription>) {
+    this.subscription = subscription
+    this.#events = events
+  }
+
+  appended(): void {
+    this.#events.appended(this)
+  }
+  highWatermarkMoved(): void {
+    this.#events.offsetsMoved(this, this.subscription.partition.hasRedirectedConsumer)
+  }
+  logStartMoved(): void {
+    this.#events.offsetsMoved(this, true)
+  }
+  lost(code: number): void {
+    this.#events.lost(this, code)
+  }
 }
 
 const NO_BYTES = new Uint8Array(0)
@@ -100,14 +132,19 @@ function hasCompressed(batches: Uint8Array): boolean {
   return false
 }
 
-export class PushStream {
-  readonly #policy: PushPolicy
+export class PushStream<Subscription extends PushSubscription = PushSubscription> {
+  readonly #policy: PushPolicy<Subscription>
   readonly #boundary: ErrorBoundary
-  readonly #entries = new Map<number, SubscriptionState>()
-  readonly #ready = new Set<SubscriptionState>()
-  readonly #movedOffsets = new Set<SubscriptionState>()
+  readonly #entries = new Map<number, SubscriptionState<Subscription>>()
+  readonly #ready = new Set<SubscriptionState<Subscription>>()
+  readonly #movedOffsets = new Set<SubscriptionState<Subscription>>()
   #scheduled = false
+  readonly #events: SubscriptionEvents<Subscription>
   #offsetsScheduled = false
+  /** True if `#movedOffsets` has an update to which `busyHighWatermarkDelayMs` does not apply. */
+  #hasUrgentOffsets = false
+  /** The timer that sends the offsets of a busy stream. */
+  #busyTimer: Timer | undefined
   #readsInProgress = 0
   #blocked = false
   /** The timer that resumes the stream. It is set while the reader is over its quota. */
@@ -115,54 +152,43 @@ export class PushStream {
   #closed = false
 
   /** `boundary` is the error boundary of the underlying stream. */
-  constructor(policy: PushPolicy, boundary: ErrorBoundary) {
+  constructor(policy: PushPolicy<Subscription>, boundary: ErrorBoundary) {
     this.#policy = policy
     this.#boundary = boundary
+    this.#events = {
+      appended: boundary.guard((entry) => {
+        if (policy.followsAppends) this.#readSoon(entry)
+      }),
+      offsetsMoved: boundary.guard((entry, isUrgent) => {
+        this.#offsetsMoved(entry, isUrgent)
+      }),
+      lost: boundary.guard((entry, code) => {
+        this.#end(entry, code)
+      })
+    }
   }
 
   get size(): number {
     return this.#entries.size
   }
 
-  get subscriptions(): Iterable<PushSubscription> {
+  get subscriptions(): Iterable<Subscription> {
     return [...this.#entries.values()].map(({ subscription }) => subscription)
   }
 
-  find(id: number): PushSubscription | undefined {
+  find(id: number): Subscription | undefined {
     return this.#entries.get(id)?.subscription
   }
 
   /**
    * Adds a subscription, replacing any that has the same ID. The caller must have validated leadership and position.
    */
-  add(subscription: PushSubscription): void {
+  add(subscription: Subscription): void {
     this.remove(subscription.id)
-    const offsetsMoved = this.#boundary.guard(() => {
-      this.#offsetsMoved(entry)
-    })
-    const entry: SubscriptionState = {
-      subscription,
-      reading: false,
-      ended: false,
-      watcher: {
-        ...(this.#policy.followsAppends
-          ? {
-              appended: this.#boundary.guard(() => {
-                this.#readSoon(entry)
-              })
-            }
-          : {}),
-        highWatermarkMoved: offsetsMoved,
-        logStartMoved: offsetsMoved,
-        lost: this.#boundary.guard((code) => {
-          this.#end(entry, code)
-        })
-      }
-    }
+    const entry = new SubscriptionState(subscription, this.#events)
     this.#entries.set(subscription.id, entry)
-    subscription.partition.watchers.add(entry.watcher)
-    this.#movedOffsets.add(entry)
-    this.#scheduleOffsets()
+    subscription.partition.watchers.add(entry)
+    this.#offsetsMoved(entry, true)
     this.#readSoon(entry)
   }
 
@@ -188,22 +214,23 @@ export class PushStream {
   close(): void {
     this.#closed = true
     if (this.#throttle !== undefined) this.#boundary.cancel(this.#throttle)
+    if (this.#busyTimer !== undefined) this.#boundary.cancel(this.#busyTimer)
     for (const entry of [...this.#entries.values()]) this.#forget(entry)
   }
 
-  #forget(entry: SubscriptionState): void {
+  #forget(entry: SubscriptionState<Subscription>): void {
     entry.ended = true
-    entry.subscription.partition.watchers.remove(entry.watcher)
+    entry.subscription.partition.watchers.remove(entry)
     this.#ready.delete(entry)
     this.#movedOffsets.delete(entry)
     if (this.#entries.get(entry.subscription.id) === entry) this.#entries.delete(entry.subscription.id)
   }
 
-  #end(entry: SubscriptionState, code: number): void {
+  #end(entry: SubscriptionState<Subscription>, code: number): void {
     if (!entry.ended) this.#emit([this.#lastPush(entry, code)])
   }
 
-  #readSoon(entry: SubscriptionState): void {
+  #readSoon(entry: SubscriptionState<Subscription>): void {
     if (entry.reading || entry.ended) return
     this.#ready.add(entry)
     this.#schedule()
@@ -240,69 +267,82 @@ export class PushStream {
     })
   }
 
-  #offsetsMoved(entry: SubscriptionState): void {
+  #offsetsMoved(entry: SubscriptionState<Subscription>, isUrgent: boolean): void {
+    const { highWatermarkDelayMs } = this.#policy
+    if (highWatermarkDelayMs !== undefined) {
+      this.#movedOffsets.add(entry)
+      this.#hasUrgentOffsets ||= isUrgent
+      if (!this.#offsetsScheduled && (isUrgent || this.#busyTimer === undefined)) {
+        this.#scheduleOffsets(highWatermarkDelayMs)
+      }
+    }
     if (!this.#policy.followsAppends) this.#readSoon(entry)
-    if (this.#policy.highWatermarkDelayMs === undefined) return
-    this.#movedOffsets.add(entry)
-    this.#scheduleOffsets()
   }
 
-  #scheduleOffsets(): void {
-    if (this.#offsetsScheduled || this.#policy.highWatermarkDelayMs === undefined) return
+  /** True if the unsent offsets may wait for `busyHighWatermarkDelayMs`. */
+  get #canPostponeOffsets(): boolean {
+    return (
+      this.#policy.busyHighWatermarkDelayMs !== undefined &&
+      !this.#hasUrgentOffsets &&
+      (this.#busyTimer !== undefined || this.#movedOffsets.size > BUSY_SUBSCRIPTIONS)
+    )
+  }
+
+  #scheduleOffsets(delayMs: number): void {
     this.#offsetsScheduled = true
-    this.#boundary.after(this.#policy.highWatermarkDelayMs, () => {
+    this.#boundary.after(delayMs, () => {
       this.#offsetsScheduled = false
-      this.#pushOffsets()
+      if (!this.#canPostponeOffsets) return this.#pushOffsets()
+      this.#busyTimer ??= this.#boundary.after(this.#policy.busyHighWatermarkDelayMs!, () => {
+        this.#busyTimer = undefined
+        this.#pushOffsets()
+      })
     })
   }
 
   #pushOffsets(): void {
-    const pushes = this.#offsetPushes()
+    const pushes: Push[] = []
+    this.#addOffsetPushes(pushes)
     if (pushes.length > 0) this.#emit(pushes)
   }
 
-  /**
-   * Returns a `Push` without records for each subscription whose high watermark or log start offset has changed.
-   * `beside` lists the other updates in the same message. Their subscriptions are skipped, because every update carries
-   * both offsets.
-   */
-  #offsetPushes(beside: readonly Push[] = []): Push[] {
-    const pushes: Push[] = []
-    const covered = new Set(beside.map(({ subscription }) => subscription))
+  /** Adds a `Push` without records for each subscription whose high watermark or log start offset has changed. */
+  #addOffsetPushes(pushes: Push[]): void {
     for (const { subscription } of this.#movedOffsets) {
-      if (covered.has(subscription)) continue
       const { highWatermark, logStartOffset } = subscription.partition.log
       if (highWatermark === subscription.sentHighWatermark && logStartOffset === subscription.sentLogStart) continue
-      pushes.push({ subscription, code: 0, from: subscription.offset, bytes: NO_BYTES })
+      pushes.push({ subscription, code: 0, from: subscription.offset, bytes: NO_BYTES, decoded: undefined })
     }
     this.#movedOffsets.clear()
-    return pushes
+    this.#hasUrgentOffsets = false
   }
 
   #pump(): void {
     if (this.#blocked || this.#closed) return
     const pushes: Push[] = []
     let messageBytes = 0
-    for (const entry of [...this.#ready]) {
-      if (this.#mustAwaitRead || this.#throttleIfAboveQuota()) break
+    // A subscription that has more to send rejoins the queue during the loop, and must wait for the next message.
+    let left = this.#ready.size
+    for (const entry of this.#ready) {
+      if (left-- === 0 || this.#mustAwaitRead || this.#throttleIfAboveQuota()) break
       this.#ready.delete(entry)
       const push = this.#read(entry)
       if (push === undefined) continue
       pushes.push(push)
+      // Every update carries both offsets.
+      this.#movedOffsets.delete(entry)
       messageBytes += push.bytes.length
       if (messageBytes >= MESSAGE_BYTES_MAX || (push.decoded !== undefined && hasCompressed(push.bytes))) break
     }
     if (pushes.length > 0) {
       // Add pending offset updates to this message, to avoid sending a separate message for them.
-      if (this.#policy.highWatermarkDelayMs !== undefined && this.#movedOffsets.size > 0) {
-        pushes.push(...this.#offsetPushes(pushes))
-      }
+      if (this.#movedOffsets.size > 0 && !this.#canPostponeOffsets) this.#addOffsetPushes(pushes)
       this.#emit(pushes)
     }
     if (this.#ready.size > 0) this.#schedule()
   }
 
-  #read(entry: SubscriptionState): Push | undefined {
+  #read(entry: SubscriptionState<Subscription>): Push | undefined {
     const { subscription } = entry
     const { partition } = subscription
     const lost = partition.checkLeader(subscription.leaderEpoch)
@@ -351,7 +391,10 @@ export class PushStream {
     return undefined
   }
 
-  #withDecoded(entry: SubscriptionState, read: BatchRead | Promise<BatchRead>): BatchRead | Promise<BatchRead> {
+  #withDecoded(
+    entry: SubscriptionState<Subscription>,
+    read: BatchRead | Promise<BatchRead>
+  ): BatchRead | Promise<BatchRead> {
     const { decode } = this.#policy
     if (decode === undefined) return read
     if (read instanceof Promise) return read.then((result) => this.#withDecoded(entry, result))
@@ -360,13 +403,13 @@ export class PushStream {
     return decoded instanceof Promise ? decoded.then((later) => ({ ...read, decoded: later })) : { ...read, decoded }
   }
 
-  #readEnded(entry: SubscriptionState): void {
+  #readEnded(entry: SubscriptionState<Subscription>): void {
     entry.reading = false
     this.#readsInProgress--
     if (this.#ready.size > 0) this.#schedule()
   }
 
-  #pushOf(entry: SubscriptionState, read: BatchRead): Push | undefined {
+  #pushOf(entry: SubscriptionState<Subscription>, read: BatchRead): Push | undefined {
     const { subscription } = entry
     if (read.bytes.length === 0) return undefined
     const from = subscription.offset
@@ -377,7 +420,7 @@ export class PushStream {
   }
 
   /** Closes the subscription, and returns the final push that carries the error code to the reader. */
-  #lastPush(entry: SubscriptionState, code: number): Push {
+  #lastPush(entry: SubscriptionState<Subscription>, code: number): Push {
     this.#forget(entry)
     return { subscription: entry.subscription, code, from: entry.subscription.offset, bytes: NO_BYTES }
   }

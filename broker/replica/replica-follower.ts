@@ -219,7 +219,7 @@ export class ReplicaFollower {
         logStartOffset: followed.ackedLogStart,
         purgedOffset: partition.log.compaction.purgedOffset,
         needsProducers: partition.log.needsProducers && !followed.hasLeaderProducers,
-        ...limitField(followed)
+        sendLimit: followed.sendLimit
       }
     })
     // Computing a limit can wake other partitions, which adds them to the set again.
@@ -230,12 +230,8 @@ export class ReplicaFollower {
       followed.ackedOffset = partition.ackableEnd
       followed.ackedLogStart = partition.log.savedLogStart
       followed.sendLimit = sendLimitOf(followed)
-      return {
-        subscription,
-        ackOffset: followed.ackedOffset,
-        logStartOffset: followed.ackedLogStart,
-        ...limitField(followed)
-      }
+      const { ackedLogStart: logStartOffset, ackedOffset: ackOffset, sendLimit } = followed
+      return { subscription, ackOffset, logStartOffset, sendLimit }
     })
     const unsubscribe = this.#toUnsubscribe.splice(0)
     let open = opening
@@ -390,9 +386,9 @@ export class ReplicaFollower {
     }
   }
 
-  #hasSpaceFor({ image, log }: Partition): boolean {
+  #hasSpaceFor({ image, isFullyInSync, log }: Partition): boolean {
     const { brokerId } = this.#deps
-    const isBeingCopied = image.adding.includes(brokerId) && !image.isr.includes(brokerId)
+    const isBeingCopied = !isFullyInSync && image.adding.includes(brokerId) && !image.isr.includes(brokerId)
     return log.acceptsReplicatedBatches && (!isBeingCopied || this.#deps.hasSpaceForMoves())
   }
 
@@ -549,8 +545,4 @@ function canAcknowledgeMore(followed: FollowedPartition): boolean {
 function sendLimitOf({ receivedBytes, share }: FollowedPartition): number | undefined {
   const allowance = share.allowance()
   return allowance === Infinity ? undefined : receivedBytes + allowance
-}
-
-function limitField({ sendLimit }: FollowedPartition): { readonly sendLimit?: number } {
-  return sendLimit === undefined ? {} : { sendLimit }
 }

@@ -53,46 +53,83 @@ export interface ThrottleShare {
   close(): void
 }
 
+/** The parts of a throttle that all of its shares use. */
+interface SharedThrottle {
+  readonly rate: SharedRate
+  readonly turnsAhead: number
+  isThrottled(partition: Partition, followerId: number): boolean
+  onSpent(bytes: number): void
+}
+
+class Share implements ThrottleShare, Flow {
+  balance = 0
+  readonly wake: () => void
+  readonly #throttle: SharedThrottle
+  readonly #partition: Partition
+  readonly #followerId: number
+
+  constructor(throttle: SharedThrottle, partition: Partition, followerId: number, wake: () => void) {
+    this.#throttle = throttle
+    this.#partition = partition
+    this.#followerId = followerId
+    this.wake = wake
+  }
+
+  get turnsAhead(): number {
+    return this.#throttle.turnsAhead
+  }
+
+  isLimited(): boolean {
+    return this.#throttle.isThrottled(this.#partition, this.#followerId)
+  }
+
+  allowance(): number {
+    if (!this.isLimited()) {
+      if (this.balance !== 0) this.#throttle.rate.release(this)
+      return Infinity
+    }
+    this.#throttle.rate.request(this)
+    return Math.max(this.balance, 0)
+  }
+
+  spend(bytes: number): void {
+    if (!this.isLimited()) return
+    this.#throttle.rate.spend(this, bytes)
+    this.#throttle.onSpent(bytes)
+  }
+
+  close(): void {
+    this.#throttle.rate.release(this)
+  }
+}
+
 export class ReplicationThrottle {
   readonly #deps: ReplicationThrottleDependencies
   readonly #direction: (typeof DIRECTIONS)[keyof typeof DIRECTIONS]
-  readonly #rate: SharedRate
+  readonly #shared: SharedThrottle
   /** The parsed list of throttled replicas, keyed by a topic's settings in the metadata. */
   readonly #lists = new WeakMap<ConfigEntries, ReadonlySet<string>>()
 
   constructor(deps: ReplicationThrottleDependencies, direction: keyof typeof DIRECTIONS) {
     this.#deps = deps
     this.#direction = DIRECTIONS[direction]
-    this.#rate = new SharedRate(deps.ports, () => throttleRate(deps.config, direction))
-  }
-
-  /** Returns the share for the traffic of `partition` to the follower `followerId`. `wake` must not throw. */
-  open(partition: Partition, followerId: number, wake: () => void): ThrottleShare {
-    const { metric, turnsAhead } = this.#direction
-    const rate = this.#rate
-    const flow: Flow = { balance: 0, turnsAhead, wake, isLimited: () => this.#isThrottled(partition, followerId) }
-    return {
-      allowance: () => {
-        if (!flow.isLimited()) {
-          if (flow.balance !== 0) rate.release(flow)
-          return Infinity
-        }
-        rate.request(flow)
-        return Math.max(flow.balance, 0)
-      },
-      spend: (bytes) => {
-        if (!flow.isLimited()) return
-        rate.spend(flow, bytes)
-        this.#deps.ports.metrics.count(metric, bytes)
-      },
-      close: () => {
-        rate.release(flow)
+    this.#shared = {
+      rate: new SharedRate(deps.ports, () => throttleRate(deps.config, direction)),
+      turnsAhead: this.#direction.turnsAhead,
+      isThrottled: (partition, followerId) => this.#isThrottled(partition, followerId),
+      onSpent: (bytes) => {
+        deps.ports.metrics.count(this.#direction.metric, bytes)
       }
     }
   }
 
+  /** Returns the share for the traffic of `partition` to the follower `followerId`. `wake` must not throw. */
+  open(partition: Partition, followerId: number, wake: () => void): ThrottleShare {
+    return new Share(this.#shared, partition, followerId, wake)
+  }
+
   #isThrottled(partition: Partition, followerId: number): boolean {
-    if (partition.isInSync(followerId)) return false
+    if (partition.isFullyInSync || partition.isInSync(followerId)) return false
     if (partition.image.adding.includes(followerId)) return true
     return this.#deps.config[this.#direction.rate] !== NOT_SET && this.#isListed(partition)
   }

@@ -21,9 +21,15 @@ export function createMetrics(rows: readonly MetricRow[] = METRICS): RenderedMet
   return new PrometheusMetrics(rows)
 }
 
+/** Increments are passed to prom-client only on a scrape, because its `inc` is too slow to call for every batch. */
+interface BufferedCounter {
+  readonly counter: Counter
+  pending: number
+}
+
 class PrometheusMetrics implements RenderedMetrics {
   readonly #registry = new Registry()
-  readonly #counters = new Map<string, Counter>()
+  readonly #counters = new Map<string, BufferedCounter>()
   readonly #gauges = new Map<string, Gauge>()
   readonly #histograms = new Map<string, Histogram>()
   #watchesProcess = false
@@ -42,7 +48,8 @@ class PrometheusMetrics implements RenderedMetrics {
   }
 
   count(name: string, by = 1): void {
-    find(this.#counters, 'counter', name).inc(by)
+    assert(by >= 0 && by < Infinity, 'a counter increment must be finite and must not be negative')
+    find(this.#counters, 'counter', name).pending += by
   }
   gauge(name: string, value: number | undefined, labels: Readonly<Record<string, string>> = {}): void {
     const gauge = find(this.#gauges, 'gauge', name)
@@ -66,6 +73,10 @@ class PrometheusMetrics implements RenderedMetrics {
         eventLoopMonitoringPrecision: LOOP_SAMPLING_MS
       })
     }
+    for (const buffered of this.#counters.values()) {
+      buffered.counter.inc(buffered.pending)
+      buffered.pending = 0
+    }
     return this.#registry.metrics()
   }
 
@@ -73,7 +84,7 @@ class PrometheusMetrics implements RenderedMetrics {
     const settings = { name: row.name, help: row.help, registers: [this.#registry] }
     switch (row.kind) {
       case 'counter':
-        this.#counters.set(row.name, new Counter(settings))
+        this.#counters.set(row.name, { counter: new Counter(settings), pending: 0 })
         break
       case 'gauge':
         this.#gauges.set(row.name, new Gauge({ ...settings, labelNames: row.labels ?? [] }))

@@ -16,8 +16,9 @@ import type { RaftDefinition } from './generated/weir/v1/Raft.ts'
 import type { ReplicaDefinition } from './generated/weir/v1/Replica.ts'
 import type { TransactionsDefinition } from './generated/weir/v1/Transactions.ts'
 import type { Message } from './message.ts'
-import type { FetchStreamResponse, ReplicaResponse } from './messages.ts'
+import type { FetchStreamResponse } from './messages.ts'
 import { protoRoot as root } from './proto-root.ts'
+import { replicaResponseEncoder } from './replica-response-parts.ts'
 import { runSteps } from './steps.ts'
 import { NO_LIMITS, REQUEST_LIMITS } from './stepwise-decoder.ts'
 
@@ -126,6 +127,6 @@ export const methods = Object.freeze({
 const partsOf = (name: string) => partsEncoder(root.lookupType(`${PACKAGE}.${name}`), ...BULK[name]!)
 
 /** These encoders return a response as a list of buffers, without copying its record data. */
-export const replicaResponseParts: (response: ReplicaResponse) => readonly Uint8Array[] = partsOf('ReplicaResponse')
+export const replicaResponseParts = replicaResponseEncoder(partsOf('ReplicaResponse'))
 export const fetchResponseParts: (response: FetchStreamResponse) => readonly Uint8Array[] =
   partsOf('FetchStreamResponse')

@@ -285,12 +285,12 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: `${REPLICA}/partition.ts`,
-        find: 'if (leaderEpoch >= 0 && leaderEpoch < this.#image.leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH\n',
+        find: 'if (leaderEpoch >= 0 && leaderEpoch < this.#leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH\n',
         replace: ''
       },
       {
         file: `${REPLICA}/partition-leader.ts`,
-        find: 'if (ack.leaderEpoch !== image.leaderEpoch) return',
+        find: 'if (ack.leaderEpoch !== partition.leaderEpoch) return',
         replace: ''
       }
     ]

@@ -157,6 +157,32 @@ describe('stream to a follower', () => {
     await followed.broker.stop()
   })
 
+  for (const [reason, isUrgent] of [
+    ['no consumer reads from a follower', false],
+    ['a consumer was redirected to a follower', true]
+  ] as const) {
+    it(`${isUrgent ? 'sends' : 'postpones'} the high watermarks of a busy stream if ${reason}`, async () => {
+      const followed = await new FollowerStreamFixture().start()
+      const wideId = '2'.repeat(32)
+      await followed.broker.apply(...topic(wideId, 'wide', ...Array.from({ length: 40 }, () => [1, 2])))
+      const wide = Array.from({ length: 40 }, (_, index) => followed.broker.replicas.partition(wideId, index)!)
+      for (const [subscription, partition] of wide.entries()) {
+        followed.stream.subscribe(partition, { ...FROM_START, subscription })
+        partition.leader!.append(batch(0))
+      }
+      await followed.time.until('all is flushed', () => wide.every(({ log }) => log.flushedOffset === 1))
+      await followed.pushed()
+      wide[39]!.hasRedirectedConsumer = isUrgent
+      for (const id of wide.keys()) followed.stream.acknowledge(id, { ackOffset: 1, logStartOffset: 0 })
+      wide[0]!.leader!.append(batch(0))
+      const updates = Array<string>(39).fill('high watermark 1')
+      expect(await followed.pushed()).to.deep.equal(['1-1', ...(isUrgent ? updates : [])])
+      await followed.time.advance(250)
+      expect(await followed.pushed()).to.deep.equal(isUrgent ? [] : updates)
+      await followed.broker.stop()
+    })
+  }
+
   it('limits unacknowledged data to the window size', async () => {
     const followed = await new FollowerStreamFixture().start(2 * BATCH_BYTES)
     followed.follow(0)

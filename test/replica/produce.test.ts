@@ -166,6 +166,19 @@ describe('produce', () => {
     await producing.broker.stop()
   })
 
+  it('counts a request once toward the limit on parked requests, however many partitions it has', async () => {
+    const wide = topic('2'.repeat(32), 'wide', [1, 2], [1, 2], [1, 2])
+    const producing = await new ProduceFixture().start({ 'max.parked.requests': '2' }, ...wide)
+    const send = () => producing.produce(-1, ...[0, 1, 2].map((partition) => ({ topic: 'wide', partition })))
+    const { waiterLimit } = producing.broker.replicas
+    const waiting = [send(), send()]
+    expect([waiterLimit.used, send().text]).to.deep.equal([2, Array(3).fill('THROTTLING_QUOTA_EXCEEDED').join()])
+    await producing.time.advance(TIMEOUT_MS + 1)
+    for (const { text } of waiting) expect(text).to.equal(Array(3).fill('REQUEST_TIMED_OUT').join())
+    expect(waiterLimit.used).to.equal(0)
+    await producing.broker.stop()
+  })
+
   it('rejects one partition and accepts the other', async () => {
     const producing = await new ProduceFixture().start()
     const corruptBatch = batch(0)

@@ -94,6 +94,32 @@ describe('direct connections', () => {
     }
   })
 
+  it('encode replication updates like the generated encoder, at every varint length', () => {
+    const values = [0, 1, 127, 128, 16_383, 16_384, 2 ** 31 - 1]
+    const offsets = [...values, 2 ** 31, 2 ** 32 + 5, 2 ** 49, Number.MAX_SAFE_INTEGER]
+    const partitions = [0, 1, 110, 127, 128, 2_048, 2_049, 0, 70_000, 16_370, 3_000, 5].flatMap((bytes, first) =>
+      offsets.map((highWatermark, at) => ({
+        subscription: values[(first + at) % values.length]!,
+        status: null,
+        leaderEpoch: values[at % values.length]!,
+        highWatermark,
+        logStartOffset: offsets[(first + at) % offsets.length]!,
+        batches: new Uint8Array(bytes).fill(at),
+        diverging: null
+      }))
+    )
+    const decode = (bytes: Uint8Array) =>
+      METHOD.decodeResponse(bytes).partitions.map((one) => ({
+        ...one,
+        batches: Buffer.from(one.batches).toString('hex')
+      }))
+    for (const sent of [partitions, partitions.slice(0, -offsets.length), [{ ...partitions[0]!, highWatermark: -1 }]]) {
+      const parts = replicaResponseParts({ partitions: sent })
+      expect(decode(Buffer.concat(parts))).to.deep.equal(decode(METHOD.encodeResponse({ partitions: sent })))
+      for (const { batches } of sent) if (batches.length > 2_048) expect(parts).to.include(batches)
+    }
+  })
+
   it('encode a request with bulk data in one partition without altering the others', () => {
     const method = methods.data.produce
     const partition = { topic: 't', partition: 0, leaderEpoch: -1 }

@@ -11,7 +11,7 @@ import { checkPosition, FollowerStream, mustRebuild, subscriptionFault } from '.
 import type { Push } from '../../replica/push-stream.ts'
 import { readCopy } from '../../replica/read-copy.ts'
 import type { ReplicationThrottle } from '../../replica/replication-throttle.ts'
-import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
+import { statusOf } from '../../../src/rpc/status-codec.ts'
 
 /** The maximum number of subscriptions on one follower stream. */
 const SUBSCRIPTIONS_MAX = 100_000
@@ -204,7 +204,7 @@ function toWire({ subscription, code, bytes }: Push): ReplicaPush {
   const { partition } = subscription
   return {
     subscription: subscription.id,
-    status: code === 0 ? okStatus : statusOf(subscriptionFault(code)),
+    status: code === 0 ? null : statusOf(subscriptionFault(code)),
     leaderEpoch: subscription.leaderEpoch,
     highWatermark: partition.log.highWatermark,
     logStartOffset: partition.log.logStartOffset,

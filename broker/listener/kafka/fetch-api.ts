@@ -151,9 +151,11 @@ function toRead(
     ? { topic, topicId: topic, partition, offset, leaderEpoch, previousFault, maxBytes, preferredReplica: undefined }
     : { topic, partition, offset, leaderEpoch, previousFault, maxBytes, preferredReplica: undefined }
   const found = rack === '' ? undefined : authorizeAndFindReplica(deps, reader, 'fetch', requested)
-  const preferredReplica =
-    found?.ok !== true ? undefined : findPreferredReadReplica(deps.image(), found.value, deps.brokerId, rack, offset)
-  return preferredReplica === undefined ? requested : { ...requested, maxBytes: NO_BATCHES, preferredReplica }
+  if (found?.ok !== true) return requested
+  const preferredReplica = findPreferredReadReplica(deps.image(), found.value, deps.brokerId, rack, offset)
+  if (preferredReplica === undefined) return requested
+  found.value.hasRedirectedConsumer = true
+  return { ...requested, maxBytes: NO_BATCHES, preferredReplica }
 }
 
 /**
