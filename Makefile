@@ -96,7 +96,7 @@ demo: build
 bench: build
 	@node dist/test/bench/main.js
 
-# Benchmarks Kafka (installed by Maven) and Weir with the same clients. Options: ONLY=rf3-default,consume and ROUNDS=n.
+# Benchmarks Kafka (installed by Maven) and Weir with the same clients. docs/contributing.md lists the options.
 bench-kafka: build
 	@node dist/test/bench/peers/kafka/main.js
 

@@ -8,7 +8,8 @@ import type { Admin, Weir } from '../../src/client/types.ts'
 import { removeBrokers, restart } from '../../src/drill/scale-out.ts'
 import { systemClock, systemTimers } from '../../src/os/system.ts'
 import { deviation, MIB, range, shortfall, sum } from '../controller/planner/clusters.ts'
-import { pidsOf, type Harness } from './harness.ts'
+import { setPriority } from './environment.ts'
+import { pidsOf } from './harness.ts'
 import type { Measurement } from './measurement.ts'
 import { measurePlans } from './plan-rows.ts'
 import { otherLoad } from './process-usage.ts'
@@ -27,7 +28,7 @@ const MOVE_MS_MAX = 60_000
 const SAMPLE_MS = 250
 const timers = systemTimers()
 
-export async function balanceRow(harness: Harness): Promise<Measurement[]> {
+export async function balanceRow(): Promise<Measurement[]> {
   const cluster = await LocalCluster.start({
     controllers: 3,
     brokers: 5,
@@ -42,7 +43,7 @@ export async function balanceRow(harness: Harness): Promise<Measurement[]> {
     await removeBrokers({ weir, clock: systemClock(), timers }, spare)
     await preload(weir)
     await restart(spare)
-    harness.setPriority(pidsOf(cluster))
+    setPriority(pidsOf(cluster))
     expansion = await measureExpansion(weir, [process.pid, ...pidsOf(cluster)])
   } finally {
     cluster.killAll()

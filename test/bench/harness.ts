@@ -1,8 +1,6 @@
 // The state that the benchmarks of `make bench` share: clusters that start on first use, the measured hardware limits,
 // and the `BenchContext` for the workloads in src/bench.
 
-import { existsSync, writeFileSync } from 'node:fs'
-
 import type { BenchContext } from '../../src/bench/context.ts'
 import { ownCpuSeconds } from '../../src/cli/run-bench.ts'
 import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
@@ -11,6 +9,7 @@ import { connect } from '../../src/client/index.ts'
 import type { Weir } from '../../src/client/types.ts'
 import { systemClock, systemRandom, systemTimers } from '../../src/os/system.ts'
 import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
+import { setPriority } from './environment.ts'
 import type { DiskLimits } from './machine.ts'
 import { otherLoad } from './process-usage.ts'
 
@@ -24,8 +23,6 @@ export interface HardwareLimits {
 export interface HarnessOptions {
   readonly trials: number
   readonly soakSeconds: number
-  /** The nice value to write to /proc/PID/autogroup for the measured processes, or undefined to leave it unchanged. */
-  readonly nice: number | undefined
   readonly measureLimits: () => Promise<HardwareLimits>
   readonly report: (text: string) => void
 }
@@ -39,7 +36,7 @@ export class Harness {
 
   constructor(options: HarnessOptions) {
     this.options = options
-    this.setPriority([process.pid])
+    setPriority([process.pid])
   }
 
   /** Returns the hardware limits, which are measured on first use. */
@@ -64,7 +61,7 @@ export class Harness {
       brokerConfig,
       secure
     })
-    this.setPriority(pidsOf(cluster))
+    setPriority(pidsOf(cluster))
     return cluster
   }
 
@@ -91,15 +88,6 @@ export class Harness {
    */
   async otherLoad(): Promise<() => number> {
     return otherLoad([process.pid, ...pidsOf(await this.cluster())])
-  }
-
-  setPriority(pids: readonly number[]): void {
-    const { nice } = this.options
-    if (nice === undefined) return
-    for (const pid of pids) {
-      const file = `/proc/${pid}/autogroup`
-      if (existsSync(file)) writeFileSync(file, String(nice))
-    }
   }
 
   async close(): Promise<void> {

@@ -12,6 +12,7 @@ import { fileURLToPath } from 'node:url'
 import { balanceRow } from './balance-rows.ts'
 import { compactionRow } from './compaction-rows.ts'
 import { killControllerRow, killFollowerRow, killLeaderRow, pauseLeaderRow } from './drill-rows.ts'
+import { countFromEnvironment } from './environment.ts'
 import { groupsRow } from './group-rows.ts'
 import { isMet, formatMeasurements, type Measurement, type RowMeasurement } from './measurement.ts'
 import { fetchRow, latencyRow, partitionsRow, produceRow, soakRow } from './load-rows.ts'
@@ -80,12 +81,6 @@ async function measureLimits(): Promise<HardwareLimits> {
   }
 }
 
-function setting(name: string, byDefault: number): number {
-  const value = Number(process.env[name] ?? byDefault)
-  if (Number.isInteger(value) && value >= 1 && value <= 100_000) return value
-  throw new Error(`${name}=${process.env[name]} is not an integer from 1 to 100000`)
-}
-
 function chosenRows(): readonly string[] {
   const chosen =
     process.env['BENCH']?.split(',').map((name) => name.trim()) ??
@@ -99,12 +94,10 @@ function chosenRows(): readonly string[] {
 async function main(args: readonly string[]): Promise<void> {
   const json = args.join(' ').includes('--format json') || args.includes('--format=json')
   const rows = chosenRows()
-  const nice = process.env['BENCH_NICE']
   const harness = new Harness({
-    trials: setting('TRIALS', 5),
-    soakSeconds: setting('SOAK', 20),
+    trials: countFromEnvironment('TRIALS', 5),
+    soakSeconds: countFromEnvironment('SOAK', 20),
     measureLimits,
-    nice: nice === undefined ? undefined : Number(nice),
     report: (text) => {
       process.stderr.write(`${text}\n`)
     }

@@ -1,11 +1,13 @@
 // Generates the benchmark tables of the README and docs/figures.md from test/bench/results.json.
 
+import { isHigherBetter } from '../bench/peers/kafka/benchmark.ts'
 import { formatNumber, formatSpread, readResults, type PairedResult } from '../bench/peers/kafka/results.ts'
 import { code, table } from './markdown.ts'
 
 /** The sections of docs/figures.md. A benchmark belongs to the first section whose pattern matches its name. */
 const SECTIONS: readonly (readonly [heading: string, benchmarks: RegExp])[] = [
   ['Throughput', /^(rf\d-|consume$|sdk$|tls$)/],
+  ['Many busy partitions', /^keyed-/],
   ['Latency', /^(latency-|end-to-end)/],
   ['Offset commits and transactions', /^(commits|transactions)/],
   ['Failover', /^kill-/],
@@ -32,7 +34,7 @@ export function headlineTable(): string {
     ['Benchmark (median)', 'Weir', 'Kafka'],
     HEADLINES.map(([label, benchmark, key, unit]) => {
       const result = results.find((candidate) => candidate.benchmark === benchmark && candidate.key === key)
-      if (result === undefined) throw new Error(`test/bench/results.json has no result for ${benchmark} ${key}`)
+      if (result?.kafka === undefined) throw new Error(`test/bench/results.json has no result for ${benchmark} ${key}`)
       return [label, `${formatNumber(result.weir.median)} ${unit}`, `${formatNumber(result.kafka.median)} ${unit}`]
     })
   )
@@ -42,7 +44,7 @@ export function comparisonTables(): string {
   const results = readResults()
   const runs = [...new Set(results.map(describeRun))].sort()
   const sectionOf = ({ benchmark }: PairedResult) => SECTIONS.find(([, pattern]) => pattern.test(benchmark))![0]
-  const sections = SECTIONS.map(([heading]) => {
+  const sections = SECTIONS.flatMap(([heading]) => {
     const rows = results
       .filter((result) => sectionOf(result) === heading)
       .map((result, index, all) => [
@@ -53,6 +55,7 @@ export function comparisonTables(): string {
         formatRatio(result),
         String(runs.indexOf(describeRun(result)) + 1)
       ])
+    if (rows.length === 0) return []
     return `### ${heading}\n\n${table(['Benchmark', 'Metric', 'Weir', 'Kafka', 'Weir ÷ Kafka', 'Run'], rows)}`
   })
   return [...sections, `### Runs\n\n${runs.map((run, index) => `${index + 1}. ${run}`).join('\n')}`].join('\n\n')
@@ -62,8 +65,9 @@ function describeRun({ date, machine, rounds }: PairedResult): string {
   return `${date}, ${machine}, ${rounds} ${rounds === 1 ? 'round' : 'rounds'}`
 }
 
-function formatRatio({ measured, ratio, weir, kafka }: PairedResult): string {
-  if (weir.max === 0 && kafka.max === 0) return '–'
-  const isWorse = 'least' in ratio ? measured.median < 1 : measured.median > 1
+function formatRatio(result: PairedResult): string {
+  const { measured, weir, kafka } = result
+  if (measured === undefined || (weir.max === 0 && kafka?.max === 0)) return '–'
+  const isWorse = isHigherBetter(result) ? measured.median < 1 : measured.median > 1
   return isWorse ? `**${formatNumber(measured.median)} (worse)**` : formatNumber(measured.median)
 }

@@ -7,6 +7,9 @@
 //       Reads RECORDS records in total, starting at the beginning of every partition.
 //   pace BOOTSTRAP TOPIC RATE SECONDS BYTES FILE [KEY=VALUE…]
 //       Produces numbered records at a fixed rate, and writes the acknowledged numbers to FILE.
+//   keyed BOOTSTRAP TOPIC CONSUMERS RATE PACED_SECONDS UNTHROTTLED_SECONDS
+//       Produces 1 KiB records with random keys, first at RATE records/s and then as fast as possible, while CONSUMERS
+//       consumers share the partitions. Fails if a send fails or a record is missing.
 //   trip BOOTSTRAP TOPIC RECORDS BYTES
 //       Produces and consumes one record at a time, like Kafka's EndToEndLatency tool but without a consumer group.
 //   commit BOOTSTRAP TOPIC GROUPS SECONDS
@@ -36,6 +39,8 @@ import java.nio.file.*;
 import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.*;
+import java.util.concurrent.atomic.*;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.*;
 import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.clients.consumer.*;
@@ -64,6 +69,7 @@ public class Client {
       case "produce" -> ProducerPerformance.main(Arrays.copyOfRange(args, 1, args.length));
       case "read" -> read(args[1], args[2], Long.parseLong(args[3]), settings(args, 4));
       case "pace" -> pace(args);
+      case "keyed" -> keyed(args);
       case "trip" -> trip(args[1], args[2], Integer.parseInt(args[3]), Integer.parseInt(args[4]));
       case "commit" -> commit(args[1], args[2], Integer.parseInt(args[3]), Integer.parseInt(args[4]));
       case "transact" -> transact(args[1], args[2], Integer.parseInt(args[3]), Integer.parseInt(args[4]),
@@ -215,7 +221,7 @@ public class Client {
           long due = System.nanoTime() + intervalMs * 1_000_000L;
           producer.beginTransaction();
           for (int one = 0; one < 10; one++) producer.send(new ProducerRecord<>(topic, value(one, 100)));
-          java.util.concurrent.locks.LockSupport.parkNanos(due - System.nanoTime());
+          LockSupport.parkNanos(due - System.nanoTime());
           producer.commitTransaction();
         });
       }
@@ -240,7 +246,7 @@ public class Client {
         int at = number;
         long due = began + number * 1_000_000_000L / rate;
         for (long left = due - System.nanoTime(); left > 0; left = due - System.nanoTime()) {
-          java.util.concurrent.locks.LockSupport.parkNanos(left);
+          LockSupport.parkNanos(left);
         }
         producer.send(new ProducerRecord<>(args[2], value(number, bytes)), (metadata, error) -> {
           if (error != null) return;
@@ -258,6 +264,137 @@ public class Client {
     System.out.printf(Locale.ROOT,
         "{\"acknowledged\":%d,\"sent\":%d,\"p50\":%.3f,\"p99\":%.3f,\"p999\":%.3f,\"max\":%.3f,\"gapMs\":%.1f}%n",
         numbers.length, count, part(sorted, 0.5), part(sorted, 0.99), part(sorted, 0.999), part(sorted, 1), gap / 1e6);
+  }
+
+  static void keyed(String[] args) throws Exception {
+    String bootstrap = args[1], topic = args[2];
+    int consumers = Integer.parseInt(args[3]), rate = Integer.parseInt(args[4]);
+    try (var offsets = consumer(bootstrap, topic); var producer = new KeyedProducer(bootstrap, topic)) {
+      // This also waits until every partition of a new topic has a leader.
+      var starts = offsets.endOffsets(offsets.assignment(), Duration.ofSeconds(180));
+      long[] took;
+      double mibPerSecond;
+      try (var readers = new Readers(bootstrap, starts, consumers)) {
+        // The new clients connect and register with every partition before anything is measured.
+        producer.sendToEach(starts.size());
+        producer.pace(rate, 0.5);
+        readers.await(producer.sent);
+        took = producer.pace(rate, Double.parseDouble(args[5]));
+        readers.await(producer.sent);
+        long began = System.nanoTime(), before = producer.sent;
+        producer.flood(Double.parseDouble(args[6]));
+        readers.await(producer.sent);
+        mibPerSecond = (producer.sent - before) / 1024.0 / ((System.nanoTime() - began) / 1e9);
+      }
+      long stored = offsets.endOffsets(starts.keySet()).entrySet().stream()
+          .mapToLong(end -> end.getValue() - starts.get(end.getKey())).sum();
+      if (stored != producer.sent) {
+        throw new IllegalStateException(producer.sent + " records were acknowledged, but the topic grew by " + stored);
+      }
+      System.out.printf(Locale.ROOT, "{\"mibPerSecond\":%.2f,\"p50\":%.3f,\"p99\":%.3f}%n", mibPerSecond,
+          part(took, 0.5), part(took, 0.99));
+    }
+  }
+
+  /** Sends 1 KiB records with the default settings. Each phase returns when all its records are acknowledged. */
+  static class KeyedProducer implements AutoCloseable {
+    final Random random = new Random();
+    final byte[] value = new byte[1024];
+    final AtomicReference<Exception> failure = new AtomicReference<>();
+    final Callback check = (metadata, error) -> {
+      if (error != null) failure.compareAndSet(null, error);
+    };
+    final Producer<byte[], byte[]> producer;
+    final String topic;
+    long sent;
+
+    KeyedProducer(String bootstrap, String topic) {
+      this.topic = topic;
+      random.nextBytes(value);
+      producer = new KafkaProducer<>(Map.of("bootstrap.servers", bootstrap), new ByteArraySerializer(),
+          new ByteArraySerializer());
+    }
+
+    void sendToEach(int partitions) throws Exception {
+      for (int partition = 0; partition < partitions; partition++) send(partition, check);
+      flush();
+    }
+
+    /** Returns the sorted times in ns from when each record was due until it was acknowledged. */
+    long[] pace(int rate, double seconds) throws Exception {
+      long[] took = new long[(int) (rate * seconds)];
+      long began = System.nanoTime();
+      for (int number = 0; number < took.length; number++) {
+        int at = number;
+        long due = began + number * 1_000_000_000L / rate;
+        while (System.nanoTime() < due) LockSupport.parkNanos(due - System.nanoTime());
+        send(null, (metadata, error) -> {
+          took[at] = System.nanoTime() - due;
+          check.onCompletion(metadata, error);
+        });
+      }
+      flush();
+      Arrays.sort(took);
+      return took;
+    }
+
+    void flood(double seconds) throws Exception {
+      for (long began = System.nanoTime(); System.nanoTime() - began < seconds * 1e9;) send(null, check);
+      flush();
+    }
+
+    /** If `partition` is null, the key determines it. */
+    void send(Integer partition, Callback callback) {
+      producer.send(new ProducerRecord<>(topic, partition, Integer.toString(random.nextInt()).getBytes(), value), callback);
+      sent++;
+    }
+
+    void flush() throws Exception {
+      producer.flush();
+      if (failure.get() != null) throw failure.get();
+    }
+
+    public void close() {
+      producer.close(Duration.ZERO);
+    }
+  }
+
+  /** Runs consumers that share the partitions and count the records after the given offsets. */
+  static class Readers implements AutoCloseable {
+    final AtomicLong records = new AtomicLong();
+    final ExecutorService threads = Executors.newCachedThreadPool();
+    final List<Future<?>> running = new ArrayList<>();
+    volatile boolean isClosed;
+
+    Readers(String bootstrap, Map<TopicPartition, Long> starts, int count) {
+      var settings = Map.<String, Object>of("bootstrap.servers", bootstrap, "auto.offset.reset", "none");
+      IntStream.range(0, count).forEach(index -> running.add(threads.submit(() -> {
+        try (var consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+          consumer.assign(starts.keySet().stream().filter(one -> one.partition() % count == index).toList());
+          for (var partition : consumer.assignment()) consumer.seek(partition, starts.get(partition));
+          while (!isClosed) records.addAndGet(consumer.poll(Duration.ofMillis(100)).count());
+        }
+      })));
+    }
+
+    /** Waits until the consumers, if there are any, have read exactly `expected` records. */
+    void await(long expected) throws Exception {
+      if (running.isEmpty()) return;
+      for (long began = System.nanoTime(); records.get() < expected && System.nanoTime() - began < 60e9;) {
+        // A consumer finishes early only if it has failed, and `get` throws its exception.
+        for (var one : running) if (one.isDone()) one.get();
+        Thread.sleep(2);
+      }
+      if (records.get() != expected) {
+        throw new IllegalStateException(expected + " records were acknowledged, but the consumers read " + records);
+      }
+    }
+
+    public void close() throws Exception {
+      isClosed = true;
+      threads.shutdown();
+      for (var one : running) one.get(60, TimeUnit.SECONDS);
+    }
   }
 
   static List<TopicPartition> many(String[] args) {

@@ -1,8 +1,6 @@
 // Defines the benchmarks that compare Weir with Kafka, and their goals.
 
-import { execFile } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { promisify } from 'node:util'
 
 import { partitionOfId } from '../../../../src/metadata/partition-of-id.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../../src/metadata/topic-name.ts'
@@ -10,15 +8,17 @@ import { makeTempDir } from '../../../support/paths.ts'
 import { commitFirst, ManyGroups, OFFSETS_PARTITIONS, measureFailoverMs } from '../../many-groups.ts'
 import { idleCpuPercent } from '../../process-usage.ts'
 import type { BenchmarkMetrics, KafkaClients } from './clients.ts'
-import type { Benchmark } from './benchmark.ts'
+import type { Benchmark, Metric, WarmUp } from './benchmark.ts'
+import { keyedBenchmarks } from './keyed-benchmarks.ts'
+import { RUN_SECONDS } from './options.ts'
 import { benchSdk } from './sdk.ts'
-import { cpuOf, type Durability, type NodeRole, type ComparedCluster, type TopicShape } from './compared-cluster.ts'
+import { cpuOf, type Durability, type NodeRole, type ComparedCluster } from './compared-cluster.ts'
 import { manyLeaders, manyPartitions, start } from './scale-benchmarks.ts'
+import { flushPageCache, withTopic } from './topics.ts'
 
 const DEFAULTS = ['acks=all']
 const TUNED = ['acks=all', 'batch.size=131072', 'linger.ms=5']
 const PARTITIONS = 6
-const RUN_SECONDS = 6
 /**
  * The number of records in the calibration run, keyed by record size. The calibration run warms up the client and the
  * cluster, and estimates how many records can be sent in `RUN_SECONDS`.
@@ -38,7 +38,6 @@ const COMMIT_WARM_UP_SECONDS = 20
 /** A single producer is limited by its commit interval, so it takes many producers to saturate the cluster. */
 const MANY_PRODUCERS = 100
 const MANY_GROUPS = 10_000
-const WARM_UP_MS = 90_000
 const WARM_UP_RECORDS = 50_000
 
 type Bytes = keyof typeof CALIBRATION_RECORDS
@@ -108,21 +107,17 @@ export function benchmarks(clients: KafkaClients): ReadonlyMap<string, Benchmark
     consume: consume(clients),
     'commits-fsync': commits(clients, 'both fsync', { kafka: 'fsync', least: 2 }),
     commits: commits(clients, 'only Weir fsyncs', { kafka: 'page cache', least: 1 }),
-    transactions: transactions(clients, 10, 'only Weir fsyncs', { kafka: 'page cache', least: 1.5 }),
-    'transactions-100': transactions(clients, 100, 'only Weir fsyncs', {
-      kafka: 'page cache',
-      least: 1.5
-    }),
-    'transactions-fsync': transactions(clients, 10, 'both fsync', { kafka: 'fsync', least: 4 }),
-    'transactions-100-fsync': transactions(clients, 100, 'both fsync', { kafka: 'fsync', least: 4 }),
+    transactions: transactions(clients, 10, 'only Weir fsyncs', { kafka: 'page cache', ratio: { least: 1.5 } }),
+    // This benchmark has no goal, because the commit interval limits every system to 100 transactions per second.
+    'transactions-fsync': transactions(clients, 10, 'both fsync', { kafka: 'fsync', ratio: { better: 'higher' } }),
     'transactions-many': transactions(clients, 100, 'only Weir fsyncs', {
       kafka: 'page cache',
-      least: 1.5,
+      ratio: { least: 1.5 },
       producers: MANY_PRODUCERS
     }),
     'transactions-many-fsync': transactions(clients, 100, 'both fsync', {
       kafka: 'fsync',
-      least: 4,
+      ratio: { least: 4 },
       producers: MANY_PRODUCERS
     }),
     'latency-linger0': pace(clients, 0),
@@ -132,6 +127,7 @@ export function benchmarks(clients: KafkaClients): ReadonlyMap<string, Benchmark
     sdk: sdk(clients),
     idle: idle(),
     tls: tls(clients),
+    ...keyedBenchmarks(clients),
     // The kill benchmarks run after the throughput benchmarks, because a restarted node must warm up again, which would
     // penalize Kafka more than Weir.
     'kill-coordinator': killCoordinator(),
@@ -145,40 +141,23 @@ export function benchmarks(clients: KafkaClients): ReadonlyMap<string, Benchmark
   return new Map(Object.entries(all))
 }
 
-/**
- * Runs load until the JIT compilers of the JVM and Node have warmed up, so that the first benchmarks are not skewed.
- */
-export function warmUp(clients: KafkaClients, side: ComparedCluster): Promise<void> {
-  const endMs = Date.now() + WARM_UP_MS
-  return withTopic(side, { partitions: PARTITIONS, replicas: 3, durability: 'page cache' }, async (topic) => {
-    while (Date.now() < endMs) {
-      await clients.produce(side.bootstrap, topic, { records: WARM_UP_RECORDS, bytes: 1024, properties: DEFAULTS })
-      await clients.client('read', side.bootstrap, topic, String(WARM_UP_RECORDS))
-    }
-  })
-}
-
-/** Flushes the page cache, so that the previous run's dirty pages do not slow down the fsyncs of the next run. */
-async function flushPageCache(): Promise<void> {
-  await promisify(execFile)('sync')
-}
-
-async function withTopic<T>(side: ComparedCluster, shape: TopicShape, use: (topic: string) => Promise<T>): Promise<T> {
-  const topic = `bench-${Date.now()}`
-  await side.createTopic(topic, shape)
-  await flushPageCache()
-  try {
-    return await use(topic)
-  } finally {
-    await side.deleteTopic(topic)
-  }
+/** Returns the warm-up for the benchmarks that do not define their own. */
+export function defaultWarmUp(clients: KafkaClients): WarmUp {
+  return (side, seconds) =>
+    withTopic(side, { partitions: PARTITIONS, replicas: 3, durability: 'page cache' }, async (topic) => {
+      const endMs = performance.now() + seconds * 1000
+      while (performance.now() < endMs) {
+        await clients.produce(side.bootstrap, topic, { records: WARM_UP_RECORDS, bytes: 1024, properties: DEFAULTS })
+        await clients.client('read', side.bootstrap, topic, String(WARM_UP_RECORDS))
+      }
+    })
 }
 
 function durabilityOf(
   side: ComparedCluster,
   of: { readonly weir: Durability; readonly kafka: Durability }
 ): Durability {
-  return side.name === 'Kafka' ? of.kafka : of.weir
+  return side.system === 'Kafka' ? of.kafka : of.weir
 }
 
 function produce(
@@ -197,7 +176,7 @@ function produce(
   const rates = new Map<ComparedCluster, number>()
   return {
     title,
-    goals: [
+    metrics: [
       { key: 'mibPerSecond', unit: 'MiB/s', ratio: { least: of.least } },
       ...(of.cpu === undefined ? [] : [{ key: 'cpuPerGb', unit: 'broker CPU seconds per GB', ratio: { most: of.cpu } }])
     ],
@@ -226,7 +205,7 @@ function produce(
 function consume(clients: KafkaClients): Benchmark {
   return {
     title: 'Consume 1 KiB records from the page cache, RF 3, manual assignment',
-    goals: [
+    metrics: [
       { key: 'mbPerSecond', unit: 'MB/s', ratio: { least: 1.2 } },
       { key: 'cpuPerGb', unit: 'broker CPU seconds per GB', ratio: { most: 1.5 } }
     ],
@@ -263,7 +242,7 @@ function tls(clients: KafkaClients): Benchmark {
     })
   return {
     title: 'TLS throughput relative to plaintext, RF 3, 128 KiB batches: neither fsyncs',
-    goals: [
+    metrics: [
       { key: 'produce', unit: 'produce', ratio: { least: 1 } },
       { key: 'consume', unit: 'consume', ratio: { least: 1 } }
     ],
@@ -283,16 +262,16 @@ function commits(
   const warm = new Set<ComparedCluster>()
   return {
     title: `Synchronous offset commits by ${COMMITTING_GROUPS} groups, RF 3: ${title}`,
-    goals: [{ key: 'commitsPerSecond', unit: 'commits/s', ratio: { least: of.least } }],
+    metrics: [{ key: 'commitsPerSecond', unit: 'commits/s', ratio: { least: of.least } }],
     run: (side) =>
       withTopic(side, { partitions: 1, replicas: 3, durability: 'page cache' }, async (topic) => {
         const commit = (seconds: number) =>
           clients.client('commit', side.bootstrap, topic, String(COMMITTING_GROUPS), String(seconds))
-        // `warmUp` commits no offsets, so an extra run is needed to create `__consumer_offsets` and warm up the group
-        // coordinator.
+        // The default warm-up commits no offsets, so an extra run is needed to create `__consumer_offsets` and warm up
+        // the group coordinator.
         await commit(warm.has(side) ? 1 : COMMIT_WARM_UP_SECONDS)
         warm.add(side)
-        if (side.name === 'Kafka') {
+        if (side.system === 'Kafka') {
           const flush = of.kafka === 'fsync' ? '1' : ''
           await clients.client('alter', side.bootstrap, OFFSETS_TOPIC, `flush.messages=${flush}`)
         }
@@ -307,13 +286,13 @@ function transactions(
   clients: KafkaClients,
   intervalMs: number,
   title: string,
-  of: { readonly kafka: Durability; readonly least: number; readonly producers?: number }
+  of: { readonly kafka: Durability; readonly ratio: Metric['ratio']; readonly producers?: number }
 ): Benchmark {
   const { producers = 1 } = of
   const producerCount = producers === 1 ? '1 producer' : `${producers} producers`
   return {
     title: `Transactions of 10 records, ${producerCount}, commit interval ${intervalMs} ms, RF 3: ${title}`,
-    goals: [{ key: 'transactionsPerSecond', unit: 'transactions/s', ratio: { least: of.least } }],
+    metrics: [{ key: 'transactionsPerSecond', unit: 'transactions/s', ratio: of.ratio }],
     run: (side) =>
       withTopic(
         side,
@@ -325,11 +304,11 @@ function transactions(
         async (topic) => {
           const transact = (ms: number, seconds: number) =>
             clients.client('transact', side.bootstrap, topic, String(ms), String(seconds), String(producers))
-          // `warmUp` runs no transactions, so an extra run is needed to create `__transaction_state` and warm up the
-          // transaction coordinator.
+          // The default warm-up runs no transactions, so an extra run is needed to create `__transaction_state` and
+          // warm up the transaction coordinator.
           if (!warmForTransactions.has(side)) await transact(0, COMMIT_WARM_UP_SECONDS)
           warmForTransactions.add(side)
-          if (side.name === 'Kafka') {
+          if (side.system === 'Kafka') {
             const flush = of.kafka === 'fsync' ? '1' : ''
             await clients.client('alter', side.bootstrap, TRANSACTIONS_TOPIC, `flush.messages=${flush}`)
           }
@@ -342,7 +321,7 @@ function transactions(
 function killCoordinator(): Benchmark {
   return {
     title: `SIGKILL of a group coordinator, ${MANY_GROUPS.toLocaleString('en-US')} groups in the cluster: time until all its groups are served again`,
-    goals: [{ key: 'ms', unit: 'ms', ratio: { most: 0.15 } }],
+    metrics: [{ key: 'ms', unit: 'ms', ratio: { most: 0.15 } }],
     run: (side) =>
       withTopic(side, { partitions: 1, replicas: 3, durability: 'page cache' }, async (topic) => {
         const brokers = side.bootstrap.split(',')
@@ -370,7 +349,7 @@ function killCoordinator(): Benchmark {
 function pace(clients: KafkaClients, lingerMs: number): Benchmark {
   return {
     title: `Produce latency at 1,000 records/s, RF 3, acks=all, linger.ms=${lingerMs}: only Weir fsyncs`,
-    goals: ['p50', 'p99', 'p999'].map((key) => ({ key, unit: `ms, ${key}`, ratio: { most: 1 } })),
+    metrics: ['p50', 'p99', 'p999'].map((key) => ({ key, unit: `ms, ${key}`, ratio: { most: 1 } })),
     run: (side) =>
       paced(
         clients,
@@ -416,7 +395,7 @@ function paced(
 function endToEnd(clients: KafkaClients, title: string, weir: Durability): Benchmark {
   return {
     title: `End-to-end latency, one record at a time, RF 3: ${title}`,
-    goals: [
+    metrics: [
       { key: 'average', unit: 'ms, average', ratio: { most: 1 } },
       { key: 'p50', unit: 'ms, p50', ratio: { most: 1 } },
       { key: 'p99', unit: 'ms, p99', ratio: { most: 1 } }
@@ -433,7 +412,7 @@ function endToEnd(clients: KafkaClients, title: string, weir: Durability): Bench
 function kill(clients: KafkaClients, role: NodeRole): Benchmark {
   return {
     title: `SIGKILL of the ${role} at 1,000 records/s: longest gap between acknowledgements`,
-    goals: [
+    metrics: [
       { key: 'gapMs', unit: 'ms', ratio: { most: 0.15 } },
       { key: 'missing', unit: 'records lost', ratio: { most: 0 } },
       { key: 'duplicates', unit: 'records duplicated', ratio: { most: 0 } }
@@ -453,14 +432,13 @@ function kill(clients: KafkaClients, role: NodeRole): Benchmark {
 function sdk(clients: KafkaClients): Benchmark {
   return {
     title: "Weir's SDK on Weir and the Java client on Kafka, RF 3, 128 KiB batches: neither fsyncs",
-    goals: [
+    metrics: [
       { key: 'produce', unit: 'MB/s produced', ratio: { least: 0.7 } },
-      { key: 'consume', unit: 'MB/s consumed', ratio: { least: 0.7 } }
+      { key: 'consume', unit: 'MB/s consumed', ratio: { least: 1 } }
     ],
     run: (side) =>
       withTopic(side, { partitions: PARTITIONS, replicas: 3, durability: 'page cache' }, async (topic) => {
-        const { grpc } = side
-        if (grpc === undefined) {
+        if (side.sdk === undefined) {
           const { mibPerSecond } = await clients.produce(side.bootstrap, topic, {
             records: SDK_RECORDS,
             bytes: 1024,
@@ -473,7 +451,7 @@ function sdk(clients: KafkaClients): Benchmark {
         return {
           produce: await benchSdk(
             'produce',
-            grpc,
+            side.sdk,
             topic,
             ...records,
             '--record-bytes',
@@ -483,7 +461,7 @@ function sdk(clients: KafkaClients): Benchmark {
             '--linger',
             '5'
           ),
-          consume: await benchSdk('fetch', grpc, topic, ...records)
+          consume: await benchSdk('fetch', side.sdk, topic, ...records)
         }
       })
   }
@@ -492,7 +470,7 @@ function sdk(clients: KafkaClients): Benchmark {
 function idle(): Benchmark {
   return {
     title: 'Idle cluster',
-    goals: [{ key: 'cpuPercent', unit: '% of a core', ratio: { most: 0.7 } }],
+    metrics: [{ key: 'cpuPercent', unit: '% of a core', ratio: { most: 0.7 } }],
     run: async (side) => ({ cpuPercent: await idleCpuPercent(side.pids()) })
   }
 }

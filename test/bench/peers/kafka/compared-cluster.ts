@@ -8,6 +8,7 @@ import { pidsOf } from '../../harness.ts'
 import type { KafkaClients } from './clients.ts'
 import type { KafkaCluster } from './kafka-cluster.ts'
 import { withOwnKafka, withOwnWeir, type WithOwnCluster } from './own-cluster.ts'
+import type { SdkTarget } from './sdk.ts'
 
 /** The working directory of a comparison. */
 export const DIR = repoPath('.cache/bench-kafka')
@@ -28,15 +29,17 @@ export interface KillTargets {
 }
 
 export interface ComparedCluster {
-  readonly name: 'Kafka' | 'Weir'
+  readonly system: 'Kafka' | 'Weir'
+  /** The name in reports. `base` is another build of Weir. */
+  readonly name: 'Kafka' | 'Weir' | 'base'
   /** The bootstrap servers for Kafka clients. */
   readonly bootstrap: string
-  /** The gRPC addresses for Weir's SDK, or undefined for Kafka. */
-  readonly grpc: readonly string[] | undefined
+  /** Undefined for Kafka. */
+  readonly sdk: SdkTarget | undefined
   /** Calls `run` with a TLS variant of this cluster and the client properties needed to connect to it. */
   withTls<T>(run: (side: ComparedCluster, settings: readonly string[]) => Promise<T>): Promise<T>
   readonly withOwnCluster: WithOwnCluster
-  /** Returns the pids of all nodes. */
+  /** Returns the pids of all nodes. The first three belong to the brokers. */
   pids(): readonly number[]
   createTopic(name: string, shape: TopicShape): Promise<void>
   deleteTopic(name: string): Promise<void>
@@ -48,9 +51,10 @@ export interface ComparedCluster {
 export function kafkaSide(cluster: KafkaCluster, clients: KafkaClients, ca: string): ComparedCluster {
   const { bootstrap } = cluster
   return {
+    system: 'Kafka',
     name: 'Kafka',
     bootstrap,
-    grpc: undefined,
+    sdk: undefined,
     pids: () => cluster.pids,
     withOwnCluster: withOwnKafka(cluster.classpath, DIR),
     withTls(run) {
@@ -95,15 +99,17 @@ export function kafkaSide(cluster: KafkaCluster, clients: KafkaClients, ca: stri
   }
 }
 
-export function weirSide(cluster: LocalCluster, weir: Weir): ComparedCluster {
+/** `release` is the directory of the build that the cluster runs, unless it runs this build. */
+export function weirSide(cluster: LocalCluster, weir: Weir, release?: string): ComparedCluster {
   const { admin } = weir
   return {
-    name: 'Weir',
+    system: 'Weir',
+    name: release === undefined ? 'Weir' : 'base',
     bootstrap: cluster.kafkaBootstrap.join(),
-    grpc: cluster.bootstrap,
+    sdk: { bootstrap: cluster.bootstrap, release },
     pids: () => pidsOf(cluster),
-    withTls: (run) => onSecureCluster(run),
-    withOwnCluster: withOwnWeir(DIR),
+    withTls: (run) => onSecureCluster(release, run),
+    withOwnCluster: withOwnWeir(DIR, release),
     createTopic: async (name, { partitions, replicas, durability }) => {
       await admin.createTopic({
         name,
@@ -114,7 +120,7 @@ export function weirSide(cluster: LocalCluster, weir: Weir): ComparedCluster {
           'flush.mode': durability === 'fsync' ? 'sync' : 'replicated'
         }
       })
-      await admin.waitForTopic(name, 30_000)
+      await admin.waitForTopic(name, 120_000)
     },
     deleteTopic: (name) => admin.deleteTopic(name),
     killTargets: async (topic, role) => {
@@ -141,12 +147,22 @@ export function weirSide(cluster: LocalCluster, weir: Weir): ComparedCluster {
 }
 
 /** Calls `run` with a second, temporary cluster that is configured like `weir up --secure`. */
-async function onSecureCluster<T>(run: (side: ComparedCluster, settings: readonly string[]) => Promise<T>): Promise<T> {
-  const cluster = await LocalCluster.start({ controllers: 3, brokers: 3, port: 'free', logLevel: 'warn', secure: true })
+async function onSecureCluster<T>(
+  release: string | undefined,
+  run: (side: ComparedCluster, settings: readonly string[]) => Promise<T>
+): Promise<T> {
+  const cluster = await LocalCluster.start({
+    controllers: 3,
+    brokers: 3,
+    port: 'free',
+    logLevel: 'warn',
+    secure: true,
+    ...(release !== undefined && { release })
+  })
   const file = readClientFile(cluster.clientFile!)
   const weir = await connect(file)
   try {
-    return await run(weirSide(cluster, weir), [
+    return await run(weirSide(cluster, weir, release), [
       'security.protocol=SSL',
       'ssl.truststore.type=PEM',
       `ssl.truststore.location=${file.tls!.ca}`,

@@ -11,6 +11,8 @@ import { pidsOf, startAll, stopAll } from '../../harness.ts'
 import { KafkaCluster } from './kafka-cluster.ts'
 
 const PORT = 19_492
+/** Kafka's default heap size. A smaller heap is not enough for thousands of partitions. */
+export const KAFKA_HEAP_MIB = 1_024
 
 export interface OwnCluster {
   readonly bootstrap: string
@@ -25,8 +27,7 @@ export type WithOwnCluster = <T>(use: (cluster: OwnCluster) => Promise<T>) => Pr
 
 export function withOwnKafka(classpath: string, parent: string): WithOwnCluster {
   return async (use) => {
-    // Use Kafka's default heap size, because 512 MiB is too small for 10,000 partitions.
-    const cluster = new KafkaCluster(classpath, mkdtempSync(`${parent}/kafka-`), PORT, { heapMib: 1_024 })
+    const cluster = new KafkaCluster(classpath, mkdtempSync(`${parent}/kafka-`), PORT, { heapMib: KAFKA_HEAP_MIB })
     try {
       await cluster.start()
       return await use({
@@ -44,10 +45,16 @@ export function withOwnKafka(classpath: string, parent: string): WithOwnCluster 
   }
 }
 
-export function withOwnWeir(parent: string): WithOwnCluster {
+export function withOwnWeir(parent: string, release: string | undefined): WithOwnCluster {
   return async (use) => {
     const data = mkdtempSync(`${parent}/weir-`)
-    const cluster = await LocalCluster.start({ controllers: 3, brokers: 3, port: 'free', data })
+    const cluster = await LocalCluster.start({
+      controllers: 3,
+      brokers: 3,
+      port: 'free',
+      data,
+      ...(release !== undefined && { release })
+    })
     try {
       return await use({
         bootstrap: cluster.kafkaBootstrap.join(),

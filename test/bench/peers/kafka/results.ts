@@ -34,8 +34,10 @@ export function rounded(value: number): number {
   return Number(value.toPrecision(3))
 }
 
-/** Formats a spread as `median (min–max)`, or as one number if all rounds agree. */
-export function formatSpread({ min, median, max }: Spread): string {
+/** Formats a spread as `median (min–max)`, as one number if all rounds agree, or as a dash if it was not measured. */
+export function formatSpread(spread: Spread | undefined): string {
+  if (spread === undefined) return '–'
+  const { min, median, max } = spread
   return min === max ? formatNumber(median) : `${formatNumber(median)} (${formatNumber(min)}–${formatNumber(max)})`
 }
 

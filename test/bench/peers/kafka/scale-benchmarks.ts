@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 import { idleCpuPercent, rssMib } from '../../process-usage.ts'
 import type { KafkaClients } from './clients.ts'
-import type { Goal, Benchmark } from './benchmark.ts'
+import type { Benchmark, Metric } from './benchmark.ts'
 import type { OwnCluster } from './own-cluster.ts'
 
 /** The partitions are split over several topics, because Kafka rejects 10,000 partitions in one request. */
@@ -12,17 +12,17 @@ const TOPICS = 10
 const PARTITIONS = 1_000
 const REST_MS = 15_000
 
-function atMost(key: string, unit: string, most = 1): Goal {
+function atMost(key: string, unit: string, most = 1): Metric {
   return { key, unit, ratio: { most } }
 }
-function within(ceiling: number, key: string, unit: string): Goal {
+function within(ceiling: number, key: string, unit: string): Metric {
   return { ...atMost(key, unit), ceiling }
 }
 
 export function start(clients: KafkaClients): Benchmark {
   return {
     title: 'Start of a new cluster, including formatting, until the first record is acknowledged',
-    goals: [atMost('seconds', 's', 0.15)],
+    metrics: [atMost('seconds', 's', 0.15)],
     run: (side) => {
       const beganMs = performance.now()
       return side.withOwnCluster(async ({ bootstrap }) => {
@@ -76,7 +76,7 @@ export function manyPartitions(clients: KafkaClients): Benchmark {
   return {
     title: '10,000 partitions, RF 1',
     isLong: true,
-    goals: [
+    metrics: [
       within(5, 'create', 's to create'),
       within(5, 'clean', 's to restart after a clean stop'),
       within(8, 'killed', 's to restart after SIGKILL'),
@@ -109,7 +109,7 @@ export function manyLeaders(clients: KafkaClients): Benchmark {
   return {
     title: '10,000 partitions, RF 3',
     isLong: true,
-    goals: [
+    metrics: [
       atMost('create', 's to create'),
       atMost('rss', 'MiB of broker memory (RSS)'),
       within(1_500, 'p99', 'ms until the partitions of a killed leader accept writes, p99')

@@ -1,21 +1,30 @@
 // Measures Weir's SDK by running `weir bench` in a separate process.
 
+import { join } from 'node:path'
+
 import { run, tailOf } from '../../../interop/external-program.ts'
-import { builtPath } from '../../../support/paths.ts'
+import { repoRoot } from '../../../support/paths.ts'
 
 const TIMEOUT_MS = 120_000
 
-/** Returns the throughput in MB/s. `bootstrap` contains gRPC addresses. The topic must exist. */
+export interface SdkTarget {
+  /** The gRPC addresses of the brokers. */
+  readonly bootstrap: readonly string[]
+  /** The directory of the build whose SDK is measured, or undefined for this build. */
+  readonly release: string | undefined
+}
+
+/** Returns the throughput in MB/s. The topic must exist. */
 export async function benchSdk(
   what: 'produce' | 'fetch',
-  bootstrap: readonly string[],
+  { bootstrap, release }: SdkTarget,
   topic: string,
   ...options: readonly string[]
 ): Promise<number> {
   const ended = await run(
     process.execPath,
     [
-      builtPath('src/cli/main.ts'),
+      join(release ?? repoRoot, 'dist/src/cli/main.js'),
       'bench',
       what,
       '--bootstrap',

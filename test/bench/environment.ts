@@ -1,0 +1,30 @@
+// Reads the environment variables that both benchmark programs share, and applies the CPU priority.
+
+import { existsSync, writeFileSync } from 'node:fs'
+
+const INTEGER_MAX = 100_000
+
+/** Parses a positive integer. `name` identifies the value in the error message. */
+export function parseCount(name: string, text: string): number {
+  const value = Number(text)
+  if (Number.isInteger(value) && value >= 1 && value <= INTEGER_MAX) return value
+  throw new Error(`${name}=${text} is not an integer from 1 to ${INTEGER_MAX}`)
+}
+
+export function countFromEnvironment(name: string, byDefault: number): number {
+  const text = process.env[name]
+  return text === undefined ? byDefault : parseCount(name, text)
+}
+
+/**
+ * Sets the nice value of the processes' sessions to BENCH_NICE, if that is set. The Linux scheduler divides CPU time
+ * among sessions, and every node runs in its own.
+ */
+export function setPriority(pids: readonly number[]): void {
+  const nice = process.env['BENCH_NICE']
+  if (nice === undefined) return
+  for (const pid of pids) {
+    const file = `/proc/${pid}/autogroup`
+    if (existsSync(file)) writeFileSync(file, nice)
+  }
+}
