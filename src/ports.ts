@@ -64,6 +64,11 @@ export interface Disk {
   createNow(path: string): DiskFile
   /** Opens an existing file synchronously, for an append or a small read on a file that was closed while idle. */
   openNow(path: string): DiskFile
+  /**
+   * Creates a file for direct I/O, or resolves with undefined if the file system does not support that. The file may
+   * start with a block of zeros. Its directory entry is durable only after `syncDir`.
+   */
+  createDirect?(path: string): Promise<WriteThroughFile | undefined>
   /** Returns the names in `dir`, sorted by code unit, excluding `.` and `..`. */
   list(dir: string): Promise<readonly string[]>
   exists(path: string): Promise<boolean>
@@ -98,6 +103,16 @@ export interface Disk {
 export interface DiskSpace {
   readonly totalBytes: number
   readonly usableBytes: number
+}
+
+/** A file whose writes are durable when they complete. */
+export interface WriteThroughFile {
+  /**
+   * The address and length of `bytes`, and `position`, must be multiples of 4 KiB (see `alignedBuffer`). The caller
+   * must not modify `bytes` or close the file until the promise settles.
+   */
+  write(bytes: Uint8Array, position: number): Promise<void>
+  close(): Promise<void>
 }
 
 export interface DiskLock {

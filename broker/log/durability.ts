@@ -2,6 +2,10 @@
 // checkpointed log start offset.
 
 import { DiskError, type Disk, type Logger } from '../../src/ports.ts'
+import { partitionDirName } from '../../src/storage/file-names.ts'
+import { JournalCursor } from './journal/journal-cursor.ts'
+import type { Journal } from './journal/journal.ts'
+import type { JournaledLog } from './journal/live-entries.ts'
 import type { LogState } from './log-state.ts'
 import { removeSnapshots, saveProducers, saveSnapshot } from './producer/producer-snapshots.ts'
 import type { ProducerState } from './producer/producer-state.ts'
@@ -15,10 +19,20 @@ export interface DurabilityDependencies {
   readonly dir: string
   readonly disk: Disk
   readonly logger: Logger
+  readonly journal: Pick<Journal, 'isActive' | 'release'>
   /** Resolves once the recovery point on disk is no greater than the log's current flushed offset. */
   lowerRecoveryPoint(): Promise<void>
   /** Resolves once the checkpoint on disk holds the current log start offset or a later one. */
   saveLogStart(): Promise<void>
+}
+
+/** The log whose durability is tracked. */
+export interface DurableLog {
+  readonly log: JournaledLog
+  readonly state: LogState
+  readonly segments: SegmentList
+  /** Called after each flush. */
+  readonly onFlushed: () => void
 }
 
 interface UnsyncedSegment {
@@ -32,6 +46,8 @@ export class Durability {
   readonly #state: LogState
   readonly #segments: SegmentList
   readonly #producers: ProducerState
+  readonly #onFlushed: () => void
+  readonly journalCursor: JournalCursor
   #flushedOffset: number
   #savedLogStart: number
   /** Segments that are sealed but not yet synced. */
@@ -39,7 +55,8 @@ export class Durability {
   #isDirectoryDirty: boolean
 
   /** All batches currently in `segments` must be durable. */
-  constructor(deps: DurabilityDependencies, state: LogState, segments: SegmentList, loaded: LoadedLog) {
+  constructor(deps: DurabilityDependencies, { log, onFlushed, segments, state }: DurableLog, loaded: LoadedLog) {
+    this.#onFlushed = onFlushed
     this.#deps = deps
     this.#state = state
     this.#segments = segments
@@ -47,9 +64,19 @@ export class Durability {
     this.#isDirectoryDirty = loaded.isDirectoryDirty ?? false
     this.#flushedOffset = segments.active.nextOffset
     this.#savedLogStart = loaded.logStartOffset
+    this.journalCursor = new JournalCursor({
+      name: partitionDirName(deps.topic, deps.partition),
+      log,
+      state,
+      segments,
+      onJournaled: (offset) => {
+        this.#flushedTo(offset)
+      }
+    })
+    if (!this.#isDirectoryDirty) this.journalCursor.synced(segments.active, segments.active.sizeBytes)
   }
 
-  /** All records before this offset are durable. */
+  /** All records before this offset are durable, in the segment files or in the journal. */
   get flushedOffset(): number {
     return this.#flushedOffset
   }
@@ -68,30 +95,50 @@ export class Durability {
   }
 
   /**
-   * Makes the log durable up to `end`, the current log end offset. On a disk error, the log goes offline and the
+   * Syncs the log's files up to `end`, the current log end offset. On a disk error, the log goes offline and the
    * promise still resolves.
    */
-  async flush(end: number, onFlushed: () => void): Promise<void> {
+  async flush(end: number): Promise<void> {
+    const { active } = this.#segments
+    const { sizeBytes } = active
     const sealed = this.#unsynced
     this.#unsynced = []
     await this.#state.attempt(() => this.#sync(sealed))
     if (this.#state.isOffline) return
-    this.#flushedOffset = Math.max(this.#flushedOffset, end)
-    onFlushed()
+    this.journalCursor.synced(active, sizeBytes)
+    this.#flushedTo(end)
     // Write producer snapshots only after their batches are durable. Otherwise, after a power loss, a snapshot could
     // describe offsets that are reused by different batches.
     for (const { segment, snapshot } of sealed) await this.#saveProducers(segment, segment.nextOffset, snapshot)
+  }
+
+  #flushedTo(offset: number): void {
+    this.#flushedOffset = Math.max(this.#flushedOffset, offset)
+    this.#onFlushed()
+  }
+
+  /**
+   * Makes the log's journal entries obsolete, so that a replay cannot bring back the bytes that the caller is about to
+   * remove or replace. `end` is the current log end offset. Rejects with DiskError.
+   */
+  async releaseJournal(end: number): Promise<void> {
+    const { dir, journal } = this.#deps
+    this.journalCursor.reset()
+    await journal.release(this.journalCursor.name, async () => {
+      await this.flush(end)
+      if (this.#state.isOffline) throw new DiskError('EIO', dir, `${dir}: the log is offline`)
+    })
   }
 
   /**
    * Flushes the log and writes a producer snapshot at the offset `end`. Earlier snapshots within the active segment are
    * then deleted.
    */
-  async flushWithProducers(end: number, onFlushed: () => void): Promise<void> {
+  async flushWithProducers(end: number): Promise<void> {
     const { active } = this.#segments
     const before = this.#producers.snapshotOffset
     const snapshot = before === end ? undefined : this.#snapshot()
-    await this.flush(end, onFlushed)
+    await this.flush(end)
     await this.#saveProducers(active, end, snapshot)
     if (snapshot === undefined || before <= active.baseOffset) return
     await this.#state.attempt(async () => {
@@ -127,6 +174,7 @@ export class Durability {
    * not append until it resolves. Otherwise recovery would trust new, unsynced batches at the old offsets.
    */
   async lowerTo(end: number): Promise<void> {
+    this.journalCursor.reset()
     this.#flushedOffset = Math.min(this.#flushedOffset, end)
     this.#savedLogStart = Math.min(this.#savedLogStart, end)
     await this.#deps.lowerRecoveryPoint()

@@ -23,6 +23,8 @@ import { Flusher } from './flusher.ts'
 import { FreeSpace } from './directory/free-space.ts'
 import { LOG_CONCURRENCY, type HostedLog } from './hosted-log.ts'
 import { claimDirectory, lockDirectory, readCleanShutdown, writeCleanShutdown } from './directory/identity.ts'
+import { JournalFlusher } from './journal/journal-flusher.ts'
+import { Journal } from './journal/journal.ts'
 import { LogCleaner } from './compaction/log-cleaner.ts'
 import type { LogConfig } from './log-config.ts'
 import { LogScrubber, type ScrubSettings } from './repair/log-scrubber.ts'
@@ -51,6 +53,8 @@ export interface LogManagerOptions {
   readonly logger: Logger
   readonly metrics: Metrics
   readonly flushConcurrency: number
+  /** The maximum size of the journal, or 0 for no journal (log.journal.bytes). */
+  readonly journalBytes: number
   readonly tailCacheBytes: number
   readonly checkpointIntervalMs: number
   readonly retentionCheckIntervalMs: number
@@ -94,7 +98,8 @@ export class LogManager {
   readonly #hosted = new Map<string, HostedLog>()
   /** Logs that have changed since the last checkpoint. */
   readonly #unsaved = new Set<HostedLog>()
-  readonly #flusher: Flusher
+  readonly #journal: Journal
+  readonly #flusher: JournalFlusher
   readonly #tailBudget: TailBudget
   /** Serializes writes to the checkpoint files. */
   readonly #checkpointing = new SerialQueue()
@@ -115,13 +120,19 @@ export class LogManager {
   private constructor(options: LogManagerOptions, opened: DataDirState, names: ReadonlySet<string>) {
     this.#options = options
     this.#opened = opened
-    this.#flusher = new Flusher(
+    const flusher = new Flusher(
       () => options.flushConcurrency,
       (run) => {
         options.timers.soon(run)
       }
     )
     this.#files = new FilePool(options.disk, maxOpenSegmentFiles(options.disk.openFilesMax()))
+    const { clock, dir, disk, journalBytes: bytesMax, logger, metrics, random, timers } = options
+    this.#journal = new Journal(
+      { clock, dir, disk, logger, metrics, random, timers, bytesMax, files: this.#files, space: opened.space },
+      names
+    )
+    this.#flusher = new JournalFlusher(this.#journal, flusher, timers)
     this.#dirs = new PartitionDirs(options, names)
     this.#maintenance = new LogMaintenance(options)
     this.#scrubber = new LogScrubber(options)
@@ -187,7 +198,9 @@ export class LogManager {
         () => SPACE_CHECK_MS,
         'failed to check the free disk space or the log files',
         async () => {
+          await manager.#files.buffers.writeOutAll(options.timers)
           await space.measure()
+          manager.#journal.tick()
           if (space.isFull) await manager.#maintenance.applyRetention()
           await manager.#maintenance.checkFiles()
         }
@@ -236,7 +249,7 @@ export class LogManager {
 
   async #open(request: OpenLogRequest, name: string): Promise<PartitionLog> {
     if (this.#closed) throw new DiskError('ESHUTDOWN', this.#options.dir, `${this.#options.dir} is closed`)
-    await this.#dirs.beginChanges()
+    await this.#beginChanges()
     const known = this.#hosted.get(name)
     assert(
       known === undefined || known.topicId === request.topicId,
@@ -258,11 +271,23 @@ export class LogManager {
     }
   }
 
+  /** Must resolve before the first change to a log. Rejects with DiskError. */
+  async #beginChanges(): Promise<void> {
+    await this.#dirs.beginChanges()
+    await this.#journal.recover()
+  }
+
+  /** See `Journal.enable`. */
+  enableJournal(): void {
+    this.#journal.enable()
+  }
+
   /** Loads a log and registers it. If the log is being reopened after going offline, `failed` is the old instance. */
   async #host(request: OpenLogRequest, name: string, failed: HostedLog | undefined): Promise<HostedLog> {
     const { disk, clock, timers, logger, metrics } = this.#options
     const { partition, topic, topicId } = request
     await failed?.log.abandon()
+    await this.#journal.restore(name)
     if (failed?.log.isLost === true) {
       // The replica has left the ISR, so it will copy all records from the leader again.
       this.#drop(failed)
@@ -282,6 +307,7 @@ export class LogManager {
       logger,
       metrics,
       flusher: this.#flusher,
+      journal: this.#journal,
       tailBudget: this.#tailBudget,
       space: this.#opened.space,
       files: this.#files,
@@ -351,6 +377,7 @@ export class LogManager {
       const hosted = this.#hosted.get(name)
       if (hosted?.topicId !== topicId) return
       this.#drop(hosted)
+      await this.#journal.syncLog(name)
       await hosted.log.abandon()
       await (keepRecords && hosted.log.logStartOffset < hosted.log.logEndOffset
         ? this.#dirs.setAside(name, { reason: 'the topic was replaced', owner: topicId })
@@ -374,7 +401,7 @@ export class LogManager {
    * can inspect them.
    */
   async setAsideStrays(expected: (topic: string, partition: number) => boolean): Promise<void> {
-    await this.#dirs.beginChanges()
+    await this.#beginChanges()
     this.#opened.checkpoints.retainOnly(expected)
     for (const name of await this.#dirs.list()) {
       const { topic, partition } = parsePartitionDir(name)!
@@ -481,6 +508,7 @@ export class LogManager {
     await forEachYielding(this.#options.timers, [...this.#hosted.values()], LOG_CONCURRENCY, async ({ log }) => {
       if (!(await log.close())) isClean = false
     })
+    if (!(await this.#journal.close())) isClean = false
     try {
       const wasRegistered = brokerEpoch !== undefined && brokerEpoch >= 0
       if (wasRegistered) await this.#dirs.beginChanges()

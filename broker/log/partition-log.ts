@@ -1,4 +1,4 @@
-// The log of one partition. Appends write synchronously to the page cache, and the flusher makes them durable later.
+// The log of one partition. Appends are synchronous, and the flusher makes them durable later.
 //
 //   logStartOffset <= highWatermark <= logEndOffset,  flushedOffset <= logEndOffset
 //
@@ -26,8 +26,9 @@ import type { CorruptRange } from './segment/corruption.ts'
 import { Durability, type DurabilityDependencies } from './durability.ts'
 import { EpochFile } from './epoch-file.ts'
 import { FlushSchedule } from './flush-schedule.ts'
-import type { Flusher } from './flusher.ts'
 import type { FreeSpace } from './directory/free-space.ts'
+import type { JournalCursor } from './journal/journal-cursor.ts'
+import type { JournalFlusher } from './journal/journal-flusher.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import { LogCompaction, type LogCompactionDependencies } from './compaction/log-compaction.ts'
 import type { LogConfig } from './log-config.ts'
@@ -51,7 +52,7 @@ import {
 import { SegmentList } from './segment/segment-list.ts'
 import type { SegmentRead, SegmentReadRequest } from './segment/segment-reader.ts'
 import { mustRoll } from './segment/segment-roll.ts'
-import { Segment } from './segment/segment.ts'
+import { Segment, type WriteMode } from './segment/segment.ts'
 import { TailCache, type TailBudget } from './tail-cache.ts'
 
 /**
@@ -65,7 +66,7 @@ export interface PartitionLogDependencies
     LogCompactionDependencies,
     LogReaderDependencies {
   readonly metrics: Metrics
-  readonly flusher: Flusher
+  readonly flusher: Pick<JournalFlusher, 'request'>
   readonly tailBudget: TailBudget
   readonly space: Pick<
     FreeSpace,
@@ -135,7 +136,14 @@ export class PartitionLog {
     this.#epochs = loaded.epochs
     this.#epochFile = new EpochFile(deps, loaded.epochs)
     this.#producers = loaded.producers
-    this.#durability = new Durability(deps, this.#state, this.#segments, loaded)
+    const onFlushed = () => {
+      this.#flushed()
+    }
+    this.#durability = new Durability(
+      deps,
+      { log: this, state: this.#state, segments: this.#segments, onFlushed },
+      loaded
+    )
     this.#flushSchedule = new FlushSchedule(deps.timers, this, config, () => {
       deps.flusher.request(this)
     })
@@ -148,7 +156,8 @@ export class PartitionLog {
         evictBefore: (offset) => {
           this.#tail.dropBefore(offset)
         },
-        runExclusive: (act) => this.#runExclusive(act)
+        runExclusive: (act) => this.#runExclusive(act),
+        releaseJournal: () => this.#durability.releaseJournal(this.#logEndOffset)
       },
       this.#segments,
       this.#producers,
@@ -275,9 +284,10 @@ export class PartitionLog {
 
   /**
    * Appends one batch as the leader. The batch must have passed `validateProduceBatch`. Its base offset, leader epoch
-   * and (with LogAppendTime) timestamp are updated in place. The log keeps no reference to `batch`.
+   * and (with LogAppendTime) timestamp are updated in place. The log keeps no reference to `batch`. Set
+   * `awaitsCommit` to false if the batch is acknowledged at once (acks=1), so that it survives a crash of the process.
    */
-  append(batch: Uint8Array, leaderEpoch: number): AppendResult {
+  append(batch: Uint8Array, leaderEpoch: number, awaitsCommit = true): AppendResult {
     if (!this.#state.isOpen) return this.#state.rejectAppend()
     // Corrupt batches may have been skipped when the producer state was rebuilt. A producer's retry of such a batch
     // would not be detected as a duplicate, so appends are rejected until the repair has finished. However, if no
@@ -318,7 +328,7 @@ export class PartitionLog {
     const logAppendTimeMs = stamped ? this.#deps.clock.wallMs() : -1
     if (stamped) setLogAppendTime(batch, 0, logAppendTimeMs)
     try {
-      this.#write(batch, 0, batch.length)
+      this.#write(batch, 0, batch.length, this.#writeMode(awaitsCommit))
       this.#tail.append(batch, first, this.#logEndOffset)
     } catch (error) {
       this.#state.failWrite(error)
@@ -347,8 +357,10 @@ export class PartitionLog {
     if (rejected !== undefined) return rejected
     // The tail cache is only useful on the leader, which serves the followers and consumers.
     this.#tail.clear()
+    const mode = this.#writeMode(true)
     try {
-      for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) this.#write(bytes, at, batchBytes(bytes, at))
+      for (let at = 0; at < bytes.length; at += batchBytes(bytes, at))
+        this.#write(bytes, at, batchBytes(bytes, at), mode)
     } catch (error) {
       this.#state.fail(error)
       return this.#state.rejectAppend()
@@ -357,7 +369,12 @@ export class PartitionLog {
     return ok(undefined)
   }
 
-  #write(bytes: Uint8Array, at: number, length: number): void {
+  #writeMode(awaitsCommit: boolean): WriteMode {
+    if (!this.#deps.journal.isActive) return 'synced'
+    return awaitsCommit && this.#config.flushMode === 'sync' ? 'write-behind' : 'journaled'
+  }
+
+  #write(bytes: Uint8Array, at: number, length: number, mode: WriteMode): void {
     const first = offsetWithin(bytes, at, this.#logEndOffset)
     const next = lastOffset(bytes, at) + 1
     const nowMs = this.#deps.clock.wallMs()
@@ -369,7 +386,7 @@ export class PartitionLog {
     if (beginsEpoch) this.#epochFile.changed(this.#logEndOffset)
     const { active } = this.#segments
     const { fileBytes } = active
-    active.append(bytes, at, length)
+    active.append(bytes, at, length, mode)
     active.recordWriteTime(nowMs)
     this.#deps.space.recordWrite(active.fileBytes - fileBytes)
     this.#producers.update(bytes, at, nowMs)
@@ -384,6 +401,8 @@ export class PartitionLog {
    */
   #roll(): void {
     const sealed = this.#segments.active
+    // Compaction reads sealed segments through descriptors of its own.
+    sealed.file.writeOut()
     sealed.sealIndexes()
     this.#segments.roll(this.#createSegment(this.#logEndOffset))
     this.#durability.sealed(sealed)
@@ -397,14 +416,23 @@ export class PartitionLog {
 
   // ---- durability -----------------------------------------------------------------------------------------
 
-  /** Called by the flusher. Resolves once all earlier appends are durable or the log has gone offline. */
+  get journalCursor(): JournalCursor {
+    return this.#durability.journalCursor
+  }
+
+  /** Syncs the segment files. Resolves once all earlier appends are durable or the log has gone offline. */
   async flushNow(): Promise<void> {
     if (this.#state.isClosed) return
-    await this.#exclusive.run(() =>
-      this.#durability.flush(this.#logEndOffset, () => {
-        this.#flushed()
-      })
-    )
+    await this.#exclusive.run(() => this.#durability.flush(this.#logEndOffset))
+  }
+
+  /** See `JournaledLog.syncSegments`. */
+  async syncSegments(): Promise<boolean> {
+    if (this.#closing !== undefined) return this.#closing
+    await this.flushNow()
+    if (!this.offline) return true
+    await this.#exclusive.idle()
+    return false
   }
 
   /**
@@ -412,10 +440,7 @@ export class PartitionLog {
    */
   async flushTo(offset: number): Promise<boolean> {
     await this.#runExclusive(async () => {
-      if (this.flushedOffset < offset)
-        await this.#durability.flush(this.#logEndOffset, () => {
-          this.#flushed()
-        })
+      if (this.flushedOffset < offset) await this.#durability.flush(this.#logEndOffset)
     })
     return this.flushedOffset >= offset
   }
@@ -454,9 +479,7 @@ export class PartitionLog {
 
   #flushWithProducers(): Promise<void> {
     this.#bytesSinceSnapshot = 0
-    return this.#durability.flushWithProducers(this.#logEndOffset, () => {
-      this.#flushed()
-    })
+    return this.#durability.flushWithProducers(this.#logEndOffset)
   }
 
   /** Takes the log offline if its directory or one of its segments was deleted externally. */
@@ -505,6 +528,7 @@ export class PartitionLog {
       offset >= this.#logStartOffset,
       () => `cannot truncate to offset ${offset}, which is below the log start offset ${this.#logStartOffset}`
     )
+    await this.#durability.releaseJournal(this.#logEndOffset)
     // Read the batch at the truncation point, so that any corruption there is detected first. Otherwise a corrupt
     // header could make `endBefore` fail or return a wrong offset.
     const probe = this.#reader.read({ offset, endOffset: Infinity, maxBytes: 0, atLeastOneBatch: false }, false)
@@ -565,6 +589,7 @@ export class PartitionLog {
 
   /** Empties the log and restarts it at `offset`, which must be at or after the log end offset. */
   async #restartAt(offset: number): Promise<void> {
+    await this.#durability.releaseJournal(this.#logEndOffset)
     // Clear the epochs first. After a crash, recovery rebuilds them from whichever batches remain.
     this.#epochs.clear()
     this.#epochFile.changed()

@@ -205,11 +205,12 @@ export class PartitionLeader {
   /**
    * Appends one validated batch. The caller must have called `Partition.checkLeader`. The batch's base offset and
    * leader epoch are overwritten in place. The log copies the bytes, so the caller may reuse them afterwards.
+   * See `PartitionLog.append` for `awaitsCommit`.
    */
-  append(batch: Uint8Array): AppendResult {
+  append(batch: Uint8Array, awaitsCommit = true): AppendResult {
     const { leaderEpoch, log, watchers } = this.#partition
     const endBefore = log.logEndOffset
-    const result = log.append(batch, leaderEpoch)
+    const result = log.append(batch, leaderEpoch, awaitsCommit)
     if (log.logEndOffset !== endBefore) {
       this.#appendedBytes += batch.length
       const nowMs = this.#deps.clock.monotonicMs()

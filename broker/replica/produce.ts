@@ -282,7 +282,7 @@ function appendToLeader(
   if (notReplicable !== undefined) return pending.rejectBatch(index, valid, notReplicable)
   const outOfOrder = checkFirstSequence(request, partition, batch)
   if (outOfOrder !== undefined) return pending.rejectBatch(index, valid, outOfOrder)
-  const result = leader.append(batch)
+  const result = leader.append(batch, request.acks === -1)
   // `rejectBatch` is not needed here. When the log rejects a batch, the log itself records that a retry is expected.
   if (!result.ok) return pending.reject(index, result.fault)
   deps.metrics.count('weir_produced_batches_total')

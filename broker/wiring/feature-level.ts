@@ -11,6 +11,8 @@ export function followFeatureLevel(metadata: MetadataLoader, logs: LogManager, m
     metrics.gauge('weir_feature_level', featureLevel)
     // Until the upgrade is finalized, the previous run of this broker may have been a rollback to release 0.2.
     if (previous.offset < 0 && featureLevel === OLDEST_FEATURE_LEVEL) logs.distrustPurgedOffsets()
+    // Release 0.2 would not replay the journal.
+    if (featureLevel > OLDEST_FEATURE_LEVEL) logs.enableJournal()
     return Promise.resolve()
   })
 }

@@ -44,6 +44,7 @@ function openLogManager(config: BrokerConfig, ports: Ports, cleaning: SegmentCle
     get flushConcurrency() {
       return config['log.flush.concurrency']
     },
+    journalBytes: config['log.journal.bytes'],
     get tailCacheBytes() {
       return config['log.tail.cache.bytes']
     },

@@ -216,6 +216,16 @@ export const BROKER_KEYS = {
     dynamic: true,
     doc: 'The total memory used to cache the most recent records of all partitions, for readers at the end of the log'
   },
+  'log.journal.bytes': {
+    type: 'int',
+    unit: 'bytes',
+    min: 0,
+    max: 16 * 1024 * MIB,
+    default: 512 * MIB,
+    doc:
+      'The maximum size of the write-ahead journal, which flushes the appends of all partitions with one write. It ' +
+      'grows only as far as the load requires. With 0, each partition is flushed with an fsync of its own'
+  },
   'log.flush.concurrency': {
     type: 'int',
     unit: 'files',

@@ -184,6 +184,19 @@ export const METRICS: readonly MetricRow[] = [
     kind: 'counter',
     help: 'Total number of times a disk error took a partition log offline. The log is reopened after a delay.'
   },
+  { name: 'weir_journal_writes_total', kind: 'counter', help: 'Total number of durable writes to the journal.' },
+  { name: 'weir_journal_written_bytes_total', kind: 'counter', help: 'Total number of bytes written to the journal.' },
+  {
+    name: 'weir_journal_checkpoints_total',
+    kind: 'counter',
+    help: 'Total number of times the segments were synced so that a journal file could be reused.'
+  },
+  {
+    name: 'weir_journal_errors_total',
+    kind: 'counter',
+    help: 'Total number of disk errors of the journal. Each partition is flushed separately until it is re-created.'
+  },
+  { name: 'weir_journal_size_bytes', kind: 'gauge', help: 'Size of the journal files in bytes.' },
   {
     name: 'weir_log_compacted_bytes_total',
     kind: 'counter',

@@ -4,6 +4,7 @@ import * as fs from 'node:fs'
 import { promisify } from 'node:util'
 
 import type { Disk } from '../ports.ts'
+import { createDirect } from './direct-file.ts'
 import { asDiskError, errnoOf } from './disk-error.ts'
 import { lockPath } from './file-lock.ts'
 import { NodeFile } from './node-file.ts'
@@ -37,6 +38,7 @@ export function nodeDisk(): Disk {
         throw asDiskError(error, path, 'create')
       }
     },
+    createDirect,
     list: (dir) => attempt(dir, 'list', async () => (await readdir(dir)).sort()),
     exists: (path) => attempt(path, 'look up', () => identityOf(path) !== undefined),
     identityOf: (path) => attempt(path, 'look up', () => identityOf(path)),

@@ -50,6 +50,7 @@ async function openLog(dir: string): Promise<{ readonly logs: LogManager; readon
     logger: createLogger({ level: 'silent', destination: { write: noop } }),
     metrics: createMetrics(),
     flushConcurrency: 1,
+    journalBytes: 0,
     tailCacheBytes: 0,
     checkpointIntervalMs: 60_000,
     retentionCheckIntervalMs: 60_000,

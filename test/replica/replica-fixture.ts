@@ -94,6 +94,7 @@ export async function start(
       nodeId: brokerId,
       clusterId: 'c1',
       flushConcurrency: 1,
+      journalBytes: 0,
       tailCacheBytes: 2 ** 20,
       checkpointIntervalMs: 60_000,
       retentionCheckIntervalMs: 60_000,

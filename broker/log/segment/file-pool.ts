@@ -6,6 +6,7 @@
 import { noop, Semaphore } from '../../../src/base/async.ts'
 import { DiskError, type Disk, type DiskFile } from '../../../src/ports.ts'
 import { LOG_SUFFIX } from '../../../src/storage/file-names.ts'
+import { WRITE_BEHIND_APPEND_BYTES_MAX, WRITE_BEHIND_BYTES, WriteBehindBuffers } from './write-behind.ts'
 
 /** The DiskError code for log files that no longer match the state in memory. The log must be recovered. */
 export const STALE = 'ESTALE'
@@ -17,6 +18,7 @@ export class FilePool {
    * descriptor open.
    */
   readonly calls: Semaphore
+  readonly buffers = new WriteBehindBuffers()
   readonly #openMax: number
   /**
    * The open files, least recently used first. Each value is the round in which the file was last used. Every call to
@@ -97,6 +99,10 @@ export class PooledFile implements DiskFile {
   #wasOpen = false
   #isDeferred: boolean
   #isClosed = false
+  /** The write-behind buffer. Its first `#bufferedBytes` belong in the file at `#bufferPosition`. */
+  #buffer: Uint8Array | undefined
+  #bufferPosition = 0
+  #bufferedBytes = 0
 
   /**
    * If the file is open, pass its handle as `file`. If it is closed, pass its size. If it might not exist yet, pass
@@ -119,28 +125,77 @@ export class PooledFile implements DiskFile {
   }
 
   size(): number {
-    return typeof this.#file === 'number' ? this.#file : this.#file.size()
+    const written = typeof this.#file === 'number' ? this.#file : this.#file.size()
+    return this.#buffer === undefined ? written : Math.max(written, this.#bufferPosition + this.#bufferedBytes)
   }
   read(into: Uint8Array, position: number): Promise<number> {
-    return this.#call((file) => file.read(into, position))
+    return this.#call((file) => {
+      this.#writeOutBefore(position + into.length)
+      return file.read(into, position)
+    })
   }
   readNow(into: Uint8Array, position: number): number {
+    const from = position - this.#bufferPosition
+    if (this.#buffer !== undefined && from >= 0 && from + into.length <= this.#bufferedBytes) {
+      into.set(this.#buffer.subarray(from, from + into.length))
+      return into.length
+    }
+    this.#writeOutBefore(position + into.length)
     return this.#ensureOpen().readNow(into, position)
   }
 
   writeNow(parts: readonly Uint8Array[], position: number): void {
+    this.writeOut()
     this.#changes++
     this.#ensureOpen().writeNow(parts, position)
   }
 
+  /**
+   * Like `writeNow`, but may keep the bytes in memory for a while. Reads and `sync` include them, but `close` and a
+   * crash of the process discard them.
+   */
+  writeBehind(bytes: Uint8Array, position: number): void {
+    const isAdjacent = position === this.#bufferPosition + this.#bufferedBytes
+    if (!isAdjacent || this.#bufferedBytes + bytes.length > WRITE_BEHIND_BYTES) this.writeOut()
+    if (this.#buffer === undefined && bytes.length <= WRITE_BEHIND_APPEND_BYTES_MAX) {
+      // Fail now if the file is missing or has changed.
+      this.#ensureOpen()
+      this.#buffer = this.#pool.buffers.take(this)
+      this.#bufferPosition = position
+    }
+    if (this.#buffer === undefined) return this.writeNow([bytes], position)
+    this.#buffer.set(bytes, this.#bufferedBytes)
+    this.#bufferedBytes += bytes.length
+    this.#changes++
+  }
+
+  /** Writes the write-behind buffer to the file. Throws DiskError, in which case the buffer is kept. */
+  writeOut(): void {
+    if (this.#buffer === undefined) return
+    this.#ensureOpen().writeNow([this.#buffer.subarray(0, this.#bufferedBytes)], this.#bufferPosition)
+    this.#dropBuffer()
+  }
+
+  #writeOutBefore(position: number): void {
+    if (position > this.#bufferPosition) this.writeOut()
+  }
+
+  #dropBuffer(): void {
+    if (this.#buffer !== undefined) this.#pool.buffers.give(this, this.#buffer)
+    this.#buffer = undefined
+    this.#bufferedBytes = 0
+  }
+
   async sync(): Promise<void> {
     if (this.isSynced) return
+    this.writeOut()
     const changes = this.#changes
     await this.#call((file) => file.sync())
     this.#syncedChanges = Math.max(this.#syncedChanges, changes)
   }
 
   async truncate(size: number): Promise<void> {
+    this.writeOut()
     await this.#call((file) => file.truncate(size))
     this.#changes++
   }
@@ -178,6 +233,7 @@ export class PooledFile implements DiskFile {
 
   close(): Promise<void> {
     this.#isClosed = true
+    this.#dropBuffer()
     return this.#closeDescriptor()
   }
 

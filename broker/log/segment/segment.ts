@@ -1,8 +1,8 @@
 // A log segment, consisting of one .log file and its two indexes. This module creates, opens, appends to, truncates and
 // closes segments. See segment-reader.ts for reads and segment-recovery.ts for recovery.
 //
-// Appends write synchronously to the page cache, and `sync` makes them durable. After a DiskError the segment is in an
-// unknown state and must no longer be used.
+// Appends write synchronously to the page cache or to a write-behind buffer, and `sync` makes them durable. After a
+// DiskError the segment is in an unknown state and must no longer be used.
 //
 // A new log does not create its index files until the first batch is appended, because file creation is the main cost
 // of a new partition.
@@ -51,6 +51,14 @@ export interface SegmentOptions {
    */
   readonly preallocates: boolean
 }
+
+/**
+ * How an append is written:
+ *   - `synced`: to the page cache, and a sync of this file will make it durable.
+ *   - `journaled`: to the page cache, and the journal will make it durable, so preallocation would be wasted.
+ *   - `write-behind`: like `journaled`, but it may be lost if the process is killed before it is flushed.
+ */
+export type WriteMode = 'synced' | 'journaled' | 'write-behind'
 
 const KINDS = [LOG_SUFFIX, INDEX_SUFFIX, TIME_INDEX_SUFFIX] as const
 
@@ -156,6 +164,10 @@ export class Segment {
   }
   get sizeBytes(): number {
     return this.#content.sizeBytes
+  }
+  /** The .log file. */
+  get file(): Pick<PooledFile, 'readNow' | 'writeOut'> {
+    return this.#content.file
   }
   /** The size of the .log file, including the preallocated space after the last batch. */
   get fileBytes(): number {
@@ -300,9 +312,9 @@ export class Segment {
    * Appends one batch, which starts at index `at` in `bytes` and is `length` bytes long. The batch's base offset must
    * be at least `nextOffset`. Throws DiskError.
    */
-  append(bytes: Uint8Array, at: number, length: number): void {
+  append(bytes: Uint8Array, at: number, length: number, mode: WriteMode = 'synced'): void {
     this.#checkAppend(bytes, at, length, this.nextOffset)
-    this.#write(at === 0 && length === bytes.length ? bytes : bytes.subarray(at, at + length))
+    this.#write(at === 0 && length === bytes.length ? bytes : bytes.subarray(at, at + length), mode)
     this.#content.appended(bytes, at)
   }
 
@@ -313,15 +325,17 @@ export class Segment {
       this.#checkAppend(bytes, at, batchBytes(bytes, at), next)
       next = lastOffset(bytes, at) + 1
     }
-    this.#write(bytes)
+    this.#write(bytes, 'synced')
     for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) this.#content.appended(bytes, at)
   }
 
-  #write(bytes: Uint8Array): void {
+  #write(bytes: Uint8Array, mode: WriteMode): void {
     const { file, sizeBytes } = this.#content
     if (sizeBytes === 0) for (const index of this.#content.files.slice(1)) index.ensureExists()
     this.#isAsSummarized = false
-    const zeros = this.#options.preallocates ? preallocation(sizeBytes, bytes.length, file.size()) : undefined
+    if (mode === 'write-behind') return file.writeBehind(bytes, sizeBytes)
+    const preallocates = this.#options.preallocates && mode === 'synced'
+    const zeros = preallocates ? preallocation(sizeBytes, bytes.length, file.size()) : undefined
     file.writeNow(zeros === undefined ? [bytes] : [bytes, zeros], sizeBytes)
   }
 

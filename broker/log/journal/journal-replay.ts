@@ -1,0 +1,165 @@
+// Copies the live entries of the journal back into their segment files, and syncs those files. An entry holds bytes
+// that the file once had at that position, so a replay can be interrupted and repeated.
+
+import { forEachYielding, noop } from '../../../src/base/async.ts'
+import { DiskError, type Disk, type DiskFile, type Timers } from '../../../src/ports.ts'
+import { JOURNAL_FILES, LOG_SUFFIX, offsetFileName } from '../../../src/storage/file-names.ts'
+import {
+  BLOCK_BYTES,
+  readEntries,
+  readFrameHeader,
+  roundUpToBlock,
+  type JournalEntry,
+  type JournalState
+} from '../../../src/storage/journal-format.ts'
+import { LOG_CONCURRENCY } from '../hosted-log.ts'
+import type { FilePool, PooledFile } from '../segment/file-pool.ts'
+
+const CHUNK_BYTES = 1024 * 1024
+
+export interface ReplayDependencies {
+  readonly dir: string
+  readonly disk: Disk
+  readonly files: FilePool
+  readonly timers: Timers
+}
+
+export interface ReplayScope {
+  /** The directory names of the logs to replay, or undefined for all. These logs must not be in use. */
+  readonly names: ReadonlySet<string> | undefined
+  /** Frames with this or a higher sequence number are ignored, because they may be written during the replay. */
+  readonly endSequence: number
+}
+
+export interface ReplayResult {
+  /** The logs that have live entries, keyed by directory name. The value is the error if the log's replay failed. */
+  readonly logs: ReadonlyMap<string, DiskError | undefined>
+  /** The number of valid live frames, and the sequence number after the last of them. */
+  readonly frames: number
+  readonly endSequence: number
+  readonly replayedBytes: number
+}
+
+/** Skips invalid frames. Rejects with DiskError if the journal cannot be read. */
+export async function replayJournal(
+  deps: ReplayDependencies,
+  state: JournalState,
+  scope: ReplayScope
+): Promise<ReplayResult> {
+  const logs = new Map<string, LogReplay>()
+  let frames = 0
+  let endSequence = state.firstSequence
+  let replayedBytes = 0
+  const replayFrame = (sequence: number, entries: readonly JournalEntry[]) => {
+    if (sequence >= scope.endSequence) return
+    frames++
+    endSequence = Math.max(endSequence, sequence + 1)
+    for (const entry of entries) {
+      if (sequence < (state.fences.get(entry.name) ?? 0) || scope.names?.has(entry.name) === false) continue
+      if (!logs.has(entry.name)) logs.set(entry.name, new LogReplay(deps))
+      logs.get(entry.name)!.write(entry)
+      replayedBytes += entry.bytes.length
+    }
+  }
+  try {
+    for (const index of [state.firstFile, 1 - state.firstFile]) {
+      await readFrames(deps.disk, `${deps.dir}/${JOURNAL_FILES[index]!}`, state, replayFrame)
+    }
+    await forEachYielding(deps.timers, [...logs.values()], LOG_CONCURRENCY, (log) => log.sync())
+  } finally {
+    for (const log of logs.values()) await log.close()
+  }
+  const errors = new Map(Array.from(logs, ([name, { error }]) => [name, error]))
+  return { logs: errors, frames, endSequence, replayedBytes }
+}
+
+type FrameHandler = (sequence: number, entries: readonly JournalEntry[]) => void
+
+/** Calls `each` for every valid live frame of a file. The scan continues after an invalid one. */
+async function readFrames(disk: Disk, path: string, state: JournalState, each: FrameHandler): Promise<void> {
+  const file = unlessMissing(() => disk.openNow(path))
+  if (file === undefined) return
+  try {
+    await scanFile(file, state, each)
+  } finally {
+    await file.close()
+  }
+}
+
+async function scanFile(file: DiskFile, state: JournalState, each: FrameHandler): Promise<void> {
+  const fileBytes = file.size()
+  let buffer = new Uint8Array(Math.min(CHUNK_BYTES, fileBytes))
+  for (let position = 0; position < fileBytes; ) {
+    const chunk = buffer.subarray(0, await file.read(buffer, position))
+    if (chunk.length === 0) return
+    let at = 0
+    while (at < chunk.length) {
+      const header = readFrameHeader(chunk, at, state)
+      const isWhole = header !== undefined && at + header.length <= chunk.length
+      if (header !== undefined && !isWhole && chunk.length === buffer.length) {
+        // Read the frame again as the start of the next chunk.
+        if (header.length > buffer.length) buffer = new Uint8Array(roundUpToBlock(header.length))
+        break
+      }
+      const entries = isWhole ? readEntries(chunk.subarray(at, at + header.length)) : undefined
+      if (entries !== undefined) each(header!.sequence, entries)
+      at += entries === undefined ? BLOCK_BYTES : roundUpToBlock(header!.length)
+    }
+    position += at
+  }
+}
+
+/** Writes the entries of one log. After the first error, it writes nothing more. */
+class LogReplay {
+  readonly #deps: ReplayDependencies
+  /** The segment files, keyed by base offset. The value is undefined if the file no longer exists. */
+  readonly #segments = new Map<number, PooledFile | undefined>()
+  error: DiskError | undefined
+
+  constructor(deps: ReplayDependencies) {
+    this.#deps = deps
+  }
+
+  write({ baseOffset, bytes, name, position }: JournalEntry): void {
+    if (this.error !== undefined) return
+    try {
+      if (!this.#segments.has(baseOffset)) {
+        // A missing file was deleted by retention or with its partition. If it was lost, log recovery reports that.
+        const path = `${this.#deps.dir}/${name}/${offsetFileName(baseOffset, LOG_SUFFIX)}`
+        this.#segments.set(
+          baseOffset,
+          unlessMissing(() => this.#deps.files.open(path))
+        )
+      }
+      this.#segments.get(baseOffset)?.writeBehind(bytes, position)
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  async sync(): Promise<void> {
+    try {
+      for (const file of this.#segments.values()) if (this.error === undefined) await file?.sync()
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  async close(): Promise<void> {
+    for (const file of this.#segments.values()) await file?.close().catch(noop)
+  }
+
+  #fail(error: unknown): void {
+    if (!(error instanceof DiskError)) throw error
+    this.error = error
+  }
+}
+
+function unlessMissing<T>(open: () => T): T | undefined {
+  try {
+    return open()
+  } catch (error) {
+    if (error instanceof DiskError && error.code === 'ENOENT') return undefined
+    throw error
+  }
+}
