@@ -114,6 +114,7 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
     faultsMs: Math.max(totalMs * 0.65, totalMs - OVERHEAD_MS),
     brokerConfig: {
       'log.checkpoint.interval.ms': String(among(200, 1_000, 5_000)),
+      'log.journal.bytes': '0',
       'replica.lag.time.max.ms': String(among(500, 1_000, 3_000, 10_000)),
       'log.min.free.bytes': String(among(0, 20_000, 200_000)),
       'log.flush.concurrency': String(among(1, 4)),
