@@ -70,7 +70,7 @@ export interface PartitionLogDependencies
   readonly tailBudget: TailBudget
   readonly space: Pick<
     FreeSpace,
-    'isFull' | 'acceptsReplicatedBatches' | 'recordWrite' | 'lowSpaceFault' | 'reservedBytes'
+    'isFull' | 'admitAppend' | 'recordWrite' | 'lowSpaceFault' | 'reservedBytes'
   >
 }
 
@@ -219,9 +219,9 @@ export class PartitionLog {
   get isLost(): boolean {
     return this.#state.isLost
   }
-  /** False while there is too little disk space to append batches from the leader. */
-  get acceptsReplicatedBatches(): boolean {
-    return this.#deps.space.acceptsReplicatedBatches
+  /** Returns false if there is too little disk space to append `bytes` from the leader. */
+  admitReplicated(bytes: number): boolean {
+    return this.#deps.space.admitAppend(bytes)
   }
   get sizeBytes(): number {
     return this.#segments.sizeBytes
@@ -317,7 +317,7 @@ export class PartitionLog {
         'send smaller batches or raise segment.bytes'
       )
     }
-    const full = this.#deps.space.lowSpaceFault()
+    const full = this.#deps.space.lowSpaceFault(batch.length)
     if (full !== undefined) {
       this.expectRetry(batch)
       return errFrom(full)

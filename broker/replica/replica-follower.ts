@@ -352,7 +352,7 @@ export class ReplicaFollower {
   #append(followed: FollowedPartition, push: ReplicaPush): void {
     const { partition } = followed
     if (push.leaderEpoch !== followed.leaderEpoch) return
-    if (push.batches.length > 0 && !this.#hasSpaceFor(partition)) this.#awaitSpace(followed)
+    if (push.batches.length > 0 && !followed.dropping) this.#checkSpace(followed, push.batches.length)
     if (push.batches.length > 0 && !followed.dropping) {
       const result = partition.log.appendReplicated(push.batches)
       if (!result.ok) return this.#appendFailed(followed, result.fault, push.logStartOffset)
@@ -386,17 +386,17 @@ export class ReplicaFollower {
     }
   }
 
-  #hasSpaceFor({ image, isFullyInSync, log }: Partition): boolean {
+  #hasSpaceFor({ image, isFullyInSync, log }: Partition, bytes: number): boolean {
     const { brokerId } = this.#deps
     const isBeingCopied = !isFullyInSync && image.adding.includes(brokerId) && !image.isr.includes(brokerId)
-    return log.acceptsReplicatedBatches && (!isBeingCopied || this.#deps.hasSpaceForMoves())
+    return (!isBeingCopied || this.#deps.hasSpaceForMoves()) && log.admitReplicated(bytes)
   }
 
-  /** Drops incoming batches until disk space is available, then resubscribes from the log end offset. */
-  #awaitSpace(followed: FollowedPartition): void {
-    if (followed.dropping) return
-    followed.dropping = true
+  /** If `bytes` do not fit on the disk, drops incoming batches until they do, then resubscribes from the log end. */
+  #checkSpace(followed: FollowedPartition, bytes: number): void {
     const { partition } = followed
+    if (this.#hasSpaceFor(partition, bytes)) return
+    followed.dropping = true
     this.#deps.logger.warn('low disk space, pausing replication of partition', {
       topic: partition.topic,
       partition: partition.index,
@@ -405,7 +405,7 @@ export class ReplicaFollower {
     this.#deps.onNoSpace(partition)
     const check = () => {
       if (this.#byPartition.get(partition) !== followed) return
-      if (!this.#hasSpaceFor(partition)) {
+      if (!this.#hasSpaceFor(partition, bytes)) {
         this.#deps.timers.after(SPACE_CHECK_MS, check)
         return
       }

@@ -3,6 +3,7 @@
 import { expect } from 'chai'
 
 import { FreeSpace } from '../../broker/log/directory/free-space.ts'
+import { PREALLOCATION_BYTES_MAX } from '../../src/records/preallocation.ts'
 import { FakeLogger, FakeMetrics } from '../support/fake-ports.ts'
 import { quickDisk } from './log-fixture.ts'
 
@@ -30,14 +31,32 @@ describe('free space', () => {
       space.recordWrite(volumeBytes! - limit!)
       expect(space.isFull, `${volumeBytes}`).to.equal(false)
       space.recordWrite(1)
-      expect([space.isFull, space.acceptsReplicatedBatches], `${volumeBytes}`).to.deep.equal([true, true])
-      expect(space.lowSpaceFault()!.message)
+      expect([space.isFull, space.admitAppend(1)], `${volumeBytes}`).to.deep.equal([true, true])
+      expect(space.lowSpaceFault(1)!.message)
         .to.include(`${limit! - 1} bytes free`)
         .and.include(`${limit} bytes`)
         .and.include('log.min.free.bytes=-1')
       space.recordWrite(limit! / 2)
-      expect(space.acceptsReplicatedBatches).to.equal(false)
+      expect(space.admitAppend(1)).to.equal(false)
     }
+  })
+
+  it('rejects an append that would use the reserved space, and counts as full while it is retried', async () => {
+    const { metrics, space } = await volume(MIB, 200_000)
+    const required = 100_000 + 900_000 + PREALLOCATION_BYTES_MAX
+    await space.measure()
+    expect([space.admitAppend(800_000), space.isFull]).to.deep.equal([true, false])
+    for (let seconds = 0; seconds < 10; seconds++) {
+      expect(space.lowSpaceFault(900_000)!.message).to.include(`at least ${required} bytes`)
+      await space.measure()
+      expect(space.isFull).to.equal(true)
+    }
+    expect(metrics.gauges.get('weir_log_volume_min_free_bytes')).to.equal(required)
+    for (let seconds = 0; seconds < 4; seconds++) {
+      expect(space.lowSpaceFault(1)).to.not.equal(undefined)
+      await space.measure()
+    }
+    expect(space.lowSpaceFault(1)).to.equal(undefined)
   })
 
   it('reports the free bytes and the threshold as metrics', async () => {
@@ -53,7 +72,7 @@ describe('free space', () => {
     const { disk, space } = await volume(MIB, 0)
     await space.measure()
     space.recordWrite(MIB)
-    expect([space.isFull, space.acceptsReplicatedBatches, space.lowSpaceFault()]).to.deep.equal([
+    expect([space.isFull, space.admitAppend(1), space.lowSpaceFault(1)]).to.deep.equal([
       false,
       true,
       undefined
@@ -85,5 +104,12 @@ describe('free space', () => {
     disk.failNext('space', /./, 'ENOSYS')
     await space.measure()
     expect(space.isFull).to.equal(false)
+  })
+
+  it('assumes the same of a volume that reports a size of 0', async () => {
+    const { space } = await volume(0, 8 * MIB)
+    await space.measure()
+    space.recordWrite(1)
+    expect(space.lowSpaceFault(1)).to.equal(undefined)
   })
 })

@@ -60,7 +60,7 @@ export function quickDisk(): MemoryDisk {
 
 const UNLIMITED_SPACE: PartitionLogDependencies['space'] = {
   isFull: false,
-  acceptsReplicatedBatches: true,
+  admitAppend: () => true,
   recordWrite: () => {},
   lowSpaceFault: () => undefined,
   reservedBytes: 0

@@ -1,11 +1,13 @@
 // Monitors the free space on the volume of the data directory. Leaders reject produce requests when less than
-// `log.min.free.bytes` is free. Followers reject replicated batches when less than half of that amount is free. The
-// remaining space is kept for checkpoints, leader epoch files and other essential writes.
+// `log.min.free.bytes` is free. No append, on a leader or a follower, may leave less than half of that amount. This
+// space is kept for checkpoints, leader epoch files and other essential writes, because a log can be neither recovered
+// nor trimmed without them.
 //
 // Another program can still fill the volume, so the broker keeps a small reserve file. When the disk is full, the
 // broker deletes that file to make room for persisting a record deletion or a new leader epoch.
 
 import { DiskError, type Disk, type Logger, type Metrics } from '../../../src/ports.ts'
+import { PREALLOCATION_BYTES_MAX } from '../../../src/records/preallocation.ts'
 import { RESERVE_FILE } from '../../../src/storage/file-names.ts'
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 
@@ -13,6 +15,8 @@ const MIB = 1024 * 1024
 const AUTO_DIVISOR = 20
 const AUTO_BYTES_MAX = 256 * MIB
 const RESERVE_BYTES_MAX = MIB
+/** An append that did not fit is forgotten after this many measurements, unless it is retried. */
+const REJECTION_MEASUREMENTS = 5
 
 export interface FreeSpaceDependencies {
   readonly disk: Disk
@@ -37,6 +41,8 @@ export class FreeSpace {
   #isReserved: boolean | undefined
   #isFull = false
   #isSizeKnown = false
+  /** The free space that the largest recently rejected append requires. */
+  #rejected: { readonly requiredBytes: number; measurementsLeft: number } | undefined
 
   constructor(deps: FreeSpaceDependencies) {
     this.#deps = deps
@@ -44,14 +50,10 @@ export class FreeSpace {
 
   /** True while leaders reject produce requests because of low disk space. */
   get isFull(): boolean {
-    return this.#freeBytes < this.#limitBytes
+    return this.#freeBytes < this.#requiredBytes
   }
-  /**
-   * True if there is enough free space to append replicated batches. The threshold is lower than for new writes on a
-   * leader, because the leader has already accepted these batches and producers are waiting for their replication.
-   */
-  get acceptsReplicatedBatches(): boolean {
-    return this.#freeBytes >= this.reservedBytes
+  get #requiredBytes(): number {
+    return Math.max(this.#limitBytes, this.#rejected?.requiredBytes ?? 0)
   }
   /**
    * True if there is enough free space to copy the replicas that a reassignment is adding. The threshold is higher than
@@ -69,7 +71,23 @@ export class FreeSpace {
   }
   /** The number of bytes that are reserved for checkpoints, leader epoch files and other small files. */
   get reservedBytes(): number {
-    return this.#limitBytes / 2
+    return Math.floor(this.#limitBytes / 2)
+  }
+
+  /**
+   * Returns true if an append of `bytes` leaves the reserved space untouched. This is the only condition for replicated
+   * batches, because the leader has already accepted them and producers are waiting for their replication.
+   *
+   * On a small volume, an append can be rejected while more than log.min.free.bytes is free. The disk then counts as
+   * full until that append fits, so that leadership moves and deleted records are removed without delay.
+   */
+  admitAppend(bytes: number): boolean {
+    const requiredBytes = this.#limitBytes === 0 ? 0 : this.reservedBytes + bytes + PREALLOCATION_BYTES_MAX
+    if (this.#freeBytes >= requiredBytes) return true
+    if (requiredBytes >= (this.#rejected?.requiredBytes ?? 0)) {
+      this.#rejected = { requiredBytes, measurementsLeft: REJECTION_MEASUREMENTS }
+    }
+    return false
   }
 
   /** Subtracts a write from the free space estimate. Must be called for every append between measurements. */
@@ -79,14 +97,15 @@ export class FreeSpace {
   }
 
   /**
-   * Returns the error for a produce request if disk space is low, otherwise undefined. Kafka clients retry this error.
+   * Returns the error for producing a batch of `bytes` if disk space is low, otherwise undefined. Kafka clients retry
+   * this error.
    */
-  lowSpaceFault(): Fault | undefined {
-    if (!this.isFull) return undefined
+  lowSpaceFault(bytes: number): Fault | undefined {
+    if (this.admitAppend(bytes) && !this.isFull) return undefined
     return fault(
       'KAFKA_STORAGE_ERROR',
       `low disk space: the volume of data.dir has ${Math.max(this.#freeBytes, 0)} bytes free, but writes require ` +
-        `at least ${this.#limitBytes} bytes (log.min.free.bytes=${this.#deps.minFreeBytes})`,
+        `at least ${this.#requiredBytes} bytes (log.min.free.bytes=${this.#deps.minFreeBytes})`,
       'free up disk space, delete or trim topics, or lower their retention.ms or retention.bytes; writes resume ' +
         'automatically'
     )
@@ -98,12 +117,13 @@ export class FreeSpace {
    */
   async measure(): Promise<void> {
     const { disk, dir, logger } = this.#deps
+    if (this.#rejected !== undefined && --this.#rejected.measurementsLeft === 0) this.#rejected = undefined
     try {
       const before = this.#writtenBytes
       const { totalBytes, usableBytes } = await disk.space(dir)
       this.#isSizeKnown = totalBytes > 0
       this.#limitBytes = totalBytes > 0 ? this.#limitOf(totalBytes) : 0
-      this.#freeBytes = usableBytes - (this.#writtenBytes - before)
+      this.#freeBytes = this.#isSizeKnown ? usableBytes - (this.#writtenBytes - before) : Infinity
       await this.#maintainReserve()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
@@ -149,9 +169,9 @@ export class FreeSpace {
 
   #report(): void {
     const { logger, metrics } = this.#deps
-    const fields = { freeBytes: this.#freeBytes, limitBytes: this.#limitBytes }
+    const fields = { freeBytes: this.#freeBytes, limitBytes: this.#requiredBytes }
     metrics.gauge('weir_log_volume_free_bytes', this.#freeBytes)
-    metrics.gauge('weir_log_volume_min_free_bytes', this.#limitBytes)
+    metrics.gauge('weir_log_volume_min_free_bytes', this.#requiredBytes)
     if (this.isFull === this.#isFull) return
     this.#isFull = this.isFull
     if (this.#isFull) logger.warn('low disk space, rejecting produce requests', fields)
