@@ -17,6 +17,11 @@ import type { BrokerLimits } from './state/replica-capacity.ts'
 const TICK_MS = 50
 /** The maximum number of unreachability reports that are kept per broker. */
 const REPORTERS_MAX = 16
+/**
+ * Brokers send at least this many heartbeats per session timeout. A broker then misses two heartbeats before it counts
+ * as silent. It also gives up on a paused controller, which takes five intervals, before the successor fences it.
+ */
+const HEARTBEATS_PER_SESSION = 7
 
 export interface SessionsDependencies {
   readonly clock: Clock
@@ -221,6 +226,10 @@ export class BrokerSessions {
 
   // ---- queries ------------------------------------------------------------------------------------------
 
+  /** The longest heartbeat interval at which failure detection works. Every heartbeat response carries it. */
+  get maxHeartbeatIntervalMs(): number {
+    return Math.floor(this.#deps.sessionTimeoutMs / HEARTBEATS_PER_SESSION)
+  }
   /** Returns the metadata offset that the broker has applied, or -1 if it is unknown. */
   metadataOffset(brokerId: number): number {
     return this.#sessions.get(brokerId)?.metadataOffset ?? -1

@@ -82,7 +82,7 @@ export interface ControllerOptions {
    */
   readonly controllers?: () => readonly NodeAddress[]
   /** Called before the controller starts, so that test checkers can observe its components. */
-  readonly observe?: (inside: { readonly controller: ActiveController; readonly driver: RaftDriver }) => void
+  readonly observe?: (inside: Pick<ControllerComponents, 'controller' | 'driver' | 'sessions'>) => void
 }
 
 /**
@@ -235,6 +235,7 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     controller,
     directory,
     driver,
+    sessions,
     transport,
     forwarder,
     join: new QuorumJoin({ nodeId, network, logger, delays, driver, seeds: configured }),

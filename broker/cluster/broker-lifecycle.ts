@@ -6,6 +6,7 @@
 import { deferred, sleep } from '../../src/base/async.ts'
 import { ErrorCode, errorName, WeirError } from '../../src/base/error-code.ts'
 import { REGISTRATION_TOPIC_IDS_MAX } from '../../src/base/size-limits.ts'
+import { BROKER_KEYS } from '../../src/config/broker-keys.ts'
 import { OWN_RELEASE } from '../../src/metadata/feature-level.ts'
 import { NetworkError, type Clock, type Logger, type MessageStream, type Timer, type Timers } from '../../src/ports.ts'
 import type { RegisterBrokerRequest, WatchRequest, WatchResponse } from '../../src/rpc/messages.ts'
@@ -36,6 +37,7 @@ export interface BrokerLifecycleDependencies {
   readonly logger: Logger
   readonly link: ControllerLink
   readonly metadata: MetadataLoader
+  /** The configured heartbeat interval (broker.heartbeat.interval.ms). */
   readonly heartbeatMs: number
 }
 
@@ -70,6 +72,8 @@ export class BrokerLifecycle {
   #state: BrokerState = 'starting'
   #brokerEpoch = -1
   #stream: MessageStream<WatchRequest, WatchResponse> | undefined
+  /** The heartbeat interval in use: the configured one, or the active controller's limit if that is lower. */
+  #heartbeatMs: number
   #heartbeatTimer: Timer | undefined
   #unansweredHeartbeats = 0
   /** The metadata offset that was sent in the last heartbeat. */
@@ -88,6 +92,7 @@ export class BrokerLifecycle {
 
   constructor(deps: BrokerLifecycleDependencies) {
     this.#deps = deps
+    this.#heartbeatMs = deps.heartbeatMs
   }
 
   get state(): BrokerState {
@@ -122,8 +127,8 @@ export class BrokerLifecycle {
 
   /** Call this during long synchronous work, which blocks the heartbeat timer, so that a busy broker is not fenced. */
   sendHeartbeatIfOverdue(): void {
-    const { clock, heartbeatMs } = this.#deps
-    if (this.#stream !== undefined && clock.monotonicMs() - this.#sentMs > 2 * heartbeatMs) this.#heartbeat()
+    const { clock } = this.#deps
+    if (this.#stream !== undefined && clock.monotonicMs() - this.#sentMs > 2 * this.#heartbeatMs) this.#heartbeat()
   }
 
   /**
@@ -276,14 +281,29 @@ export class BrokerLifecycle {
   #handleResponse(message: WatchResponse): void {
     this.#lastResponseMs = this.#deps.clock.monotonicMs()
     this.#reported.clear()
+    this.#limitHeartbeatInterval(message.maxHeartbeatIntervalMs ?? Infinity)
     if (this.#state === 'fenced' && !message.fenced) this.#setState('active')
     else if (this.#state === 'active' && message.fenced) this.#setState('fenced')
     if (message.shouldShutdown) this.#mayStop.resolve()
     if (message.wantsLoad === true) this.#hooks.onLoadWanted?.()
   }
 
+  #limitHeartbeatInterval(maxMs: number): void {
+    const { heartbeatMs, logger } = this.#deps
+    const intervalMs = Math.min(heartbeatMs, Math.max(maxMs, BROKER_KEYS['broker.heartbeat.interval.ms'].min))
+    if (intervalMs === this.#heartbeatMs) return
+    this.#heartbeatMs = intervalMs
+    logger.info('adjusted the heartbeat interval to broker.session.timeout.ms', {
+      intervalMs,
+      configuredMs: heartbeatMs
+    })
+    this.#stopHeartbeats()
+    this.#heartbeat()
+    this.#scheduleHeartbeat()
+  }
+
   #scheduleHeartbeat(): void {
-    this.#heartbeatTimer = this.#deps.timers.after(this.#deps.heartbeatMs, () => {
+    this.#heartbeatTimer = this.#deps.timers.after(this.#heartbeatMs, () => {
       this.#unansweredHeartbeats++
       if (this.#unansweredHeartbeats > UNANSWERED_HEARTBEATS_MAX) {
         this.#deps.logger.warn('controller is not responding to heartbeats, trying another', {
@@ -321,7 +341,7 @@ export class BrokerLifecycle {
       wantShutdown: this.#wantShutdown,
       wantFence: this.#wantFence,
       acceptsParts: true,
-      missesResponses: nowMs - this.#lastResponseMs > 2 * this.#deps.heartbeatMs,
+      missesResponses: nowMs - this.#lastResponseMs > 2 * this.#heartbeatMs,
       unreachable,
       disconnected: [...this.#hooks.disconnectedPeers()],
       file: this.#hooks.unpublishedFile(),

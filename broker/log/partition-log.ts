@@ -68,10 +68,7 @@ export interface PartitionLogDependencies
   readonly metrics: Metrics
   readonly flusher: Pick<JournalFlusher, 'request'>
   readonly tailBudget: TailBudget
-  readonly space: Pick<
-    FreeSpace,
-    'isFull' | 'admitAppend' | 'recordWrite' | 'lowSpaceFault' | 'reservedBytes'
-  >
+  readonly space: Pick<FreeSpace, 'isFull' | 'admitAppend' | 'recordWrite' | 'lowSpaceFault' | 'reservedBytes'>
 }
 
 /**

@@ -308,7 +308,7 @@ export class BrokerStream {
   }
 
   #response(part: FeedPart): WatchResponse {
-    const { controller, nodeId } = this.#deps
+    const { controller, nodeId, sessions } = this.#deps
     return {
       controllerEpoch: controller.leadership.term,
       controllerId: nodeId,
@@ -317,6 +317,7 @@ export class BrokerStream {
       shouldShutdown: this.#shouldShutdown,
       ...(this.#deps.loadReports.isWantedFrom(this.#broker!.id) && { wantsLoad: true }),
       fenced: controller.image.brokers.get(this.#broker!.id)?.fenced ?? true,
+      maxHeartbeatIntervalMs: sessions.maxHeartbeatIntervalMs,
       ...this.#changedVoters()
     }
   }

@@ -11,7 +11,10 @@ import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
 import type { ConfigRecord } from '../../src/metadata/records.ts'
 
-/** A broker's session must last for at least this many heartbeat intervals, or the broker would be fenced repeatedly. */
+/**
+ * A new session timeout must last for at least this many heartbeat intervals. It applies before the brokers have
+ * shortened their intervals to match, so a lower value could fence healthy brokers.
+ */
 const HEARTBEATS_PER_SESSION_MIN = 3
 
 interface Setting {

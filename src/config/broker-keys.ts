@@ -104,8 +104,8 @@ export const BROKER_KEYS = {
     max: 60_000,
     default: 100,
     doc:
-      "The interval between a broker's heartbeats to the active controller. Keep it below a third of the controllers' " +
-      'broker.session.timeout.ms, or a network fault between brokers can fence healthy brokers'
+      "The interval between a broker's heartbeats to the active controller. The broker shortens it to a seventh of " +
+      "the controller's broker.session.timeout.ms if it is longer than that"
   },
   'replica.lag.time.max.ms': {
     type: 'int',

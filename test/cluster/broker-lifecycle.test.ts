@@ -132,6 +132,22 @@ async function createFixture(addressOf = (id: number) => `c${id}`) {
 }
 
 describe('broker lifecycle', () => {
+  it("uses the lower of its own heartbeat interval and the controller's limit", async () => {
+    const { first, lifecycle, time } = await createFixture()
+    const heartbeatsPerSecond = async (response: Partial<WatchResponse>) => {
+      first.response = response
+      await time.advance(2 * HEARTBEAT_MS)
+      first.heartbeats.length = 0
+      await time.advance(1_000)
+      return first.heartbeats.length
+    }
+    expect(await heartbeatsPerSecond({ maxHeartbeatIntervalMs: 25 })).to.equal(40)
+    expect(await heartbeatsPerSecond({ maxHeartbeatIntervalMs: 500 })).to.equal(10)
+    expect(await heartbeatsPerSecond({ maxHeartbeatIntervalMs: 0 }), 'the minimum of the setting').to.equal(100)
+    expect(await heartbeatsPerSecond({}), 'an earlier release').to.equal(10)
+    lifecycle.close()
+  })
+
   it('registers once, becomes active when unfenced, and sends heartbeats', async () => {
     const { first, lifecycle, states, time } = await createFixture()
     first.response = { fenced: true }

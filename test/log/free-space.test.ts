@@ -72,11 +72,7 @@ describe('free space', () => {
     const { disk, space } = await volume(MIB, 0)
     await space.measure()
     space.recordWrite(MIB)
-    expect([space.isFull, space.admitAppend(1), space.lowSpaceFault(1)]).to.deep.equal([
-      false,
-      true,
-      undefined
-    ])
+    expect([space.isFull, space.admitAppend(1), space.lowSpaceFault(1)]).to.deep.equal([false, true, undefined])
     await space.measure()
     expect(disk.view()).to.deep.equal([])
   })

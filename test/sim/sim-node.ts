@@ -4,6 +4,7 @@ import type { MetadataLoader } from '../../broker/cluster/metadata-loader.ts'
 import type { ReplicaManager } from '../../broker/replica/replica-manager.ts'
 import { startBroker, type RunningBroker } from '../../broker/server.ts'
 import type { ActiveController } from '../../controller/active-controller.ts'
+import type { BrokerSessions } from '../../controller/broker-sessions.ts'
 import type { RaftDriver } from '../../controller/raft-driver.ts'
 import { startController, type RunningController } from '../../controller/server.ts'
 import type { BrokerConfig, ControllerConfig } from '../../src/config/keys.ts'
@@ -24,6 +25,7 @@ export interface BrokerInternals {
 export interface ControllerInternals {
   readonly controller: ActiveController
   readonly driver: RaftDriver
+  readonly sessions: BrokerSessions
 }
 
 export type NodeProgram =

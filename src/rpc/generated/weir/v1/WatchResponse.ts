@@ -18,8 +18,10 @@ export interface WatchResponse {
   'recordsBefore'?: (number);
   'wantsLoad'?: (boolean);
   'voters'?: (_weir_v1_VoterList | null);
+  'maxHeartbeatIntervalMs'?: (number);
   '_wantsLoad'?: "wantsLoad";
   '_voters'?: "voters";
+  '_maxHeartbeatIntervalMs'?: "maxHeartbeatIntervalMs";
 }
 
 export interface WatchResponse__Output {
@@ -36,6 +38,8 @@ export interface WatchResponse__Output {
   'recordsBefore': (number);
   'wantsLoad'?: (boolean);
   'voters'?: (_weir_v1_VoterList__Output | null);
+  'maxHeartbeatIntervalMs'?: (number);
   '_wantsLoad'?: "wantsLoad";
   '_voters'?: "voters";
+  '_maxHeartbeatIntervalMs'?: "maxHeartbeatIntervalMs";
 }
