@@ -75,7 +75,11 @@ export interface BrokerOptions {
   /** Recompresses batches for topics that set `compression.type`. By default, this runs on the broker's event loop. */
   readonly recompress?: RecompressBatch
   /** Called with the broker's internals before it starts. The simulator's read-only invariant checkers use this. */
-  readonly observe?: (internals: { readonly replicas: ReplicaManager; readonly metadata: MetadataLoader }) => void
+  readonly observe?: (internals: {
+    readonly logs: LogManager
+    readonly replicas: ReplicaManager
+    readonly metadata: MetadataLoader
+  }) => void
 }
 
 interface BrokerComponents {
@@ -156,7 +160,7 @@ async function createComponents(
       void exitAfterDirectoryLoss(path, ports, membership, replicas)
     }
   })
-  options.observe?.({ replicas, metadata })
+  options.observe?.({ logs, replicas, metadata })
   try {
     const listeners = await openListeners(
       config,

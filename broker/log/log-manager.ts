@@ -277,6 +277,10 @@ export class LogManager {
     await this.#journal.recover()
   }
 
+  get writeBehind(): Pick<FilePool['buffers'], 'peek'> {
+    return this.#files.buffers
+  }
+
   /** See `Journal.enable`. */
   enableJournal(): void {
     this.#journal.enable()

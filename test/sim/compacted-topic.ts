@@ -119,9 +119,9 @@ export class CompactedTopic {
 
   /** Checks the log on each broker's disk. The cluster must be idle. */
   checkReplicas(): void {
-    for (const { disk, dir } of this.#deps.cluster.brokers) {
+    for (const { dir, files } of this.#deps.cluster.brokers) {
       const reading: CompactedRead = { found: new Map(), end: 0 }
-      new LogScanner(disk, `${dir}/${COMPACTED_TOPIC}-0`, false).advance(Infinity, ({ bytes }) => {
+      new LogScanner(files, `${dir}/${COMPACTED_TOPIC}-0`).advance(Infinity, ({ bytes }) => {
         for (const record of recordsIn(bytes)) see(reading, record)
       })
       this.history.check(reading, true)

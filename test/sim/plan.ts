@@ -45,6 +45,12 @@ const BEYOND_ONE_IN = 5
 /** The average virtual time that a run spends outside its fault phase, on startup, recovery and the final read. */
 const OVERHEAD_MS = 7_000
 
+/**
+ * The values of log.journal.bytes. A frame takes at least 4 KiB, so the small journals hold 1, 4 and 32 frames in each
+ * of their two files. They are often full, and have many checkpoints per second.
+ */
+const JOURNAL_BYTES = [0, 8, 32, 32, 256, 256, 256, 512 * 1024, 512 * 1024, 512 * 1024].map((kib) => kib * 1024)
+
 export interface TopicPlan {
   readonly name: string
   readonly partitions: number
@@ -114,7 +120,7 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
     faultsMs: Math.max(totalMs * 0.65, totalMs - OVERHEAD_MS),
     brokerConfig: {
       'log.checkpoint.interval.ms': String(among(200, 1_000, 5_000)),
-      'log.journal.bytes': '0',
+      'log.journal.bytes': String(JOURNAL_BYTES[script.randomFor('journal').below(JOURNAL_BYTES.length)]),
       'replica.lag.time.max.ms': String(among(500, 1_000, 3_000, 10_000)),
       'log.min.free.bytes': String(among(0, 20_000, 200_000)),
       'log.flush.concurrency': String(among(1, 4)),

@@ -30,6 +30,11 @@ export class SimDirectory {
     return (this.#names ??= [...this.live.keys()].sort())
   }
 
+  /** Returns the entry that `name` has if all unsynced changes are lost. */
+  durableEntry(name: string): DirectoryEntry | undefined {
+    return this.#durable.get(name)
+  }
+
   isDurable(name: string): boolean {
     return this.#durable.get(name) === this.live.get(name)
   }

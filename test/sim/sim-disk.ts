@@ -188,6 +188,13 @@ export class SimDisk {
     return entry instanceof SimFile ? entry : undefined
   }
 
+  /** Returns the file that is at `path` if a power loss drops all unsynced changes to directories. */
+  peekDurable(path: string): SimFile | undefined {
+    let entry: DirectoryEntry | undefined = this.#root
+    for (const name of steps(path)) entry = entry instanceof SimDirectory ? entry.durableEntry(name) : undefined
+    return entry instanceof SimFile ? entry : undefined
+  }
+
   /** Returns true if every directory entry on `path` would survive a power loss. */
   isNameDurable(path: string): boolean {
     let directory = this.#root

@@ -1,6 +1,7 @@
 // One machine in a simulated cluster. It runs a broker or a controller, and can be killed, powered off and restarted.
 
 import type { MetadataLoader } from '../../broker/cluster/metadata-loader.ts'
+import type { LogManager } from '../../broker/log/log-manager.ts'
 import type { ReplicaManager } from '../../broker/replica/replica-manager.ts'
 import { startBroker, type RunningBroker } from '../../broker/server.ts'
 import type { ActiveController } from '../../controller/active-controller.ts'
@@ -9,6 +10,7 @@ import type { RaftDriver } from '../../controller/raft-driver.ts'
 import { startController, type RunningController } from '../../controller/server.ts'
 import type { BrokerConfig, ControllerConfig } from '../../src/config/keys.ts'
 import type { Logger, Ports } from '../../src/ports.ts'
+import { BufferedDisk } from './buffered-disk.ts'
 import type { SimNetwork } from './sim-network.ts'
 import { noMetrics, SimClock, timePorts, traceLogger } from './sim-ports.ts'
 import { simRecompression } from './sim-recompression.ts'
@@ -19,6 +21,7 @@ import { ProcessLifetime } from './process-lifetime.ts'
 import { type World } from './world.ts'
 
 export interface BrokerInternals {
+  readonly logs: LogManager
   readonly replicas: ReplicaManager
   readonly metadata: MetadataLoader
 }
@@ -42,6 +45,8 @@ export class SimNode {
   readonly kafkaAddress: string
   readonly dir: string
   readonly disk: SimDisk
+  /** The files on `disk`, together with the bytes that the running broker has not written to them yet. */
+  readonly files: BufferedDisk
   readonly stores: SimStores
   readonly clock: SimClock
   readonly #world: World
@@ -81,6 +86,7 @@ export class SimNode {
     this.kafkaAddress = 'kafka.listen' in config ? config['kafka.listen'] : ''
     this.dir = config['data.dir']
     this.disk = new SimDisk(world, name)
+    this.files = new BufferedDisk(this.disk, (path) => this.broker?.logs.writeBehind.peek(path))
     this.stores = new SimStores(world, name)
     this.clock = new SimClock(world, world.random.fork(`clock ${name}`))
     network.assignAddress(this.address, name)

@@ -267,7 +267,7 @@ function difference(cluster: SimCluster, plan: Plan): string | undefined {
         .filter(({ id }) => replicas.includes(id))
         .map((broker) => {
           const batches: Uint8Array[] = []
-          new LogScanner(broker.disk, `${broker.dir}/${name}-${index}`, false).advance(Infinity, ({ bytes }) => {
+          new LogScanner(broker.files, `${broker.dir}/${name}-${index}`).advance(Infinity, ({ bytes }) => {
             batches.push(bytes)
           })
           return batches

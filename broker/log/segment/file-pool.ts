@@ -6,7 +6,12 @@
 import { noop, Semaphore } from '../../../src/base/async.ts'
 import { DiskError, type Disk, type DiskFile } from '../../../src/ports.ts'
 import { LOG_SUFFIX } from '../../../src/storage/file-names.ts'
-import { WRITE_BEHIND_APPEND_BYTES_MAX, WRITE_BEHIND_BYTES, WriteBehindBuffers } from './write-behind.ts'
+import {
+  WRITE_BEHIND_APPEND_BYTES_MAX,
+  WRITE_BEHIND_BYTES,
+  WriteBehindBuffers,
+  type BufferedWrite
+} from './write-behind.ts'
 
 /** The DiskError code for log files that no longer match the state in memory. The log must be recovered. */
 export const STALE = 'ESTALE'
@@ -122,6 +127,9 @@ export class PooledFile implements DiskFile {
   }
   get isSynced(): boolean {
     return this.#syncedChanges === this.#changes
+  }
+  get buffered(): BufferedWrite | undefined {
+    return this.#buffer && { position: this.#bufferPosition, bytes: this.#buffer.subarray(0, this.#bufferedBytes) }
   }
 
   size(): number {

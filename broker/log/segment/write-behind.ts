@@ -9,7 +9,15 @@ export const WRITE_BEHIND_BYTES = 16 * 1024
 export const WRITE_BEHIND_APPEND_BYTES_MAX = WRITE_BEHIND_BYTES / 2
 const BUFFERS_MAX = 1024
 
+/** Bytes that belong in a file at `position`, but have not been written yet. */
+export interface BufferedWrite {
+  readonly position: number
+  readonly bytes: Uint8Array
+}
+
 interface BufferedFile {
+  readonly path: string
+  readonly buffered: BufferedWrite | undefined
   /** Writes the buffer to the file and returns it to the pool. Throws DiskError. */
   writeOut(): void
 }
@@ -28,6 +36,12 @@ export class WriteBehindBuffers {
   give(file: BufferedFile, buffer: Uint8Array): void {
     this.#holders.delete(file)
     this.#idle.push(buffer)
+  }
+
+  /** Returns the buffered bytes of the file at `path`. The simulator's checkers use this. */
+  peek(path: string): BufferedWrite | undefined {
+    for (const file of this.#holders) if (file.path === path) return file.buffered
+    return undefined
   }
 
   /** Writes all buffers to their files. If no file had a buffer, frees the idle ones. */

@@ -4,7 +4,7 @@
 import { checkBatch, partitionLeaderEpoch } from '../../../src/records/batch.ts'
 import { crc32c } from '../../../src/records/crc32c.ts'
 import { LogScanner, type BatchView } from './log-scanner.ts'
-import type { DiskView } from './observed-cluster.ts'
+import type { FilesView } from './observed-cluster.ts'
 
 interface BatchSummary {
   readonly base: number
@@ -65,9 +65,15 @@ export class ReplicaLogReader {
   /** True until the first read has finished. Checksums are verified only in that read, which follows log recovery. */
   #isFirst = true
 
-  constructor(replica: string, disk: DiskView, dir: string, knownBatches: KnownBatches, fail: (what: string) => void) {
+  constructor(
+    replica: string,
+    files: FilesView,
+    dir: string,
+    knownBatches: KnownBatches,
+    fail: (what: string) => void
+  ) {
     this.#replica = replica
-    this.#scanner = new LogScanner(disk, dir, false)
+    this.#scanner = new LogScanner(files, dir)
     this.#knownBatches = knownBatches
     this.#fail = fail
   }

@@ -4,7 +4,8 @@
 import { baseOffset, batchBytes, lastOffset } from '../../../src/records/batch.ts'
 import { isPreallocation } from '../../../src/records/preallocation.ts'
 import { allocate } from '../slab.ts'
-import type { DiskView, FileView } from './observed-cluster.ts'
+import type { DurableJournal } from './durable-journal.ts'
+import type { DiskView, FilesView, FileView } from './observed-cluster.ts'
 
 const HEADER_BYTES = 61
 /**
@@ -19,10 +20,25 @@ export interface BatchView {
   readonly next: number
 }
 
+/** Tells a scanner what would survive a power loss. */
+export interface Durability {
+  readonly disk: DiskView
+  readonly journal: DurableJournal
+}
+
+/** The place at which a scan first relied on the journal, and the journal's generation at that time. */
+interface JournalMark {
+  readonly generation: number
+  readonly file: FileView
+  readonly position: number
+  readonly next: number
+}
+
 export class LogScanner {
-  readonly #disk: DiskView
+  readonly #disk: FilesView
   readonly #dir: string
-  readonly #durableOnly: boolean
+  readonly #durability: Durability | undefined
+  #mark: JournalMark | undefined
   #file: FileView | undefined
   #name = ''
   #path = ''
@@ -31,15 +47,20 @@ export class LogScanner {
   /** The offset after the last batch that was read. */
   next = 0
 
-  constructor(disk: DiskView, dir: string, durableOnly: boolean) {
+  /**
+   * With `durability`, the scan covers only what a power loss and a replay of the journal would leave. It then skips
+   * the batches in the journal without visiting them, and may end after the limit.
+   */
+  constructor(disk: FilesView, dir: string, durability?: Durability) {
     this.#disk = disk
     this.#dir = dir
-    this.#durableOnly = durableOnly
+    this.#durability = durability
   }
 
   /** Reads all complete batches that end at or before `limit`. */
   advance(limit: number, visit?: (batch: BatchView) => void): void {
     if (this.isStale) this.#restart()
+    this.#followJournal()
     while (this.next < limit && this.#file !== undefined) {
       this.#walkFile(limit, visit)
       if (this.next >= limit || !this.#nextFile()) return
@@ -60,7 +81,31 @@ export class LogScanner {
     )
   }
 
+  /** Steps back if the journal may no longer hold batches that the scan has passed. */
+  #followJournal(): void {
+    const journal = this.#durability?.journal
+    journal?.update()
+    const mark = this.#mark
+    if (mark === undefined || mark.generation === journal?.generation) return
+    if (mark.file !== this.#file) return this.#restart()
+    this.#mark = undefined
+    this.#position = mark.position
+    this.next = mark.next
+  }
+
+  /** Skips the batches at the current position that are durable in the journal. Returns false if there are none. */
+  #skipJournaled(file: FileView): boolean {
+    const journal = this.#durability?.journal
+    const range = journal?.rangeAt(this.#path, this.#position)
+    if (range === undefined) return false
+    this.#mark ??= { generation: journal!.generation, file, position: this.#position, next: this.next }
+    this.#position = range.to
+    this.next = range.next
+    return true
+  }
+
   #restart(): void {
+    this.#mark = undefined
     this.#file = undefined
     this.next = 0
     const first = this.#names().at(0)
@@ -78,7 +123,7 @@ export class LogScanner {
     this.#changes = this.#file?.changes ?? -1
     this.#position = 0
     const base = Number(name.slice(0, -'.log'.length))
-    if (this.#durableOnly && !this.#disk.isNameDurable(this.#path)) {
+    if (this.#durability?.disk.isNameDurable(this.#path) === false) {
       this.#file = undefined
       return
     }
@@ -95,10 +140,14 @@ export class LogScanner {
 
   #walkFile(limit: number, visit?: (batch: BatchView) => void): void {
     const file = this.#file!
-    const end = this.#durableOnly ? file.durableSize : file.size
+    let end: number | undefined
     // Stop at `limit` without reading the next batch header. That header may be partially written, and the batch
     // checksum does not cover the base offset.
-    while (this.next < limit && this.#position + HEADER_BYTES <= end) {
+    while (this.next < limit) {
+      // A replay overwrites the file, so the journal takes precedence over whatever a power loss has left there.
+      if (this.#skipJournaled(file)) continue
+      end ??= this.#durability === undefined ? file.size : file.durableSize
+      if (this.#position + HEADER_BYTES > end) return
       file.read(header, this.#position)
       const size = batchBytes(header)
       if (size < HEADER_BYTES || this.#position + size > end) return

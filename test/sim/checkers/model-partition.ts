@@ -44,6 +44,7 @@ export class ModelBroker implements BrokerNode {
       isFaulty: false,
       hasLostWrites: false,
       names: () => [SEGMENT],
+      peekDurable: () => undefined,
       isNameDurable: () => true,
       peek: (path) => (path === `${this.dir}/${TOPIC.name}-0/${SEGMENT}` ? this.file : undefined)
     }
@@ -51,6 +52,9 @@ export class ModelBroker implements BrokerNode {
     this.broker = { replicas: { partitions: () => [this.replica] }, metadata: { image: EMPTY_IMAGE } }
   }
 
+  get files(): BrokerNode['files'] {
+    return this.disk
+  }
   get end(): number {
     return this.file.size / BATCH_BYTES
   }

@@ -58,6 +58,8 @@ export interface BrokerNode extends ObservedNode {
   /** The messages of all warnings and errors that the node has logged, without their fields. */
   readonly loggedProblems: ReadonlySet<string>
   readonly disk: DiskView & { readonly isFaulty: boolean; readonly hasLostWrites: boolean }
+  /** The files on `disk`, together with the bytes in the write-behind buffers of the running broker. */
+  readonly files: FilesView
 }
 
 export type ObservedReplica = Pick<
@@ -77,9 +79,14 @@ export type ObservedReplica = Pick<
     | undefined
 }
 
-export interface DiskView {
+export interface FilesView {
   peek(path: string): FileView | undefined
   names(dir: string): readonly string[]
+}
+
+export interface DiskView extends FilesView {
+  /** Returns the file that is at `path` if a power loss drops all unsynced changes to directories. */
+  peekDurable(path: string): FileView | undefined
   isNameDurable(path: string): boolean
 }
 

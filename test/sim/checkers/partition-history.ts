@@ -1,5 +1,6 @@
 // Tracks the state of each partition across all replicas and restarts, and checks what is durable on the disks.
 
+import { DurableJournal } from './durable-journal.ts'
 import { mayBeCompacted } from './keyed-history.ts'
 import { KnownBatches } from './known-batches.ts'
 import { LogScanner } from './log-scanner.ts'
@@ -37,6 +38,8 @@ export class PartitionHistories {
   readonly #cluster: ObservedCluster
   /** The histories, keyed by topic id and indexed by partition. */
   readonly #histories = new Map<string, PartitionHistory[]>()
+  /** The journal of each broker, keyed by broker id. */
+  readonly #journals = new Map<number, DurableJournal>()
 
   constructor(cluster: ObservedCluster) {
     this.#cluster = cluster
@@ -71,7 +74,15 @@ export class PartitionHistories {
     return history
   }
 
-  /** Checks that the log is durable on the broker's disk up to `offset`, ignoring records before the log start. */
+  #journalOf({ dir, disk, id }: BrokerNode): DurableJournal {
+    if (!this.#journals.has(id)) this.#journals.set(id, new DurableJournal(disk, dir))
+    return this.#journals.get(id)!
+  }
+
+  /**
+   * Checks that the log is durable up to `offset` in the broker's segment files and journal, ignoring records before
+   * the log start.
+   */
   checkDurable(
     node: BrokerNode,
     partition: Pick<ObservedReplica, 'topicId' | 'topic' | 'index'>,
@@ -84,7 +95,7 @@ export class PartitionHistories {
     const scanners = this.of(partition).durable
     let durable = scanners.get(node.id)
     if (durable === undefined) {
-      durable = new LogScanner(node.disk, logDir(node, partition), true)
+      durable = new LogScanner(node.disk, logDir(node, partition), { disk: node.disk, journal: this.#journalOf(node) })
       scanners.set(node.id, durable)
     }
     durable.advance(offset)

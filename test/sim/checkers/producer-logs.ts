@@ -59,7 +59,7 @@ export class ProducerLogs {
       reading = {
         leaderEpoch,
         highWatermark: -1,
-        scanner: new LogScanner(node.disk, logDir(node, partition), false),
+        scanner: new LogScanner(node.files, logDir(node, partition)),
         fold: new ProducerStateModel((what) => {
           this.#fail(name, `${what} (${name} on ${node.name})`)
         })

@@ -127,7 +127,7 @@ export class Replication implements GroundTruth {
       logEndOffset: -1,
       frozen: false,
       cutInEpoch: -1,
-      reader: new ReplicaLogReader(name, node.disk, logDir(node, partition), knownBatches, fail)
+      reader: new ReplicaLogReader(name, node.files, logDir(node, partition), knownBatches, fail)
     }
     this.#seen.set(partition, seen)
     const promised = flushedOffsets.get(node.id) ?? 0

@@ -95,10 +95,10 @@ export class LogRecorder {
   #readNewBatches(node: SimNode, replica: Partition, log: CommittedLog): void {
     const { highWatermark } = replica.log
     const dir = logDir(node, replica)
-    const segments = node.disk.names(dir).filter((name) => name.endsWith('.log'))
+    const segments = node.files.names(dir).filter((name) => name.endsWith('.log'))
     const first = segments.findLastIndex((name) => Number.parseInt(name, 10) <= log.endOffset)
     for (const name of segments.slice(Math.max(first, 0))) {
-      const file = node.disk.peek(`${dir}/${name}`)!
+      const file = node.files.peek(`${dir}/${name}`)!
       const header = new Uint8Array(BATCH_HEADER_BYTES)
       for (let at = 0; at + header.length <= file.size && log.endOffset < highWatermark; at += batchBytes(header)) {
         file.read(header, at)
