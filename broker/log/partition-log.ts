@@ -603,6 +603,9 @@ export class PartitionLog {
     this.compaction.truncatedTo(0)
     this.#producers.clear()
     await this.#segments.restart(first)
+    // A reused segment may have just been truncated. If a power loss brought its records back, the leader would treat
+    // them as the start of the new copy, although it may have purged their tombstones and markers.
+    if (first === active) await first.sync()
     this.#durability.segmentsRemoved()
     await this.#producers.aborted.truncateTo(this.#deps, 0)
     await this.#deps.disk.syncDir(this.#deps.dir)

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { Flusher } from '../../broker/log/flusher.ts'
 import { CorruptRangeError } from '../../broker/log/segment/corruption.ts'
 import type { PartitionLog, PartitionLogDependencies } from '../../broker/log/partition-log.ts'
 import { readCopy } from '../../broker/replica/read-copy.ts'
@@ -259,6 +260,18 @@ describe('purging tombstones and markers', () => {
     expect([...state(log), log.compaction.purgedOffset]).to.deep.equal([3, -1, Infinity, 100])
     fixture.disk.losePower()
     expect(state(await fixture.open({ logStartOffset: 3, recoveryPoint: 3 }))).to.deep.equal([3, -1, Infinity])
+  })
+
+  // Swarm seed 179135: the old records came back, and the replica resumed after them without their tombstones.
+  it('stays empty after a power loss once the log has been cleared for a copy', async () => {
+    // A busy broker may not get to the flush that follows a truncation for a while.
+    const flusher = new Flusher(1)
+    flusher.request = () => {}
+    const { fixture, log } = await filled([record('a', '1')], { flusher })
+    await log.flushNow()
+    await log.clearForCopy(100)
+    fixture.disk.losePower()
+    expect(await contentOf(await fixture.open({ purgedOffset: 100 }))).to.equal('')
   })
 
   it('assumes that all compacted records were purged when no purged offset is stored', async () => {
