@@ -6,7 +6,6 @@
 import { deferred, sleep } from '../../src/base/async.ts'
 import { ErrorCode, errorName, WeirError } from '../../src/base/error-code.ts'
 import { REGISTRATION_TOPIC_IDS_MAX } from '../../src/base/size-limits.ts'
-import { BROKER_KEYS } from '../../src/config/broker-keys.ts'
 import { OWN_RELEASE } from '../../src/metadata/feature-level.ts'
 import { NetworkError, type Clock, type Logger, type MessageStream, type Timer, type Timers } from '../../src/ports.ts'
 import type { RegisterBrokerRequest, WatchRequest, WatchResponse } from '../../src/rpc/messages.ts'
@@ -21,6 +20,8 @@ const RETRY_MS = 30
  * open, so no connection error would occur.
  */
 const UNANSWERED_HEARTBEATS_MAX = 4
+/** A controller cannot shorten the heartbeat interval below this value. */
+const HEARTBEAT_MS_MIN = 10
 /** The maximum number of unreachable brokers that are queued for reporting. */
 const REPORTS_MAX = 64
 const PERMANENT_REJECTIONS: ReadonlySet<number> = new Set([
@@ -290,7 +291,7 @@ export class BrokerLifecycle {
 
   #limitHeartbeatInterval(maxMs: number): void {
     const { heartbeatMs, logger } = this.#deps
-    const intervalMs = Math.min(heartbeatMs, Math.max(maxMs, BROKER_KEYS['broker.heartbeat.interval.ms'].min))
+    const intervalMs = Math.min(heartbeatMs, Math.max(maxMs, HEARTBEAT_MS_MIN))
     if (intervalMs === this.#heartbeatMs) return
     this.#heartbeatMs = intervalMs
     logger.info('adjusted the heartbeat interval to broker.session.timeout.ms', {

@@ -143,7 +143,7 @@ describe('broker lifecycle', () => {
     }
     expect(await heartbeatsPerSecond({ maxHeartbeatIntervalMs: 25 })).to.equal(40)
     expect(await heartbeatsPerSecond({ maxHeartbeatIntervalMs: 500 })).to.equal(10)
-    expect(await heartbeatsPerSecond({ maxHeartbeatIntervalMs: 0 }), 'the minimum of the setting').to.equal(100)
+    expect(await heartbeatsPerSecond({ maxHeartbeatIntervalMs: 0 }), 'the lower bound').to.equal(100)
     expect(await heartbeatsPerSecond({}), 'an earlier release').to.equal(10)
     lifecycle.close()
   })
