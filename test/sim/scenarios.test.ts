@@ -199,9 +199,10 @@ describe('scenarios', () => {
       for (const value of ['x', 'y', 'z']) await unreplicated.send({ topic: 't', value })
       await world.sleep(100)
       former.kill()
-      heal()
       expect(await world.until(() => others.includes(leader()), 10_000)).to.equal(true)
       await produce(weir, 't', ['b', 'c', 'd'])
+      // Any earlier, a connection could still deliver the records that the killed process had written to it.
+      heal()
       await weir.admin.trimPartition({ topic: 't', partition: 0 }, 2)
       former.start()
       const isr = () => [...(cluster.image?.topics.values() ?? [])][0]?.partitions[0]?.isr ?? []
