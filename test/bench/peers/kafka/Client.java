@@ -4,7 +4,7 @@
 //   produce ARGUMENT…
 //       Runs Kafka's ProducerPerformance tool.
 //   read BOOTSTRAP TOPIC RECORDS [KEY=VALUE…]
-//       Reads RECORDS records in total, starting at the beginning of every partition.
+//       Reads RECORDS records in total, starting at the beginning of every partition, and sums their key and value sizes.
 //   pace BOOTSTRAP TOPIC RATE SECONDS BYTES FILE [KEY=VALUE…]
 //       Produces numbered records at a fixed rate, and writes the acknowledged numbers to FILE.
 //   keyed BOOTSTRAP TOPIC CONSUMERS RATE PACED_SECONDS UNTHROTTLED_SECONDS
@@ -138,15 +138,16 @@ public class Client {
       long records = 0, bytes = 0, began = System.nanoTime(), ended = began;
       // Stop after 10 s without a record, because the producer may have failed to deliver some.
       while (records < expected && System.nanoTime() - ended < 10_000_000_000L) {
+        long before = records;
         for (var record : consumer.poll(Duration.ofMillis(500))) {
           records++;
-          bytes += record.serializedValueSize();
-          ended = System.nanoTime();
+          bytes += (record.key() == null ? 0 : record.key().length) + record.value().length;
         }
+        if (records > before) ended = System.nanoTime();
       }
       double seconds = (ended - began) / 1e9;
-      System.out.printf(Locale.ROOT, "{\"records\":%d,\"mbPerSecond\":%.2f,\"seconds\":%.3f}%n",
-          records, bytes / 1e6 / seconds, seconds);
+      System.out.printf(Locale.ROOT, "{\"records\":%d,\"bytes\":%d,\"mbPerSecond\":%.2f,\"seconds\":%.3f}%n",
+          records, bytes, bytes / 1e6 / seconds, seconds);
     }
   }
 

@@ -51,6 +51,14 @@ describe('comparison benchmarks', () => {
     expect([await isMet({ most: 0.1 }, 105), await isMet({ better: 'lower' }, 106)]).to.deep.equal([true, false])
   })
 
+  it('omits a metric only if it is marked as new and the other build lacks it', async () => {
+    const metric = { ratio: { least: 1 }, mayBeAbsentInBase: true }
+    expect(await evaluate(metric, BASE, [], [1])).to.equal(undefined)
+    expect((await evaluate(metric, BASE, [2], [1])).met).to.equal(false)
+    expect(await evaluate(metric, KAFKA, [], [1]).catch(String)).to.include('did not report')
+    expect(await evaluate({ ratio: metric.ratio }, BASE, [], [1]).catch(String)).to.include('did not report')
+  })
+
   it('selects benchmarks by name or prefix, in the order of their definition', () => {
     const names = ['commits', 'commits-fsync', 'keyed-6', 'keyed-100']
     const selected = selectBenchmarks(names, 'keyed-*:1,keyed-100:5,commits', 3)

@@ -18,6 +18,8 @@ export interface Metric {
   readonly ceiling?: number
   /** True if the metric is not measured on Kafka. */
   readonly isWeirOnly?: boolean
+  /** True if an older build of Weir may lack the measured feature. A comparison with such a build omits the metric. */
+  readonly mayBeAbsentInBase?: boolean
 }
 
 /** Runs load on a cluster for about `seconds`, so that its JIT compiler optimizes the code that the load uses. */
@@ -84,8 +86,9 @@ export async function runBenchmark(
       `${title}, round ${index + 1}: ${reference.name} ${formatMetrics(round.reference)}; ${weir.name} ${formatMetrics(round.weir)}`
     )
   }
-  const compared =
-    reference.system === 'Kafka' ? metrics : metrics.filter(({ isWeirOnly }) => isWeirOnly !== true).map(withBaseGoal)
+  const isInBase = ({ isWeirOnly, key, mayBeAbsentInBase }: Metric) =>
+    isWeirOnly !== true && (mayBeAbsentInBase !== true || rounds.some((round) => key in round.reference))
+  const compared = reference.system === 'Kafka' ? metrics : metrics.filter(isInBase).map(withBaseGoal)
   return compared.map((metric) => resultOf(metric, title, rounds))
 }
 

@@ -11,7 +11,7 @@ import type { BenchmarkMetrics, KafkaClients } from './clients.ts'
 import type { Benchmark, Metric, WarmUp } from './benchmark.ts'
 import { keyedBenchmarks } from './keyed-benchmarks.ts'
 import { RUN_SECONDS } from './options.ts'
-import { benchSdk } from './sdk.ts'
+import { sdkBenchmark } from './sdk-benchmark.ts'
 import { cpuOf, type Durability, type NodeRole, type ComparedCluster } from './compared-cluster.ts'
 import { manyLeaders, manyPartitions, start } from './scale-benchmarks.ts'
 import { flushPageCache, withTopic } from './topics.ts'
@@ -124,7 +124,7 @@ export function benchmarks(clients: KafkaClients): ReadonlyMap<string, Benchmark
     'latency-linger5': pace(clients, 5),
     'end-to-end': endToEnd(clients, 'only Weir fsyncs', 'fsync'),
     'end-to-end-cached': endToEnd(clients, 'neither fsyncs', 'page cache'),
-    sdk: sdk(clients),
+    sdk: sdkBenchmark(clients, SDK_RECORDS),
     idle: idle(),
     tls: tls(clients),
     ...keyedBenchmarks(clients),
@@ -424,45 +424,6 @@ function kill(clients: KafkaClients, role: NodeRole): Benchmark {
         targets.kill()
         await sleep(FAULT_SECONDS * 1000 - FAULT_AFTER_MS)
         await targets.restart()
-      })
-  }
-}
-
-/** Compares each system with its own client: Weir's SDK on Weir, and the Java client on Kafka. */
-function sdk(clients: KafkaClients): Benchmark {
-  return {
-    title: "Weir's SDK on Weir and the Java client on Kafka, RF 3, 128 KiB batches: neither fsyncs",
-    metrics: [
-      { key: 'produce', unit: 'MB/s produced', ratio: { least: 0.7 } },
-      { key: 'consume', unit: 'MB/s consumed', ratio: { least: 1 } }
-    ],
-    run: (side) =>
-      withTopic(side, { partitions: PARTITIONS, replicas: 3, durability: 'page cache' }, async (topic) => {
-        if (side.sdk === undefined) {
-          const { mibPerSecond } = await clients.produce(side.bootstrap, topic, {
-            records: SDK_RECORDS,
-            bytes: 1024,
-            properties: TUNED
-          })
-          const { mbPerSecond } = await clients.client('read', side.bootstrap, topic, String(SDK_RECORDS))
-          return { produce: mibPerSecond! * 1.048576, consume: mbPerSecond! }
-        }
-        const records = ['--records', String(SDK_RECORDS)]
-        return {
-          produce: await benchSdk(
-            'produce',
-            side.sdk,
-            topic,
-            ...records,
-            '--record-bytes',
-            '1024',
-            '--batch-bytes',
-            '131072',
-            '--linger',
-            '5'
-          ),
-          consume: await benchSdk('fetch', side.sdk, topic, ...records)
-        }
       })
   }
 }
