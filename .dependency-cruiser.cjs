@@ -5,7 +5,7 @@ const ports = 'src/(ports|error-boundary)[.]ts$'
 /** The tables of configuration keys and their resolver. They do no I/O. */
 const keys = 'src/config/(keys|admin-keys|admin-resources|resolver|live-config|broker-files|level-one-settings)[.]ts$'
 /** The modules needed to open plain and TLS sockets. */
-const sockets = 'src/os/(sockets|certificates|certificate-identity|tls-server)[.]ts$'
+const sockets = 'src/os/(sockets|socket-guard|certificates|certificate-identity|tls-server)[.]ts$'
 const checksum = 'src/records/crc32c[.]ts$'
 
 /** Creates a rule that files under `from` import no production code except from `from` and `to`. */

@@ -10,6 +10,7 @@ import { bareHost, parseAddress } from '../base/address.ts'
 import { noop } from '../base/async.ts'
 import { checkServerCertificate } from '../os/certificate-identity.ts'
 import type { Certificates } from '../os/certificates.ts'
+import { destroyOnUncaughtException } from '../os/socket-guard.ts'
 import type { Socket } from '../os/sockets.ts'
 
 /** The size of a socket's own read buffer. */
@@ -50,13 +51,16 @@ export function dialSocket(
     onread: {
       buffer: () => next,
       callback: (count: number, buffer: Uint8Array) => {
+        if (buffer !== reusable) destroyOnUncaughtException(socket)
         reader.receive(buffer.subarray(0, count))
-        next = reader.nextBuffer(reusable)
+        // A TLS socket keeps its buffer, because it writes the rest of its decrypted data even after it is destroyed.
+        if (certificates === undefined) next = reader.nextBuffer(reusable)
+        if (next !== reusable) destroyOnUncaughtException(socket)
         return true
       }
     }
   }
-  const socket =
+  const socket: Socket =
     certificates === undefined
       ? connect(to, onReady)
       : connectTls({ ...to, ...tlsOptions(to.host, certificates) }, onReady)
