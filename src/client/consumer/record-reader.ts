@@ -3,7 +3,6 @@
 
 import { deferred } from '../../base/async.ts'
 import { ErrorCode, fault, weirError, WeirError } from '../../base/error-code.ts'
-import { tuneAllocatorFor } from '../../os/allocator.ts'
 import { ChunkQueue } from './chunk-queue.ts'
 import { ConsumerFetcher } from './consumer-fetcher.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
@@ -41,7 +40,6 @@ export class RecordReader {
     this.lifetime = new Lifetime(cluster.ports.clock, cluster.ports.timers)
     this.#fetcher = new ConsumerFetcher(cluster, this.lifetime, settings, {
       fetched: (partition, bytes, nextOffset, source) => {
-        tuneAllocatorFor(bytes.buffer.byteLength)
         this.#chunks.push({ partition, generation: partition.generation, bytes, nextOffset, source })
         this.wake()
       },
