@@ -2,7 +2,8 @@
 
 import type { Benchmark } from './benchmark.ts'
 import type { BenchmarkMetrics, KafkaClients } from './clients.ts'
-import { produceWithSdk, readWithSdk, type ReadPass, type SdkTarget } from './sdk.ts'
+import type { ReadPass } from './sdk-reader.ts'
+import { produceWithSdk, readWithSdk, type SdkTarget } from './sdk.ts'
 import { flushPageCache, withTopic } from './topics.ts'
 
 const RECORD_BYTES = 1024

@@ -9,9 +9,17 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
 import type * as Sdk from '../../../../src/client/index.ts'
-import type { ReadPass } from './sdk.ts'
 
 const POLL_MS = 500
+
+/** The result of reading a topic once. */
+export interface ReadPass {
+  readonly records: number
+  /** The total size of the keys and values. */
+  readonly bytes: number
+  /** The time from the first request for records until the last record. */
+  readonly seconds: number
+}
 
 type Reader = (consumer: Sdk.Consumer) => Promise<Omit<ReadPass, 'seconds'>>
 

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 
 import { run, tailOf } from '../../../interop/external-program.ts'
 import { repoPath, repoRoot } from '../../../support/paths.ts'
+import type { ReadPass } from './sdk-reader.ts'
 
 const TIMEOUT_MS = 120_000
 const READER = repoPath('dist/test/bench/peers/kafka/sdk-reader.js')
@@ -13,15 +14,6 @@ export interface SdkTarget {
   readonly bootstrap: readonly string[]
   /** The directory of the build whose SDK is measured, or undefined for this build. */
   readonly release: string | undefined
-}
-
-/** The result of reading a topic once. */
-export interface ReadPass {
-  readonly records: number
-  /** The total size of the keys and values. */
-  readonly bytes: number
-  /** The time from the first request for records until the last record. */
-  readonly seconds: number
 }
 
 /** Runs `weir bench produce` and returns the throughput in MB/s. The topic must exist. */
@@ -39,7 +31,11 @@ export async function produceWithSdk(
 export async function readWithSdk(
   { bootstrap, release }: SdkTarget,
   topic: string,
-  { method, passes, records }: { readonly method: 'poll' | 'batches'; readonly passes: number; readonly records: number }
+  {
+    method,
+    passes,
+    records
+  }: { readonly method: 'poll' | 'batches'; readonly passes: number; readonly records: number }
 ): Promise<readonly ReadPass[]> {
   const args = [release ?? repoRoot, bootstrap.join(), topic, String(records), String(passes), method]
   return (await runForJson(READER, args)) as ReadPass[]
