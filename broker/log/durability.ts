@@ -73,7 +73,9 @@ export class Durability {
         this.#flushedTo(offset)
       }
     })
-    if (!this.#isDirectoryDirty) this.journalCursor.synced(segments.active, segments.active.sizeBytes)
+    // A killed process may have left an unsynced truncation. A power loss would undo it behind the journaled batches.
+    const { active } = segments
+    if (!this.#isDirectoryDirty && active.file.isSynced) this.journalCursor.synced(active, active.sizeBytes)
   }
 
   /** All records before this offset are durable, in the segment files or in the journal. */

@@ -383,9 +383,10 @@ export class LogManager {
       this.#drop(hosted)
       await this.#journal.syncLog(name)
       await hosted.log.abandon()
-      await (keepRecords && hosted.log.logStartOffset < hosted.log.logEndOffset
-        ? this.#dirs.setAside(name, { reason: 'the topic was replaced', owner: topicId })
-        : this.#dirs.remove(name, topicId))
+      if (!keepRecords || hosted.log.logStartOffset >= hosted.log.logEndOffset) return this.#dirs.remove(name, topicId)
+      // If the log is offline, some of its records may exist only in the journal. A failed replay has been logged.
+      if (hosted.log.offline) await this.#journal.restore(name).catch(ignoreDiskError)
+      await this.#dirs.setAside(name, { reason: 'the topic was replaced', owner: topicId })
     })
   }
 
@@ -537,6 +538,10 @@ export class LogManager {
     if (this.#opened.previousBrokerEpoch >= 0) return true
     return (await this.#dirs.list()).every((name) => this.#hosted.has(name))
   }
+}
+
+function ignoreDiskError(error: unknown): void {
+  if (!(error instanceof DiskError)) throw error
 }
 
 function durableOffsets(log: PartitionLog): LoadHints {

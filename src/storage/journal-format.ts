@@ -10,7 +10,7 @@
 //          of the file that holds it (int8), then pairs of partition directory name (string) and sequence number (int64)
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
-import { readInt32, readInt64, readUint32, writeInt16, writeInt32, writeInt64 } from '../base/int64.ts'
+import { readClampedInt64, readInt32, readUint32, writeInt16, writeInt32, writeInt64 } from '../base/int64.ts'
 import { crc32c } from '../records/crc32c.ts'
 import { parsePartitionDir } from './file-names.ts'
 
@@ -95,7 +95,7 @@ export function readFrameHeader(bytes: Uint8Array, at: number, state: JournalSta
     if (bytes[at + ID_AT + index] !== state.id.charCodeAt(index)) return undefined
   }
   const length = readInt32(bytes, at + CRC_BYTES)
-  const sequence = readInt64(bytes, at + SEQUENCE_AT)
+  const sequence = readClampedInt64(bytes, at + SEQUENCE_AT)
   const isLive = length >= FRAME_HEADER_BYTES && length <= FRAME_BYTES_MAX && sequence >= state.firstSequence
   return isLive ? { length, sequence } : undefined
 }

@@ -4,6 +4,7 @@
 
 import { alignedBuffer } from '../../../src/base/aligned-buffer.ts'
 import { assert } from '../../../src/base/assert.ts'
+import { noop } from '../../../src/base/async.ts'
 import { DiskError, type Disk, type DiskFile, type WriteThroughFile } from '../../../src/ports.ts'
 import { JOURNAL_FILES } from '../../../src/storage/file-names.ts'
 import {
@@ -136,10 +137,12 @@ export class JournalWriter {
     this.#position = 0
   }
 
-  /** Waits for the write in progress, and closes the files. Never rejects. */
-  async close(): Promise<void> {
+  /** Waits for the write in progress, closes the files, and optionally deletes the other file. Never rejects. */
+  async close(removesOtherFile: boolean): Promise<void> {
+    const { dir, disk } = this.#deps
     await Promise.allSettled([this.#write])
     await Promise.allSettled(this.#files.map((file) => file.close()))
+    if (removesOtherFile) await disk.remove(`${dir}/${JOURNAL_FILES[1 - this.#file]!}`).catch(noop)
   }
 }
 

@@ -13,7 +13,7 @@
 import { assert } from '../../../src/base/assert.ts'
 import { forEachYielding, SerialQueue } from '../../../src/base/async.ts'
 import { DiskError, type Clock, type Logger, type Metrics, type Random } from '../../../src/ports.ts'
-import { JOURNAL_FILES, JOURNAL_STATE_FILE } from '../../../src/storage/file-names.ts'
+import { JOURNAL_FILES, JOURNAL_STATE_FILE, TEMPORARY_SUFFIX } from '../../../src/storage/file-names.ts'
 import { decodeJournalState, type JournalState } from '../../../src/storage/journal-format.ts'
 import { readSmallBytes } from '../../../src/storage/small-file.ts'
 import type { FreeSpace } from '../directory/free-space.ts'
@@ -35,6 +35,8 @@ const CHECKPOINT_FILL_MAX = 7 / 8
 const CHECKPOINT_CONCURRENCY = 2
 /** A replay reads the whole journal. After a failed one, the next waits for this multiple of its duration. */
 const REPLAY_PAUSE_FACTOR = 4
+/** The files that can outlast the state file. */
+const LEFTOVER_FILES = [...JOURNAL_FILES, JOURNAL_STATE_FILE + TEMPORARY_SUFFIX]
 
 export interface JournalDependencies extends ReplayDependencies, JournalWriterDependencies {
   readonly clock: Clock
@@ -66,7 +68,7 @@ export class Journal {
   /** `names` is the listing of the data directory. */
   constructor(deps: JournalDependencies, names: ReadonlySet<string>) {
     this.#deps = deps
-    this.#needsRecovery = [JOURNAL_STATE_FILE, ...JOURNAL_FILES].some((name) => names.has(name))
+    this.#needsRecovery = [JOURNAL_STATE_FILE, ...LEFTOVER_FILES].some((name) => names.has(name))
   }
 
   /** Allows the journal to be created. Call it once the cluster can no longer be rolled back to release 0.2. */
@@ -127,14 +129,15 @@ export class Journal {
       await live.save()
       if (this.#isEnabled) this.#writer = writer
     } finally {
-      if (this.#writer === undefined) await writer.close()
+      if (this.#writer === undefined) await writer.close(false)
     }
     logger.debug('created the journal', { directIo: writer.isDirect })
   }
 
   /** Stops taking entries. The next checkpoint deletes the journal. */
   #stop(): void {
-    if (this.#writer !== undefined) this.#writerClosed = this.#writer.close()
+    // On a full disk, the logs may need the space of the obsolete file before the rest of the journal can be deleted.
+    if (this.#writer !== undefined) this.#writerClosed = this.#writer.close(this.#switchSequence === undefined)
     this.#writer = undefined
   }
 
@@ -224,7 +227,7 @@ export class Journal {
 
   async #removeFiles(): Promise<void> {
     const { dir, disk, metrics } = this.#deps
-    for (const name of JOURNAL_FILES) await disk.remove(`${dir}/${name}`)
+    for (const name of LEFTOVER_FILES) await disk.remove(`${dir}/${name}`)
     metrics.gauge('weir_journal_size_bytes', 0)
   }
 

@@ -70,6 +70,8 @@ export class LiveEntries {
       live = { name, log, lastSequence: sequence, syncedBefore: sequence, error: undefined }
       this.#logs.set(name, live)
     }
+    // If all earlier entries are synced, the log must not hold up a checkpoint that began before this frame.
+    if (!needsSync(live)) live.syncedBefore = sequence
     live.lastSequence = sequence
     return live
   }

@@ -166,7 +166,7 @@ export class Segment {
     return this.#content.sizeBytes
   }
   /** The .log file. */
-  get file(): Pick<PooledFile, 'readNow' | 'writeOut'> {
+  get file(): Pick<PooledFile, 'isSynced' | 'readNow' | 'writeOut'> {
     return this.#content.file
   }
   /** The size of the .log file, including the preallocated space after the last batch. */
