@@ -409,6 +409,8 @@ export interface Connection {
    * for `drain`.
    */
   write(parts: readonly Uint8Array[], whenSent?: () => void): boolean
+  /** Sets the size of the socket's receive buffer. Returns false if that is not possible. */
+  setReceiveBufferSize?(bytes: number): boolean
   /** Suspends `data` events until `resume` is called, which applies backpressure to the peer. */
   pause(): void
   resume(): void

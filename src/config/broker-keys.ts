@@ -88,6 +88,17 @@ export const BROKER_KEYS = {
     dynamic: true,
     doc: 'How long a Kafka client connection may be idle before the broker closes it'
   },
+  'socket.receive.buffer.bytes': {
+    type: 'int',
+    unit: 'bytes',
+    min: -1,
+    max: 1024 * MIB,
+    default: 100 * 1024,
+    doc:
+      'The receive buffer size for a Kafka connection whose producer has 128 or more batches in progress. A small ' +
+      'buffer makes the producer build larger batches; raise it for distant producers. With -1 or 0, and for all ' +
+      'other connections, the operating system picks the size'
+  },
   'sasl.server.max.receive.size': {
     type: 'int',
     unit: 'bytes',

@@ -2,6 +2,7 @@
 
 import { ANONYMOUS, userPrincipal } from '../base/principal.ts'
 import type { Connection, ConnectionHandlers, TlsMode, Tcp } from '../ports.ts'
+import { setReceiveBufferSize } from './receive-buffer.ts'
 import { listenForSockets, type Socket } from './sockets.ts'
 import { verifiedName, type TlsAcceptance } from './tls-server.ts'
 
@@ -67,6 +68,7 @@ function connect(
       // mark is below HIGH_WATER_BYTES.
       return socket.writableLength < HIGH_WATER_BYTES
     },
+    setReceiveBufferSize: (bytes) => setReceiveBufferSize(socket, bytes),
     pause: () => {
       socket.pause()
     },

@@ -89,6 +89,7 @@ async function startBroker(batchBytes: number) {
       requestBytes: 16 * MIB,
       saslBytes: 16 * MIB,
       connections: 1_000,
+      receiveBufferBytes: -1,
       connectionsPerAddress: 1_000,
       idleMs: 600_000
     },

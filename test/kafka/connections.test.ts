@@ -26,6 +26,7 @@ import { FakeTime } from '../support/fake-time.ts'
 const LIMITS: KafkaLimits = {
   requestBytes: 10_000,
   saslBytes: 1_000,
+  receiveBufferBytes: 4_096,
   connections: 3,
   connectionsPerAddress: 2,
   idleMs: 60_000
@@ -43,6 +44,7 @@ class FakeConnection implements Connection {
   /** True while the client is reading its responses. */
   takes = true
   state: 'open' | 'ended' | 'cut' = 'open'
+  readonly receiveBufferSizes: number[] = []
 
   constructor(accept: (connection: Connection) => ConnectionHandlers, peer: string) {
     this.peer = peer
@@ -53,6 +55,10 @@ class FakeConnection implements Connection {
   write(parts: readonly Uint8Array[]): boolean {
     this.written.push(Buffer.concat(parts))
     return this.takes
+  }
+  setReceiveBufferSize(bytes: number): boolean {
+    this.receiveBufferSizes.push(bytes)
+    return true
   }
   pause(): void {
     this.reads = false
@@ -110,9 +116,14 @@ async function createFixture(
     return response
   }
   const handlers: readonly ApiHandler[] = [
-    handler(produce, ({ acks }) =>
-      hold(acks === 0 ? NO_RESPONSE : acks === 7 ? new CloseConnection('acks was 7') : { responses: [] })
-    ),
+    handler(produce, ({ acks, topicData }, { client }) => {
+      const batches = topicData[0]?.partitionData.length ?? 0
+      client.countBatches(batches)
+      const response = acks === 0 ? NO_RESPONSE : acks === 7 ? new CloseConnection('acks was 7') : { responses: [] }
+      return hold(response).finally(() => {
+        client.countBatches(-batches)
+      })
+    }),
     handler(metadata, () => hold({ brokers: [], topics: [] })),
     handler(initProducerId, () => ({ errorCode: 0, producerEpoch: 0 }))
   ]
@@ -238,6 +249,32 @@ describe('Kafka connections', () => {
     await time.settle()
     expect([client.responses.at(-1), client.reads]).to.deep.equal([8, true])
   })
+
+  for (const [receiveBufferBytes, sizes] of [
+    [4_096, [4_096]],
+    [-1, []]
+  ] as const) {
+    it(`stops reading at 128 batches in progress (socket.receive.buffer.bytes=${receiveBufferBytes})`, async () => {
+      const { time, held, connect } = await createFixture({ receiveBufferBytes })
+      const client = connect()
+      const partitionData = Array.from({ length: 64 }, (_unset, index) => ({ index, records: new Uint8Array(1) }))
+      const send = async (id: number) => {
+        client.send(produce, id, { ...PRODUCE, topicData: [{ name: 't', partitionData }] })
+        await time.settle()
+      }
+      await send(1)
+      expect([held.length, client.reads, client.receiveBufferSizes]).to.deep.equal([1, true, []])
+      await send(2)
+      await send(3)
+      expect([held.length, client.reads]).to.deep.equal([2, false])
+      held[0]!.resolve()
+      await time.settle()
+      expect([held.length, client.reads]).to.deep.equal([3, false])
+      held[1]!.resolve()
+      await time.settle()
+      expect([client.responses, client.reads, client.receiveBufferSizes]).to.deep.equal([[1, 2], true, sizes])
+    })
+  }
 
   it('pipelines 64 small Produce requests per connection, but only 5 large ones', async () => {
     const { time, held, connect } = await createFixture({ requestBytes: 2_000_000 })

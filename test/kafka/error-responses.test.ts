@@ -36,6 +36,7 @@ const client = {
     /* The fake client has no quota. */
   },
   hasReconnected: () => false,
+  countBatches: () => {},
   suspendPipelining: () => {
     /* The fake client sends one request at a time. */
   },

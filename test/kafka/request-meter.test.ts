@@ -44,6 +44,7 @@ describe('the request time of a Kafka client', () => {
     const client = {
       principal: ANONYMOUS,
       throttle: noop,
+      countBatches: noop,
       suspendPipelining: noop
     } as Partial<ConnectionContext> as ConnectionContext
     const frame = Buffer.concat(

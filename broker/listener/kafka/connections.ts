@@ -38,6 +38,13 @@ const PIPELINE_MAX = 64
  */
 const PIPELINE_OF_ANY_SIZE = 5
 const PIPELINE_BYTES = 1024 * 1024
+/**
+ * A connection with this many batches in progress is not read, and gets a small receive buffer, so that the producer
+ * has to wait. The Java producer reserves `batch.size` bytes of `buffer.memory` for each batch, sent or not. If five
+ * requests to each broker are in flight, too few buffers are left for a thousand partitions to fill theirs. Its batches
+ * then shrink to about two records, and the cost per batch limits the rate.
+ */
+const PIPELINE_BATCHES = 128
 /** The size of the shortest valid request header. */
 const FRAME_BYTES_MIN = 10
 /**
@@ -63,6 +70,8 @@ export interface KafkaLimits {
   readonly requestBytes: number
   /** The maximum frame size before and during authentication. */
   readonly saslBytes: number
+  /** The receive buffer size of a connection that has reached `PIPELINE_BATCHES`. It applies only if positive. */
+  readonly receiveBufferBytes: number
   readonly connections: number
   readonly connectionsPerAddress: number
   readonly idleMs: number
@@ -256,6 +265,8 @@ class ClientConnection implements ConnectionHandlers, ConnectionContext {
   /** The requests in progress, oldest first. */
   readonly #inFlight = new Fifo<InFlightRequest>(PIPELINE_MAX)
   #inFlightBytes = 0
+  #inFlightBatches = 0
+  #hasReachedBatchLimit = false
   /** True while all requests in progress are Produce requests. In that case, another Produce request may start. */
   #isPipelining = false
   /** A fully received request that cannot start yet. */
@@ -365,7 +376,7 @@ class ClientConnection implements ConnectionHandlers, ConnectionContext {
       this.#start(frame)
       if (this.#isDraining) this.close()
     }
-    const pause = !this.#open || this.#waiting !== undefined || this.#exceedsSaslLimit
+    const pause = !this.#open || this.#waiting !== undefined || this.#exceedsSaslLimit || this.#isAtBatchLimit
     if (pause === this.#paused || this.#closed) return
     this.#paused = pause
     this.#frameSinceMs = this.#listener.nowMs
@@ -451,7 +462,23 @@ class ClientConnection implements ConnectionHandlers, ConnectionContext {
     this.#isPipelining = false
   }
 
+  countBatches(count: number): void {
+    this.#inFlightBatches += count
+    if (!this.#isAtBatchLimit || this.#hasReachedBatchLimit) return
+    this.#hasReachedBatchLimit = true
+    const { limits, logger } = this.#listener.deps
+    if (limits.receiveBufferBytes <= 0) return
+    if (this.#connection.setReceiveBufferSize?.(limits.receiveBufferBytes) === false) {
+      logger.debug('failed to apply socket.receive.buffer.bytes', { peer: this.peer })
+    }
+  }
+
+  get #isAtBatchLimit(): boolean {
+    return this.#inFlightBatches >= PIPELINE_BATCHES
+  }
+
   #hasCapacityFor(frame: Uint8Array): boolean {
+    if (this.#isAtBatchLimit) return false
     if (this.#inFlight.length < PIPELINE_OF_ANY_SIZE) return true
     return !this.#inFlight.full && this.#inFlightBytes + frame.length <= PIPELINE_BYTES
   }

@@ -59,6 +59,8 @@ export interface ConnectionContext {
   finish(): void
   /** Suspends pipelining until the requests in progress complete, so that no later Produce request overtakes them. */
   suspendPipelining(): void
+  /** Adds `count` to the number of produced batches in progress. It is negative when they have completed. */
+  countBatches(count: number): void
   /**
    * Aborts `signal` with AUTHENTICATION_ENDED. Called before closing a connection with an expired or revoked session.
    */

@@ -159,6 +159,7 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
 function connectionLimits({ config, connectionsMax }: HandlerDependencies): KafkaListener['deps']['limits'] {
   return {
     requestBytes: config['max.request.bytes'],
+    receiveBufferBytes: config['socket.receive.buffer.bytes'],
     get saslBytes() {
       return config['sasl.server.max.receive.size']
     },

@@ -78,7 +78,10 @@ export function produceHandler(deps: ProduceDependencies): ApiHandler {
           resolve
         )
       })
-    const outcomes = await (isLarge ? appendInChunks(timers, all, append) : append(all))
+    client.countBatches(all.length)
+    const outcomes = await (isLarge ? appendInChunks(timers, all, append) : append(all)).finally(() => {
+      client.countBatches(-all.length)
+    })
     const failed = outcomes.find((outcome) => outcome.fault !== undefined)
     // Do not free the frame after an error. A batch that timed out may still be waiting for recompression or for the
     // transaction coordinator.

@@ -12,10 +12,10 @@ import {
   type JournalEntry,
   type JournalState
 } from '../../../src/storage/journal-format.ts'
-import { LOG_CONCURRENCY } from '../hosted-log.ts'
 import type { FilePool, PooledFile } from '../segment/file-pool.ts'
 
 const CHUNK_BYTES = 1024 * 1024
+const SYNC_CONCURRENCY = 16
 
 export interface ReplayDependencies {
   readonly dir: string
@@ -65,7 +65,7 @@ export async function replayJournal(
     for (const index of [state.firstFile, 1 - state.firstFile]) {
       await readFrames(deps.disk, `${deps.dir}/${JOURNAL_FILES[index]!}`, state, replayFrame)
     }
-    await forEachYielding(deps.timers, [...logs.values()], LOG_CONCURRENCY, (log) => log.sync())
+    await forEachYielding(deps.timers, [...logs.values()], SYNC_CONCURRENCY, (log) => log.sync())
   } finally {
     for (const log of logs.values()) await log.close()
   }
