@@ -93,6 +93,8 @@ export class ProducerState {
   readonly #maxProducers: number
   /** The known producers, keyed by id and ordered from least to most recently active. */
   readonly #producers = new Map<number, TrackedProducer>()
+  /** The last entry of `#producers`, unless it has been removed. */
+  #newest: TrackedProducer | undefined
   /** The batch that each new producer is expected to resend after a retriable error, keyed by producer id. */
   #awaited: Map<number, AwaitedBatch> | undefined
   readonly transactions = new OpenTransactions()
@@ -301,6 +303,7 @@ export class ProducerState {
         })
       }
     }
+    if (producer === this.#newest) return
     if (known === undefined) this.#awaited?.delete(id)
     else this.#producers.delete(id)
     this.#add(id, producer)
@@ -320,6 +323,7 @@ export class ProducerState {
 
   #add(id: number, producer: TrackedProducer): void {
     this.#producers.set(id, producer)
+    this.#newest = producer
     if (this.#producers.size <= this.#maxProducers) return
     for (const oldest of this.#producers.keys()) {
       if (this.transactions.has(oldest)) continue
