@@ -3,6 +3,7 @@
 import { COORDINATOR_MUTANTS } from './coordinator-mutants.ts'
 import { DIFFERENTIAL_MUTANTS } from './differential-mutants.ts'
 import { FUZZ_MUTANTS } from './fuzz-mutants.ts'
+import { JOURNAL_MUTANTS } from './journal-mutants.ts'
 import { MEMBERSHIP_MUTANTS } from './membership-mutants.ts'
 import type { Mutant } from './mutant.ts'
 import { SWARM_MUTANTS } from './swarm-mutants.ts'
@@ -520,6 +521,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
 export const MUTANTS: readonly Mutant[] = [
   ...SIMULATOR_MUTANTS,
   ...MEMBERSHIP_MUTANTS,
+  ...JOURNAL_MUTANTS,
   ...SWARM_MUTANTS,
   ...FUZZ_MUTANTS,
   ...DIFFERENTIAL_MUTANTS,

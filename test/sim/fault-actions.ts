@@ -5,9 +5,11 @@
 import type { Weir } from '../../src/client/types.ts'
 import type { Random } from '../../src/ports.ts'
 import type { SimCluster } from './cluster.ts'
+import type { RareState } from './coverage.ts'
 import { power, unit } from './links.ts'
 import type { FaultName } from './plan.ts'
 import { flipBit, loseWrites } from './disk-corruption.ts'
+import type { DiskOperation } from './sim-disk.ts'
 import type { SimNode } from './sim-node.ts'
 
 const CLIENTS = ['setup', 'pa', 'pb', 'p1', 'p0', 'tail', 'reread', 'admin']
@@ -26,16 +28,40 @@ const CRASH_POINT_PATHS = [
   '/weir.v1.BrokerLink/Register<'
 ]
 
+const SEGMENT = /[.]log$/
 /** The disk operations that leave partial state behind if they are interrupted. */
 const DISK_WORK = [
-  ['sync', /[.]log$/],
-  ['sync', /[.]log$/],
-  ['sync', /[.]log$/],
+  ['sync', SEGMENT],
+  ['sync', SEGMENT],
+  ['sync', SEGMENT],
   ['sync', /./],
   ['truncate', /./],
   ['rename', /./],
   ['remove', /./],
   ['syncDir', /./]
+] as const
+const JOURNAL_FILE = /journal[.][01]$/
+const JOURNAL_STATE = /journal[.]state/
+/** The steps of a journal write and of a checkpoint. While the journal is active, most segment syncs are the latter. */
+const JOURNAL_WORK = [
+  ['sync', JOURNAL_FILE],
+  ['sync', SEGMENT],
+  ['sync', JOURNAL_STATE],
+  ['rename', JOURNAL_STATE]
+] as const
+/** The operations on which the journal depends. A failed segment sync or write makes it replay the log. */
+const JOURNAL_FAILURES = [
+  ['write', JOURNAL_FILE],
+  ['sync', JOURNAL_FILE],
+  ['read', JOURNAL_FILE],
+  ['open', /journal[.]/],
+  ['remove', /journal[.]/],
+  ['write', JOURNAL_STATE],
+  ['sync', JOURNAL_STATE],
+  ['rename', JOURNAL_STATE],
+  ['syncDir', /[/]data$/],
+  ['write', SEGMENT],
+  ['sync', SEGMENT]
 ] as const
 const METADATA_PATH = '/weir.v1.BrokerLink/Watch'
 
@@ -106,6 +132,10 @@ export class FaultActions {
         return this.#failDisk(name)
       case 'crashAtDisk':
         return this.#crashAtDisk(this.#pick([...brokers, ...nodes]))
+      case 'crashInJournal':
+        return this.#crashInJournal(this.#pick(brokers))
+      case 'failedJournal':
+        return this.#failJournal(this.#pick(brokers))
       case 'lostMetadata':
         return this.#loseMetadata(this.#pick(brokers))
       case 'leaderChurn':
@@ -264,6 +294,56 @@ export class FaultActions {
     }
   }
 
+  /**
+   * Kills a broker or cuts its power during one of the steps in `JOURNAL_WORK`, and then during up to three replays,
+   * each time at a random one of the disk operations that follow the first read of the journal.
+   */
+  #crashInJournal(target: SimNode): void {
+    const { world } = this.#cluster
+    const [op, path] = this.#pick(JOURNAL_WORK)
+    let replays = this.#random.below(4)
+    const crashAt = (matches: (op: DiskOperation, path: string) => boolean, count: number, state?: RareState) => {
+      let countdown = 1 + this.#random.below(count)
+      target.disk.onBegin = (begun, at) => {
+        if (!matches(begun, at) || --countdown > 0) return
+        target.disk.onBegin = undefined
+        world.after(this.#random.below(2) * target.disk.syncMs * unit(this.#random), undefined, 'crash', () => {
+          if (this.#phase.hasEnded) return
+          world.note('nemesis', 'crash in journal', `${target.name} ${begun} ${at}`)
+          if (state !== undefined) world.coverage.reached(state)
+          this.#takeDown([target], this.#pick([kill, losePower]))
+          if (replays-- > 0) crashInReplay()
+        })
+      }
+    }
+    const crashInReplay = () => {
+      let hasBegun = false
+      const isReplaying = (begun: DiskOperation, at: string) => (hasBegun ||= begun === 'read' && JOURNAL_FILE.test(at))
+      crashAt(isReplaying, 16, 'a process is killed during a replay of the journal')
+    }
+    const state = path === JOURNAL_STATE ? 'a process is killed while it saves the journal state' : undefined
+    crashAt((begun, at) => begun === op && path.test(at), 3, state)
+  }
+
+  /** Makes one of the operations in `JOURNAL_FAILURES` fail, once or for a while. The broker may crash meanwhile. */
+  #failJournal(node: SimNode): void {
+    const { brokers, world } = this.#cluster
+    if (brokers.some(({ disk }) => disk.isFaulty)) return
+    const [op, path] = this.#pick(JOURNAL_FAILURES)
+    const isOnce = this.#random.below(2) === 0
+    world.note(node.name, 'failedJournal', `${op} ${path.source}${isOnce ? ' once' : ''}`)
+    node.disk.failNext(op, path, 'EIO', isOnce)
+    node.disk.isOnlyJournalFaulty = path.source.startsWith('journal')
+    // Only a replay reads, opens and removes the files of a healthy journal.
+    if (['read', 'open', 'remove'].includes(op) || this.#random.below(4) === 0) {
+      this.#pick([kill, losePower])(node)
+      node.start()
+    }
+    this.#later(() => {
+      repair(node)
+    })
+  }
+
   /** Drops up to three metadata updates to a broker, and delivers the later ones. */
   #loseMetadata({ name }: SimNode): void {
     const { network, world } = this.#cluster
@@ -393,7 +473,7 @@ export class FaultActions {
       node.disk.fill(this.#random.below(2) === 0 ? 0 : this.#random.below(300_000))
       if (node.kind === 'controller') node.stores.fill()
     } else if (node.kind === 'controller') node.stores.failNextWrite('EIO')
-    else node.disk.failNext('sync', /[.]log$/, 'EIO')
+    else node.disk.failNext('sync', SEGMENT, 'EIO')
     this.#later(() => {
       repair(node)
     })

@@ -33,12 +33,13 @@ export const FAULTS = [
 ] as const
 /** The faults that can lose acknowledged records. Brokers must report any such loss. */
 export const BEYOND_GUARANTEES = ['lostWrites'] as const
+const JOURNAL_FAULTS = ['crashInJournal', 'failedJournal'] as const
 /**
  * The name of a fault. `movePartitions`, `bitRot` and `cutBrokerFromBrokers` are not in the fault lists, because each
  * run decides separately whether to enable them.
  */
 export type FaultName =
-  (typeof FAULTS)[number] | (typeof BEYOND_GUARANTEES)[number] | 'movePartitions' | 'bitRot' | 'cutBrokerFromBrokers'
+  (typeof FAULTS)[number] | (typeof BEYOND_GUARANTEES)[number] | (typeof JOURNAL_FAULTS)[number] | 'movePartitions' | 'bitRot' | 'cutBrokerFromBrokers'
 /** A run includes the faults in `BEYOND_GUARANTEES` with a probability of 1 / `BEYOND_ONE_IN`. */
 const BEYOND_ONE_IN = 5
 
@@ -111,6 +112,11 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
   if (rots) weights.push(['bitRot', 0.5 + 3 * unit(moves)])
   const brokerCuts = script.randomFor('broker cuts')
   if (brokerCuts.below(3) === 0) weights.push(['cutBrokerFromBrokers', 0.5 + 3 * unit(brokerCuts)])
+  const journal = script.randomFor('journal')
+  const journalBytes = JOURNAL_BYTES[journal.below(JOURNAL_BYTES.length)]!
+  for (const name of JOURNAL_FAULTS) {
+    if (journalBytes > 0 && journal.below(2) === 0) weights.push([name, 0.5 + 3 * unit(journal)])
+  }
   const groups = script.randomFor('groups')
   const compaction = script.randomFor('compaction')
   return {
@@ -120,7 +126,7 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
     faultsMs: Math.max(totalMs * 0.65, totalMs - OVERHEAD_MS),
     brokerConfig: {
       'log.checkpoint.interval.ms': String(among(200, 1_000, 5_000)),
-      'log.journal.bytes': String(JOURNAL_BYTES[script.randomFor('journal').below(JOURNAL_BYTES.length)]),
+      'log.journal.bytes': String(journalBytes),
       'replica.lag.time.max.ms': String(among(500, 1_000, 3_000, 10_000)),
       'log.min.free.bytes': String(among(0, 20_000, 200_000)),
       'log.flush.concurrency': String(among(1, 4)),

@@ -58,6 +58,8 @@ export class SimDisk {
   syncMs = 0.8
   /** True if an injected fault may crash the running process. */
   isFaulty = false
+  /** True if the faults affect only the journal's files. They are then no excuse for a log that is not durable. */
+  isOnlyJournalFaulty = false
   /** True if durable bytes were discarded, so the offsets that the broker reports may be wrong. */
   hasLostWrites = false
   /** Called when an asynchronous operation starts. */
@@ -180,6 +182,7 @@ export class SimDisk {
     this.#freeBytes = Infinity
     this.#stalledUntilMs = 0
     this.isFaulty = false
+    this.isOnlyJournalFaulty = false
   }
 
   /** Returns the file at `path`, including unsynced data, for use by checkers. */

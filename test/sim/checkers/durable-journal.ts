@@ -13,7 +13,7 @@ import {
   type JournalState
 } from '../../../src/storage/journal-format.ts'
 import { allocate } from '../slab.ts'
-import type { DiskView, FileView } from './observed-cluster.ts'
+import type { DiskView, FilesView, FileView } from './observed-cluster.ts'
 
 /** The bytes `from` to `to` of a segment file, which consecutive entries hold. */
 export interface JournaledRange {
@@ -23,6 +23,15 @@ export interface JournaledRange {
   next: number
 }
 
+/** The live entries of one segment file. */
+interface JournaledSegment {
+  readonly path: string
+  readonly entries: JournalEntry[]
+  readonly ranges: JournaledRange[]
+  /** The version of the file that the first `count` entries were last compared with. */
+  compared: { readonly file: FileView; readonly changes: number; count: number } | undefined
+}
+
 const header = allocate(FRAME_HEADER_BYTES)
 
 export class DurableJournal {
@@ -30,8 +39,9 @@ export class DurableJournal {
   readonly #dir: string
   readonly #statePath: string
   readonly #paths: readonly string[]
-  /** The ranges of each segment file, keyed by its path. */
-  readonly #ranges = new Map<string, JournaledRange[]>()
+  /** The segments that have live entries, keyed by path and by the name of their partition directory. */
+  readonly #segments = new Map<string, JournaledSegment>()
+  readonly #logs = new Map<string, JournaledSegment[]>()
   #stateFile: FileView | undefined
   #durableStateFile: FileView | undefined
   #state: JournalState | undefined
@@ -51,7 +61,29 @@ export class DurableJournal {
 
   /** Returns the range that includes `position` in the segment file at `path`, as of the last `update`. */
   rangeAt(path: string, position: number): JournaledRange | undefined {
-    return this.#ranges.get(path)?.findLast(({ from, to }) => from <= position && position < to)
+    return this.#segments.get(path)?.ranges.findLast(({ from, to }) => from <= position && position < to)
+  }
+
+  /**
+   * Describes an entry of the log `name` whose segment file exists but has other bytes, as of the last `update`. Returns
+   * undefined if there is none.
+   */
+  findStaleEntry(name: string, files: FilesView): string | undefined {
+    for (const segment of this.#logs.get(name) ?? []) {
+      const file = files.peek(segment.path)
+      if (file === undefined) continue
+      if (segment.compared?.file !== file || segment.compared.changes !== file.changes) {
+        segment.compared = { file, changes: file.changes, count: 0 }
+      }
+      const { compared, entries, path } = segment
+      for (; compared.count < entries.length; compared.count++) {
+        const { bytes, position } = entries[compared.count]!
+        const found = allocate(bytes.length)
+        const isEqual = file.read(found, position) === bytes.length && Buffer.compare(found, bytes) === 0
+        if (!isEqual) return `${path} at position ${position}`
+      }
+    }
+    return undefined
   }
 
   /** Catches up with the disk. */
@@ -76,7 +108,8 @@ export class DurableJournal {
 
   #restart(): void {
     this.generation++
-    this.#ranges.clear()
+    this.#segments.clear()
+    this.#logs.clear()
     this.#sequence = this.#state?.firstSequence ?? 0
     this.#file = this.#state?.firstFile ?? 0
     this.#position = 0
@@ -107,10 +140,17 @@ export class DurableJournal {
     return true
   }
 
-  #add({ baseOffset, bytes, name, position }: JournalEntry): void {
+  #add(entry: JournalEntry): void {
+    const { baseOffset, bytes, name, position } = entry
     const path = `${this.#dir}/${name}/${offsetFileName(baseOffset, LOG_SUFFIX)}`
-    let ranges = this.#ranges.get(path)
-    if (ranges === undefined) this.#ranges.set(path, (ranges = []))
+    let segment = this.#segments.get(path)
+    if (segment === undefined) {
+      segment = { path, entries: [], ranges: [], compared: undefined }
+      this.#segments.set(path, segment)
+      this.#logs.set(name, [...(this.#logs.get(name) ?? []), segment])
+    }
+    const { entries, ranges } = segment
+    entries.push(entry)
     if (ranges.at(-1)?.to !== position) ranges.push({ from: position, to: position, next: 0 })
     const range = ranges.at(-1)!
     range.to += bytes.length

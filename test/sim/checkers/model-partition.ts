@@ -42,6 +42,7 @@ export class ModelBroker implements BrokerNode {
     this.dir = `/${this.name}`
     this.disk = {
       isFaulty: false,
+      isOnlyJournalFaulty: false,
       hasLostWrites: false,
       names: () => [SEGMENT],
       peekDurable: () => undefined,

@@ -57,7 +57,7 @@ export interface BrokerNode extends ObservedNode {
     | undefined
   /** The messages of all warnings and errors that the node has logged, without their fields. */
   readonly loggedProblems: ReadonlySet<string>
-  readonly disk: DiskView & { readonly isFaulty: boolean; readonly hasLostWrites: boolean }
+  readonly disk: DiskView & { readonly isFaulty: boolean; readonly isOnlyJournalFaulty: boolean; readonly hasLostWrites: boolean }
   /** The files on `disk`, together with the bytes in the write-behind buffers of the running broker. */
   readonly files: FilesView
 }
@@ -69,7 +69,7 @@ export type ObservedReplica = Pick<
   readonly log: Pick<
     Partition['log'],
     'offline' | 'logStartOffset' | 'highWatermark' | 'flushedOffset' | 'logEndOffset'
-  > & { readonly compaction?: { readonly cleanedOffset: number } }
+  > & { readonly isOpen?: boolean; readonly compaction?: { readonly cleanedOffset: number } }
   readonly leader:
     | {
         readonly proposedIsr: readonly number[] | undefined

@@ -79,6 +79,14 @@ export class PartitionHistories {
     return this.#journals.get(id)!
   }
 
+  /** Checks that a replay of the journal would not change the files of an open log (invariant S10). */
+  checkReplayIsHarmless(node: BrokerNode, partition: Pick<ObservedReplica, 'topic' | 'index'>): void {
+    const journal = this.#journalOf(node)
+    journal.update()
+    const stale = journal.findStaleEntry(`${partition.topic}-${partition.index}`, node.files)
+    if (stale !== undefined) this.fail(`${node.name}: a replay of the journal would change ${stale}`)
+  }
+
   /**
    * Checks that the log is durable up to `offset` in the broker's segment files and journal, ignoring records before
    * the log start.
@@ -90,8 +98,9 @@ export class PartitionHistories {
     claim: string
   ): void {
     const { topic, index } = partition
+    const { hasLostWrites, isFaulty, isOnlyJournalFaulty } = node.disk
     // Compaction rewrites files and batches, so `KeyedHistory` checks compacted topics for missing records instead.
-    if (node.disk.isFaulty || node.disk.hasLostWrites || mayBeCompacted(topic)) return
+    if ((isFaulty && !isOnlyJournalFaulty) || hasLostWrites || mayBeCompacted(topic)) return
     const scanners = this.of(partition).durable
     let durable = scanners.get(node.id)
     if (durable === undefined) {

@@ -29,6 +29,7 @@ interface LastReplicaState {
 }
 
 const LOST = 'data loss detected: flushed records are missing from this disk'
+const JOURNAL_CORRUPT = 'the journal is corrupt, so flushed records may be missing from this disk'
 const TRUNCATED = 'truncating committed records from this replica'
 const REBUILT = "replica cannot resume from the leader's compacted log; rebuilding the replica"
 
@@ -51,6 +52,8 @@ export class Replication implements GroundTruth {
   }
 
   check(node: BrokerNode): void {
+    // No simulated fault damages a durable frame, and a torn last frame is not a loss.
+    if (node.loggedProblems.has(JOURNAL_CORRUPT)) this.#fail(`${node.name} reports that its intact journal is corrupt`)
     const inside = node.broker
     if (inside === undefined) return
     for (const partition of inside.replicas.partitions()) this.#checkReplica(node, partition)
@@ -94,6 +97,7 @@ export class Replication implements GroundTruth {
     if (flushedOffset > seen.flushedOffset) {
       this.#histories.checkDurable(node, partition, flushedOffset, 'reports having flushed')
     }
+    if (log.isOpen !== false) this.#histories.checkReplayIsHarmless(node, partition)
     if (isMoved && role === 'leader') this.#checkHighWatermark(node, partition, highWatermark, history)
     if ((isMoved || logEndOffset > seen.logEndOffset) && !mayBeCompacted(partition.topic)) {
       seen.reader.advance({ start: partition.log.logStartOffset, end: logEndOffset, highWatermark }, history.isLossy)
