@@ -10,7 +10,11 @@ export const JOURNAL_MUTANTS: readonly Mutant[] = [
     tool: 'cluster',
     budget: 20,
     edits: [
-      { file: 'broker/log/journal/journal-writer.ts', find: 'await file.sync()', replace: 'file.sync().catch(() => {})' }
+      {
+        file: 'broker/log/journal/journal-writer.ts',
+        find: 'await file.sync()',
+        replace: 'file.sync().catch(() => {})'
+      }
     ]
   },
   {
@@ -53,8 +57,10 @@ export const JOURNAL_MUTANTS: readonly Mutant[] = [
     id: 504,
     title: 'a re-created partition inherits the journal entries of the deleted one',
     breaks: 'S10 (J3)',
-    tool: 'cluster',
+    tool: 'swarm',
     budget: 40,
-    edits: [{ file: 'broker/log/journal/journal.ts', find: 'for (const other of closed) live.fence(other)', replace: '' }]
+    edits: [
+      { file: 'broker/log/journal/journal.ts', find: 'for (const other of closed) live.fence(other)', replace: '' }
+    ]
   }
 ]

@@ -39,7 +39,12 @@ const JOURNAL_FAULTS = ['crashInJournal', 'failedJournal'] as const
  * run decides separately whether to enable them.
  */
 export type FaultName =
-  (typeof FAULTS)[number] | (typeof BEYOND_GUARANTEES)[number] | (typeof JOURNAL_FAULTS)[number] | 'movePartitions' | 'bitRot' | 'cutBrokerFromBrokers'
+  | (typeof FAULTS)[number]
+  | (typeof BEYOND_GUARANTEES)[number]
+  | (typeof JOURNAL_FAULTS)[number]
+  | 'movePartitions'
+  | 'bitRot'
+  | 'cutBrokerFromBrokers'
 /** A run includes the faults in `BEYOND_GUARANTEES` with a probability of 1 / `BEYOND_ONE_IN`. */
 const BEYOND_ONE_IN = 5
 

@@ -57,7 +57,11 @@ export interface BrokerNode extends ObservedNode {
     | undefined
   /** The messages of all warnings and errors that the node has logged, without their fields. */
   readonly loggedProblems: ReadonlySet<string>
-  readonly disk: DiskView & { readonly isFaulty: boolean; readonly isOnlyJournalFaulty: boolean; readonly hasLostWrites: boolean }
+  readonly disk: DiskView & {
+    readonly isFaulty: boolean
+    readonly isOnlyJournalFaulty: boolean
+    readonly hasLostWrites: boolean
+  }
   /** The files on `disk`, together with the bytes in the write-behind buffers of the running broker. */
   readonly files: FilesView
 }
