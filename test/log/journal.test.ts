@@ -3,108 +3,17 @@
 
 import { expect } from 'chai'
 
-import type { LogConfig } from '../../broker/log/log-config.ts'
-import type { LogManager, LogManagerOptions } from '../../broker/log/log-manager.ts'
+import type { MetadataLoader } from '../../broker/cluster/metadata-loader.ts'
 import type { PartitionLog } from '../../broker/log/partition-log.ts'
+import { followFeatureLevel } from '../../broker/wiring/feature-level.ts'
 import { BLOCK_BYTES, FRAME_HEADER_BYTES } from '../../src/storage/journal-format.ts'
-import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { failureOf } from '../support/failures.ts'
-import { createDataDirFixture, orders, outline, rawLog, readAll, TOPIC_ID } from './log-fixture.ts'
+import { FIRST_SEGMENT, Rig } from './journal-rig.ts'
+import { orders, outline, rawLog, readAll, TOPIC_ID } from './log-fixture.ts'
 import { batch } from './samples.ts'
 
 const KIB = 1024
-const FIRST_SEGMENT = '00000000000000000000.log'
 const CHECKPOINT_MS = 30_000
-
-class Rig {
-  /** While this is defined, syncs do not complete. */
-  #held: (() => void)[] | undefined
-  readonly disk = new MemoryDisk({ defer: (done) => (this.#held ? void this.#held.push(done) : queueMicrotask(done)) })
-  fixture = createDataDirFixture(this.disk)
-  manager!: LogManager
-  logs: PartitionLog[] = []
-  readonly #partitions: number
-  readonly #config: Partial<LogConfig>
-  readonly #options: Partial<LogManagerOptions>
-
-  constructor(partitions: number, options: Partial<LogManagerOptions> = {}, config: Partial<LogConfig> = {}) {
-    this.#partitions = partitions
-    this.#options = options
-    this.#config = { flushMode: 'sync', ...config }
-  }
-
-  /** Opens the logs. The timers of an earlier process never fire again. */
-  async boot(): Promise<this> {
-    this.fixture = createDataDirFixture(this.disk)
-    this.manager = await this.fixture.open(this.#options)
-    this.logs = []
-    await this.wait(Promise.all(Array.from({ length: this.#partitions }, (_, partition) => this.open(partition))))
-    return this
-  }
-
-  /** Opens the logs, and creates the journal by flushing an additional one. */
-  async start(): Promise<this> {
-    await this.boot()
-    this.manager.enableJournal()
-    const log = await this.wait(this.manager.open({ ...orders({ flushMode: 'sync' }), topic: 'first' }))
-    // After a recovery, the first flush of a log does not ask for the journal.
-    if (log.logEndOffset > 0) await this.append([log])
-    await this.append([log])
-    return this
-  }
-
-  async open(partition: number): Promise<void> {
-    this.logs[partition] = await this.manager.open(orders(this.#config, TOPIC_ID, partition))
-  }
-
-  wait<T>(promise: Promise<T>): Promise<T> {
-    return this.fixture.time.result(promise)
-  }
-
-  /** Appends one batch to each log, and lets the flushes complete. */
-  async append(logs = this.logs, valueBytes = 10, epoch = 0): Promise<void> {
-    for (const log of logs) expect(log.append(batch(0, { valueBytes }), epoch).ok).to.equal(true)
-    await this.fixture.time.settle()
-  }
-
-  /** Holds back all syncs until the returned function is called. */
-  holdSyncs(): () => void {
-    const held: (() => void)[] = (this.#held = [])
-    return () => {
-      this.#held = undefined
-      for (const done of held) done()
-    }
-  }
-
-  async cutPower(): Promise<number[]> {
-    this.disk.losePower()
-    await this.boot()
-    return this.logs.map((log) => log.logEndOffset)
-  }
-
-  damage(name: string, change: (bytes: Uint8Array) => Uint8Array | void): void {
-    const bytes = this.disk.copyOf(`/data/${name}`)
-    this.disk.put(`/data/${name}`, change(bytes) ?? bytes)
-  }
-
-  count(name: string): number {
-    return this.fixture.metrics.counts.get(`weir_journal_${name}_total`) ?? 0
-  }
-  get flushed(): number[] {
-    return this.logs.map((log) => log.flushedOffset)
-  }
-  get journalFiles(): string[] {
-    return this.disk.view().flatMap(({ path }) => (path.startsWith('/data/journal') ? [path] : []))
-  }
-  sizeOf(pattern: RegExp): number {
-    return this.disk.view().reduce((sum, { path, size }) => sum + (pattern.test(path) ? size : 0), 0)
-  }
-  isSynced(partition: number): boolean {
-    return this.disk
-      .view()
-      .some(({ durable, path }) => durable && path === `/data/orders-${partition}/${FIRST_SEGMENT}`)
-  }
-}
 
 describe('journal', () => {
   it('flushes a thousand logs with one write, and restores them after a power cut', async () => {
@@ -159,11 +68,68 @@ describe('journal', () => {
     expect(rig.manager.previousBrokerEpoch).to.equal(7)
   })
 
-  it('is not created before it is enabled, or with log.journal.bytes=0', async () => {
-    for (const rig of [await new Rig(1).boot(), await new Rig(1, { journalBytes: 0 }).start()]) {
+  it('is created only at feature level 2, and not with log.journal.bytes=0', async () => {
+    for (const [featureLevel, journalBytes, files] of [
+      [1, 64 * KIB, 0],
+      [2, 0, 0],
+      [2, 64 * KIB, 3]
+    ] as const) {
+      const rig = await new Rig(1, { journalBytes }).boot()
+      const metadata = { subscribe: (apply: (...args: object[]) => void) => apply({}, { offset: 0 }, { featureLevel }) }
+      followFeatureLevel(metadata as unknown as MetadataLoader, rig.manager, rig.fixture.metrics)
       for (let round = 0; round < 3; round++) await rig.append()
-      expect([rig.journalFiles, rig.flushed, rig.isSynced(0)]).to.deep.equal([[], [3], true])
+      expect([rig.journalFiles.length, rig.flushed, rig.count('writes') > 0]).to.deep.equal([files, [3], files > 0])
     }
+  })
+
+  for (const operation of ['write', 'sync'] as const) {
+    it(`is replaced after a failed ${operation}, while the logs sync their own files`, async () => {
+      const rig = await new Rig(2).start()
+      await rig.append()
+      rig.disk.failNext(operation, /journal\.0/, 'EIO')
+      await rig.append()
+      expect([rig.count('errors'), rig.flushed, outline(rawLog(rig.disk)), rig.isSynced(0)]).to.deep.equal([
+        1,
+        [2, 2],
+        '0-0@0 1-1@0',
+        true
+      ])
+      await rig.fixture.time.advance(1000)
+      expect(rig.journalFiles).to.deep.equal([])
+      await rig.fixture.time.advance(CHECKPOINT_MS)
+      for (let round = 0; round < 2; round++) await rig.append()
+      expect(rig.count('writes')).to.equal(3)
+      expect(await rig.cutPower()).to.deep.equal([4, 4])
+    })
+  }
+
+  it('keeps the other logs available while the replay into one of them fails', async () => {
+    const rig = await new Rig(2).start()
+    await rig.append()
+    rig.disk.losePower()
+    for (let failure = 0; failure < 3; failure++) rig.disk.failNext('write', /orders-0.*log$/, 'EIO')
+    expect(await failureOf(rig.boot())).to.include({ code: 'EIO' })
+    await rig.wait(rig.open(1))
+    await rig.wait(rig.logs[1]!.truncateTo(0))
+    await rig.fixture.time.settle()
+    rig.disk.losePower()
+    await rig.boot().catch(() => rig.cutPower())
+    expect(rig.flushed).to.deep.equal([1, 0])
+  })
+
+  it('keeps a repair that rewrites a segment with live entries', async () => {
+    const rig = await new Rig(1, { tailCacheBytes: 0 }).start()
+    for (let round = 0; round < 3; round++) await rig.append()
+    await rig.fixture.time.advance(1000)
+    const log = rig.logs[0]!
+    rig.disk.openNow(`/data/orders-0/${FIRST_SEGMENT}`).writeNow([Uint8Array.of(0xff)], 2 * batch(0).length - 5)
+    await failureOf(readAll(log))
+    // The other replica's batch has another size, so the later batch moves.
+    await rig.wait(log.repairer.repair(log.corruptRanges[0]!, () => Promise.resolve(batch(1, { valueBytes: 30 }))))
+    await rig.append()
+    const repaired = await readAll(log)
+    expect(await rig.cutPower()).to.deep.equal([4])
+    expect(await readAll(rig.logs[0]!)).to.deep.equal(repaired)
   })
 
   it('lets a log that was idle at the start of a checkpoint append during it', async () => {

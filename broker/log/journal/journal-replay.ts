@@ -2,19 +2,12 @@
 // that the file once had at that position, so a replay can be interrupted and repeated.
 
 import { forEachYielding, noop } from '../../../src/base/async.ts'
-import { DiskError, type Disk, type DiskFile, type Timers } from '../../../src/ports.ts'
+import { DiskError, type Disk, type Timers } from '../../../src/ports.ts'
 import { JOURNAL_FILES, LOG_SUFFIX, offsetFileName } from '../../../src/storage/file-names.ts'
-import {
-  BLOCK_BYTES,
-  readEntries,
-  readFrameHeader,
-  roundUpToBlock,
-  type JournalEntry,
-  type JournalState
-} from '../../../src/storage/journal-format.ts'
+import type { JournalEntry, JournalState } from '../../../src/storage/journal-format.ts'
+import { scanFrames, type FrameHandler } from '../../../src/storage/journal-scan.ts'
 import type { FilePool, PooledFile } from '../segment/file-pool.ts'
 
-const CHUNK_BYTES = 1024 * 1024
 const SYNC_CONCURRENCY = 16
 
 export interface ReplayDependencies {
@@ -73,39 +66,14 @@ export async function replayJournal(
   return { logs: errors, frames, endSequence, replayedBytes }
 }
 
-type FrameHandler = (sequence: number, entries: readonly JournalEntry[]) => void
-
-/** Calls `each` for every valid live frame of a file. The scan continues after an invalid one. */
+/** Scans a journal file, unless it is missing. */
 async function readFrames(disk: Disk, path: string, state: JournalState, each: FrameHandler): Promise<void> {
   const file = unlessMissing(() => disk.openNow(path))
   if (file === undefined) return
   try {
-    await scanFile(file, state, each)
+    await scanFrames(file, state, each)
   } finally {
     await file.close()
-  }
-}
-
-async function scanFile(file: DiskFile, state: JournalState, each: FrameHandler): Promise<void> {
-  const fileBytes = file.size()
-  let buffer = new Uint8Array(Math.min(CHUNK_BYTES, fileBytes))
-  for (let position = 0; position < fileBytes; ) {
-    const chunk = buffer.subarray(0, await file.read(buffer, position))
-    if (chunk.length === 0) return
-    let at = 0
-    while (at < chunk.length) {
-      const header = readFrameHeader(chunk, at, state)
-      const isWhole = header !== undefined && at + header.length <= chunk.length
-      if (header !== undefined && !isWhole && chunk.length === buffer.length) {
-        // Read the frame again as the start of the next chunk.
-        if (header.length > buffer.length) buffer = new Uint8Array(roundUpToBlock(header.length))
-        break
-      }
-      const entries = isWhole ? readEntries(chunk.subarray(at, at + header.length)) : undefined
-      if (entries !== undefined) each(header!.sequence, entries)
-      at += entries === undefined ? BLOCK_BYTES : roundUpToBlock(header!.length)
-    }
-    position += at
   }
 }
 

@@ -1,11 +1,13 @@
 // `weir log`: dumps, verifies and lists the files of a data directory without connecting to a cluster.
 
 import { statSync } from 'node:fs'
+import { resolve } from 'node:path'
 
 import type { Command } from 'commander'
 
 import { printable } from '../../base/printable.ts'
 import type { DumpEntry } from '../log/log-dump.ts'
+import type { JournalView } from '../log/log-journal.ts'
 import type { PartitionVerdict } from '../log/log-verify.ts'
 import { fileError, UsageError } from '../parse.ts'
 import { bytesText } from '../output/progress-bar.ts'
@@ -34,8 +36,20 @@ export function addLog(program: Command, cli: CommandLine): void {
     .action(cli.action(inventory))
 }
 
+/** Returns a function that reads the journal of a data directory. Consecutive calls for one directory share a read. */
+function journalReader(): (dataDir: string) => Promise<JournalView> {
+  let last: { readonly dataDir: string; readonly journal: JournalView } | undefined
+  return async (dataDir) => {
+    const { readJournal } = await import('../log/log-journal.ts')
+    if (last?.dataDir !== dataDir) last = { dataDir, journal: await readJournal(dataDir) }
+    return last.journal
+  }
+}
+
 async function dump(run: CommandRun, files: readonly string[], options: { readonly records?: boolean }): Promise<void> {
   const [{ dumpFile }, { fileKind }] = await Promise.all([import('../log/log-dump.ts'), import('../log/log-files.ts')])
+  const { patchNotice } = await import('../log/log-journal.ts')
+  const journalOf = journalReader()
   const kinds = files.map((file) => {
     const kind = fileKind(file)
     if (kind !== undefined) return [file, kind] as const
@@ -48,7 +62,11 @@ async function dump(run: CommandRun, files: readonly string[], options: { readon
     if (!run.json && files.length > 1) await run.io.out(`${file}\n`)
     let lines: string[] = []
     try {
-      for (const entry of dumpFile(file, kind, options.records === true)) {
+      const journal = kind === 'log' ? await journalOf(resolve(file, '../..')) : undefined
+      const patches = journal?.patchesOf(file) ?? []
+      if (journal?.problem !== undefined) run.note(`${file}: ${journal.problem}`)
+      if (patches.length > 0) run.note(`${file}: ${patchNotice(patches)}`)
+      for (const entry of dumpFile(file, kind, options.records === true, patches)) {
         lines.push(run.json ? `${JSON.stringify({ file, ...entry })}\n` : textOf(entry))
         if (entry['problem'] !== undefined) run.note(`${file}: ${String(entry['problem'])}`)
         if (lines.length < CHUNK_ENTRIES) continue
@@ -71,11 +89,14 @@ function textOf({ kind, ...fields }: DumpEntry): string {
 
 async function verify(run: CommandRun, dir: string): Promise<ExitCode> {
   const { partitionDirs, verifyPartition } = await import('../log/log-verify.ts')
-  let partitions: readonly PartitionVerdict[]
+  const journalOf = journalReader()
+  const partitions: PartitionVerdict[] = []
   try {
     if (!statSync(dir).isDirectory())
       throw new UsageError(`${dir} is not a directory`, 'use `weir log dump` to inspect a single file')
-    partitions = partitionDirs(dir).map(verifyPartition)
+    for (const partition of partitionDirs(dir)) {
+      partitions.push(verifyPartition(partition, await journalOf(resolve(partition, '..'))))
+    }
   } catch (error) {
     throw fileError(dir, error)
   }
@@ -90,9 +111,12 @@ async function inventory(run: CommandRun, dir: string): Promise<void> {
   const { takeInventory } = await import('../log/log-inventory.ts')
   let found: object
   try {
-    found = takeInventory(dir, (text) => {
+    const warn = (text: string) => {
       run.note(`warning: ${text}`)
-    })
+    }
+    const journal = await journalReader()(dir)
+    if (journal.problem !== undefined) warn(journal.problem)
+    found = takeInventory(dir, warn, journal)
   } catch (error) {
     throw fileError(dir, error)
   }

@@ -20,7 +20,8 @@ import {
   readTimeIndex,
   type DecodedEntries,
   type FileKind,
-  type ScannedBatch
+  type ScannedBatch,
+  type SegmentPatch
 } from './log-files.ts'
 import { bytesToJson } from '../records/record-json.ts'
 
@@ -31,10 +32,15 @@ export type DumpEntry = Readonly<Record<string, unknown>> & { readonly kind: str
  * Yields the entries of a file. With `withRecords`, also yields the records in each batch or metadata snapshot. Errors
  * from node:fs are propagated.
  */
-export function* dumpFile(path: string, kind: FileKind, withRecords: boolean): Generator<DumpEntry, void, undefined> {
+export function* dumpFile(
+  path: string,
+  kind: FileKind,
+  withRecords: boolean,
+  patches: readonly SegmentPatch[] = []
+): Generator<DumpEntry, void, undefined> {
   switch (kind) {
     case 'log':
-      return yield* dumpLog(path, withRecords)
+      return yield* dumpLog(path, withRecords, patches)
     case 'index':
       return yield* dumpEntries(kind, readOffsetIndex(path), (entry) => ({ ...entry }))
     case 'timeindex':
@@ -62,8 +68,12 @@ function* dumpEntries<T>(
   if (problem !== undefined) yield { kind: 'damage', problem }
 }
 
-function* dumpLog(path: string, withRecords: boolean): Generator<DumpEntry, void, undefined> {
-  const batches = batchesOfFile(path)
+function* dumpLog(
+  path: string,
+  withRecords: boolean,
+  patches: readonly SegmentPatch[]
+): Generator<DumpEntry, void, undefined> {
+  const batches = batchesOfFile(path, patches)
   let step = batches.next()
   for (; step.done !== true; step = batches.next()) {
     yield batchEntry(step.value)

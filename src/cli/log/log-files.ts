@@ -55,6 +55,12 @@ export interface ScannedBatch {
   readonly problem: string | undefined
 }
 
+/** Bytes that belong in a segment file at `position`, but are only in the journal. */
+export interface SegmentPatch {
+  readonly position: number
+  readonly bytes: Uint8Array
+}
+
 /** The trailing bytes of a segment after the last recognizable batch. */
 export interface TrailingBytes extends FrameFault {
   readonly position: number
@@ -62,14 +68,20 @@ export interface TrailingBytes extends FrameFault {
 }
 
 /**
- * Yields every batch of a .log file. Returns the trailing bytes after the last recognizable batch, unless they are
- * preallocated space. Errors from node:fs are propagated.
+ * Yields every batch of a .log file, with `patches` applied. Returns the trailing bytes after the last recognizable
+ * batch, unless they are preallocated space. Errors from node:fs are propagated.
  */
-export function* batchesOfFile(path: string): Generator<ScannedBatch, TrailingBytes | undefined, undefined> {
+export function* batchesOfFile(
+  path: string,
+  patches: readonly SegmentPatch[] = []
+): Generator<ScannedBatch, TrailingBytes | undefined, undefined> {
   const file = openSync(path, 'r')
   try {
-    const fileBytes = fstatSync(file).size
-    const window = new FileWindow(file)
+    const fileBytes = patches.reduce(
+      (end, { bytes, position }) => Math.max(end, position + bytes.length),
+      fstatSync(file).size
+    )
+    const window = new FileWindow(file, patches)
     for (let position = 0; position < fileBytes; ) {
       const left = fileBytes - position
       const at = window.find(position, Math.min(BATCH_HEADER_BYTES, left))
@@ -94,11 +106,13 @@ export function* batchesOfFile(path: string): Generator<ScannedBatch, TrailingBy
 /** A buffered window over a file that is read sequentially. */
 class FileWindow {
   readonly #file: number
+  readonly #patches: readonly SegmentPatch[]
   bytes = new Uint8Array(CHUNK_BYTES)
   #from = 0
   #length = 0
 
-  constructor(file: number) {
+  constructor(file: number, patches: readonly SegmentPatch[]) {
+    this.#patches = patches
     this.#file = file
   }
 
@@ -108,8 +122,19 @@ class FileWindow {
       if (size > this.bytes.length) this.bytes = new Uint8Array(size)
       this.#from = position
       this.#length = readSync(this.#file, this.bytes, 0, this.bytes.length, position)
+      if (this.#patches.length > 0) this.#applyPatches()
     }
     return position - this.#from
+  }
+
+  #applyPatches(): void {
+    this.bytes.fill(0, this.#length)
+    this.#length = this.bytes.length
+    for (const { bytes, position } of this.#patches) {
+      const at = position - this.#from
+      if (at >= this.#length || at + bytes.length <= 0) continue
+      this.bytes.set(bytes.subarray(Math.max(-at, 0), this.#length - at), Math.max(at, 0))
+    }
   }
 }
 

@@ -16,12 +16,17 @@ import {
 } from '../../storage/properties.ts'
 import { parseUuidText } from '../../storage/uuid-text.ts'
 import { batchesOfFile, readEpochs } from './log-files.ts'
+import { NO_JOURNAL, type JournalView } from './log-journal.ts'
 
 const VERSION = 1
 const EPOCHS_FILE = 'leader-epoch-checkpoint'
 
 /** Reads `dir` without changing it. Errors from node:fs are propagated. */
-export function takeInventory(dir: string, warn: (text: string) => void): BrokerInventory & { version: number } {
+export function takeInventory(
+  dir: string,
+  warn: (text: string) => void,
+  journal = NO_JOURNAL
+): BrokerInventory & { version: number } {
   const names = readdirSync(dir).sort()
   const identity = new Map(parseProperties(textOf(join(dir, IDENTITY_FILE))))
   const clusterId = identity.get('cluster.id')
@@ -36,7 +41,13 @@ export function takeInventory(dir: string, warn: (text: string) => void): Broker
     if (found === undefined || found.suffix !== undefined) continue
     const topicId = decodePartitionMetadata(textOf(join(dir, name, PARTITION_METADATA_FILE)))
     if (topicId === undefined) warn(`skipping ${name}, because its ${PARTITION_METADATA_FILE} is missing or corrupt`)
-    else replicas.push({ topic: found.topic, topicId, partition: found.partition, lastEpoch: lastEpochIn(dir, name) })
+    else
+      replicas.push({
+        topic: found.topic,
+        topicId,
+        partition: found.partition,
+        lastEpoch: lastEpochIn(join(dir, name), journal)
+      })
   }
   return { version: VERSION, clusterId, brokerId, directoryId, replicas }
 }
@@ -45,15 +56,14 @@ function textOf(path: string): string {
   return existsSync(path) ? readFileSync(path, 'utf8') : ''
 }
 
-function lastEpochIn(dataDir: string, name: string): number {
-  const dir = join(dataDir, name)
+function lastEpochIn(dir: string, journal: JournalView): number {
   const files = readdirSync(dir).sort()
   const saved = files.includes(EPOCHS_FILE) ? readEpochs(join(dir, EPOCHS_FILE)).entries.at(-1)?.epoch : undefined
   if (saved !== undefined) return saved
   // The broker stopped before it wrote the checkpoint, so the log is young enough to scan its newest records.
   for (const file of files.filter((one) => parseOffsetFileName(one)?.suffix === LOG_SUFFIX).toReversed()) {
     let epoch = -1
-    for (const { at, bytes, problem } of batchesOfFile(join(dir, file))) {
+    for (const { at, bytes, problem } of batchesOfFile(join(dir, file), journal.patchesOf(join(dir, file)))) {
       if (problem === undefined) epoch = partitionLeaderEpoch(bytes, at)
     }
     if (epoch >= 0) return epoch

@@ -31,6 +31,7 @@ import {
   type IndexedPosition,
   type IndexedTimestamp
 } from './log-files.ts'
+import { NO_JOURNAL, patchNotice, type JournalView } from './log-journal.ts'
 
 export interface PartitionVerdict {
   readonly dir: string
@@ -66,12 +67,14 @@ function isLog(name: string): boolean {
   return parseOffsetFileName(name)?.suffix === LOG_SUFFIX
 }
 
-export function verifyPartition(dir: string): PartitionVerdict {
-  return new PartitionVerifier(dir).run()
+/** Verifies the partition as it will be after a replay of `journal`. */
+export function verifyPartition(dir: string, journal = NO_JOURNAL): PartitionVerdict {
+  return new PartitionVerifier(dir, journal).run()
 }
 
 class PartitionVerifier {
   readonly #dir: string
+  readonly #journal: JournalView
   readonly #problems: string[] = []
   readonly #warnings: string[] = []
   /** True if the broker shut down cleanly, in which case a crash cannot explain any corruption. */
@@ -90,14 +93,16 @@ class PartitionVerifier {
   #gap = true
   #leaderEpoch = -1
 
-  constructor(dir: string) {
+  constructor(dir: string, journal: JournalView) {
     this.#dir = dir
+    this.#journal = journal
     this.#clean = existsSync(join(dirname(dir), CLEAN_SHUTDOWN_FILE))
     this.#isCompacted = readCheckpointedOffset(dir, CLEANED_OFFSETS_FILE) !== undefined
     this.#recoveryPoint = readCheckpointedOffset(dir, RECOVERY_POINTS_FILE)
   }
 
   run(): PartitionVerdict {
+    if (this.#journal.problem !== undefined) this.#problems.push(this.#journal.problem)
     const segments = this.#listSegments()
     for (const [index, { name, base }] of segments.entries())
       this.#verifySegment(name, base, index === segments.length - 1)
@@ -141,7 +146,9 @@ class PartitionVerifier {
     if (this.#startOffset < 0) this.#startOffset = base
     // A .swap file has no indexes yet. The broker builds them on its next start.
     const indexes = isLog(name) ? new IndexCheck(path) : undefined
-    const batches = batchesOfFile(path)
+    const patches = this.#journal.patchesOf(path)
+    if (patches.length > 0) this.#warnings.push(`${name}: ${patchNotice(patches)}`)
+    const batches = batchesOfFile(path, patches)
     let step = batches.next()
     for (; step.done !== true; step = batches.next()) this.#verifyBatch(name, base, isLast, step.value, indexes)
     const rest = step.value
@@ -153,7 +160,9 @@ class PartitionVerifier {
     }
     for (const fault of indexes?.faults() ?? []) {
       // Indexes are not synced with every batch; the broker rebuilds them after a crash.
-      const rebuilt = !this.#clean && this.#nextOffset > (this.#recoveryPoint ?? 0)
+      // With a journal, an index may also be ahead of a segment that is written behind.
+      const isUnsynced = this.#nextOffset > (this.#recoveryPoint ?? 0) || (isLast && this.#journal.exists)
+      const rebuilt = !this.#clean && isUnsynced
       ;(rebuilt ? this.#warnings : this.#problems).push(
         rebuilt ? `${fault} (will be rebuilt on the next start)` : fault
       )
