@@ -42,6 +42,19 @@ export interface FetchParams {
   readonly partitions: readonly FetchPartition[]
   /** True if the caller will pass the outcomes to `release`, which allows the read to use pooled buffers. */
   readonly releases?: boolean
+  readonly idle?: IdlePartitions | undefined
+}
+
+/**
+ * Partitions of a fetch that are not read until they change, because the consumer is known to be at their end. The
+ * outcomes of those that change follow the outcomes of `FetchParams.partitions`, in the order in which they were taken.
+ */
+export interface IdlePartitions {
+  readonly count: number
+  /** The sum of their `maxBytes`. */
+  readonly maxBytes: number
+  /** Returns the partitions that have changed since the last call, and calls `onChange` when more of them change. */
+  takeChanged(onChange: () => void): readonly FetchPartition[]
 }
 
 /** The consumer that sent a fetch request. Its `signal` is aborted when it stops waiting for the response. */
@@ -86,10 +99,11 @@ export async function fetch(
   caller: FetchCaller
 ): Promise<readonly FetchOutcome[]> {
   const quotaBytes = quotaBytesMax(deps, caller)
-  const request = quotaBytes < original.maxBytes ? { ...original, maxBytes: quotaBytes } : original
+  const partitions = [...original.partitions]
+  const request = { ...original, partitions, maxBytes: Math.min(original.maxBytes, quotaBytes) }
   const { principal, signal } = caller
   const { waiterLimit } = deps.replicas
-  const start = request.partitions.map(({ offset }): FetchProgress => ({ offset, bytes: 0 }))
+  const start = partitions.map(({ offset }): FetchProgress => ({ offset, bytes: 0 }))
   const startMs = deps.clock.monotonicMs()
   let progress = start
   let deadlineMs = Infinity
@@ -97,9 +111,14 @@ export async function fetch(
   for (;;) {
     const move = watchPartitions(deps, principal)
     try {
+      for (const changed of request.idle?.takeChanged(move.signalChange) ?? []) {
+        partitions.push(changed)
+        start.push({ offset: changed.offset, bytes: 0 })
+        if (progress !== start) progress.push(start.at(-1)!)
+      }
       for (let index = 0; index < start.length; index++) {
         if (start.length > PARTITIONS_PER_TICK && index % PARTITIONS_PER_TICK === 0) await yieldToEventLoop(deps.timers)
-        move.watch(request.partitions[index]!)
+        move.watch(partitions[index]!)
       }
       const outcomes = await readAll(deps, principal, request, progress)
       const faults = outcomes.map(({ fault: found }) => found?.code ?? 0)
@@ -171,8 +190,8 @@ export function release(outcomes: readonly FetchOutcome[]): void {
  * is new, the request does not wait. If the client got the same errors in its previous fetch, the request may wait for
  * `FAULT_REPEAT_MS`. As in Kafka, unknown topics are ignored here if another partition can be read.
  */
-function maxWaitWithErrors(faults: readonly number[], { partitions }: FetchParams): number {
-  const someCanBeRead = faults.includes(0)
+function maxWaitWithErrors(faults: readonly number[], { idle, partitions }: FetchParams): number {
+  const someCanBeRead = faults.includes(0) || (idle?.count ?? 0) > 0
   let waitMs = Infinity
   for (const [index, code] of faults.entries()) {
     if (code === 0 || (UNKNOWN_TOPIC.has(code) && someCanBeRead)) continue
@@ -190,12 +209,12 @@ function hasNewFault(before: readonly number[], now: readonly number[]): boolean
  * allows is treated as if it had filled that limit exactly, because batches rarely end right at the limit.
  */
 function isEnough(
-  { maxBytes, minBytes, partitions }: FetchParams,
+  { idle, maxBytes, minBytes, partitions }: FetchParams,
   progress: readonly FetchProgress[],
   outcomes: readonly FetchOutcome[]
 ): boolean {
   let found = 0
-  let allowed = 0
+  let allowed = idle?.maxBytes ?? 0
   let left = maxBytes
   for (const [index, outcome] of outcomes.entries()) {
     if (outcome.fault !== undefined) continue
@@ -224,18 +243,15 @@ async function readAll(
   for (const [index, requested] of request.partitions.entries()) {
     if (index > 0 && index % PARTITIONS_PER_TICK === 0) await yieldToEventLoop(deps.timers)
     const { bytes, offset } = progress[index]!
-    const outcome = await readPartition(
-      deps,
-      { ...requested, offset },
-      {
-        reader,
-        scope: request.scope,
-        isolation: request.isolation ?? 'uncommitted',
-        maxBytes: Math.min(left, requested.maxBytes - bytes),
-        atLeastOneBatch: isFirst,
-        borrows: request.releases === true
-      }
-    )
+    const read = readPartition(deps, offset === requested.offset ? requested : { ...requested, offset }, {
+      reader,
+      scope: request.scope,
+      isolation: request.isolation ?? 'uncommitted',
+      maxBytes: Math.min(left, requested.maxBytes - bytes),
+      atLeastOneBatch: isFirst,
+      borrows: request.releases === true
+    })
+    const outcome = read instanceof Promise ? await read : read
     left -= outcome.bytes
     isFirst &&= outcome.bytes === 0
     outcomes.push(outcome)
@@ -252,6 +268,7 @@ function watchPartitions(
   reader: Principal
 ): {
   watch(requested: FetchPartition): void
+  readonly signalChange: () => void
   awaitChange(timeoutMs: number, signal: AbortSignal): Promise<void>
   stop(): void
 } {
@@ -270,6 +287,7 @@ function watchPartitions(
       found.value.watchers.add(watcher)
       partitions.push(found.value)
     },
+    signalChange: move,
     awaitChange: (timeoutMs, signal) =>
       new Promise((resolve) => {
         if (moved || signal.aborted) return resolve()
@@ -282,6 +300,7 @@ function watchPartitions(
         }
       }),
     stop: () => {
+      wake = undefined
       for (const partition of partitions) partition.watchers.remove(watcher)
     }
   }

@@ -4,6 +4,7 @@ import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { Ports } from '../../src/ports.ts'
 import type { AbortedTransaction } from '../../src/storage/aborted-index.ts'
+import type { LogRead } from '../log/partition-log.ts'
 import { CorruptRangeError } from '../log/segment/corruption.ts'
 import { corruptionFault } from './corruption-fault.ts'
 import { authorizeAndFindReadable, type LookupDependencies, type ReadScope, type RequestedPartition } from './lookup.ts'
@@ -76,79 +77,127 @@ export function checkRange(partition: Partition, offset: number): Fault | undefi
   )
 }
 
-/** Never rejects. An unexpected error is returned as the outcome's `fault`. */
-export async function readPartition(
+/**
+ * Returns a promise only if the read has to wait for the disk. Never throws or rejects: an unexpected error is returned
+ * as the outcome's `fault`.
+ */
+export function readPartition(
   deps: ReadDependencies,
   from: ReadPosition,
   limits: ReadLimits
-): Promise<FetchOutcome> {
+): FetchOutcome | Promise<FetchOutcome> {
   try {
-    return await read(deps, from, limits)
+    const outcome = read(deps, from, limits)
+    return outcome instanceof Promise ? outcome.catch((error: unknown) => failedOutcome(deps, from, error)) : outcome
   } catch (error) {
-    if (error instanceof CorruptRangeError)
-      return errorOutcome(from, corruptionFault(from.topic, from.partition, error))
-    deps.onInternalError(error, {
-      request: 'fetch',
-      topic: from.topic,
-      partition: from.partition,
-      offset: from.offset
-    })
-    return errorOutcome(
-      from,
-      fault(
-        'KAFKA_STORAGE_ERROR',
-        `failed to read ${from.topic}-${from.partition} at offset ${from.offset}`,
-        "check the broker's log output"
-      )
-    )
+    return failedOutcome(deps, from, error)
   }
 }
 
-async function read(deps: ReadDependencies, from: ReadPosition, limits: ReadLimits): Promise<FetchOutcome> {
-  const { atLeastOneBatch, borrows, isolation, reader, scope } = limits
-  const maxBytes = limits.maxBytes === 0 && atLeastOneBatch ? 1 : limits.maxBytes
-  const found = authorizeAndFindReadable(deps, reader, from, scope)
+function failedOutcome(deps: ReadDependencies, from: ReadPosition, error: unknown): FetchOutcome {
+  if (error instanceof CorruptRangeError) return errorOutcome(from, corruptionFault(from.topic, from.partition, error))
+  deps.onInternalError(error, { request: 'fetch', topic: from.topic, partition: from.partition, offset: from.offset })
+  return errorOutcome(
+    from,
+    fault(
+      'KAFKA_STORAGE_ERROR',
+      `failed to read ${from.topic}-${from.partition} at offset ${from.offset}`,
+      "check the broker's log output"
+    )
+  )
+}
+
+/** Collects consecutive reads from one log. */
+class BatchCollector {
+  readonly parts: Uint8Array[] = []
+  bytes = 0
+  nextOffset: number
+  readonly endOffset: number
+  readonly #log: Partition['log']
+  readonly #limits: ReadLimits
+
+  constructor(log: Partition['log'], offset: number, limits: ReadLimits) {
+    const { isolation, scope } = limits
+    this.#log = log
+    this.#limits = limits
+    this.nextOffset = offset
+    this.endOffset =
+      scope === 'log end' ? log.logEndOffset : isolation === 'committed' ? log.lastStableOffset : log.highWatermark
+  }
+
+  /** Reads until a limit is reached. Returns a promise if that is not possible without waiting. */
+  collect(): Promise<void> | undefined {
+    const pending = this.#collectAvailable()
+    return pending === undefined ? undefined : this.#collectAfter(pending)
+  }
+
+  /** Returns the first read that has to wait, or undefined if a limit was reached. */
+  #collectAvailable(): Promise<LogRead> | undefined {
+    const { atLeastOneBatch, borrows } = this.#limits
+    const maxBytes = this.#limits.maxBytes === 0 && atLeastOneBatch ? 1 : this.#limits.maxBytes
+    while (this.nextOffset < this.endOffset && this.bytes < maxBytes) {
+      const result = this.#log.read({
+        offset: this.nextOffset,
+        endOffset: this.endOffset,
+        maxBytes: maxBytes - this.bytes,
+        atLeastOneBatch: atLeastOneBatch && this.bytes === 0,
+        borrows
+      })
+      if (result instanceof Promise) return result
+      if (!this.#add(result)) break
+    }
+    return undefined
+  }
+
+  async #collectAfter(first: Promise<LogRead>): Promise<void> {
+    try {
+      let pending: Promise<LogRead> | undefined = first
+      while (pending !== undefined && this.#add(await pending)) pending = this.#collectAvailable()
+    } catch (error) {
+      // Return the records before the corrupt range now. The reader gets the error on its next fetch.
+      if (!(error instanceof CorruptRangeError) || this.bytes === 0) throw error
+    }
+  }
+
+  #add({ bytes, nextOffset }: LogRead): boolean {
+    if (bytes.length === 0) return false
+    this.parts.push(bytes)
+    this.bytes += bytes.length
+    this.nextOffset = nextOffset
+    return true
+  }
+}
+
+function read(deps: ReadDependencies, from: ReadPosition, limits: ReadLimits): FetchOutcome | Promise<FetchOutcome> {
+  const found = authorizeAndFindReadable(deps, limits.reader, from, limits.scope)
   if (!found.ok) return errorOutcome(from, found.fault)
   const partition = found.value
   const { leaderEpoch, log } = partition
-  const { generation } = log.aborted
   const range = checkRange(partition, from.offset)
   if (range !== undefined) return errorOutcome(from, range, partition)
-  const endOffset =
-    scope === 'log end' ? log.logEndOffset : isolation === 'committed' ? log.lastStableOffset : log.highWatermark
-  const parts: Uint8Array[] = []
-  let bytes = 0
-  let nextOffset = from.offset
-  let hasWaited = false
-  while (nextOffset < endOffset && bytes < maxBytes) {
-    let result = log.read({
-      offset: nextOffset,
-      endOffset,
-      maxBytes: maxBytes - bytes,
-      atLeastOneBatch: atLeastOneBatch && bytes === 0,
-      borrows
-    })
-    if (result instanceof Promise) {
-      hasWaited = true
-      try {
-        result = await result
-      } catch (error) {
-        // Return the records before the corrupt range now. The reader gets the error on its next fetch.
-        if (error instanceof CorruptRangeError && bytes > 0) break
-        throw error
-      }
-    }
-    if (result.bytes.length === 0) break
-    parts.push(result.bytes)
-    bytes += result.bytes.length
-    nextOffset = result.nextOffset
-  }
-  // This replica may have lost leadership during the read and truncated the records that were read.
-  if (hasWaited && !isUnchanged(deps, from, limits, { partition, leaderEpoch })) return read(deps, from, limits)
-  if (isolation === 'committed' && log.aborted.generation !== generation) return read(deps, from, limits)
-  // Retention may have deleted the records during the read.
-  const rangeNow = bytes === 0 ? checkRange(partition, from.offset) : undefined
-  if (rangeNow !== undefined) return errorOutcome(from, rangeNow, partition)
+  const batches = new BatchCollector(log, from.offset, limits)
+  const pending = batches.collect()
+  if (pending === undefined) return outcomeOf(partition, from, limits, batches)
+  const { generation } = log.aborted
+  return pending.then(() => {
+    // This replica may have lost leadership during the read and truncated the records that were read.
+    if (!isUnchanged(deps, from, limits, { partition, leaderEpoch })) return read(deps, from, limits)
+    if (limits.isolation === 'committed' && log.aborted.generation !== generation) return read(deps, from, limits)
+    // Retention may have deleted the records during the read.
+    const rangeNow = batches.bytes === 0 ? checkRange(partition, from.offset) : undefined
+    return rangeNow === undefined
+      ? outcomeOf(partition, from, limits, batches)
+      : errorOutcome(from, rangeNow, partition)
+  })
+}
+
+function outcomeOf(
+  partition: Partition,
+  from: ReadPosition,
+  { atLeastOneBatch, isolation }: ReadLimits,
+  { bytes, endOffset, nextOffset, parts }: BatchCollector
+): FetchOutcome {
+  const { log } = partition
   partition.fetchedBytes += bytes
   return {
     fault: undefined,

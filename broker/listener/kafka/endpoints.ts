@@ -72,6 +72,6 @@ export function leaderEndpoints(
   image: MetadataImage,
   client: ClientOrigin
 ): BrokerEndpoint[] | undefined {
-  const ids = outcomes.flatMap(({ fault }) => newLeaderOf(fault)?.id ?? [])
+  const ids = outcomes.filter(({ fault }) => fault !== undefined).flatMap(({ fault }) => newLeaderOf(fault)?.id ?? [])
   return ids.length === 0 ? undefined : brokerEndpoints(image, client).filter(({ nodeId }) => ids.includes(nodeId))
 }

@@ -10,17 +10,26 @@ import type { Received, Sent } from '../../../src/kafka/schema.ts'
 import type { Random, Timers } from '../../../src/ports.ts'
 import { abortedIn } from '../../replica/committed-batches.ts'
 import { findPreferredReadReplica } from '../../replica/preferred-read-replica.ts'
-import { fetch, release, type FetchDependencies, type FetchPartition } from '../../replica/fetch.ts'
-import { authorizeAndFindReplica, type ReadScope } from '../../replica/lookup.ts'
+import {
+  fetch,
+  release,
+  type FetchDependencies,
+  type FetchPartition,
+  type IdlePartitions
+} from '../../replica/fetch.ts'
+import { authorizeAndFindLeader, authorizeAndFindReplica, type ReadScope } from '../../replica/lookup.ts'
 import { isolationOf, type FetchOutcome } from '../../replica/partition-read.ts'
+import type { Partition } from '../../replica/partition.ts'
 import { handler, type ApiHandler } from './dispatch.ts'
 import { leaderEndpoints, newLeaderOf } from './endpoints.ts'
 import {
   isFullRequest,
   newSessionPartition,
   NOT_SENT,
+  type FetchSession,
   type FetchSessions,
   type SessionPartition,
+  type SessionRead,
   type SessionRequest,
   type SessionRequestPartition
 } from './fetch-sessions.ts'
@@ -69,7 +78,10 @@ export function fetchHandler(deps: KafkaFetchDependencies): ApiHandler {
     if (!opened.ok) return { errorCode: opened.fault.code, sessionId: 0, responses: [] }
     const session = opened.value
     const isFull = isFullRequest(sessionRequest)
-    const partitions = session?.partitions ?? sessionRequest.requested.map(newSessionPartition)
+    const scope = scopeOf(request, version)
+    // The offset stands in for the image, which includes the ACLs, so that an abandoned session does not retain it.
+    const read = session?.beginRead(() => [deps.image().offset, client.principal, scope, request.rackId])
+    const partitions = read?.partitions ?? sessionRequest.requested.map(newSessionPartition)
     const readOf = (partition: SessionPartition) => toRead(deps, client.principal, partition, byId, request.rackId)
     if (isLarge) await yieldToEventLoop(timers)
     const reads = isLarge ? await pacer(timers)(partitions, readOf) : partitions.map(readOf)
@@ -85,11 +97,12 @@ export function fetchHandler(deps: KafkaFetchDependencies): ApiHandler {
       await fetch(
         isLarge ? { ...deps, timers } : deps,
         {
-          ...limitsOf(deps, request, reads),
-          scope: scopeOf(request, version),
+          ...limitsOf(deps, request, reads, session?.size ?? reads.length),
+          scope,
           partitions: rotated(reads, first),
           releases: true,
-          isolation
+          isolation,
+          idle: session && idlePartitionsOf(session, read!, reads)
         },
         client
       ),
@@ -110,8 +123,14 @@ export function fetchHandler(deps: KafkaFetchDependencies): ApiHandler {
       partition.sentHighWatermark = outcome.fault === undefined ? outcome.highWatermark : NOT_SENT
       partition.sentLogStartOffset = outcome.fault === undefined ? outcome.logStartOffset : NOT_SENT
       partition.previousFault = outcome.fault?.code ?? 0
-      if (outcome.bytes > 0) session?.moveToEnd(partition)
+      if (session === undefined) continue
+      if (outcome.bytes > 0) session.moveToEnd(partition)
+      else if (outcome.fault === undefined && outcome.highWatermark === partition.offset && scope !== 'log end') {
+        const replica = findIdleReplica(deps, client.principal, partition, byId, request.rackId)
+        if (replica !== undefined) session.markIdle(read!, partition, replica.watchers)
+      }
     }
+    session?.endRead(read!)
     call.whenSent = () => {
       release(outcomes)
     }
@@ -122,6 +141,47 @@ export function fetchHandler(deps: KafkaFetchDependencies): ApiHandler {
       nodeEndpoints: leaderEndpoints(outcomes, deps.image(), client)
     }
   })
+}
+
+/** Adapts a session for `fetch`. The partitions that it takes are appended to `read.partitions` and `reads`. */
+function idlePartitionsOf(session: FetchSession, read: SessionRead, reads: PlannedRead[]): IdlePartitions {
+  return {
+    get count() {
+      return session.idleCount + read.activated.length
+    },
+    get maxBytes() {
+      return read.activated.reduce((sum, { maxBytes }) => sum + maxBytes, session.idleMaxBytes)
+    },
+    takeChanged: (onChange) => {
+      const taken = session.takeActivated(read, onChange).map((partition) => localRead(partition, session.byId))
+      for (const one of taken) reads.push(one)
+      return taken
+    }
+  }
+}
+
+/**
+ * Returns the replica of a session's partition if the consumer has nothing to learn about it until the replica notifies
+ * its watchers. They are not notified when a follower truncates its log, so only a leader qualifies. Nor are they
+ * notified when a follower catches up and becomes the preferred read replica.
+ */
+function findIdleReplica(
+  deps: KafkaFetchDependencies,
+  reader: Principal,
+  partition: SessionPartition,
+  byId: boolean,
+  rack: string
+): Partition | undefined {
+  const found = authorizeAndFindLeader(deps, reader, 'fetch', localRead(partition, byId))
+  if (!found.ok) return undefined
+  const replica = found.value
+  const { highWatermark, logStartOffset } = replica.log
+  if (partition.sentHighWatermark !== highWatermark || partition.sentLogStartOffset !== logStartOffset) return undefined
+  if (rack === '') return replica
+  const { brokers } = deps.image()
+  const mayRedirect =
+    brokers.get(deps.brokerId)?.rack !== rack && replica.image.replicas.some((id) => brokers.get(id)?.rack === rack)
+  return mayRedirect ? undefined : replica
 }
 
 /** Rotates the list so that it starts at index `first`. A negative index counts from the end. */
@@ -139,6 +199,12 @@ interface PlannedRead extends FetchPartition {
   readonly preferredReplica: number | undefined
 }
 
+function localRead(from: SessionPartition, byId: boolean): PlannedRead {
+  const { maxBytes, partition, offset, leaderEpoch, previousFault, topic } = from
+  const topicId = byId ? topic : undefined
+  return { topic, topicId, partition, offset, leaderEpoch, previousFault, maxBytes, preferredReplica: undefined }
+}
+
 function toRead(
   deps: KafkaFetchDependencies,
   reader: Principal,
@@ -146,13 +212,10 @@ function toRead(
   byId: boolean,
   rack: string
 ): PlannedRead {
-  const { maxBytes, partition, offset, leaderEpoch, previousFault, topic } = from
-  const requested: PlannedRead = byId
-    ? { topic, topicId: topic, partition, offset, leaderEpoch, previousFault, maxBytes, preferredReplica: undefined }
-    : { topic, partition, offset, leaderEpoch, previousFault, maxBytes, preferredReplica: undefined }
+  const requested = localRead(from, byId)
   const found = rack === '' ? undefined : authorizeAndFindReplica(deps, reader, 'fetch', requested)
   if (found?.ok !== true) return requested
-  const preferredReplica = findPreferredReadReplica(deps.image(), found.value, deps.brokerId, rack, offset)
+  const preferredReplica = findPreferredReadReplica(deps.image(), found.value, deps.brokerId, rack, from.offset)
   if (preferredReplica === undefined) return requested
   found.value.hasRedirectedConsumer = true
   return { ...requested, maxBytes: NO_BATCHES, preferredReplica }
@@ -162,9 +225,14 @@ function toRead(
  * Returns the fetch limits. A request does not wait if it has no partitions, or if the client is being redirected to a
  * preferred read replica for any partition.
  */
-function limitsOf(deps: KafkaFetchDependencies, request: FetchRequest, reads: readonly PlannedRead[]) {
+function limitsOf(
+  deps: KafkaFetchDependencies,
+  request: FetchRequest,
+  reads: readonly PlannedRead[],
+  partitionCount: number
+) {
   const canWait =
-    request.minBytes > 0 && reads.length > 0 && reads.every(({ preferredReplica }) => preferredReplica === undefined)
+    request.minBytes > 0 && partitionCount > 0 && reads.every(({ preferredReplica }) => preferredReplica === undefined)
   return {
     maxWaitMs: canWait ? clamp(request.maxWaitMs, deps.fetchWaitMsMax) : 0,
     minBytes: clamp(request.minBytes, deps.fetchBytesMax),

@@ -1,8 +1,10 @@
 // Incremental fetch sessions (KIP-227). A consumer sends its full partition list once and then sends only changes.
-// Responses omit the partitions that have not changed.
+// Responses omit the partitions that have not changed. Unlike in Kafka, such partitions are not even read: a partition
+// whose consumer has reached its end is idle until its replica reports a change.
 
 import { err, ok, type Result } from '../../../src/base/error-code.ts'
 import type { Clock, Random } from '../../../src/ports.ts'
+import type { Watcher, Watchers } from '../../replica/watchers.ts'
 import type { MapPaced } from './paced-handler.ts'
 
 export interface SessionPartition {
@@ -17,13 +19,17 @@ export interface SessionPartition {
   sentLogStartOffset: number
   /** The error code in the previous response, or 0. It is reset whenever a request lists the partition again. */
   previousFault: number
+  /** Partitions are read in ascending order of rank. Only the session changes it. */
+  rank: number
+  /** Set while the partition is idle. Only the session changes it. */
+  idleWatcher: IdleWatcher | undefined
 }
 
 export const NOT_SENT = -1
 
-export type SessionRequestPartition = Omit<
+export type SessionRequestPartition = Pick<
   SessionPartition,
-  'sentHighWatermark' | 'sentLogStartOffset' | 'previousFault'
+  'topic' | 'partition' | 'offset' | 'leaderEpoch' | 'maxBytes'
 >
 
 /** Copies the fields one by one, because an object spread costs microseconds per partition. */
@@ -42,7 +48,9 @@ export function newSessionPartition({
     maxBytes,
     sentHighWatermark: NOT_SENT,
     sentLogStartOffset: NOT_SENT,
-    previousFault: 0
+    previousFault: 0,
+    rank: 0,
+    idleWatcher: undefined
   }
 }
 
@@ -72,6 +80,40 @@ const FIRST_EPOCH = 0
 const FINAL_EPOCH = -1
 const EPOCH_MAX = 2 ** 31 - 1
 
+/** Activates an idle partition when its replica changes. */
+class IdleWatcher implements Watcher {
+  readonly watchers: Watchers
+  readonly #session: FetchSession
+  readonly #partition: SessionPartition
+
+  constructor(session: FetchSession, partition: SessionPartition, watchers: Watchers) {
+    this.watchers = watchers
+    this.#session = session
+    this.#partition = partition
+  }
+
+  highWatermarkMoved(): void {
+    this.#session.activate(this.#partition)
+  }
+  logStartMoved(): void {
+    this.#session.activate(this.#partition)
+  }
+  lost(): void {
+    this.#session.activate(this.#partition)
+  }
+}
+
+/** The state of a request that is using a session. */
+export interface SessionRead {
+  /** The partitions that were active when the request began, in read order, followed by those it has taken since. */
+  readonly partitions: SessionPartition[]
+  /** The partitions that have been activated during the request and that it has not taken yet. */
+  readonly activated: SessionPartition[]
+  /** Lists everything that the result of a read depends on, apart from the partition's replica and position. */
+  readonly conditions: () => readonly unknown[]
+  onActivated: (() => void) | undefined
+}
+
 export class FetchSession {
   readonly id: number
   readonly byId: boolean
@@ -79,8 +121,14 @@ export class FetchSession {
   epoch = 1
   lastUsedMs: number
   readonly #byTopic = new Map<string, Map<number, SessionPartition>>()
-  /** The partitions in read order. A partition that returns records moves to the end, so that no partition starves. */
-  readonly #order = new Set<SessionPartition>()
+  readonly #active = new Set<SessionPartition>()
+  readonly #idle = new Set<SessionPartition>()
+  #idleMaxBytes = 0
+  #lastRank = 0
+  #isClosed = false
+  #conditions: readonly unknown[] = []
+  /** The latest request, until it ends. An earlier one may still be running if its client has reconnected. */
+  #read: SessionRead | undefined
 
   constructor(id: number, byId: boolean, lastUsedMs: number) {
     this.id = id
@@ -89,10 +137,14 @@ export class FetchSession {
   }
 
   get size(): number {
-    return this.#order.size
+    return this.#active.size + this.#idle.size
   }
-  get partitions(): readonly SessionPartition[] {
-    return [...this.#order]
+  get idleCount(): number {
+    return this.#idle.size
+  }
+  /** The sum of `maxBytes` over the idle partitions. */
+  get idleMaxBytes(): number {
+    return this.#idleMaxBytes
   }
 
   upsert(requested: SessionRequestPartition): void {
@@ -100,26 +152,99 @@ export class FetchSession {
     if (byIndex === undefined) this.#byTopic.set(requested.topic, (byIndex = new Map<number, SessionPartition>()))
     const existing = byIndex.get(requested.partition)
     if (existing !== undefined) {
-      Object.assign(existing, requested, { previousFault: 0 })
+      this.activate(existing)
+      existing.offset = requested.offset
+      existing.leaderEpoch = requested.leaderEpoch
+      existing.maxBytes = requested.maxBytes
+      existing.previousFault = 0
       return
     }
     const added = newSessionPartition(requested)
     byIndex.set(requested.partition, added)
-    this.#order.add(added)
+    this.#active.add(added)
+    this.moveToEnd(added)
   }
 
   forget(topic: string, partition: number): void {
     const byIndex = this.#byTopic.get(topic)
     const existing = byIndex?.get(partition)
     if (byIndex === undefined || existing === undefined) return
-    this.#order.delete(existing)
+    this.activate(existing)
+    this.#active.delete(existing)
     byIndex.delete(partition)
     if (byIndex.size === 0) this.#byTopic.delete(topic)
   }
 
+  /** Moves a partition that has returned records to the end of the read order, so that no partition starves. */
   moveToEnd(partition: SessionPartition): void {
-    if (this.#order.delete(partition)) this.#order.add(partition)
+    partition.rank = ++this.#lastRank
   }
+
+  /** Begins a request. Whenever its `conditions` are found to have changed, all partitions are activated. */
+  beginRead(conditions: SessionRead['conditions']): SessionRead {
+    // Only the latest request is told of activations, so an earlier one that is still running must read everything.
+    if (this.#read !== undefined) this.#activateAll()
+    this.#read = undefined
+    this.#checkConditions(conditions())
+    this.#read = { partitions: [...this.#active].sort(byRank), activated: [], conditions, onActivated: undefined }
+    return this.#read
+  }
+
+  /** Appends the newly activated partitions to `read.partitions` and returns them. `onActivated` reports later ones. */
+  takeActivated(read: SessionRead, onActivated: () => void): readonly SessionPartition[] {
+    if (read === this.#read) this.#checkConditions(read.conditions())
+    read.onActivated = onActivated
+    const taken = read.activated.splice(0).sort(byRank)
+    for (const partition of taken) read.partitions.push(partition)
+    return taken
+  }
+
+  /**
+   * Makes a partition idle until `watchers` report a change. The caller must have checked in the same tick that a read
+   * would return nothing new.
+   */
+  markIdle(read: SessionRead, partition: SessionPartition, watchers: Watchers): void {
+    if (this.#isClosed || read !== this.#read || !this.#active.delete(partition)) return
+    this.#idle.add(partition)
+    this.#idleMaxBytes += partition.maxBytes
+    partition.idleWatcher = new IdleWatcher(this, partition, watchers)
+    watchers.add(partition.idleWatcher)
+  }
+
+  endRead(read: SessionRead): void {
+    if (read === this.#read) this.#read = undefined
+  }
+
+  activate(partition: SessionPartition): void {
+    const { idleWatcher } = partition
+    if (idleWatcher === undefined) return
+    idleWatcher.watchers.remove(idleWatcher)
+    partition.idleWatcher = undefined
+    this.#idle.delete(partition)
+    this.#idleMaxBytes -= partition.maxBytes
+    this.#active.add(partition)
+    this.#read?.activated.push(partition)
+    this.#read?.onActivated?.()
+  }
+
+  /** Stops watching replicas, which would otherwise keep the session in memory. */
+  close(): void {
+    this.#isClosed = true
+    this.#activateAll()
+  }
+
+  #checkConditions(conditions: readonly unknown[]): void {
+    if (conditions.some((condition, index) => condition !== this.#conditions[index])) this.#activateAll()
+    this.#conditions = conditions
+  }
+
+  #activateAll(): void {
+    for (const partition of this.#idle) this.activate(partition)
+  }
+}
+
+function byRank(a: SessionPartition, b: SessionPartition): number {
+  return a.rank - b.rank
 }
 
 /** Returns true for a full (non-incremental) fetch, which either creates a session or does not use one. */
@@ -175,7 +300,7 @@ export class FetchSessions {
   #resolveSession(request: SessionRequest): Result<FetchSession | undefined> {
     const { sessionId, sessionEpoch, byId } = request
     if (isFullRequest(request)) {
-      this.#sessions.delete(sessionId)
+      this.#close(sessionId)
       return ok(sessionEpoch === FIRST_EPOCH ? this.#create(request) : undefined)
     }
     const session = this.#sessions.get(sessionId)
@@ -196,17 +321,22 @@ export class FetchSessions {
     return ok(session)
   }
 
+  #close(sessionId: number): void {
+    this.#sessions.get(sessionId)?.close()
+    this.#sessions.delete(sessionId)
+  }
+
   #enforceLimits(session: FetchSession, request: SessionRequest, sizeBefore: number): Result<FetchSession | undefined> {
     const { id: sessionId } = session
     const isNew = isFullRequest(request)
     // As in Kafka, a session is closed when its last partition is removed.
     if (session.size === 0 && !isNew) {
-      this.#sessions.delete(sessionId)
+      this.#close(sessionId)
       return ok(undefined)
     }
     const hasSamePartitions = !isNew && session.size === sizeBefore && request.forgotten.length === 0
     if (hasSamePartitions || this.#fits(session, request)) return ok(session)
-    this.#sessions.delete(sessionId)
+    this.#close(sessionId)
     if (isNew) return ok(undefined)
     // Clients react to this error by sending a full fetch request, which works without a session.
     return err(
@@ -223,7 +353,7 @@ export class FetchSessions {
     for (const { size } of this.#sessions.values()) total += size
     for (const oldest of this.#sessions.values()) {
       if (total <= ALL_PARTITIONS_MAX || session.lastUsedMs - oldest.lastUsedMs < EVICTION_IDLE_MS) break
-      this.#sessions.delete(oldest.id)
+      this.#close(oldest.id)
       total -= oldest.size
     }
     return total <= ALL_PARTITIONS_MAX
@@ -238,7 +368,7 @@ export class FetchSessions {
     if (this.#sessions.size >= SESSIONS_MAX) {
       const [oldest] = this.#sessions.values()
       if (oldest === undefined || nowMs - oldest.lastUsedMs < EVICTION_IDLE_MS) return undefined
-      this.#sessions.delete(oldest.id)
+      this.#close(oldest.id)
     }
     let id = NONE
     while (id === NONE || this.#sessions.has(id)) id = this.#random.below(EPOCH_MAX)
