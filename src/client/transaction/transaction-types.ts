@@ -30,7 +30,8 @@ export interface Transaction {
    * a partition with uncommitted records was revoked before the first call, the transaction fails with
    * STALE_MEMBER_EPOCH.
    */
-  commitOffsets(consumer: GroupConsumer): void
+  // Programs written for release 0.2 may pass a value whose type has no `batches`.
+  commitOffsets(consumer: Omit<GroupConsumer, 'batches'>): void
 }
 
 /** A producer that writes records and consumer offsets atomically. */

@@ -100,7 +100,7 @@ class OpenTransaction implements Transaction {
     return delivery
   }
 
-  commitOffsets(consumer: GroupConsumer): void {
+  commitOffsets(consumer: Omit<GroupConsumer, 'batches'>): void {
     if (this.#hasEnded) throw transactionEndedError()
     if (!(consumer instanceof WeirGroupConsumer)) {
       throw weirError(
