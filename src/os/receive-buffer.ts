@@ -36,8 +36,9 @@ function loadSetSize(): SetSize {
     const koffi = Module.createRequire(import.meta.url ?? __filename)('koffi') as Koffi
     const setsockopt = koffi.load(platform.library).func('int setsockopt(int, int, int, const void *, uint32_t)')
     return (fd, bytes) => setsockopt(fd, platform.level, platform.option, Int32Array.of(bytes), 4) === 0
-  } catch {
+  } catch (error) {
     // The package is not installed, or has no binary for this machine.
+    if (!(error instanceof Error)) throw error
     return () => false
   }
 }

@@ -10,7 +10,9 @@ import { batchBytes } from '../../src/records/batch.ts'
 import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 import type { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { FakeWeir, run } from '../cli/fake-process.ts'
+import { split } from '../log/log-fixture.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
+import { withoutPreallocation } from '../support/log-bytes.ts'
 import { until } from '../support/ledger.ts'
 
 describe('bit rot', () => {
@@ -29,6 +31,10 @@ describe('bit rot', () => {
     const producer = weir.producer()
     for (const value of 'abcde') await producer.send({ topic, value })
     await producer.close()
+    const isWritten = (id: number) => split(withoutPreallocation(bytesOf(id, topic))).length === 5
+    await until(() =>
+      Promise.resolve(replicas.every(isWritten) ? undefined : 'the records are still being written behind')
+    )
   }
 
   const diskOf = (id: number) => cluster.broker(id).disk as MemoryDisk

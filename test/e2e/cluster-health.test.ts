@@ -155,14 +155,15 @@ describe('the command line during an outage', () => {
   it('reports a partition that commits nothing because a disk hangs', async () => {
     await start({ controllers: 1, brokers: 1, topics: [] })
     const { disk } = cluster.broker(1)
-    const create = disk.createNow.bind(disk)
+    const [create, open] = [disk.createNow.bind(disk), disk.open.bind(disk)]
     let hang = Promise.resolve()
-    disk.createNow = (path) => {
-      const file = create(path)
+    const hanging = (path: string, file: ReturnType<typeof create>) => {
       const sync = file.sync.bind(file)
-      if (path.endsWith('.log')) file.sync = () => hang.then(sync)
+      if (/[.]log$|journal[.]\d$/.test(path)) file.sync = () => hang.then(sync)
       return file
     }
+    disk.createNow = (path) => hanging(path, create(path))
+    disk.open = async (path, options) => hanging(path, await open(path, options))
     const client = await cluster.connect()
     await client.admin.createTopic({ name: 'hung' })
     const producer = client.producer()

@@ -15,7 +15,8 @@ describe('a replica whose log fails', () => {
   let weir: Weir
 
   before(async () => {
-    cluster = await startCluster({ controllers: 1, brokers: 3 })
+    // Without the journal, each flush writes and syncs the .log file. test/log/journal-faults.test.ts covers the journal.
+    cluster = await startCluster({ controllers: 1, brokers: 3, brokerConfig: { 'log.journal.bytes': '0' } })
     weir = await cluster.connect()
     await create('alone-too', [1])
     for (const name of ['wide', 'wide-too']) await create(name, [1, 2, 3])
