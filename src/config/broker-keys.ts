@@ -96,8 +96,8 @@ export const BROKER_KEYS = {
     default: 100 * 1024,
     doc:
       'The receive buffer size for a Kafka connection whose producer has 128 or more batches in progress. A small ' +
-      'buffer makes the producer build larger batches; raise it for distant producers. With -1 or 0, and for all ' +
-      'other connections, the operating system picks the size'
+      'buffer makes the producer build larger batches, but slows down a distant one. Linux limits it to ' +
+      'net.core.rmem_max. With -1 or 0, and for all other connections, the operating system picks the size'
   },
   'sasl.server.max.receive.size': {
     type: 'int',
