@@ -23,6 +23,7 @@ const HEADLINES: readonly (readonly [label: string, benchmark: string, key: stri
   ['Produce with client defaults; only Weir fsyncs', 'rf3-default', 'mibPerSecond', 'MiB/s'],
   ['Produce with 128 KiB batches; only Weir fsyncs', 'rf3-tuned', 'mibPerSecond', 'MiB/s'],
   ['Produce with 128 KiB batches; both fsync', 'rf3-fsync-tuned', 'mibPerSecond', 'MiB/s'],
+  ['Produce keyed records to 1,000 partitions; only Weir fsyncs', 'keyed-1000', 'mibPerSecond', 'MiB/s'],
   ['Consume with the Java client', 'consume', 'mbPerSecond', 'MB/s'],
   ["Consume with Weir's SDK, compared with the Java client on Kafka", 'sdk', 'consume', 'MB/s'],
   ['Offset commits; only Weir fsyncs', 'commits', 'commitsPerSecond', 'per second']
