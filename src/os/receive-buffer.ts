@@ -22,7 +22,7 @@ let setSize: SetSize | undefined
 
 /** Returns false if the size could not be set. `socket` may be a TLS socket. */
 export function setReceiveBufferSize(socket: Socket, bytes: number): boolean {
-  const fd = (socket as { _handle?: { fd?: number } | null })._handle?.fd
+  const fd = (Reflect.get(socket, '_handle') as { fd?: number } | null | undefined)?.fd
   if (fd === undefined || fd < 0) return false
   setSize ??= loadSetSize()
   return setSize(fd, bytes)

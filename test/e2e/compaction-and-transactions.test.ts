@@ -15,7 +15,7 @@ import {
 } from '../support/compacted-topics.ts'
 import { useCluster } from '../support/cluster-fixture.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
-import { logOf } from '../support/replicas.ts'
+import { writtenLogOf } from '../support/replicas.ts'
 
 describe('compaction and transactions', () => {
   const fixture = useCluster({ controllers: 1, brokers: 1, brokerConfig: FAST_CLEANER })
@@ -40,7 +40,7 @@ describe('compaction and transactions', () => {
   }
 
   async function markersIn(topic: string): Promise<number> {
-    const bytes = await logOf(fixture.cluster.broker(1), topic, 0)
+    const bytes = await writtenLogOf(fixture.weir, fixture.cluster.broker(1), topic, 0)
     return [...batchesIn(bytes)].filter((at) => isControl(bytes, at)).length
   }
 

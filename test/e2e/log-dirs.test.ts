@@ -6,7 +6,7 @@ import type { WeirError } from '../../src/client/index.ts'
 import { failureOf } from '../support/failures.ts'
 import { useCluster } from '../support/cluster-fixture.ts'
 import { until } from '../support/ledger.ts'
-import { allInSync, logOf } from '../support/replicas.ts'
+import { allInSync, writtenLogOf } from '../support/replicas.ts'
 
 describe('log directory and producer reports', () => {
   const fixture = useCluster()
@@ -28,7 +28,7 @@ describe('log directory and producer reports', () => {
       )
       for (const { partition, sizeBytes, offsetLag } of held.filter((replica) => replica.topic === topic)) {
         expect(sizeBytes)
-          .to.equal((await logOf(broker, topic, partition)).length)
+          .to.equal((await writtenLogOf(fixture.weir, broker, topic, partition)).length)
           .and.to.be.above(0)
         expect(offsetLag).to.equal(0)
       }

@@ -7,8 +7,8 @@ import type { Cluster, TestNode } from '../../src/testing/cluster.ts'
 import { until } from './ledger.ts'
 import { withoutPreallocation } from './log-bytes.ts'
 
-/** Returns the concatenated log segments of one replica. */
-export async function logOf(node: TestNode, topic: string, partition: number): Promise<Uint8Array> {
+/** Returns the concatenated log segments of one replica, without the bytes in its write-behind buffer. */
+async function logOf(node: TestNode, topic: string, partition: number): Promise<Uint8Array> {
   const dir = `${node.directory}/${topic}-${partition}`
   const pieces: Uint8Array[] = []
   for (const name of (await node.disk.list(dir)).filter((one) => one.endsWith('.log')).sort()) {
@@ -19,6 +19,20 @@ export async function logOf(node: TestNode, topic: string, partition: number): P
     pieces.push(withoutPreallocation(bytes))
   }
   return Buffer.concat(pieces)
+}
+
+/** Like `logOf`, but first waits until the files have as many bytes as the broker reports, which may take a second. */
+export async function writtenLogOf(weir: Weir, node: TestNode, topic: string, partition: number): Promise<Uint8Array> {
+  let log: Uint8Array = new Uint8Array(0)
+  await until(async () => {
+    const { replicas } = await weir.admin.describeLogDir(node.id)
+    const sizeBytes = replicas.find((one) => one.topic === topic && one.partition === partition)?.sizeBytes
+    log = await logOf(node, topic, partition)
+    return log.length === sizeBytes
+      ? undefined
+      : `the files of ${topic}-${partition} have ${log.length} of ${sizeBytes} bytes`
+  }, 30_000)
+  return log
 }
 
 /** Waits until every replica of the topic is in sync. */
@@ -48,7 +62,7 @@ async function difference(cluster: Cluster, weir: Weir, topic: string): Promise<
   for (const { partition, replicas, isr, leader, leaderEpoch } of partitions) {
     const where = `${topic}-${partition} (leader ${leader}, epoch ${leaderEpoch}, ISR ${isr.join(',')})`
     if (isr.length < replicas.length) return `${where} does not have all of ${replicas.join(',')} in sync`
-    const logs = await Promise.all(replicas.map((id) => logOf(cluster.broker(id), topic, partition)))
+    const logs = await Promise.all(replicas.map((id) => writtenLogOf(weir, cluster.broker(id), topic, partition)))
     const other = logs.findIndex((log) => !equal(log, logs[0]!))
     if (other < 0) continue
     return (
