@@ -26,6 +26,18 @@ describe('journal', () => {
     expect(rig.journalFiles).to.deep.equal([])
   })
 
+  it('does not leave a gap in a segment whose synced batches the disk has lost', async () => {
+    const rig = await new Rig(1).start()
+    await rig.append(rig.logs, 100 * KIB)
+    await rig.append()
+    await rig.wait(rig.manager.checkpoint())
+    const file = rig.disk.openNow(`/data/orders-0/${'0'.repeat(20)}.log`)
+    await file.truncate(0)
+    await file.sync()
+    expect(await rig.cutPower()).to.deep.equal([0])
+    expect([rig.logs[0]!.corruptRanges, rig.fixture.metrics.lost]).to.deep.equal([[], 1])
+  })
+
   it('reports a flush only after the frame is durable', async () => {
     const rig = await new Rig(2).start()
     const release = rig.holdSyncs()

@@ -45,12 +45,13 @@ export async function replayJournal(
   let replayedBytes = 0
   const replayFrame = (sequence: number, entries: readonly JournalEntry[]) => {
     if (sequence >= scope.endSequence) return
+    const followsInvalidFrame = sequence > state.firstSequence + frames
     frames++
     endSequence = Math.max(endSequence, sequence + 1)
     for (const entry of entries) {
       if (sequence < (state.fences.get(entry.name) ?? 0) || scope.names?.has(entry.name) === false) continue
       if (!logs.has(entry.name)) logs.set(entry.name, new LogReplay(deps))
-      logs.get(entry.name)!.write(entry)
+      logs.get(entry.name)!.write(entry, followsInvalidFrame)
       replayedBytes += entry.bytes.length
     }
   }
@@ -88,7 +89,11 @@ class LogReplay {
     this.#deps = deps
   }
 
-  write({ baseOffset, bytes, name, position }: JournalEntry): void {
+  /**
+   * An entry beyond the end of its file is written only if an invalid frame explains the gap. Otherwise the disk has
+   * lost the end of the file. The log then stays short, so that recovery reports the loss instead of a corrupt range.
+   */
+  write({ baseOffset, bytes, name, position }: JournalEntry, mayLeaveGap: boolean): void {
     if (this.error !== undefined) return
     try {
       if (!this.#segments.has(baseOffset)) {
@@ -99,7 +104,8 @@ class LogReplay {
           unlessMissing(() => this.#deps.files.open(path))
         )
       }
-      this.#segments.get(baseOffset)?.writeBehind(bytes, position)
+      const file = this.#segments.get(baseOffset)
+      if (file !== undefined && (mayLeaveGap || position <= file.size())) file.writeBehind(bytes, position)
     } catch (error) {
       this.#fail(error)
     }
