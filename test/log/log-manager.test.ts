@@ -520,6 +520,18 @@ describe('log manager, strays and checkpoints', () => {
     expect([last.logStartOffset, last.highWatermark, last.logEndOffset]).to.deep.equal([1, 4, 5])
   })
 
+  it('does not open a new log until the name of its directory is durable, even on a retry', async () => {
+    const fixture = createDataDirFixture()
+    const manager = await fixture.open()
+    await manager.open(orders({}, undefined, 1))
+    for (const attempt of ['first attempt', 'retry']) {
+      fixture.disk.failNext('syncDir', /^\/data$/, 'EIO')
+      expect(await failureOf(manager.open(orders())), attempt).to.be.instanceOf(DiskError)
+    }
+    append(await manager.open(orders()))
+    await manager.close(1)
+  })
+
   it('keeps the checkpointed offsets of a log that failed to open', async () => {
     const fixture = createDataDirFixture()
     const manager = await fixture.open()

@@ -29,7 +29,7 @@ export interface PartitionDirsDependencies {
  * The outcome of claiming a partition directory:
  *   - `new`: the directory was just created.
  *   - `owned`: the directory already had the requested topic id.
- *   - `adopted`: the directory did not have that topic id, and its files must be recovered.
+ *   - `adopted`: the directory did not durably have that topic id, and its files must be recovered.
  */
 export type ClaimResult = 'new' | 'owned' | 'adopted'
 
@@ -41,6 +41,8 @@ export class PartitionDirs {
    * exists.
    */
   readonly #known: Set<string>
+  /** The directories that `claim` has begun to change, and whose name or topic id may not be durable yet. */
+  readonly #unsynced = new Set<string>()
   #beginning: Promise<void> | undefined
   #hasBegunChanges = false
 
@@ -95,7 +97,10 @@ export class PartitionDirs {
     }
   }
 
-  /** Assigns the directory `name` to `topicId`. Awaits `forgetOffsets` before starting a new log in the directory. */
+  /**
+   * Durably assigns the directory `name` to `topicId`. Awaits `forgetOffsets` before starting a new log in the
+   * directory. It can be retried after a failure.
+   */
   async claim(name: string, topicId: string, forgetOffsets: () => Promise<void>): Promise<ClaimResult> {
     const { disk, logger } = this.#deps
     const dir = `${this.#deps.dir}/${name}`
@@ -106,12 +111,15 @@ export class PartitionDirs {
     if (text === undefined && !(isKnown && (await disk.exists(dir)))) {
       await forgetOffsets()
       await disk.makeDir(dir)
-      await createSmallFile(disk, path, encodePartitionMetadata(topicId))
-      await this.#sync.sync()
+      await this.#writeOwner(name, topicId, createSmallFile)
       return 'new'
     }
     const owner = decodePartitionMetadata(text ?? '')
-    if (owner === topicId) return 'owned'
+    if (owner === topicId) {
+      if (!this.#unsynced.has(name)) return 'owned'
+      await this.#writeOwner(name, topicId, writeSmallFile)
+      return 'adopted'
+    }
     const files = await disk.list(dir)
     if (owner === undefined && files.some((file) => parseOffsetFileName(file)?.suffix === LOG_SUFFIX)) {
       // The directory has log files but no valid partition.metadata. That file is always written before the first
@@ -126,9 +134,17 @@ export class PartitionDirs {
       await forgetOffsets()
       await disk.makeDir(dir)
     }
-    await writeSmallFile(disk, path, encodePartitionMetadata(topicId))
-    await this.#sync.sync()
+    await this.#writeOwner(name, topicId, writeSmallFile)
     return 'adopted'
+  }
+
+  /** Writes the topic id into the directory `name`, and makes the name of the directory durable. */
+  async #writeOwner(name: string, topicId: string, write: typeof createSmallFile): Promise<void> {
+    const { dir, disk } = this.#deps
+    this.#unsynced.add(name)
+    await write(disk, `${dir}/${name}/${PARTITION_METADATA_FILE}`, encodePartitionMetadata(topicId))
+    await this.#sync.sync()
+    this.#unsynced.delete(name)
   }
 
   /** Returns the names of the partition directories, excluding those marked as deleted or stray. */
