@@ -277,6 +277,7 @@ export class LogManager {
     await this.#journal.recover()
   }
 
+  /** The write-behind buffers, which the simulator's checkers read. */
   get writeBehind(): Pick<FilePool['buffers'], 'peek'> {
     return this.#files.buffers
   }

@@ -116,14 +116,14 @@ describe('an internal error', () => {
     return closeError.promise
   }
 
-  async function produce(topic: string): Promise<string> {
+  async function produce(topic: string, value = 'v'): Promise<string> {
     const { partitions } = await peer.call(
       methods.data.produce,
       {
         acks: -1,
         timeoutMs: TIMEOUT_MS,
         partitions: [
-          { topic, partition: 0, records: { compression: '', records: [{ value: Buffer.from('v'), headers: [] }] } }
+          { topic, partition: 0, records: { compression: '', records: [{ value: Buffer.from(value), headers: [] }] } }
         ]
       } as never,
       TIMEOUT_MS
@@ -191,13 +191,13 @@ describe('an internal error', () => {
     await cluster.leaderOf('torn', 0)
     expect(await produce('torn')).to.equal('NONE')
     injectBug(Segment.prototype, 'recordWriteTime')
-    expect(await produce('torn')).to.equal('UNKNOWN_SERVER_ERROR')
+    // The batch is too large for the write-behind buffer, so it reaches the file before the error.
+    expect(await produce('torn', 'v'.repeat(16 * 1024))).to.equal('UNKNOWN_SERVER_ERROR')
     await until(async () => ((await produce('torn')) === 'NONE' ? undefined : 'still offline'), 30_000)
     const offsets: number[] = []
     const consumer = weir.consumer({ topics: ['torn'], from: 'start', until: 'end' })
     for await (const { offset } of consumer) offsets.push(offset)
-    // The failed batch was not acknowledged. It survives only if it did not wait in a write-behind buffer.
-    expect(offsets.join()).to.be.oneOf(['0,1', '0,1,2'])
+    expect(offsets).to.deep.equal([0, 1, 2])
     await expectContained()
   })
 

@@ -9,14 +9,15 @@ import type { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { until } from '../support/ledger.ts'
 
 const RECORDS = 50
+/** A flush of this size bypasses the journal, so it writes and syncs the .log file and meets the injected error. */
+const VALUE_BYTES = 64 * 1024
 
 describe('a replica whose log fails', () => {
   let cluster: Cluster
   let weir: Weir
 
   before(async () => {
-    // Without the journal, each flush writes and syncs the .log file. test/log/journal-faults.test.ts covers the journal.
-    cluster = await startCluster({ controllers: 1, brokers: 3, brokerConfig: { 'log.journal.bytes': '0' } })
+    cluster = await startCluster({ controllers: 1, brokers: 3 })
     weir = await cluster.connect()
     await create('alone-too', [1])
     for (const name of ['wide', 'wide-too']) await create(name, [1, 2, 3])
@@ -33,14 +34,15 @@ describe('a replica whose log fails', () => {
 
   async function fill(topic: string): Promise<void> {
     const producer = weir.producer({ deliveryTimeoutMs: 20_000 })
-    for (let number = 0; number < RECORDS; number++) await producer.send({ topic, value: String(number) })
+    for (let number = 0; number < RECORDS; number++)
+      await producer.send({ topic, value: String(number).padEnd(VALUE_BYTES) })
     await producer.close()
   }
 
   async function values(topic: string): Promise<readonly string[]> {
     const found: string[] = []
     for await (const { value } of weir.consumer({ topics: [topic], from: 'start', until: 'end' })) {
-      found.push(Buffer.from(value!).toString())
+      found.push(Buffer.from(value!).toString().trimEnd())
     }
     return found
   }

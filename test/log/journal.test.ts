@@ -31,7 +31,7 @@ describe('journal', () => {
     await rig.append(rig.logs, 100 * KIB)
     await rig.append()
     await rig.wait(rig.manager.checkpoint())
-    const file = rig.disk.openNow(`/data/orders-0/${'0'.repeat(20)}.log`)
+    const file = rig.disk.openNow(`/data/orders-0/${FIRST_SEGMENT}`)
     await file.truncate(0)
     await file.sync()
     expect(await rig.cutPower()).to.deep.equal([0])
