@@ -28,9 +28,14 @@ const restrict = (name, target, ...importers) => ({
 const PLATFORM = ['src/os/', 'src/cli/', 'src/testing/']
 const PURE_BUILTINS = ['path', 'url', 'util', 'buffer', 'events']
 const BUILTIN_IMPORTERS = {
-  'fs|fs/promises': ['src/rpc/proto-files[.]ts$', 'src/config/', 'src/records/zstd-package[.]ts$'],
+  'fs|fs/promises': [
+    'src/rpc/proto-files[.]ts$',
+    'src/config/',
+    'src/records/zstd-package[.]ts$',
+    'src/console/server/assets[.]ts$'
+  ],
   'net|tls': ['src/rpc/dial[.]ts$'],
-  'https?': ['src/observe/endpoint[.]ts$'],
+  'https?': ['src/observe/endpoint[.]ts$', 'src/console/gateway/'],
   zlib: ['src/records/compression[.]ts$'],
   // Used to load large, rarely needed packages lazily.
   module: [
@@ -50,6 +55,7 @@ const PACKAGE_IMPORTERS = {
   'grpc-health-check': ['src/rpc/'],
   protobufjs: ['src/rpc/'],
   'level|classic-level|abstract-level|memory-level': ['src/os/'],
+  hono: ['src/console/server/'],
   pino: ['src/observe/'],
   'prom-client': ['src/observe/'],
   yaml: ['src/config/'],
@@ -104,6 +110,13 @@ module.exports = {
     only('src/client/', ports, 'src/metadata/topic-name[.]ts$', 'src/(base|records|rpc|os)/'),
     only('src/cli/', 'src/', '(controller|broker)/program[.]ts$', 'controller/quorum-(recovery|restore)[.]ts$'),
     only('src/node/', ports, 'src/(base|config|observe|os|rpc)/'),
+    only('src/console/gateway/', 'src/console/(api/|messages[.]ts$)', ports, keys, 'src/(authentication|base|os)/'),
+    only(
+      'src/console/server/',
+      'src/console/(api/|messages[.]ts$)',
+      ports,
+      'src/(base|client|metadata|os|records|rpc)/'
+    ),
     only('src/drill/', ports, 'src/(base|client)/'),
     only('src/bench/', ports, 'src/(base|client|drill|records|rpc)/'),
     only('src/testing/', 'src/', '(controller|broker)/server[.]ts$'),
@@ -162,6 +175,7 @@ module.exports = {
     ),
     only(
       'broker/',
+      'src/console/gateway/',
       ports,
       'src/(access|base|storage|records|metadata|authentication|rpc|kafka|config|observe|os|node)/'
     ),

@@ -1,6 +1,7 @@
 // Adapts the broker to the `NodeProgram` interface, through which a node process starts, monitors and stops it.
 
 import { BROKER_KEYS } from '../src/config/keys.ts'
+import { ConsoleGateway } from '../src/console/gateway/gateway.ts'
 import type { NodeProgram } from '../src/node/run.ts'
 import { findLocalHost } from '../src/os/local-host.ts'
 import { cleaningThread } from './wiring/cleaning-thread.ts'
@@ -17,6 +18,8 @@ export const brokerProgram: NodeProgram<typeof BROKER_KEYS> = {
       cleaning: cleaningThread(),
       recompress: compressionThread()
     })
+    const { advertised, authenticator } = broker
+    const gateway = new ConsoleGateway({ ...ports, config, advertised, authenticator })
     return {
       address: broker.address,
       health: () => {
@@ -24,7 +27,11 @@ export const brokerProgram: NodeProgram<typeof BROKER_KEYS> = {
         return { ok: ready, detail: { kind: 'broker', id: broker.id, state, ...broker.status() } }
       },
       authorizeHttpRequest: broker.authorizeHttpRequest,
-      close: () => broker.close()
+      console: gateway,
+      close: () => {
+        gateway.close()
+        return broker.close()
+      }
     }
   }
 }

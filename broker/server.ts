@@ -1,6 +1,7 @@
 // The composition root of a broker. It creates the components with the builders in ./wiring, and defines the order in
 // which they start and shut down.
 
+import type { Authenticator } from '../src/authentication/authenticator.ts'
 import type { HttpAuthorizer } from '../src/authentication/http-authorization.ts'
 import { sleep } from '../src/base/async.ts'
 import { writeListeners } from '../src/base/listeners.ts'
@@ -52,10 +53,14 @@ export interface RunningBroker {
   readonly id: number
   /** The host:port of the gRPC listener. */
   readonly address: string
+  /** The host:port under which clients and other nodes reach the gRPC listener. */
+  readonly advertised: string
   state(): BrokerState
   readiness(): Readiness
   status(): BrokerStatus
   readonly authorizeHttpRequest: HttpAuthorizer
+  /** Undefined if the broker accepts no passwords or tokens. */
+  readonly authenticator: Authenticator | undefined
   /**
    * Shuts down gracefully: waits up to `drain.timeout.ms` for leadership to move to other brokers, responds to parked
    * requests, flushes the logs and writes the clean shutdown marker.
@@ -111,6 +116,7 @@ export async function startBroker(
   return {
     id: brokerId,
     address: components.listeners.grpc.address,
+    advertised: components.listeners.advertised.grpc,
     state: () => lifecycle.state,
     readiness: () => readiness.current,
     status: () => {
@@ -123,6 +129,7 @@ export async function startBroker(
       }
     },
     authorizeHttpRequest: components.security.authorizeHttpRequest,
+    authenticator: components.security.authenticator,
     close: () => (closing ??= shutDown(config, components))
   }
 }

@@ -11,7 +11,7 @@ import { Quotas } from '../src/access/quotas.ts'
 import { ErrorBoundary } from '../src/error-boundary.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'
 import { DataDirectoryMonitor } from '../src/observe/data-directory.ts'
-import { requireAuthentication } from '../src/authentication/grpc-authentication.ts'
+import { authenticateClients } from '../src/authentication/delegated-calls.ts'
 import { createAuthenticator } from '../src/authentication/authentication-settings.ts'
 import { createHttpAuthorizer, type HttpAuthorizer } from '../src/authentication/http-authorization.ts'
 import type { Authenticator } from '../src/authentication/authenticator.ts'
@@ -353,7 +353,7 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
       ({ brokerId }: WatchRequest) => brokerId,
       brokerService({ ...ports, ...services, nodeId, stranded })
     ),
-    ...requireAuthentication(ports, authenticator, [
+    ...authenticateClients(ports, authenticator, config['tls.mode'], [
       ...topicService({ ...services, random }),
       ...configService({ ...services, network }),
       ...reassignmentService({ ...services, tracker: sessions.moves }),

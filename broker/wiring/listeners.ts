@@ -1,6 +1,6 @@
 // Creates a broker's gRPC and Kafka listeners, and binds them to their addresses.
 
-import { requireAuthentication } from '../../src/authentication/grpc-authentication.ts'
+import { authenticateClients } from '../../src/authentication/delegated-calls.ts'
 import { kafkaListeners, type SecurityProtocol } from '../../src/config/kafka-listeners.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
 import type { Handler, Listener, Ports, TlsMode } from '../../src/ports.ts'
@@ -55,8 +55,9 @@ export async function openListeners(
   { findLocalHost, httpAddress }: { readonly findLocalHost: FindLocalHost; readonly httpAddress: string }
 ): Promise<BrokerListeners> {
   const kafka = createKafkaListener(config, ports, backends)
+  const { authenticator } = backends.security
   const grpc = await ports.network.listen(config.listen, [
-    ...requireAuthentication(ports, backends.security.authenticator, createClientHandlers(config, ports, backends)),
+    ...authenticateClients(ports, authenticator, config['tls.mode'], createClientHandlers(config, ports, backends)),
     ...createInterBrokerHandlers(config, ports, backends)
   ])
   try {

@@ -1,5 +1,6 @@
 // The settings of a broker, including those for its coordinators and the defaults of topic settings.
 
+import { CONSOLE_KEYS } from './console-keys.ts'
 import { COORDINATOR_KEYS } from './coordinator-keys.ts'
 import { DAY_MS, FOREVER, MIB, type ConfigOf, type KeyTable } from './key.ts'
 import { NODE_KEYS } from './node-keys.ts'
@@ -365,6 +366,7 @@ export const BROKER_KEYS = {
       'The maximum time a broker waits for partition leadership to move to other brokers during a graceful ' +
       'shutdown (SIGTERM)'
   },
+  ...CONSOLE_KEYS,
   ...TOPIC_DEFAULT_KEYS
 } as const satisfies KeyTable
 

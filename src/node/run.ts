@@ -6,7 +6,7 @@ import type { ConfigOf, KeyTable } from '../config/keys.ts'
 import { isLoopback } from '../base/address.ts'
 import { noop } from '../base/async.ts'
 import { WeirError } from '../base/error-code.ts'
-import { startEndpoint, type Endpoint, type Health } from '../observe/endpoint.ts'
+import { startEndpoint, type ConsoleHandler, type Endpoint, type Health } from '../observe/endpoint.ts'
 import { internalErrorReporter } from '../observe/internal-errors.ts'
 import { createLogger, type LogLevel } from '../observe/logger.ts'
 import { createMetrics } from '../observe/metrics.ts'
@@ -35,6 +35,8 @@ export interface RunningNode {
   health(): Health
   /** Returns the reason for denying a client access to the HTTP endpoint, or undefined to allow access. */
   readonly authorizeHttpRequest: (client: HttpClient) => Promise<string | undefined>
+  /** Serves the web console. Undefined for a controller. */
+  readonly console?: ConsoleHandler
   /** Transfers leadership, flushes to disk and shuts down. */
   close(): Promise<void>
 }
@@ -95,6 +97,7 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
         health,
         tls: tls?.accept,
         authorize,
+        ...(program.kind === 'broker' && { console: () => node?.console }),
         onInternalError
       })
     }

@@ -1,4 +1,5 @@
 // The HTTP server for monitoring: /metrics for Prometheus, /live and /health for probes, and /status for operators.
+// On a broker, it passes the requests for /console/ on to the web console.
 
 import { createServer, type IncomingMessage, type Server, type ServerOptions, type ServerResponse } from 'node:http'
 import { createServer as createSecureServer } from 'node:https'
@@ -18,6 +19,9 @@ const REQUEST_TIMEOUT_MS = 10_000
 const CHECK_INTERVAL_MS = 10_000
 const KEEP_ALIVE_MS = 5_000
 const MAX_CONNECTIONS = 64
+/** Connections that have made a console request have their own limit, so that browsers cannot lock out probes. */
+export const MAX_CONSOLE_CONNECTIONS = 96
+const CONSOLE_PATH = /^\/console($|[/?])/
 /** Limits pipelining. Node.js handles all pipelined requests at once, and each of them may render all metrics. */
 const MAX_REQUESTS_PER_CONNECTION = 32
 
@@ -25,6 +29,10 @@ export interface Health {
   readonly ok: boolean
   /** A JSON-serializable description of the node's health. */
   readonly detail: unknown
+}
+
+export interface ConsoleHandler {
+  serve(request: IncomingMessage, response: ServerResponse, client: HttpClient): void
 }
 
 export interface EndpointOptions {
@@ -40,6 +48,8 @@ export interface EndpointOptions {
    * not for the probes /live and /health.
    */
   readonly authorize?: (client: HttpClient) => Promise<string | undefined>
+  /** Returns the web console, or undefined while the broker is starting. Omitted for a controller. */
+  readonly console?: () => ConsoleHandler | undefined
 }
 
 export interface Endpoint {
@@ -58,8 +68,22 @@ export async function startEndpoint(options: EndpointOptions): Promise<Endpoint>
     connectionsCheckingInterval: CHECK_INTERVAL_MS,
     keepAliveTimeout: KEEP_ALIVE_MS
   }
+  const consoleSockets = new Set<IncomingMessage['socket']>()
+  const admitToConsole = ({ socket }: IncomingMessage): boolean => {
+    if (consoleSockets.has(socket)) return true
+    if (consoleSockets.size >= MAX_CONSOLE_CONNECTIONS || socket.destroyed) return false
+    server.maxConnections = MAX_CONNECTIONS + consoleSockets.add(socket).size
+    socket.once('close', () => {
+      consoleSockets.delete(socket)
+      server.maxConnections = MAX_CONNECTIONS + consoleSockets.size
+    })
+    return true
+  }
   const serve = (request: IncomingMessage, response: ServerResponse) => {
-    handleRequest(options, request, response)
+    if (options.console === undefined || !CONSOLE_PATH.test(request.url ?? ''))
+      handleRequest(options, request, response)
+    else if (admitToConsole(request)) handleConsoleRequest(options, request, response)
+    else refuseConsole(response, 'CONSOLE_BUSY', `too many console connections (limit ${MAX_CONSOLE_CONNECTIONS})`)
   }
   const { tls } = options
   const server = tls === undefined || tls.allowsPlain ? createServer(limits, serve) : secureServer(tls, limits, serve)
@@ -103,6 +127,30 @@ function secureServer(
   return server
 }
 
+function handleConsoleRequest(options: EndpointOptions, request: IncomingMessage, response: ServerResponse): void {
+  const handler = options.console?.()
+  if (handler === undefined) return refuseConsole(response, 'CONSOLE_UNAVAILABLE', 'the broker is still starting')
+  try {
+    handler.serve(request, response, clientOf(options, request))
+  } catch (error) {
+    options.onInternalError(error, { task: 'console' })
+    response.destroy()
+  }
+}
+
+function refuseConsole(response: ServerResponse, code: string, message: string): void {
+  response.setHeader('connection', 'close')
+  sendJson(response, 503, { error: { code, message } })
+}
+
+function clientOf({ tls }: EndpointOptions, { headers, socket }: IncomingMessage): HttpClient {
+  return {
+    certificate: verifiedName(socket, tls),
+    authorization: headers.authorization,
+    peer: socket.remoteAddress ?? ''
+  }
+}
+
 function handleRequest(options: EndpointOptions, request: IncomingMessage, response: ServerResponse): void {
   // Request bodies are never read, so the connection cannot be reused after a request that has one.
   if (request.headers['content-length'] !== undefined || request.headers['transfer-encoding'] !== undefined) {
@@ -124,11 +172,7 @@ async function route(options: EndpointOptions, request: IncomingMessage, respons
   }
   const path = request.url?.split('?', 1)[0]
   if (path !== '/health' && path !== '/live' && options.tls?.allowsPlain === false) {
-    const fault = await options.authorize?.({
-      certificate: verifiedName(request.socket, options.tls),
-      authorization: request.headers.authorization,
-      peer: request.socket.remoteAddress ?? ''
-    })
+    const fault = await options.authorize?.(clientOf(options, request))
     if (fault !== undefined) {
       response.setHeader('www-authenticate', 'Basic realm="weir"')
       sendJson(response, 401, { error: `access to ${path} denied: ${fault}` })
@@ -146,7 +190,8 @@ async function route(options: EndpointOptions, request: IncomingMessage, respons
     const health = options.health()
     sendJson(response, 200, { ok: health.ok, detail: health.detail })
   } else {
-    sendJson(response, 404, { error: 'not found: the available paths are /metrics, /live, /health and /status' })
+    const paths = `${options.console === undefined ? '' : '/console/, '}/metrics, /live, /health and /status`
+    sendJson(response, 404, { error: `not found: the available paths are ${paths}` })
   }
 }
 

@@ -1,6 +1,7 @@
 // Lists the streams that carry records or heartbeats. Weir's nodes and SDK open these streams as direct connections,
 // while other clients call the same methods over gRPC.
 
+import { delegatedPath } from '../base/delegation.ts'
 import { fetchResponseParts, methods, replicaResponseParts } from './protos.ts'
 
 /** Maps a method path to the encoder of its response messages. */
@@ -14,6 +15,7 @@ const { ping } = methods.replica
 export const directMethods: DirectMethods = new Map<string, (response: never) => readonly Uint8Array[]>([
   [methods.replica.fetchStream.path, replicaResponseParts],
   [fetchStream.path, fetchResponseParts],
+  [delegatedPath(fetchStream.path), fetchResponseParts],
   [produceStream.path, (response) => [produceStream.encodeResponse(response)]],
   [watch.path, (response) => [watch.encodeResponse(response)]],
   [ping.path, (response) => [ping.encodeResponse(response)]],

@@ -3,6 +3,7 @@
 import { NEW_TOPIC } from '../client/admin/admin-arguments.ts'
 import {
   applyRule,
+  BOOLEAN,
   CHECKED_ON_USE,
   dictionaryOf,
   INTEGER,
@@ -32,6 +33,8 @@ export interface ClusterOptions {
   readonly brokerConfig?: Readonly<Record<string, string>>
   /** Additional settings for every controller, with the same keys as in a configuration file. */
   readonly controllerConfig?: Readonly<Record<string, string>>
+  /** Serves the web console on every broker, at its `consoleUrl`. Default: false. */
+  readonly console?: boolean
   /** The minimum level of the log lines written to stderr. Default: `'silent'`. */
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent'
 }
@@ -45,6 +48,7 @@ const CLUSTER_OPTIONS = shape<ClusterOptions>(
     racks: listOf(STRING),
     brokerConfig: dictionaryOf(CHECKED_ON_USE),
     controllerConfig: dictionaryOf(CHECKED_ON_USE),
+    console: BOOLEAN,
     logLevel: tuning(CHECKED_ON_USE)
   },
   {

@@ -190,6 +190,8 @@ class RunningCluster implements Cluster {
   async reservePorts(): Promise<void> {
     for (const node of [...this.controllers, ...this.brokers]) node.address = await this.#reserveAddress()
     for (const node of this.brokers) node.kafkaAddress = await this.#reserveAddress()
+    if (this.#shared.options.console !== true) return
+    for (const node of this.brokers) node.httpAddress = await this.#reserveAddress()
   }
 
   async #reserveAddress(): Promise<string> {

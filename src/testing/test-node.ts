@@ -8,7 +8,7 @@ import { startController, type RunningController } from '../../controller/server
 import { weirError } from '../base/error-code.ts'
 import { loadConfig } from '../config/config.ts'
 import { LOCAL_GROUPS } from '../config/local-settings.ts'
-import { BROKER_KEYS, CONTROLLER_KEYS } from '../config/keys.ts'
+import { BROKER_KEYS, CONTROLLER_KEYS, type BrokerConfig } from '../config/keys.ts'
 import { internalErrorReporter } from '../observe/internal-errors.ts'
 import { createLogger } from '../observe/logger.ts'
 import { createMetrics } from '../observe/metrics.ts'
@@ -26,6 +26,7 @@ import { nodeTls, type TlsConfig } from '../rpc/node-tls.ts'
 import { MemoryDisk } from './memory-disk.ts'
 import { memoryStores } from './memory-kv.ts'
 import { nodePorts, type NodeControl } from './node-ports.ts'
+import { serveConsole, type ServedConsole } from './served-console.ts'
 import type { ClusterOptions } from './cluster-options.ts'
 
 /** The state of a node: `'killed'` after `kill` or a fatal error, and `'stopped'` after a graceful `stop`. */
@@ -64,11 +65,14 @@ export class TestNode {
   address = ''
   /** The `host:port` address of the Kafka listener, or an empty string for a controller. It is kept across restarts. */
   kafkaAddress = ''
+  /** The `host:port` address of a broker's HTTP endpoint. Empty unless the cluster has the `console` option. */
+  httpAddress = ''
   readonly #shared: SharedClusterState
   readonly #storage: NodeStorage
   readonly #seeds: readonly TestNode[] | undefined
   #state: NodeState = 'stopped'
   #incarnation: NodeIncarnation | undefined
+  #console: ServedConsole | undefined
   #failure: string | undefined
 
   /** `seeds` is set for a controller that joins a running cluster. */
@@ -84,6 +88,11 @@ export class TestNode {
 
   get state(): NodeState {
     return this.#state
+  }
+
+  /** The URL of the web console. Empty unless this is a running broker of a cluster with the `console` option. */
+  get consoleUrl(): string {
+    return this.#console?.url ?? ''
   }
 
   /** The node's disk. Treat it as read-only while the node is running. */
@@ -144,8 +153,14 @@ export class TestNode {
       }
     )
     try {
-      this.#incarnation = { control, server: await program.start(control.ports) }
+      const server = await program.start(control.ports)
+      this.#incarnation = { control, server }
+      if (this.httpAddress !== '') {
+        const ports = { clock, logger, metrics, onInternalError, timers: systemTimers() }
+        this.#console = await serveConsole(server as RunningBroker, program.config as BrokerConfig, ports, tls?.accept)
+      }
     } catch (error) {
+      this.#incarnation = undefined
       this.#state = 'stopped'
       await control.crash()
       throw error
@@ -172,6 +187,7 @@ export class TestNode {
         flags: {
           ...flags,
           'kafka.listen': this.kafkaAddress,
+          http: this.httpAddress,
           rack: options.racks?.[this.id - 1] ?? '',
           ...LOCAL_GROUPS,
           ...options.brokerConfig
@@ -191,7 +207,13 @@ export class TestNode {
     const incarnation = this.#incarnation
     this.#incarnation = undefined
     if (this.#state === 'running') this.#state = 'killed'
-    await incarnation?.control.crash()
+    await Promise.all([incarnation?.control.crash(), this.#closeConsole()])
+  }
+
+  async #closeConsole(): Promise<void> {
+    const served = this.#console
+    this.#console = undefined
+    await served?.close()
   }
 
   /**
@@ -214,7 +236,7 @@ export class TestNode {
   async stop(): Promise<void> {
     const incarnation = this.#incarnation
     if (incarnation === undefined) return
-    await incarnation.server.close()
+    await Promise.all([incarnation.server.close(), this.#closeConsole()])
     this.#incarnation = undefined
     this.#state = 'stopped'
     await incarnation.control.crash()

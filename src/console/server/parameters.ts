@@ -1,0 +1,145 @@
+// Reads and validates query parameters and JSON bodies. Invalid input results in a 400 response that names the field.
+//
+//   const { topic, limit } = queryOf(c, { topic: text(249), limit: optional(integer(1, 100), 20) })
+//   const { name, dryRun } = await bodyOf(c, { name: text(249), dryRun: optional(boolean) })
+//
+// Pass names in the query or the body, not in the path: URL parsers remove the path segments `.` and `..`.
+
+import type { ConsoleContext } from './context.ts'
+import { ApiError, badRequest } from './errors.ts'
+
+const TEXT_CHARS_MAX = 1_000
+const ITEMS_MAX = 1_000
+const QUOTED_CHARS_MAX = 60
+
+/** Returns the validated value or throws. `isQuery` is true if numbers and booleans arrive as strings. */
+export type Field<T> = (value: unknown, name: string, isQuery: boolean) => T
+type Fields = Readonly<Record<string, Field<unknown>>>
+export type ValuesOf<F extends Fields> = { [Name in keyof F]: ReturnType<F[Name]> }
+
+/** Ignores parameters that are not in `fields`. */
+export function queryOf<F extends Fields>(c: ConsoleContext, fields: F): ValuesOf<F> {
+  const query = new URL(c.req.url).searchParams
+  return Object.fromEntries(
+    Object.entries(fields).map(([name, field]) => [name, field(query.get(name) ?? undefined, name, true)])
+  ) as ValuesOf<F>
+}
+
+/** Rejects fields that are not in `fields`. The gateway has already limited the size of the body. */
+export async function bodyOf<F extends Fields>(c: ConsoleContext, fields: F): Promise<ValuesOf<F>> {
+  if (!/^application\/json\s*(;|$)/i.test(c.req.header('content-type') ?? '')) {
+    throw new ApiError(415, 'UNSUPPORTED_MEDIA_TYPE', 'the request body must have the content type application/json')
+  }
+  return object(fields)(parseJson(await c.req.text()), '', false)
+}
+
+export function text(maxLength = TEXT_CHARS_MAX, minLength = 0): Field<string> {
+  return (value, name) => {
+    if (typeof value !== 'string') throw invalid(name, 'a string', value)
+    if (value.length >= minLength && value.length <= maxLength) return value
+    throw badRequest(`${name} has ${value.length} characters, but must have ${minLength} to ${maxLength}`)
+  }
+}
+
+export function integer(min = 0, max = Number.MAX_SAFE_INTEGER): Field<number> {
+  return numeric(`an integer from ${min} to ${max}`, (value) => Number.isInteger(value) && value >= min && value <= max)
+}
+
+export function number(min: number, max: number): Field<number> {
+  return numeric(`a number from ${min} to ${max}`, (value) => value >= min && value <= max)
+}
+
+export const boolean: Field<boolean> = (value, name, isQuery) => {
+  if (typeof value === 'boolean') return value
+  if (isQuery && (value === 'true' || value === 'false')) return value === 'true'
+  throw invalid(name, 'true or false', value)
+}
+
+export function oneOf<const T extends string>(...values: readonly T[]): Field<T> {
+  return (value, name) => {
+    if (values.includes(value as T)) return value as T
+    throw invalid(name, `one of ${values.join(', ')}`, value)
+  }
+}
+
+/** In a query, the items are separated by commas. */
+export function listOf<T>(item: Field<T>, maxItems = ITEMS_MAX): Field<T[]> {
+  return (value, name, isQuery) => {
+    const items = isQuery && typeof value === 'string' ? value.split(',').filter((part) => part !== '') : value
+    if (!Array.isArray(items)) throw invalid(name, 'an array', value)
+    if (items.length > maxItems) throw badRequest(`${name} has ${items.length} items, but the limit is ${maxItems}`)
+    return items.map((element, index) => item(element, `${name}[${index}]`, isQuery))
+  }
+}
+
+/** Accepts an object with arbitrary keys. */
+export function dictionaryOf<T>(item: Field<T>, maxItems = ITEMS_MAX): Field<Record<string, T>> {
+  return (value, name, isQuery) => {
+    const entries = Object.entries(asObject(value, name))
+    if (entries.length > maxItems) throw badRequest(`${name} has ${entries.length} keys, but the limit is ${maxItems}`)
+    return Object.fromEntries(
+      entries.map(([key, element]) => [
+        text()(key, `a key of ${name}`, false),
+        item(element, `${name}[${quote(key)}]`, isQuery)
+      ])
+    )
+  }
+}
+
+export function object<F extends Fields>(fields: F): Field<ValuesOf<F>> {
+  return (value, name, isQuery) => {
+    const given = new Map(Object.entries(asObject(value, name === '' ? 'the request body' : name)))
+    const prefix = name === '' ? '' : `${name}.`
+    const unknown = [...given.keys()].find((key) => !Object.hasOwn(fields, key))
+    if (unknown !== undefined) {
+      throw badRequest(`unknown field ${quote(prefix + unknown)}`, `the fields are ${Object.keys(fields).join(', ')}`)
+    }
+    return Object.fromEntries(
+      Object.entries(fields).map(([key, field]) => [key, field(given.get(key), prefix + key, isQuery)])
+    ) as ValuesOf<F>
+  }
+}
+
+export function optional<T>(field: Field<T>): Field<T | undefined>
+export function optional<T>(field: Field<T>, defaultValue: NoInfer<T>): Field<T>
+export function optional<T>(field: Field<T>, defaultValue?: T): Field<T | undefined> {
+  return (value, name, isQuery) => (value === undefined ? defaultValue : field(value, name, isQuery))
+}
+
+export function nullable<T>(field: Field<T>): Field<T | null> {
+  return (value, name, isQuery) => (value === null ? null : field(value, name, isQuery))
+}
+
+function numeric(expected: string, isValid: (value: number) => boolean): Field<number> {
+  return (value, name, isQuery) => {
+    const parsed = isQuery && typeof value === 'string' && /^-?\d+(\.\d+)?$/.test(value) ? Number(value) : value
+    if (typeof parsed === 'number' && isValid(parsed)) return parsed
+    throw invalid(name, expected, value)
+  }
+}
+
+function asObject(value: unknown, name: string): object {
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value
+  throw invalid(name, 'an object', value)
+}
+
+function parseJson(body: string): unknown {
+  try {
+    return JSON.parse(body)
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error
+    // The parser's message quotes the body, which may contain a password.
+    throw badRequest('the request body is not valid JSON')
+  }
+}
+
+function invalid(name: string, expected: string, value: unknown): ApiError {
+  if (value === undefined) return badRequest(`${name} is missing: expected ${expected}`)
+  const isNested = typeof value === 'object' && value !== null
+  const actual = typeof value === 'string' ? quote(value) : isNested ? 'an array or object' : String(value)
+  return badRequest(`${name}: expected ${expected}, got ${actual}`)
+}
+
+function quote(value: string): string {
+  return JSON.stringify(value.length > QUOTED_CHARS_MAX ? `${value.slice(0, QUOTED_CHARS_MAX)}…` : value)
+}

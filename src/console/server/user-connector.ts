@@ -1,0 +1,51 @@
+// Opens SDK connections on behalf of users. This is the only file of the console that has the broker's certificate.
+
+import { delegatedPath, delegationHeader, type DelegatedUser } from '../../base/delegation.ts'
+import { openConnection } from '../../client/connection.ts'
+import type { Weir } from '../../client/types.ts'
+import { Certificates } from '../../os/certificates.ts'
+import type { Method, Network, Ports } from '../../ports.ts'
+import { grpcNetwork } from '../../rpc/grpc-network.ts'
+import type { ConsoleSettings } from '../messages.ts'
+
+/** The default timeout of the SDK's calls. */
+const TIMEOUT_MS = 10_000
+
+/** `user` is undefined for an anonymous client. */
+export type UserConnector = (user: DelegatedUser | undefined) => Promise<Weir>
+
+export function userConnector(
+  { bootstrap, isSecure, tls }: ConsoleSettings,
+  ports: Pick<Ports, 'clock' | 'timers' | 'random'>
+): UserConnector {
+  let certificates: Certificates | undefined
+  return (user) => {
+    if (tls !== undefined) certificates ??= new Certificates(tls)
+    // Without a user, a delegated call has no valid header, and is rejected.
+    const authorization = user === undefined ? undefined : () => delegationHeader(user)
+    const network = grpcNetwork({ tls: { dial: certificates, authorization } })
+    return openConnection(
+      { bootstrap: [bootstrap], timeoutMs: TIMEOUT_MS, lazy: true },
+      { ...ports, network: isSecure ? delegating(network) : network }
+    )
+  }
+}
+
+/** Returns a network that makes only delegated calls. */
+function delegating(network: Network): Network {
+  const delegated = <Req, Res>(method: Method<Req, Res>) => ({ ...method, path: delegatedPath(method.path) })
+  return {
+    listen: () => Promise.reject(new Error('the console does not listen')),
+    dial: (address) => {
+      const peer = network.dial(address)
+      return {
+        address,
+        call: (method, request, timeoutMs) => peer.call(delegated(method), request, timeoutMs),
+        open: (method) => peer.open(delegated(method)),
+        close: () => {
+          peer.close()
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,76 @@
+// Runs a Node.js program as a child process with a low CPU priority, and exchanges messages with it.
+
+import { fork } from 'node:child_process'
+import { constants, getPriority, setPriority } from 'node:os'
+
+import { noop } from '../base/async.ts'
+
+/** How much of the child's stderr is kept to explain its exit. */
+const OUTPUT_CHARS_MAX = 2_000
+
+export interface ChildProgram<Out> {
+  readonly pid: number | undefined
+  /** Sends a structured clone of `message`. The message is dropped if the child has exited. */
+  send(message: Out): void
+  /** Kills the child. `exit` is still called. */
+  kill(): void
+}
+
+export interface ChildEvents<In> {
+  message(message: In): void
+  /** Called once, also if the child could not be started. `output` is the end of its stderr. */
+  exit(reason: string, output: string): void
+}
+
+/** The program should exit on the `disconnect` event of `process`, so that it never outlives this process. */
+export function startChildProgram<Out extends object, In>(
+  program: URL,
+  flags: readonly string[],
+  events: ChildEvents<In>
+): ChildProgram<Out> {
+  const child = fork(program, {
+    execArgv: [...flags],
+    serialization: 'advanced',
+    stdio: ['ignore', 'ignore', 'pipe', 'ipc']
+  })
+  let output = ''
+  let hasExited = false
+  const exit = (reason: string) => {
+    if (hasExited) return
+    hasExited = true
+    events.exit(reason, output)
+  }
+  child.stderr?.on('data', (bytes: Buffer) => {
+    output = (output + bytes.toString()).slice(-OUTPUT_CHARS_MAX)
+  })
+  child.on('message', (message) => {
+    events.message(message as In)
+  })
+  child.on('error', (error) => {
+    child.kill('SIGKILL')
+    exit(error.message)
+  })
+  child.on('close', (code, signal) => {
+    exit(signal ?? `exit code ${code}`)
+  })
+  if (child.pid !== undefined) lowerPriority(child.pid)
+  return {
+    pid: child.pid,
+    send: (message) => {
+      if (child.pid !== undefined && child.connected) child.send(message, noop)
+    },
+    kill: () => {
+      child.kill('SIGKILL')
+    }
+  }
+}
+
+/** On Linux, priority is per thread. It is therefore set before the child starts its threads, which inherit it. */
+function lowerPriority(pid: number): void {
+  try {
+    setPriority(pid, Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL))
+  } catch (error) {
+    // The child has already exited, or a sandbox forbids the call.
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_SYSTEM_ERROR') throw error
+  }
+}
