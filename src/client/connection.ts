@@ -8,6 +8,7 @@ import { WeirConsumer } from './consumer/consumer.ts'
 import { WeirGroupConsumer } from './group/group-consumer.ts'
 import { integerOption, TIMEOUT_MS } from './arguments/numeric-options.ts'
 import { WeirProducer } from './producer/producer.ts'
+import { searchRecords } from './search/record-search.ts'
 import { ClusterClient } from './cluster/cluster-client.ts'
 import { WeirTransactionalProducer } from './transaction/transactional-producer.ts'
 import type {
@@ -20,6 +21,8 @@ import type {
   GroupConsumerOptions,
   Producer,
   ProducerOptions,
+  SearchOptions,
+  SearchResult,
   TransactionalProducer,
   TransactionalProducerOptions,
   Weir
@@ -60,6 +63,10 @@ class WeirConnection implements Weir {
         ? new WeirConsumer(this.#cluster, options)
         : new WeirGroupConsumer(this.#cluster, options as GroupConsumerOptions)
     )
+  }
+
+  search(options: SearchOptions): Promise<SearchResult> {
+    return searchRecords(this.#cluster, options)
   }
 
   close(): Promise<void> {

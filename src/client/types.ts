@@ -30,6 +30,7 @@ import type {
 import type { HealthReport } from './admin/health-types.ts'
 import type { PartitionMove } from './admin/move-types.ts'
 import type { Producer, ProducerOptions } from './producer/producer-types.ts'
+import type { SearchOptions, SearchResult } from './search/search-types.ts'
 import type { TopicPartition } from '../base/topic-partition.ts'
 import type {
   TransactionalProducer,
@@ -46,6 +47,7 @@ export type * from './group/group-types.ts'
 export type * from './admin/health-types.ts'
 export type * from './admin/move-types.ts'
 export type * from './producer/producer-types.ts'
+export type * from './search/search-types.ts'
 export type * from '../base/topic-partition.ts'
 export type * from './transaction/transaction-types.ts'
 export type { ClientTls } from '../os/client-file.ts'
@@ -103,6 +105,11 @@ export interface Weir extends AsyncDisposable {
   consumer(options: GroupConsumerOptions): GroupConsumer
   /** Creates a standalone consumer. Throws INVALID_REQUEST if the options are invalid. */
   consumer(options: ConsumerOptions): Consumer
+  /**
+   * Resolves with one page of the records of a topic that match a filter. The records are fetched and filtered by this
+   * process, within limits on bytes and time. Pass the result's `cursor` to continue.
+   */
+  search(options: SearchOptions): Promise<SearchResult>
   /** Flushes and closes all producers, closes all consumers, and then closes the network connections. */
   close(): Promise<void>
 }

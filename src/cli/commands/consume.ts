@@ -2,14 +2,16 @@
 
 import type { Command } from 'commander'
 
-import { weirError, type WeirError } from '../../base/error-code.ts'
+import { weirError, WeirError } from '../../base/error-code.ts'
 import type { WeirConsumer } from '../../client/consumer/consumer.ts'
+import { compileFilter, type CompiledFilter } from '../../client/search/record-filter.ts'
 import type { ConsumedRecord, Consumer, GroupConsumer, Position } from '../../client/types.ts'
-import { integer, oneOf, parseEndPosition, parsePosition, expandEscapes } from '../parse.ts'
+import { collectText, integer, oneOf, parseEndPosition, parsePosition, expandEscapes, UsageError } from '../parse.ts'
 import { OutputBuffer } from '../records/output-buffer.ts'
 import { parsePrintFormat, type PrintRecord } from '../records/print-format.ts'
 import { selectRecords, type RecordSelection } from '../records/record-selection.ts'
 import { printJson } from '../records/record-json.ts'
+import { SearchReport } from '../records/search-report.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
 
 const POLL_MS = 200
@@ -23,6 +25,10 @@ interface ConsumeOptions {
   readonly from?: Position
   readonly until?: Position
   readonly max?: number
+  readonly key?: readonly string[]
+  readonly grep?: readonly string[]
+  readonly ignoreCase?: boolean
+  readonly where?: readonly string[]
   readonly group?: string
   readonly isolation: (typeof ISOLATIONS)[number]
   readonly print?: PrintRecord
@@ -51,10 +57,23 @@ export function addConsume(program: Command, cli: CommandLine): void {
       'stop before this position: end (the current end), OFFSET or @TIME',
       option(parseEndPosition)
     )
-    .option('--max <n>', 'stop after this many records', option(integer(1, Number.MAX_SAFE_INTEGER)))
+    .option('--max <n>', 'stop after printing this many records', option(integer(1, Number.MAX_SAFE_INTEGER)))
+    .option('-k, --key <text>', 'print only records with exactly this key', collectText)
+    .option(
+      '--grep <text>',
+      'print only records that contain this text in the key, the value or a header (repeatable)',
+      collectText
+    )
+    .option('-i, --ignore-case', 'ignore case in --grep')
+    .option(
+      '--where <field=value>',
+      'print only records whose JSON value has this field, such as user.id=42; ' +
+        'the other operators are != < <= > >= (repeatable)',
+      collectText
+    )
     .option(
       '--group <group>',
-      'join this consumer group and commit the offsets of printed records; ' +
+      'join this consumer group and commit the offsets of printed and filtered-out records; ' +
         '--from applies only to partitions without a committed offset (default: start)'
     )
     .option(
@@ -75,6 +94,7 @@ export function addConsume(program: Command, cli: CommandLine): void {
 }
 
 async function consume(run: CommandRun, topics: readonly string[], options: ConsumeOptions): Promise<void> {
+  const filter = filterOf(options)
   const weir = await run.connect()
   const selection = await selectRecords(weir, topics, options, (text) => {
     run.note(text)
@@ -99,7 +119,8 @@ async function consume(run: CommandRun, topics: readonly string[], options: Cons
     // Do not close a group member here, because it must commit first. It stops after its current poll, which is short.
     if (options.group === undefined) void consumer.close()
   })
-  const printer = new RecordPrinter(run, options, selection)
+  const printer = new RecordPrinter(run, options, selection, filter)
+  const report = filter === undefined ? undefined : new SearchReport(run, options)
   // Without a group, the SDK consumer is a WeirConsumer, which has the internal `pollEach` method.
   const poll =
     options.group !== undefined
@@ -108,14 +129,28 @@ async function consume(run: CommandRun, topics: readonly string[], options: Cons
   try {
     let lastRecordMs = run.io.nowMs()
     while (!stop.signal.aborted && printer.remaining > 0 && !consumer.finished) {
-      if ((await pollUnlessAborted(poll, stop.signal)) > 0) lastRecordMs = run.io.nowMs()
+      const received = await pollUnlessAborted(poll, stop.signal)
+      if (received > 0) lastRecordMs = run.io.nowMs()
       else if (selection.consumer.until === 'end') checkNotStalled(run, selection.topics, lastRecordMs)
       await printer.write()
+      report?.update(received, printer.printed)
     }
+    report?.finish(printer.printed)
     if (options.group !== undefined) await (consumer as GroupConsumer).commit()
   } finally {
     removeHandler()
     await consumer.close()
+  }
+}
+
+function filterOf({ grep = [], ignoreCase = false, key: keys = [], where = [] }: ConsumeOptions) {
+  const [key] = keys
+  if (keys.length > 1) throw new UsageError('--key can be given only once', 'a record has only one key')
+  if (ignoreCase && grep.length === 0) throw new UsageError('--ignore-case requires --grep')
+  try {
+    return compileFilter({ text: grep, ignoreCase, where, ...(key === undefined ? {} : { key }) })
+  } catch (error) {
+    throw error instanceof WeirError ? new UsageError(error.message, error.hint) : error
   }
 }
 
@@ -156,6 +191,8 @@ async function pollUnlessAborted(poll: () => Promise<number>, stop: AbortSignal)
 class RecordPrinter {
   /** The number of records that can still be printed before --max is reached. */
   remaining: number
+  printed = 0
+  readonly #filter: CompiledFilter | undefined
   readonly #io: CommandRun['io']
   readonly #out = new OutputBuffer()
   readonly #includes: RecordSelection['includes']
@@ -163,7 +200,13 @@ class RecordPrinter {
   readonly #nullText: Uint8Array
   readonly #separator: Uint8Array
 
-  constructor(run: CommandRun, options: ConsumeOptions, { includes, topics }: RecordSelection) {
+  constructor(
+    run: CommandRun,
+    options: ConsumeOptions,
+    { includes, topics }: RecordSelection,
+    filter?: CompiledFilter
+  ) {
+    this.#filter = filter
     this.remaining = options.max ?? Infinity
     this.#io = run.io
     this.#includes = includes
@@ -177,6 +220,8 @@ class RecordPrinter {
   /** Buffers one record. Returns false once --max is reached. */
   print(record: ConsumedRecord): boolean {
     if (this.#includes !== undefined && !this.#includes(record)) return true
+    if (this.#filter?.matches(record) === false) return true
+    this.printed++
     this.#print(record, this.#out, this.#nullText)
     this.#out.bytes(this.#separator)
     return --this.remaining > 0

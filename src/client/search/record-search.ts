@@ -1,0 +1,240 @@
+// Implements `Weir.search`. It fetches from the partition that is furthest behind in result order, until no partition
+// can contribute to the page anymore or a limit is reached.
+
+import { weirError } from '../../base/error-code.ts'
+import * as batch from '../../records/batch.ts'
+import { markerAt, RecordWalker, type StoredRecord } from '../../records/record.ts'
+import type { FetchResult, Isolation } from '../../rpc/messages.ts'
+import { errorOf } from '../../rpc/status-codec.ts'
+import type { ClusterClient } from '../cluster/cluster-client.ts'
+import { PartitionScan } from './partition-scan.ts'
+import { compileFilter, type CompiledFilter } from './record-filter.ts'
+import { ResultPage } from './result-page.ts'
+import { formatCursor, parseCursor, type OffsetRange } from './search-cursor.ts'
+import { checkedSearchOptions, searchLimits, type SearchLimits } from './search-options.ts'
+import { resolveRanges } from './search-ranges.ts'
+import { SearchSession } from './search-session.ts'
+import type { FoundRecord, SearchOptions, SearchResult } from './search-types.ts'
+import { withOutcomes } from './transaction-outcomes.ts'
+
+/** The number of partitions whose first fetch shares one request. */
+const PARTITIONS_PER_FETCH = 64
+/** A search checks whether it should pause after it has examined this many bytes. */
+const PAUSE_CHECK_BYTES = 16 * 1024
+/** The largest batch or record to which the whole filter is applied without a pause. */
+const UNINTERRUPTED_BYTES_MAX = 1024 * 1024
+
+export async function searchRecords(cluster: ClusterClient, given: SearchOptions): Promise<SearchResult> {
+  const options = checkedSearchOptions(given)
+  const limits = searchLimits(options)
+  const filter = compileFilter(options.filter ?? {})
+  const cursor = options.cursor === undefined ? undefined : parseCursor(options.cursor)
+  const isolation = options.isolation === 'read_uncommitted' ? 0 : 1
+  const session = new SearchSession(cluster, options, cursor?.topicId)
+  try {
+    const { ranges, tailCursor, topicId, unresolved } = await resolveRanges(session, options, cursor, isolation)
+    const search = new RecordSearch({ session, options, limits, filter, isolation }, ranges)
+    const limit = await search.run()
+    const { records } = search.page
+    const remaining = [...search.scans.values()].map((scan) => scan.remaining).filter(({ end, start }) => start < end)
+    const leaderless = remaining.map(({ partition }) => partition).filter((one) => session.leaderOf(one) === '')
+    const isFull = remaining.length > leaderless.length
+    return {
+      topicId,
+      records: isolation === 0 ? await withOutcomes(session, records) : records,
+      stoppedBy: remaining.length === 0 ? 'end' : (limit ?? (isFull ? 'records' : 'unavailable')),
+      cursor: remaining.length === 0 ? undefined : formatCursor({ topicId, isTail: false, ranges: remaining }),
+      tailCursor,
+      scannedBytes: search.scannedBytes,
+      scannedOffsets: countOffsets(ranges) - countOffsets(remaining),
+      remainingOffsets: countOffsets(remaining),
+      unavailablePartitions: [...unresolved, ...leaderless]
+    }
+  } finally {
+    session.close()
+  }
+}
+
+function countOffsets(ranges: readonly OffsetRange[]): number {
+  return ranges.reduce((sum, { end, start }) => sum + end - start, 0)
+}
+
+interface SearchPlan {
+  readonly session: SearchSession
+  readonly options: SearchOptions
+  readonly limits: SearchLimits
+  readonly filter: CompiledFilter | undefined
+  readonly isolation: Isolation
+}
+
+class RecordSearch {
+  readonly page: ResultPage
+  readonly scans = new Map<number, PartitionScan>()
+  scannedBytes = 0
+  readonly #plan: SearchPlan
+  readonly #isBackward: boolean
+  readonly #endMs: number
+  /** The limits apply only after the first progress, so that a series of searches always terminates. */
+  #hasProgressed = false
+
+  constructor(plan: SearchPlan, ranges: readonly OffsetRange[]) {
+    this.#plan = plan
+    this.#isBackward = plan.options.order === 'newest'
+    this.#endMs = plan.session.cluster.nowMs + plan.limits.maxDurationMs
+    this.page = new ResultPage(plan.limits, ({ offset, partition }) => {
+      this.scans.get(partition)!.omit(offset)
+    })
+    for (const range of ranges) {
+      const scan = new PartitionScan(range, this.#isBackward)
+      if (plan.options.order === 'partition') scan.rank = range.partition
+      if (!scan.isFinished) this.scans.set(range.partition, scan)
+    }
+  }
+
+  /** Resolves with the limit that stopped the search, if any. */
+  async run(): Promise<'bytes' | 'time' | undefined> {
+    const { isolation, session } = this.#plan
+    for (let stalls = 0; ; ) {
+      const scans = this.#nextScans()
+      if (scans.length === 0) return undefined
+      if (this.#reachedLimit !== undefined) return this.#reachedLimit
+      await session.pause()
+      const results = await session.fetch(scans, isolation)
+      let isStalled = results.length > 0
+      for (const [index, scan] of scans.entries()) {
+        scan.hasFetched = true
+        const result = results[index]
+        if (result !== undefined && (await this.#scanResponse(scan, result))) isStalled = false
+      }
+      if (!isStalled) stalls = 0
+      else if (session.cluster.nowMs >= this.#endMs) return 'time'
+      // The user's quota is exhausted, or the high watermark of a new leader has not caught up yet.
+      else await session.wait(session.cluster.backOff(stalls++, Infinity, undefined))
+    }
+  }
+
+  get #reachedLimit(): 'bytes' | 'time' | undefined {
+    const { limits, session } = this.#plan
+    if (!this.#hasProgressed) return undefined
+    if (this.scannedBytes >= limits.maxBytes) return 'bytes'
+    return session.cluster.nowMs >= this.#endMs ? 'time' : undefined
+  }
+
+  /** Returns the partitions for the next fetch request, which all have the same leader. */
+  #nextScans(): readonly PartitionScan[] {
+    const { options, session } = this.#plan
+    const open: PartitionScan[] = []
+    let next: PartitionScan | undefined
+    for (const scan of this.scans.values()) {
+      if (scan.isFinished || scan.rank >= this.page.cutoff || session.leaderOf(scan.partition) === '') continue
+      if (!scan.hasFetched) open.push(scan)
+      if (next === undefined || scan.rank < next.rank) next = scan
+    }
+    if (next === undefined) return []
+    if (open.length === 0 || options.order === 'partition') return [next]
+    const leader = session.leaderOf(open[0]!.partition)
+    return open.filter(({ partition }) => session.leaderOf(partition) === leader).slice(0, PARTITIONS_PER_FETCH)
+  }
+
+  /** Resolves with false if the response contains nothing new. */
+  async #scanResponse(scan: PartitionScan, result: FetchResult): Promise<boolean> {
+    const { batches: bytes, highWatermark, logStartOffset, nextOffset } = result
+    const offset = scan.fetchOffset
+    if (errorOf(result.status) !== undefined) {
+      // Retention or a truncation has removed part of the range.
+      if (offset < logStartOffset) scan.start = logStartOffset
+      else scan.end = Math.min(offset, highWatermark)
+      return true
+    }
+    if (nextOffset <= offset) return false
+    const batches = scan.batchesToScan(bytes, nextOffset)
+    if (batches === undefined) {
+      this.scannedBytes += bytes.length
+      return true
+    }
+    for (const at of batches) {
+      if (scan.isFinished || this.#reachedLimit !== undefined) return true
+      await this.#scanBatch(scan, bytes, at)
+      scan.passBatch(bytes, at)
+      this.#hasProgressed = true
+    }
+    scan.pass(offset, nextOffset)
+    this.#hasProgressed = true
+    return true
+  }
+
+  async #scanBatch(scan: PartitionScan, bytes: Uint8Array, at: number): Promise<void> {
+    const { filter, options, session } = this.#plan
+    if (session.isPauseDue) await session.pause()
+    const size = batch.batchBytes(bytes, at)
+    const problem = batch.checkFrame(bytes, at, at + size)
+    if (problem !== undefined) throw weirError('CORRUPT_MESSAGE', `a fetched batch is corrupt: ${problem}`)
+    const walker = new RecordWalker(bytes, at)
+    const content = batch.codecOf(bytes, at) === 0 ? bytes.subarray(at, at + size) : walker.bytes
+    this.scannedBytes += content.length
+    const mayMatch = batch.isControl(bytes, at)
+      ? options.markers === true && filter === undefined && markerAt(bytes, at) !== undefined
+      : filter === undefined || content.length > UNINTERRUPTED_BYTES_MAX || filter.mayMatch(content)
+    for (const record of mayMatch ? await this.#findMatches(scan, walker) : []) {
+      this.#raiseRank(scan, record.timestamp)
+      if (scan.rank >= this.page.cutoff) return scan.omit(record.offset)
+      this.page.add(scan.rank, this.#describe(record, scan.partition, bytes, at))
+    }
+    this.#raiseRank(scan, batch.maxTimestamp(bytes, at))
+  }
+
+  /** Returns the first matches of a batch in scan order: all of them, or at least one more than the page can hold. */
+  async #findMatches(scan: PartitionScan, walker: RecordWalker): Promise<readonly StoredRecord[]> {
+    const { filter, limits, session } = this.#plan
+    const needed = limits.maxRecords + 1
+    let matches: StoredRecord[] = []
+    let uncheckedBytes = 0
+    while (walker.next() && walker.offset < scan.end) {
+      uncheckedBytes += walker.sizeBytes
+      if (uncheckedBytes >= PAUSE_CHECK_BYTES) {
+        uncheckedBytes = 0
+        if (session.isPauseDue) await session.pause()
+      }
+      if (walker.offset < scan.start) continue
+      const isLarge = walker.sizeBytes > UNINTERRUPTED_BYTES_MAX
+      if (filter !== undefined && !(isLarge ? await this.#matchesLarge(filter, walker) : filter.matches(walker)))
+        continue
+      matches.push(walker.record())
+      if (!this.#isBackward && matches.length === needed) break
+      if (matches.length === 2 * needed) matches = matches.slice(needed)
+    }
+    return this.#isBackward ? matches.toReversed() : matches
+  }
+
+  async #matchesLarge({ tests }: CompiledFilter, walker: RecordWalker): Promise<boolean> {
+    for (const test of tests) {
+      if (!test(walker)) return false
+      await this.#plan.session.pause()
+    }
+    return true
+  }
+
+  /** Timestamps need not follow the order of offsets, so the rank of a record is the highest one up to that record. */
+  #raiseRank(scan: PartitionScan, timestamp: number): void {
+    if (this.#plan.options.order === 'partition') return
+    scan.rank = Math.max(scan.rank, this.#isBackward ? -timestamp : timestamp)
+  }
+
+  #describe(record: StoredRecord, partition: number, bytes: Uint8Array, at: number): FoundRecord {
+    const { isolation, session } = this.#plan
+    const found = {
+      topic: session.topic,
+      partition,
+      ...record,
+      keyBytes: record.key?.length ?? -1,
+      valueBytes: record.value?.length ?? -1,
+      headerCount: record.headers.length,
+      truncated: false,
+      producerId: batch.producerId(bytes, at)
+    }
+    if (batch.isControl(bytes, at))
+      return { ...found, marker: markerAt(bytes, at)!.type === 'COMMIT' ? 'commit' : 'abort' }
+    if (!batch.isTransactional(bytes, at)) return found
+    return { ...found, transaction: isolation === 0 ? 'pending' : 'committed' }
+  }
+}
