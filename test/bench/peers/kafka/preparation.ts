@@ -1,5 +1,6 @@
 // Prepares the two clusters for each benchmark: warms up their JIT compilers and sets up shared topics.
 
+import { noop } from '../../../../src/base/async.ts'
 import type { Benchmark, Fixture, WarmUp } from './benchmark.ts'
 import type { ComparedCluster } from './compared-cluster.ts'
 import { WARM_UP_SECONDS } from './options.ts'
@@ -38,7 +39,11 @@ export class Preparation {
     for (const side of this.#sides) {
       if (this.#withFixture.has(side)) continue
       this.#report(`setting up ${side.name}`)
-      await fixture.setUp(side)
+      await fixture.setUp(side).catch(async (error: unknown) => {
+        // Thousands of leftover partitions would slow down all later benchmarks on this cluster.
+        await fixture.tearDown(side).catch(noop)
+        throw error
+      })
       this.#withFixture.add(side)
     }
   }
