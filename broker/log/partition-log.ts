@@ -762,6 +762,16 @@ export class PartitionLog {
     return additionalDeletion(this.#retentionInput(this.#deps.clock.wallMs()), limits)
   }
 
+  /** The segments and limits from which `applyRetention` would decide now. */
+  get retention(): RetentionInput {
+    return this.#retentionInput(this.#deps.clock.wallMs())
+  }
+
+  /** True if the volume has less than log.min.free.bytes free. */
+  get isDiskFull(): boolean {
+    return this.#deps.space.isFull
+  }
+
   #retentionInput(nowMs: number): RetentionInput {
     return {
       segments: this.#segments.all,

@@ -6,6 +6,8 @@ export interface RetainedSegment {
   readonly sizeBytes: number
   /** See `Segment.newestMs`. If it is -1, time-based retention does not apply to the segment. */
   readonly newestMs: number
+  /** See `Segment.firstTimestamp`. It does not affect retention. */
+  readonly firstTimestamp?: number | undefined
 }
 
 export interface RetentionInput {

@@ -170,6 +170,8 @@ function createClientHandlers(config: BrokerConfig, ports: Ports, backends: Requ
       access,
       config,
       replicas,
+      peers,
+      clock,
       timers,
       image,
       disk,

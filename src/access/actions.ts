@@ -24,7 +24,15 @@ const on = (resource: ProtectedResource, operation: Operation, ...requests: read
 export const ACTIONS = {
   produce: on('TOPIC', 'WRITE', 'Produce', 'Data/Produce', 'Data/ProduceStream'),
   fetch: on('TOPIC', 'READ', 'Fetch', 'Data/Fetch', 'Data/FetchStream'),
-  findOffsets: on('TOPIC', 'DESCRIBE', 'ListOffsets', 'OffsetForLeaderEpoch', 'Data/ListOffsets', 'Data/DescribeLag'),
+  findOffsets: on(
+    'TOPIC',
+    'DESCRIBE',
+    'ListOffsets',
+    'OffsetForLeaderEpoch',
+    'Data/ListOffsets',
+    'Data/DescribeLag',
+    'Data/DescribeReplicas'
+  ),
   describeTopic: on(
     'TOPIC',
     'DESCRIBE',

@@ -29,6 +29,7 @@ import type {
 } from './admin/cluster-types.ts'
 import type { HealthReport } from './admin/health-types.ts'
 import type { PartitionMove } from './admin/move-types.ts'
+import type { PartitionReplicas } from './admin/replica-types.ts'
 import type { Producer, ProducerOptions } from './producer/producer-types.ts'
 import type { SearchOptions, SearchResult } from './search/search-types.ts'
 import type { TopicPartition } from '../base/topic-partition.ts'
@@ -46,6 +47,7 @@ export type * from './consumer/consumer-types.ts'
 export type * from './group/group-types.ts'
 export type * from './admin/health-types.ts'
 export type * from './admin/move-types.ts'
+export type * from './admin/replica-types.ts'
 export type * from './producer/producer-types.ts'
 export type * from './search/search-types.ts'
 export type * from '../base/topic-partition.ts'
@@ -412,6 +414,11 @@ export interface Admin extends AccessAdmin, BalanceAdmin {
    * exist, and with NETWORK_EXCEPTION if it is unreachable.
    */
   describeLogDir(brokerId: number): Promise<LogDirDescription>
+  /**
+   * Returns the offsets of every replica of up to 10,000 `partitions` of a topic (default: all). It sends one request to
+   * each broker, and works without a quorum. The replicas of a broker that does not respond have an `error`.
+   */
+  describeReplicas(topic: string, partitions?: readonly number[]): Promise<readonly PartitionReplicas[]>
   /** Returns the producers known to the partition leader, least recently active first. */
   describeProducers(partition: TopicPartition): Promise<readonly ActiveProducer[]>
   /** Returns the state of the controller quorum and the replication progress of each controller. */

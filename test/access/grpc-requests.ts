@@ -67,6 +67,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Data/GetMetadata': list({ topics: [] }),
   'Data/TrimPartition': of({ ...partition, beforeOffset: 0 }),
   'Data/DescribeProducers': of(partition),
+  'Data/DescribeReplicas': of({ topic: 'secret', partitions: [], includeStorage: true }),
   'Data/DescribeLogDir': of({}),
   'Data/DescribeStaticConfig': of({}),
   'describeTopicConfigs Data/PreviewRetention': of({ topic: 'secret', thisBroker: false, set: [], unset: [] }),

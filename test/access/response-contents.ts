@@ -245,6 +245,7 @@ export function grpcContents(topicId: string): Readonly<Record<string, ExpectedC
     'Data/TrimPartition': { probes: [of({ ...byId, beforeOffset: 0 })] },
     'Data/GetMetadata': { filtered: ['topic'], probes: [of({ topics: ['secret'] })] },
     'Data/PreviewRetention': { filtered: ['topic'] },
+    'Data/DescribeReplicas': { filtered: ['setting'] },
     'Data/DescribeLogDir': { operator: ['topic'] },
     'Groups/Join': {
       filtered: ['topic'],

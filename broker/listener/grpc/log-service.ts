@@ -1,5 +1,5 @@
 // The Data service methods that inspect or trim this broker's logs and report its configuration: TrimPartition,
-// DescribeProducers, DescribeLag, DescribeLogDir, DescribeStaticConfig and PreviewRetention.
+// DescribeProducers, DescribeLag, DescribeReplicas, DescribeLogDir, DescribeStaticConfig and PreviewRetention.
 
 import { WeirError, weirError } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
@@ -11,13 +11,17 @@ import { describeLogDir, type LogDirDependencies } from '../../replica/log-dir.t
 import { authorizeAndFindLeader, authorizeAndFindReplica, type LookupDependencies } from '../../replica/lookup.ts'
 import { computeLag } from '../../replica/lag.ts'
 import { deleteRecordsBefore } from '../../replica/delete-records.ts'
+import { describeReplicas, type ReplicaStatusDependencies } from '../../replica/replica-status.ts'
 import { previewRetention, type RetentionPreviewDependencies } from '../../replica/retention-preview.ts'
 
 /** The margin subtracted from the caller's timeout, so that the response arrives before the caller's deadline. */
 const MARGIN_MS = 50
 const PARTITIONS_MAX = 10_000
 
-export interface LogServiceDependencies extends LogDirDependencies, RetentionPreviewDependencies {
+export interface LogServiceDependencies
+  extends LogDirDependencies,
+    RetentionPreviewDependencies,
+    ReplicaStatusDependencies {
   readonly timers: Timers
 }
 
@@ -54,6 +58,7 @@ export function logService(deps: LogServiceDependencies): readonly Handler[] {
       }
       return { partitions: await Promise.all(partitions.map((requested) => describeLag(deps, principal, requested))) }
     }),
+    unary(methods.data.describeReplicas, (request, { principal }) => describeReplicas(deps, principal, request)),
     unary(methods.data.describeLogDir, (_request, { principal }) => describeLogDir(deps, principal)),
     unary(methods.data.previewRetention, (request, { principal }) =>
       Promise.resolve().then(() => ({ replicas: previewRetention(deps, principal, request) }))

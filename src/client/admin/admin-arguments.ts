@@ -251,6 +251,10 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
   decommissionBroker: [['id', ID]],
   unregisterBroker: [['id', ID]],
   describeLogDir: [['brokerId', ID]],
+  describeReplicas: [
+    ['topic', NAME],
+    ['partitions', listOf(INTEGER)]
+  ],
   describeProducers: [['partition', PARTITION]],
   backupQuorum: [['options', shape<BackupOptions>({ onProgress: FUNCTION })]],
   describeQuorum: [],

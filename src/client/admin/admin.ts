@@ -20,6 +20,7 @@ import { toMovePlan } from './move-plan.ts'
 import { callLeader } from '../cluster/leader-call.ts'
 import { resolvePositions } from '../consumer/offset-lookup.ts'
 import { QuorumAdmin } from './quorum-admin.ts'
+import { describeReplicas } from './replica-description.ts'
 import { TransactionAdmin } from './transaction-admin.ts'
 import { observeUpgrade, rethrowConfigError } from './upgrade-status.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
@@ -57,6 +58,7 @@ import type {
   PartitionListing,
   PartitionMove,
   PartitionOffset,
+  PartitionReplicas,
   Position,
   QuorumBackup,
   QuorumDescription,
@@ -312,6 +314,10 @@ export class WeirAdmin implements Admin {
       .catch((error: unknown) => {
         throw asWeirError(error)
       })
+  }
+
+  describeReplicas(topic: string, partitions?: readonly number[]): Promise<readonly PartitionReplicas[]> {
+    return describeReplicas(this.#cluster, topic, partitions)
   }
 
   async describeProducers(partition: TopicPartition): Promise<readonly ActiveProducer[]> {

@@ -66,6 +66,11 @@ export class ClusterClient {
     return Math.max(this.#view.brokerCount, 1)
   }
 
+  /** The registered brokers, as of the latest metadata response. */
+  get brokers(): GetMetadataResponse['brokers'] {
+    return this.#view.brokers
+  }
+
   /** The time since the last refresh finished, whether or not it succeeded. */
   get metadataAgeMs(): number {
     return this.nowMs - this.#refreshedMs

@@ -58,6 +58,10 @@ export class ClusterView {
     return [...all.filter(({ fenced }) => !fenced), ...all.filter(({ fenced }) => fenced)].map(({ address }) => address)
   }
 
+  get brokers(): readonly BrokerAddress[] {
+    return [...this.#brokers.values()]
+  }
+
   get brokerCount(): number {
     return this.#brokers.size
   }

@@ -62,6 +62,8 @@ import type { DescribeQuorumRequest as _weir_v1_DescribeQuorumRequest, DescribeQ
 import type { DescribeQuorumResponse as _weir_v1_DescribeQuorumResponse, DescribeQuorumResponse__Output as _weir_v1_DescribeQuorumResponse__Output } from './weir/v1/DescribeQuorumResponse.ts';
 import type { DescribeQuotasRequest as _weir_v1_DescribeQuotasRequest, DescribeQuotasRequest__Output as _weir_v1_DescribeQuotasRequest__Output } from './weir/v1/DescribeQuotasRequest.ts';
 import type { DescribeQuotasResponse as _weir_v1_DescribeQuotasResponse, DescribeQuotasResponse__Output as _weir_v1_DescribeQuotasResponse__Output } from './weir/v1/DescribeQuotasResponse.ts';
+import type { DescribeReplicasRequest as _weir_v1_DescribeReplicasRequest, DescribeReplicasRequest__Output as _weir_v1_DescribeReplicasRequest__Output } from './weir/v1/DescribeReplicasRequest.ts';
+import type { DescribeReplicasResponse as _weir_v1_DescribeReplicasResponse, DescribeReplicasResponse__Output as _weir_v1_DescribeReplicasResponse__Output } from './weir/v1/DescribeReplicasResponse.ts';
 import type { DescribeStaticConfigRequest as _weir_v1_DescribeStaticConfigRequest, DescribeStaticConfigRequest__Output as _weir_v1_DescribeStaticConfigRequest__Output } from './weir/v1/DescribeStaticConfigRequest.ts';
 import type { DescribeStaticConfigResponse as _weir_v1_DescribeStaticConfigResponse, DescribeStaticConfigResponse__Output as _weir_v1_DescribeStaticConfigResponse__Output } from './weir/v1/DescribeStaticConfigResponse.ts';
 import type { DescribeTopicsRequest as _weir_v1_DescribeTopicsRequest, DescribeTopicsRequest__Output as _weir_v1_DescribeTopicsRequest__Output } from './weir/v1/DescribeTopicsRequest.ts';
@@ -84,6 +86,7 @@ import type { FetchStreamResponse as _weir_v1_FetchStreamResponse, FetchStreamRe
 import type { FetchStreamSubscribe as _weir_v1_FetchStreamSubscribe, FetchStreamSubscribe__Output as _weir_v1_FetchStreamSubscribe__Output } from './weir/v1/FetchStreamSubscribe.ts';
 import type { FinalizeUpgradeRequest as _weir_v1_FinalizeUpgradeRequest, FinalizeUpgradeRequest__Output as _weir_v1_FinalizeUpgradeRequest__Output } from './weir/v1/FinalizeUpgradeRequest.ts';
 import type { FinalizeUpgradeResponse as _weir_v1_FinalizeUpgradeResponse, FinalizeUpgradeResponse__Output as _weir_v1_FinalizeUpgradeResponse__Output } from './weir/v1/FinalizeUpgradeResponse.ts';
+import type { FollowerProgress as _weir_v1_FollowerProgress, FollowerProgress__Output as _weir_v1_FollowerProgress__Output } from './weir/v1/FollowerProgress.ts';
 import type { GetMetadataRequest as _weir_v1_GetMetadataRequest, GetMetadataRequest__Output as _weir_v1_GetMetadataRequest__Output } from './weir/v1/GetMetadataRequest.ts';
 import type { GetMetadataResponse as _weir_v1_GetMetadataResponse, GetMetadataResponse__Output as _weir_v1_GetMetadataResponse__Output } from './weir/v1/GetMetadataResponse.ts';
 import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Output } from './weir/v1/Header.ts';
@@ -104,6 +107,7 @@ import type { ListTopicsRequest as _weir_v1_ListTopicsRequest, ListTopicsRequest
 import type { ListTopicsResponse as _weir_v1_ListTopicsResponse, ListTopicsResponse__Output as _weir_v1_ListTopicsResponse__Output } from './weir/v1/ListTopicsResponse.ts';
 import type { ListUsersRequest as _weir_v1_ListUsersRequest, ListUsersRequest__Output as _weir_v1_ListUsersRequest__Output } from './weir/v1/ListUsersRequest.ts';
 import type { ListUsersResponse as _weir_v1_ListUsersResponse, ListUsersResponse__Output as _weir_v1_ListUsersResponse__Output } from './weir/v1/ListUsersResponse.ts';
+import type { LocalReplica as _weir_v1_LocalReplica, LocalReplica__Output as _weir_v1_LocalReplica__Output } from './weir/v1/LocalReplica.ts';
 import type { MoveListing as _weir_v1_MoveListing, MoveListing__Output as _weir_v1_MoveListing__Output } from './weir/v1/MoveListing.ts';
 import type { MovePartitionsRequest as _weir_v1_MovePartitionsRequest, MovePartitionsRequest__Output as _weir_v1_MovePartitionsRequest__Output } from './weir/v1/MovePartitionsRequest.ts';
 import type { MovePartitionsResponse as _weir_v1_MovePartitionsResponse, MovePartitionsResponse__Output as _weir_v1_MovePartitionsResponse__Output } from './weir/v1/MovePartitionsResponse.ts';
@@ -112,10 +116,12 @@ import type { MoveProgress as _weir_v1_MoveProgress, MoveProgress__Output as _we
 import type { MoveResult as _weir_v1_MoveResult, MoveResult__Output as _weir_v1_MoveResult__Output } from './weir/v1/MoveResult.ts';
 import type { MoveStall as _weir_v1_MoveStall, MoveStall__Output as _weir_v1_MoveStall__Output } from './weir/v1/MoveStall.ts';
 import type { NewTopic as _weir_v1_NewTopic, NewTopic__Output as _weir_v1_NewTopic__Output } from './weir/v1/NewTopic.ts';
+import type { OffsetRange as _weir_v1_OffsetRange, OffsetRange__Output as _weir_v1_OffsetRange__Output } from './weir/v1/OffsetRange.ts';
 import type { PartitionLag as _weir_v1_PartitionLag, PartitionLag__Output as _weir_v1_PartitionLag__Output } from './weir/v1/PartitionLag.ts';
 import type { PartitionListing as _weir_v1_PartitionListing, PartitionListing__Output as _weir_v1_PartitionListing__Output } from './weir/v1/PartitionListing.ts';
 import type { PartitionMetadata as _weir_v1_PartitionMetadata, PartitionMetadata__Output as _weir_v1_PartitionMetadata__Output } from './weir/v1/PartitionMetadata.ts';
 import type { PartitionMove as _weir_v1_PartitionMove, PartitionMove__Output as _weir_v1_PartitionMove__Output } from './weir/v1/PartitionMove.ts';
+import type { PartitionReplica as _weir_v1_PartitionReplica, PartitionReplica__Output as _weir_v1_PartitionReplica__Output } from './weir/v1/PartitionReplica.ts';
 import type { PlannedBroker as _weir_v1_PlannedBroker, PlannedBroker__Output as _weir_v1_PlannedBroker__Output } from './weir/v1/PlannedBroker.ts';
 import type { PlannedMove as _weir_v1_PlannedMove, PlannedMove__Output as _weir_v1_PlannedMove__Output } from './weir/v1/PlannedMove.ts';
 import type { PreviewRetentionRequest as _weir_v1_PreviewRetentionRequest, PreviewRetentionRequest__Output as _weir_v1_PreviewRetentionRequest__Output } from './weir/v1/PreviewRetentionRequest.ts';
@@ -137,9 +143,11 @@ import type { RemoveControllerResponse as _weir_v1_RemoveControllerResponse, Rem
 import type { ReplicaList as _weir_v1_ReplicaList, ReplicaList__Output as _weir_v1_ReplicaList__Output } from './weir/v1/ReplicaList.ts';
 import type { ReplicaRetention as _weir_v1_ReplicaRetention, ReplicaRetention__Output as _weir_v1_ReplicaRetention__Output } from './weir/v1/ReplicaRetention.ts';
 import type { ReplicaSize as _weir_v1_ReplicaSize, ReplicaSize__Output as _weir_v1_ReplicaSize__Output } from './weir/v1/ReplicaSize.ts';
+import type { ReplicaStorage as _weir_v1_ReplicaStorage, ReplicaStorage__Output as _weir_v1_ReplicaStorage__Output } from './weir/v1/ReplicaStorage.ts';
 import type { ResumeBrokerRequest as _weir_v1_ResumeBrokerRequest, ResumeBrokerRequest__Output as _weir_v1_ResumeBrokerRequest__Output } from './weir/v1/ResumeBrokerRequest.ts';
 import type { ResumeBrokerResponse as _weir_v1_ResumeBrokerResponse, ResumeBrokerResponse__Output as _weir_v1_ResumeBrokerResponse__Output } from './weir/v1/ResumeBrokerResponse.ts';
 import type { ScramCredential as _weir_v1_ScramCredential, ScramCredential__Output as _weir_v1_ScramCredential__Output } from './weir/v1/ScramCredential.ts';
+import type { SegmentDescription as _weir_v1_SegmentDescription, SegmentDescription__Output as _weir_v1_SegmentDescription__Output } from './weir/v1/SegmentDescription.ts';
 import type { StalledMoves as _weir_v1_StalledMoves, StalledMoves__Output as _weir_v1_StalledMoves__Output } from './weir/v1/StalledMoves.ts';
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from './weir/v1/Status.ts';
 import type { TopicDescription as _weir_v1_TopicDescription, TopicDescription__Output as _weir_v1_TopicDescription__Output } from './weir/v1/TopicDescription.ts';
@@ -227,6 +235,8 @@ export interface ProtoGrpcType {
       DescribeQuorumResponse: MessageTypeDefinition<_weir_v1_DescribeQuorumResponse, _weir_v1_DescribeQuorumResponse__Output>
       DescribeQuotasRequest: MessageTypeDefinition<_weir_v1_DescribeQuotasRequest, _weir_v1_DescribeQuotasRequest__Output>
       DescribeQuotasResponse: MessageTypeDefinition<_weir_v1_DescribeQuotasResponse, _weir_v1_DescribeQuotasResponse__Output>
+      DescribeReplicasRequest: MessageTypeDefinition<_weir_v1_DescribeReplicasRequest, _weir_v1_DescribeReplicasRequest__Output>
+      DescribeReplicasResponse: MessageTypeDefinition<_weir_v1_DescribeReplicasResponse, _weir_v1_DescribeReplicasResponse__Output>
       DescribeStaticConfigRequest: MessageTypeDefinition<_weir_v1_DescribeStaticConfigRequest, _weir_v1_DescribeStaticConfigRequest__Output>
       DescribeStaticConfigResponse: MessageTypeDefinition<_weir_v1_DescribeStaticConfigResponse, _weir_v1_DescribeStaticConfigResponse__Output>
       DescribeTopicsRequest: MessageTypeDefinition<_weir_v1_DescribeTopicsRequest, _weir_v1_DescribeTopicsRequest__Output>
@@ -250,6 +260,7 @@ export interface ProtoGrpcType {
       FetchStreamSubscribe: MessageTypeDefinition<_weir_v1_FetchStreamSubscribe, _weir_v1_FetchStreamSubscribe__Output>
       FinalizeUpgradeRequest: MessageTypeDefinition<_weir_v1_FinalizeUpgradeRequest, _weir_v1_FinalizeUpgradeRequest__Output>
       FinalizeUpgradeResponse: MessageTypeDefinition<_weir_v1_FinalizeUpgradeResponse, _weir_v1_FinalizeUpgradeResponse__Output>
+      FollowerProgress: MessageTypeDefinition<_weir_v1_FollowerProgress, _weir_v1_FollowerProgress__Output>
       GetMetadataRequest: MessageTypeDefinition<_weir_v1_GetMetadataRequest, _weir_v1_GetMetadataRequest__Output>
       GetMetadataResponse: MessageTypeDefinition<_weir_v1_GetMetadataResponse, _weir_v1_GetMetadataResponse__Output>
       Header: MessageTypeDefinition<_weir_v1_Header, _weir_v1_Header__Output>
@@ -271,6 +282,7 @@ export interface ProtoGrpcType {
       ListTopicsResponse: MessageTypeDefinition<_weir_v1_ListTopicsResponse, _weir_v1_ListTopicsResponse__Output>
       ListUsersRequest: MessageTypeDefinition<_weir_v1_ListUsersRequest, _weir_v1_ListUsersRequest__Output>
       ListUsersResponse: MessageTypeDefinition<_weir_v1_ListUsersResponse, _weir_v1_ListUsersResponse__Output>
+      LocalReplica: MessageTypeDefinition<_weir_v1_LocalReplica, _weir_v1_LocalReplica__Output>
       MoveListing: MessageTypeDefinition<_weir_v1_MoveListing, _weir_v1_MoveListing__Output>
       MovePartitionsRequest: MessageTypeDefinition<_weir_v1_MovePartitionsRequest, _weir_v1_MovePartitionsRequest__Output>
       MovePartitionsResponse: MessageTypeDefinition<_weir_v1_MovePartitionsResponse, _weir_v1_MovePartitionsResponse__Output>
@@ -279,10 +291,12 @@ export interface ProtoGrpcType {
       MoveResult: MessageTypeDefinition<_weir_v1_MoveResult, _weir_v1_MoveResult__Output>
       MoveStall: MessageTypeDefinition<_weir_v1_MoveStall, _weir_v1_MoveStall__Output>
       NewTopic: MessageTypeDefinition<_weir_v1_NewTopic, _weir_v1_NewTopic__Output>
+      OffsetRange: MessageTypeDefinition<_weir_v1_OffsetRange, _weir_v1_OffsetRange__Output>
       PartitionLag: MessageTypeDefinition<_weir_v1_PartitionLag, _weir_v1_PartitionLag__Output>
       PartitionListing: MessageTypeDefinition<_weir_v1_PartitionListing, _weir_v1_PartitionListing__Output>
       PartitionMetadata: MessageTypeDefinition<_weir_v1_PartitionMetadata, _weir_v1_PartitionMetadata__Output>
       PartitionMove: MessageTypeDefinition<_weir_v1_PartitionMove, _weir_v1_PartitionMove__Output>
+      PartitionReplica: MessageTypeDefinition<_weir_v1_PartitionReplica, _weir_v1_PartitionReplica__Output>
       PlannedBroker: MessageTypeDefinition<_weir_v1_PlannedBroker, _weir_v1_PlannedBroker__Output>
       PlannedMove: MessageTypeDefinition<_weir_v1_PlannedMove, _weir_v1_PlannedMove__Output>
       PreviewRetentionRequest: MessageTypeDefinition<_weir_v1_PreviewRetentionRequest, _weir_v1_PreviewRetentionRequest__Output>
@@ -304,9 +318,11 @@ export interface ProtoGrpcType {
       ReplicaList: MessageTypeDefinition<_weir_v1_ReplicaList, _weir_v1_ReplicaList__Output>
       ReplicaRetention: MessageTypeDefinition<_weir_v1_ReplicaRetention, _weir_v1_ReplicaRetention__Output>
       ReplicaSize: MessageTypeDefinition<_weir_v1_ReplicaSize, _weir_v1_ReplicaSize__Output>
+      ReplicaStorage: MessageTypeDefinition<_weir_v1_ReplicaStorage, _weir_v1_ReplicaStorage__Output>
       ResumeBrokerRequest: MessageTypeDefinition<_weir_v1_ResumeBrokerRequest, _weir_v1_ResumeBrokerRequest__Output>
       ResumeBrokerResponse: MessageTypeDefinition<_weir_v1_ResumeBrokerResponse, _weir_v1_ResumeBrokerResponse__Output>
       ScramCredential: MessageTypeDefinition<_weir_v1_ScramCredential, _weir_v1_ScramCredential__Output>
+      SegmentDescription: MessageTypeDefinition<_weir_v1_SegmentDescription, _weir_v1_SegmentDescription__Output>
       StalledMoves: MessageTypeDefinition<_weir_v1_StalledMoves, _weir_v1_StalledMoves__Output>
       Status: MessageTypeDefinition<_weir_v1_Status, _weir_v1_Status__Output>
       TopicDescription: MessageTypeDefinition<_weir_v1_TopicDescription, _weir_v1_TopicDescription__Output>

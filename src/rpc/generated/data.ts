@@ -13,6 +13,8 @@ import type { DescribeLogDirRequest as _weir_v1_DescribeLogDirRequest, DescribeL
 import type { DescribeLogDirResponse as _weir_v1_DescribeLogDirResponse, DescribeLogDirResponse__Output as _weir_v1_DescribeLogDirResponse__Output } from './weir/v1/DescribeLogDirResponse.ts';
 import type { DescribeProducersRequest as _weir_v1_DescribeProducersRequest, DescribeProducersRequest__Output as _weir_v1_DescribeProducersRequest__Output } from './weir/v1/DescribeProducersRequest.ts';
 import type { DescribeProducersResponse as _weir_v1_DescribeProducersResponse, DescribeProducersResponse__Output as _weir_v1_DescribeProducersResponse__Output } from './weir/v1/DescribeProducersResponse.ts';
+import type { DescribeReplicasRequest as _weir_v1_DescribeReplicasRequest, DescribeReplicasRequest__Output as _weir_v1_DescribeReplicasRequest__Output } from './weir/v1/DescribeReplicasRequest.ts';
+import type { DescribeReplicasResponse as _weir_v1_DescribeReplicasResponse, DescribeReplicasResponse__Output as _weir_v1_DescribeReplicasResponse__Output } from './weir/v1/DescribeReplicasResponse.ts';
 import type { DescribeStaticConfigRequest as _weir_v1_DescribeStaticConfigRequest, DescribeStaticConfigRequest__Output as _weir_v1_DescribeStaticConfigRequest__Output } from './weir/v1/DescribeStaticConfigRequest.ts';
 import type { DescribeStaticConfigResponse as _weir_v1_DescribeStaticConfigResponse, DescribeStaticConfigResponse__Output as _weir_v1_DescribeStaticConfigResponse__Output } from './weir/v1/DescribeStaticConfigResponse.ts';
 import type { FetchPartition as _weir_v1_FetchPartition, FetchPartition__Output as _weir_v1_FetchPartition__Output } from './weir/v1/FetchPartition.ts';
@@ -23,6 +25,7 @@ import type { FetchStreamOpen as _weir_v1_FetchStreamOpen, FetchStreamOpen__Outp
 import type { FetchStreamRequest as _weir_v1_FetchStreamRequest, FetchStreamRequest__Output as _weir_v1_FetchStreamRequest__Output } from './weir/v1/FetchStreamRequest.ts';
 import type { FetchStreamResponse as _weir_v1_FetchStreamResponse, FetchStreamResponse__Output as _weir_v1_FetchStreamResponse__Output } from './weir/v1/FetchStreamResponse.ts';
 import type { FetchStreamSubscribe as _weir_v1_FetchStreamSubscribe, FetchStreamSubscribe__Output as _weir_v1_FetchStreamSubscribe__Output } from './weir/v1/FetchStreamSubscribe.ts';
+import type { FollowerProgress as _weir_v1_FollowerProgress, FollowerProgress__Output as _weir_v1_FollowerProgress__Output } from './weir/v1/FollowerProgress.ts';
 import type { GetMetadataRequest as _weir_v1_GetMetadataRequest, GetMetadataRequest__Output as _weir_v1_GetMetadataRequest__Output } from './weir/v1/GetMetadataRequest.ts';
 import type { GetMetadataResponse as _weir_v1_GetMetadataResponse, GetMetadataResponse__Output as _weir_v1_GetMetadataResponse__Output } from './weir/v1/GetMetadataResponse.ts';
 import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Output } from './weir/v1/Header.ts';
@@ -32,8 +35,11 @@ import type { ListOffsetsPartition as _weir_v1_ListOffsetsPartition, ListOffsets
 import type { ListOffsetsRequest as _weir_v1_ListOffsetsRequest, ListOffsetsRequest__Output as _weir_v1_ListOffsetsRequest__Output } from './weir/v1/ListOffsetsRequest.ts';
 import type { ListOffsetsResponse as _weir_v1_ListOffsetsResponse, ListOffsetsResponse__Output as _weir_v1_ListOffsetsResponse__Output } from './weir/v1/ListOffsetsResponse.ts';
 import type { ListOffsetsResult as _weir_v1_ListOffsetsResult, ListOffsetsResult__Output as _weir_v1_ListOffsetsResult__Output } from './weir/v1/ListOffsetsResult.ts';
+import type { LocalReplica as _weir_v1_LocalReplica, LocalReplica__Output as _weir_v1_LocalReplica__Output } from './weir/v1/LocalReplica.ts';
+import type { OffsetRange as _weir_v1_OffsetRange, OffsetRange__Output as _weir_v1_OffsetRange__Output } from './weir/v1/OffsetRange.ts';
 import type { PartitionLag as _weir_v1_PartitionLag, PartitionLag__Output as _weir_v1_PartitionLag__Output } from './weir/v1/PartitionLag.ts';
 import type { PartitionMetadata as _weir_v1_PartitionMetadata, PartitionMetadata__Output as _weir_v1_PartitionMetadata__Output } from './weir/v1/PartitionMetadata.ts';
+import type { PartitionReplica as _weir_v1_PartitionReplica, PartitionReplica__Output as _weir_v1_PartitionReplica__Output } from './weir/v1/PartitionReplica.ts';
 import type { PreviewRetentionRequest as _weir_v1_PreviewRetentionRequest, PreviewRetentionRequest__Output as _weir_v1_PreviewRetentionRequest__Output } from './weir/v1/PreviewRetentionRequest.ts';
 import type { PreviewRetentionResponse as _weir_v1_PreviewRetentionResponse, PreviewRetentionResponse__Output as _weir_v1_PreviewRetentionResponse__Output } from './weir/v1/PreviewRetentionResponse.ts';
 import type { ProducePartition as _weir_v1_ProducePartition, ProducePartition__Output as _weir_v1_ProducePartition__Output } from './weir/v1/ProducePartition.ts';
@@ -45,6 +51,8 @@ import type { RecordError as _weir_v1_RecordError, RecordError__Output as _weir_
 import type { RecordList as _weir_v1_RecordList, RecordList__Output as _weir_v1_RecordList__Output } from './weir/v1/RecordList.ts';
 import type { ReplicaRetention as _weir_v1_ReplicaRetention, ReplicaRetention__Output as _weir_v1_ReplicaRetention__Output } from './weir/v1/ReplicaRetention.ts';
 import type { ReplicaSize as _weir_v1_ReplicaSize, ReplicaSize__Output as _weir_v1_ReplicaSize__Output } from './weir/v1/ReplicaSize.ts';
+import type { ReplicaStorage as _weir_v1_ReplicaStorage, ReplicaStorage__Output as _weir_v1_ReplicaStorage__Output } from './weir/v1/ReplicaStorage.ts';
+import type { SegmentDescription as _weir_v1_SegmentDescription, SegmentDescription__Output as _weir_v1_SegmentDescription__Output } from './weir/v1/SegmentDescription.ts';
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from './weir/v1/Status.ts';
 import type { TopicMetadata as _weir_v1_TopicMetadata, TopicMetadata__Output as _weir_v1_TopicMetadata__Output } from './weir/v1/TopicMetadata.ts';
 import type { Transaction as _weir_v1_Transaction, Transaction__Output as _weir_v1_Transaction__Output } from './weir/v1/Transaction.ts';
@@ -70,6 +78,8 @@ export interface ProtoGrpcType {
       DescribeLogDirResponse: MessageTypeDefinition<_weir_v1_DescribeLogDirResponse, _weir_v1_DescribeLogDirResponse__Output>
       DescribeProducersRequest: MessageTypeDefinition<_weir_v1_DescribeProducersRequest, _weir_v1_DescribeProducersRequest__Output>
       DescribeProducersResponse: MessageTypeDefinition<_weir_v1_DescribeProducersResponse, _weir_v1_DescribeProducersResponse__Output>
+      DescribeReplicasRequest: MessageTypeDefinition<_weir_v1_DescribeReplicasRequest, _weir_v1_DescribeReplicasRequest__Output>
+      DescribeReplicasResponse: MessageTypeDefinition<_weir_v1_DescribeReplicasResponse, _weir_v1_DescribeReplicasResponse__Output>
       DescribeStaticConfigRequest: MessageTypeDefinition<_weir_v1_DescribeStaticConfigRequest, _weir_v1_DescribeStaticConfigRequest__Output>
       DescribeStaticConfigResponse: MessageTypeDefinition<_weir_v1_DescribeStaticConfigResponse, _weir_v1_DescribeStaticConfigResponse__Output>
       FetchForm: EnumTypeDefinition
@@ -81,6 +91,7 @@ export interface ProtoGrpcType {
       FetchStreamRequest: MessageTypeDefinition<_weir_v1_FetchStreamRequest, _weir_v1_FetchStreamRequest__Output>
       FetchStreamResponse: MessageTypeDefinition<_weir_v1_FetchStreamResponse, _weir_v1_FetchStreamResponse__Output>
       FetchStreamSubscribe: MessageTypeDefinition<_weir_v1_FetchStreamSubscribe, _weir_v1_FetchStreamSubscribe__Output>
+      FollowerProgress: MessageTypeDefinition<_weir_v1_FollowerProgress, _weir_v1_FollowerProgress__Output>
       GetMetadataRequest: MessageTypeDefinition<_weir_v1_GetMetadataRequest, _weir_v1_GetMetadataRequest__Output>
       GetMetadataResponse: MessageTypeDefinition<_weir_v1_GetMetadataResponse, _weir_v1_GetMetadataResponse__Output>
       Header: MessageTypeDefinition<_weir_v1_Header, _weir_v1_Header__Output>
@@ -91,8 +102,11 @@ export interface ProtoGrpcType {
       ListOffsetsRequest: MessageTypeDefinition<_weir_v1_ListOffsetsRequest, _weir_v1_ListOffsetsRequest__Output>
       ListOffsetsResponse: MessageTypeDefinition<_weir_v1_ListOffsetsResponse, _weir_v1_ListOffsetsResponse__Output>
       ListOffsetsResult: MessageTypeDefinition<_weir_v1_ListOffsetsResult, _weir_v1_ListOffsetsResult__Output>
+      LocalReplica: MessageTypeDefinition<_weir_v1_LocalReplica, _weir_v1_LocalReplica__Output>
+      OffsetRange: MessageTypeDefinition<_weir_v1_OffsetRange, _weir_v1_OffsetRange__Output>
       PartitionLag: MessageTypeDefinition<_weir_v1_PartitionLag, _weir_v1_PartitionLag__Output>
       PartitionMetadata: MessageTypeDefinition<_weir_v1_PartitionMetadata, _weir_v1_PartitionMetadata__Output>
+      PartitionReplica: MessageTypeDefinition<_weir_v1_PartitionReplica, _weir_v1_PartitionReplica__Output>
       PreviewRetentionRequest: MessageTypeDefinition<_weir_v1_PreviewRetentionRequest, _weir_v1_PreviewRetentionRequest__Output>
       PreviewRetentionResponse: MessageTypeDefinition<_weir_v1_PreviewRetentionResponse, _weir_v1_PreviewRetentionResponse__Output>
       ProducePartition: MessageTypeDefinition<_weir_v1_ProducePartition, _weir_v1_ProducePartition__Output>
@@ -104,6 +118,8 @@ export interface ProtoGrpcType {
       RecordList: MessageTypeDefinition<_weir_v1_RecordList, _weir_v1_RecordList__Output>
       ReplicaRetention: MessageTypeDefinition<_weir_v1_ReplicaRetention, _weir_v1_ReplicaRetention__Output>
       ReplicaSize: MessageTypeDefinition<_weir_v1_ReplicaSize, _weir_v1_ReplicaSize__Output>
+      ReplicaStorage: MessageTypeDefinition<_weir_v1_ReplicaStorage, _weir_v1_ReplicaStorage__Output>
+      SegmentDescription: MessageTypeDefinition<_weir_v1_SegmentDescription, _weir_v1_SegmentDescription__Output>
       Status: MessageTypeDefinition<_weir_v1_Status, _weir_v1_Status__Output>
       TopicMetadata: MessageTypeDefinition<_weir_v1_TopicMetadata, _weir_v1_TopicMetadata__Output>
       Transaction: MessageTypeDefinition<_weir_v1_Transaction, _weir_v1_Transaction__Output>

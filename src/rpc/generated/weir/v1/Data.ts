@@ -8,6 +8,8 @@ import type { DescribeLogDirRequest as _weir_v1_DescribeLogDirRequest, DescribeL
 import type { DescribeLogDirResponse as _weir_v1_DescribeLogDirResponse, DescribeLogDirResponse__Output as _weir_v1_DescribeLogDirResponse__Output } from '../../weir/v1/DescribeLogDirResponse.ts';
 import type { DescribeProducersRequest as _weir_v1_DescribeProducersRequest, DescribeProducersRequest__Output as _weir_v1_DescribeProducersRequest__Output } from '../../weir/v1/DescribeProducersRequest.ts';
 import type { DescribeProducersResponse as _weir_v1_DescribeProducersResponse, DescribeProducersResponse__Output as _weir_v1_DescribeProducersResponse__Output } from '../../weir/v1/DescribeProducersResponse.ts';
+import type { DescribeReplicasRequest as _weir_v1_DescribeReplicasRequest, DescribeReplicasRequest__Output as _weir_v1_DescribeReplicasRequest__Output } from '../../weir/v1/DescribeReplicasRequest.ts';
+import type { DescribeReplicasResponse as _weir_v1_DescribeReplicasResponse, DescribeReplicasResponse__Output as _weir_v1_DescribeReplicasResponse__Output } from '../../weir/v1/DescribeReplicasResponse.ts';
 import type { DescribeStaticConfigRequest as _weir_v1_DescribeStaticConfigRequest, DescribeStaticConfigRequest__Output as _weir_v1_DescribeStaticConfigRequest__Output } from '../../weir/v1/DescribeStaticConfigRequest.ts';
 import type { DescribeStaticConfigResponse as _weir_v1_DescribeStaticConfigResponse, DescribeStaticConfigResponse__Output as _weir_v1_DescribeStaticConfigResponse__Output } from '../../weir/v1/DescribeStaticConfigResponse.ts';
 import type { FetchRequest as _weir_v1_FetchRequest, FetchRequest__Output as _weir_v1_FetchRequest__Output } from '../../weir/v1/FetchRequest.ts';
@@ -52,6 +54,15 @@ export interface DataClient extends grpc.Client {
   describeProducers(argument: _weir_v1_DescribeProducersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DescribeProducersResponse__Output>): grpc.ClientUnaryCall;
   describeProducers(argument: _weir_v1_DescribeProducersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeProducersResponse__Output>): grpc.ClientUnaryCall;
   describeProducers(argument: _weir_v1_DescribeProducersRequest, callback: grpc.requestCallback<_weir_v1_DescribeProducersResponse__Output>): grpc.ClientUnaryCall;
+  
+  DescribeReplicas(argument: _weir_v1_DescribeReplicasRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeReplicasResponse__Output>): grpc.ClientUnaryCall;
+  DescribeReplicas(argument: _weir_v1_DescribeReplicasRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DescribeReplicasResponse__Output>): grpc.ClientUnaryCall;
+  DescribeReplicas(argument: _weir_v1_DescribeReplicasRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeReplicasResponse__Output>): grpc.ClientUnaryCall;
+  DescribeReplicas(argument: _weir_v1_DescribeReplicasRequest, callback: grpc.requestCallback<_weir_v1_DescribeReplicasResponse__Output>): grpc.ClientUnaryCall;
+  describeReplicas(argument: _weir_v1_DescribeReplicasRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeReplicasResponse__Output>): grpc.ClientUnaryCall;
+  describeReplicas(argument: _weir_v1_DescribeReplicasRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DescribeReplicasResponse__Output>): grpc.ClientUnaryCall;
+  describeReplicas(argument: _weir_v1_DescribeReplicasRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeReplicasResponse__Output>): grpc.ClientUnaryCall;
+  describeReplicas(argument: _weir_v1_DescribeReplicasRequest, callback: grpc.requestCallback<_weir_v1_DescribeReplicasResponse__Output>): grpc.ClientUnaryCall;
   
   DescribeStaticConfig(argument: _weir_v1_DescribeStaticConfigRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeStaticConfigResponse__Output>): grpc.ClientUnaryCall;
   DescribeStaticConfig(argument: _weir_v1_DescribeStaticConfigRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DescribeStaticConfigResponse__Output>): grpc.ClientUnaryCall;
@@ -135,6 +146,8 @@ export interface DataHandlers extends grpc.UntypedServiceImplementation {
   
   DescribeProducers: grpc.handleUnaryCall<_weir_v1_DescribeProducersRequest__Output, _weir_v1_DescribeProducersResponse>;
   
+  DescribeReplicas: grpc.handleUnaryCall<_weir_v1_DescribeReplicasRequest__Output, _weir_v1_DescribeReplicasResponse>;
+  
   DescribeStaticConfig: grpc.handleUnaryCall<_weir_v1_DescribeStaticConfigRequest__Output, _weir_v1_DescribeStaticConfigResponse>;
   
   Fetch: grpc.handleUnaryCall<_weir_v1_FetchRequest__Output, _weir_v1_FetchResponse>;
@@ -159,6 +172,7 @@ export interface DataDefinition extends grpc.ServiceDefinition {
   DescribeLag: MethodDefinition<_weir_v1_DescribeLagRequest, _weir_v1_DescribeLagResponse, _weir_v1_DescribeLagRequest__Output, _weir_v1_DescribeLagResponse__Output>
   DescribeLogDir: MethodDefinition<_weir_v1_DescribeLogDirRequest, _weir_v1_DescribeLogDirResponse, _weir_v1_DescribeLogDirRequest__Output, _weir_v1_DescribeLogDirResponse__Output>
   DescribeProducers: MethodDefinition<_weir_v1_DescribeProducersRequest, _weir_v1_DescribeProducersResponse, _weir_v1_DescribeProducersRequest__Output, _weir_v1_DescribeProducersResponse__Output>
+  DescribeReplicas: MethodDefinition<_weir_v1_DescribeReplicasRequest, _weir_v1_DescribeReplicasResponse, _weir_v1_DescribeReplicasRequest__Output, _weir_v1_DescribeReplicasResponse__Output>
   DescribeStaticConfig: MethodDefinition<_weir_v1_DescribeStaticConfigRequest, _weir_v1_DescribeStaticConfigResponse, _weir_v1_DescribeStaticConfigRequest__Output, _weir_v1_DescribeStaticConfigResponse__Output>
   Fetch: MethodDefinition<_weir_v1_FetchRequest, _weir_v1_FetchResponse, _weir_v1_FetchRequest__Output, _weir_v1_FetchResponse__Output>
   FetchStream: MethodDefinition<_weir_v1_FetchStreamRequest, _weir_v1_FetchStreamResponse, _weir_v1_FetchStreamRequest__Output, _weir_v1_FetchStreamResponse__Output>

@@ -1,0 +1,19 @@
+// Original file: proto/data.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface FollowerProgress {
+  'brokerId'?: (number);
+  'acknowledgedOffset'?: (number | string | Long);
+  'sinceCaughtUpMs'?: (number | string | Long);
+  'throttled'?: (boolean);
+  'disconnected'?: (boolean);
+}
+
+export interface FollowerProgress__Output {
+  'brokerId': (number);
+  'acknowledgedOffset': (number);
+  'sinceCaughtUpMs': (number);
+  'throttled': (boolean);
+  'disconnected': (boolean);
+}
