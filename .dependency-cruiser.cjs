@@ -124,10 +124,12 @@ module.exports = {
     only('controller/raft/', 'src/base/'),
     only('controller/store/', 'controller/raft/types[.]ts$', ports, checksum, 'src/(base|storage)/'),
     only('controller/state/', keys, 'src/(base|metadata)/'),
+    only('controller/history/', 'controller/state/commands[.]ts$', 'src/(base|metadata)/'),
     only('controller/planner/', 'controller/state/', keys, 'src/(base|metadata)/'),
     only(
       'controller/service/',
       'controller/[^/]+[.]ts$',
+      'controller/history/',
       'controller/state/commands[.]ts$',
       ports,
       keys,
@@ -210,7 +212,7 @@ module.exports = {
       severity: 'error',
       from: {
         path:
-          '^(src/(base|metadata|kafka)/|controller/(planner|raft|state)/' +
+          '^(src/(base|metadata|kafka)/|controller/(history|planner|raft|state)/' +
           '|broker/(group/|transaction/(transitions|transaction-records)[.]ts|log/retention[.]ts|replica/isr[.]ts))'
       },
       to: { path: ['node_modules/', nodePattern('[a-z_/]+')] }

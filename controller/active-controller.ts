@@ -35,8 +35,11 @@ import { MetadataDelta } from '../src/metadata/delta.ts'
 import { checkFeatureLevel } from '../src/metadata/feature-level.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../src/metadata/image.ts'
 import type { MetadataRecord } from '../src/metadata/records.ts'
-import { decodeSnapshot, encodeSnapshot } from '../src/metadata/snapshot.ts'
+import { decodeSnapshotWithHistory, encodeSnapshot } from '../src/metadata/snapshot.ts'
 import type { Logger, Metrics } from '../src/ports.ts'
+import { HISTORY_LEVEL, type Origin } from './history/events.ts'
+import { MetadataHistory, originRecord } from './history/metadata-history.ts'
+import { originOf } from './history/origins.ts'
 import { handle, type Command, type CommandResult, type Decision, type ReplyOf } from './state/commands.ts'
 
 export interface CommittedEntry {
@@ -58,6 +61,8 @@ export interface ActiveControllerDependencies {
   readonly nodeId: number
   readonly logger: Logger
   readonly metrics: Metrics
+  /** Returns the time that the history records for a command. */
+  wallMs(): number
   /** The maximum number of commands that may be waiting to be committed. */
   readonly queueMax: number
   /**
@@ -115,8 +120,16 @@ const SPLITTABLE_COMMANDS: ReadonlySet<Command['kind']> = new Set([
 export class OutcomeUnknown extends WeirError {}
 
 interface ProposedChange {
+  readonly records: readonly MetadataRecord[]
   readonly delta: MetadataDelta
   readonly next: MetadataImage
+}
+
+interface Submission<C extends Command> {
+  readonly command: C
+  readonly requestId: string
+  /** Undefined if the history does not record the command. */
+  readonly origin: Origin | undefined
 }
 
 /** A command whose reply is deferred until all entries up to `offset` are committed. */
@@ -139,6 +152,7 @@ export class ActiveController {
   readonly #pending: Fifo<PendingCommand>
   /** The initial offset is 0 because Raft indexes start at 1. */
   #image: MetadataImage = { ...EMPTY_IMAGE, offset: 0 }
+  #history = new MetadataHistory()
   #role: ControllerRole = { kind: 'standby' }
   #leadership: LeaderAndTerm = { leaderId: -1, term: 0 }
   #commandsWithoutEffect = 0
@@ -151,6 +165,10 @@ export class ActiveController {
   /** The committed and applied metadata. */
   get image(): MetadataImage {
     return this.#image
+  }
+  /** The changes that led to `image`. */
+  get history(): Pick<MetadataHistory, 'records' | 'completeSinceMs'> {
+    return this.#history
   }
   get isActive(): boolean {
     return this.#role.kind === 'active'
@@ -185,8 +203,10 @@ export class ActiveController {
    *
    * A command with a `requestId` is executed only once, even if it is resubmitted after a failover. If it changed the
    * metadata, a retry gets the same reply for as long as the image retains the request.
+   *
+   * `origin` tells the history who requested the command, and its cause if the kind of command does not imply it.
    */
-  submit<C extends Command>(command: C, requestId = ''): Promise<ReplyOf<C['kind']>> {
+  submit<C extends Command>(command: C, requestId = '', origin: Partial<Origin> = {}): Promise<ReplyOf<C['kind']>> {
     if (this.#role.kind !== 'active') return Promise.reject(new WeirError(this.notController()))
     if (this.#pending.full) {
       return Promise.reject(
@@ -202,8 +222,7 @@ export class ActiveController {
     if (offset > role.speculative.offset) role.speculative = { ...role.speculative, offset }
     const { result, proposed } = this.#proposeDecision(
       role,
-      command,
-      requestId,
+      { command, requestId, origin: originOf(role.speculative, command, origin) },
       replayedReply(role.speculative, command, requestId) ?? handle(role.speculative, command, this.#deps.keepAlive)
     )
     if (!proposed.ok) return Promise.reject(new WeirError(proposed.fault))
@@ -252,15 +271,16 @@ export class ActiveController {
   /** Proposes the records of `result`. Returns the same `result`, or a new one if the command had to be split. */
   #proposeDecision<C extends Command>(
     role: { speculative: MetadataImage },
-    command: C,
-    requestId: string,
+    submission: Submission<C>,
     result: CommandResult<ReplyOf<C['kind']>>
   ): { readonly result: CommandResult<ReplyOf<C['kind']>>; readonly proposed: Result<ProposedChange | undefined> } {
-    if (!result.ok || result.value.records.length === 0) return { result, proposed: ok(undefined) }
-    const proposed = this.#propose(role.speculative, withReplyRecord(result.value, command, requestId))
+    const { command, requestId, origin } = submission
+    const hasNoEffect = !result.ok || (result.value.records.length === 0 && origin?.change === undefined)
+    if (hasNoEffect) return { result, proposed: ok(undefined) }
+    const proposed = this.#propose(role.speculative, withReplyRecord(result.value, command, requestId), origin)
     const isTooLarge = !proposed.ok && proposed.fault.code === ErrorCode.INVALID_REQUEST
     if (!isTooLarge || !SPLITTABLE_COMMANDS.has(command.kind)) return { result, proposed }
-    const first = this.#propose(role.speculative, leadingRecords(this.#withKeepAlive(result.value.records)))
+    const first = this.#propose(role.speculative, leadingRecords(this.#withKeepAlive(result.value.records)), origin)
     if (!first.ok) return { result, proposed: first }
     role.speculative = first.value.next
     const rest = handle(role.speculative, command, this.#deps.keepAlive)
@@ -270,21 +290,24 @@ export class ActiveController {
     const keepsReply = rest.ok && command.kind !== 'registerBroker'
     return this.#proposeDecision(
       role,
-      command,
-      requestId,
+      submission,
       keepsReply ? ok({ reply: result.value.reply, records: rest.value.records }) : rest
     )
   }
 
-  #propose(speculative: MetadataImage, records: readonly MetadataRecord[]): Result<ProposedChange> {
+  #propose(
+    speculative: MetadataImage,
+    changes: readonly MetadataRecord[],
+    origin: Origin | undefined
+  ): Result<ProposedChange> {
     const delta = new MetadataDelta(speculative)
-    for (const record of this.#withKeepAlive(records)) delta.replay(record)
+    for (const record of this.#withKeepAlive(changes)) delta.replay(record)
     const next = delta.apply(speculative.offset + 1)
     // Commands check the level themselves, to give a better message. This check ensures that an omission cannot write a
     // record that another node is unable to read.
-    const tooNew = records.find((record) => featureLevelOf(record) > next.featureLevel)
+    const tooNew = changes.find((record) => featureLevelOf(record) > next.featureLevel)
     if (tooNew !== undefined) return errFrom(checkFeatureLevel(next, featureLevelOf(tooNew), 'this change')!)
-    const data = joinRecords(this.#withKeepAlive(encodeRecords(this.#withKeepAlive(records))))
+    const data = joinRecords(this.#withKeepAlive(encodeRecords(this.#withKeepAlive(changes))))
     if (data.length > COMMAND_BYTES_MAX) {
       return err(
         'INVALID_REQUEST',
@@ -292,7 +315,13 @@ export class ActiveController {
         'split it into smaller requests'
       )
     }
-    return this.#deps.propose(data) ? ok({ delta, next }) : errFrom(this.notController())
+    // The origin has at most a few kilobytes, and does not count toward the limit.
+    const isRecorded = origin !== undefined && next.featureLevel >= HISTORY_LEVEL
+    const first = isRecorded ? [originRecord(this.#deps.wallMs(), origin)] : []
+    const entry = Buffer.concat([joinRecords(encodeRecords(first)), data])
+    return this.#deps.propose(entry)
+      ? ok({ records: [...first, ...changes], delta, next })
+      : errFrom(this.notController())
   }
 
   *#withKeepAlive<T>(records: readonly T[]): Iterable<T> {
@@ -327,10 +356,9 @@ export class ActiveController {
     )
     const own = this.#ownProposal(entry)
     const delta = own?.delta ?? new MetadataDelta(this.#image)
-    if (own === undefined) {
-      for (const record of this.#withKeepAlive(splitRecords(entry.data))) delta.replay(decodeRecord(record))
-    }
+    const records = own?.records ?? this.#replay(entry.data, delta)
     this.#image = own?.next ?? delta.apply(entry.index)
+    this.#history.apply(records, delta.base, this.#image, this.#deps.keepAlive)
     this.#deps.applied(entry.data, delta, this.#image)
     this.#replyUpTo(entry.index)
     if (this.#role.kind === 'taking-over' && entry.term === this.#leadership.term) {
@@ -338,6 +366,14 @@ export class ActiveController {
       this.#deps.logger.info('became the active controller', { term: entry.term, metadataOffset: entry.index })
       this.#deps.activated(entry.term)
     }
+  }
+
+  #replay(data: Uint8Array, delta: MetadataDelta): readonly MetadataRecord[] {
+    return Array.from(this.#withKeepAlive(splitRecords(data)), (encoded) => {
+      const record = decodeRecord(encoded)
+      delta.replay(record)
+      return record
+    })
   }
 
   /** Returns the pending proposal for `entry` if this node proposed it, so that its image need not be recomputed. */
@@ -384,14 +420,16 @@ export class ActiveController {
 
   /** Returns a snapshot of the entire state at the last applied index. */
   takeSnapshot(): { readonly index: number; readonly data: Uint8Array } {
-    return { index: this.#image.offset, data: encodeSnapshot(this.#image) }
+    return { index: this.#image.offset, data: encodeSnapshot(this.#image, this.#history.records()) }
   }
 
   /** Replaces the state with a snapshot. Throws MetadataCodecError if this release cannot read the snapshot. */
   restore(index: number, data: Uint8Array): void {
     assert(this.#role.kind !== 'active', 'an active controller must not restore a snapshot')
     assert(index > this.#image.offset, () => `snapshot ${index} must be ahead of metadata offset ${this.#image.offset}`)
-    this.#image = decodeSnapshot(data, index)
+    const { image, history } = decodeSnapshotWithHistory(data, index)
+    this.#image = image
+    this.#history = new MetadataHistory(history)
     this.#deps.restored(this.#image)
   }
 }

@@ -3,9 +3,11 @@
 
 import { SerialQueue, yieldToEventLoop } from '../src/base/async.ts'
 import { WeirError, weirError, type Fault } from '../src/base/error-code.ts'
+import type { HistoryCause } from '../src/base/history-kinds.ts'
 import { checkFeatureLevel } from '../src/metadata/feature-level.ts'
 import type { Clock, Metrics, Timers } from '../src/ports.ts'
 import type { ActiveController } from './active-controller.ts'
+import type { Origin } from './history/events.ts'
 import { COLLECTION_TIMEOUT_MS, missingReports, type LoadReports } from './load-reports.ts'
 import type { BrokerLoad, Goal } from './planner/cluster-model.ts'
 import { goalFault, planCluster, type ClusterPlan } from './planner/cluster-plan.ts'
@@ -21,6 +23,13 @@ export const BALANCE_LEVEL = 2
 /** The time for which the planner runs before it yields to the event loop. */
 const SLICE_MS = 5
 const WAITING_PLANS_MAX = 16
+
+const CAUSES: Readonly<Record<Goal['kind'], HistoryCause>> = {
+  balance: 'balance',
+  replace: 'broker-replacement',
+  decommission: 'decommission',
+  replicationFactor: 'replication-factor'
+}
 
 export interface BalancerDependencies {
   readonly clock: Clock
@@ -60,27 +69,32 @@ export class Balancer {
   }
 
   /** Returns a plan, and queues its moves if `shouldExecute` returns true. Rejects with WeirError. */
-  async plan(goal: Goal, shouldExecute: (plan: ClusterPlan) => boolean): Promise<ClusterPlan> {
+  async plan(
+    goal: Goal,
+    shouldExecute: (plan: ClusterPlan) => boolean,
+    requester: Partial<Origin> = {}
+  ): Promise<ClusterPlan> {
     const { image } = this.#deps.controller()
     const feature = goal.kind === 'replicationFactor' ? 'changing the replication factor of a topic' : 'balancing'
     throwIf(checkFeatureLevel(image, BALANCE_LEVEL, feature) ?? goalFault(image, goal))
     return this.#withPlan(goal, async (plan) => {
       if (goal.kind === 'balance') this.#setImbalance(plan.imbalance)
-      if (shouldExecute(plan)) await this.#enqueue(plan)
+      if (shouldExecute(plan)) await this.#enqueue(plan, { ...requester, cause: CAUSES[goal.kind] })
       return plan
     })
   }
 
   /** Performs one step of decommissioning a broker. See `DecommissionBroker`. */
-  decommission(brokerId: number, requestId: string): Promise<DecommissionReply> {
+  decommission(brokerId: number, requestId: string, requester: Partial<Origin> = {}): Promise<DecommissionReply> {
     const controller = this.#deps.controller()
+    const origin = { ...requester, cause: CAUSES.decommission, broker: brokerId }
     const submit = (moves: ClusterPlan['moves']) =>
-      controller.submit({ kind: 'decommissionBroker', brokerId, moves }, requestId)
+      controller.submit({ kind: 'decommissionBroker', brokerId, moves }, requestId, origin)
     if (!controller.image.brokers.has(brokerId) || !needsMovesOff(controller.image, brokerId)) return submit([])
     return this.#withPlan({ kind: 'decommission', brokerId }, async (plan) => {
       const reply = await submit(plan.moves)
       this.forgetImbalance()
-      if (controller.image.featureLevel >= BALANCE_LEVEL) await this.#enqueue(plan, PLANNED_MOVES_MAX)
+      if (controller.image.featureLevel >= BALANCE_LEVEL) await this.#enqueue(plan, origin, PLANNED_MOVES_MAX)
       return reply
     })
   }
@@ -125,11 +139,11 @@ export class Balancer {
     }
   }
 
-  async #enqueue({ moves }: ClusterPlan, first = 0): Promise<void> {
+  async #enqueue({ moves }: ClusterPlan, origin: Origin, first = 0): Promise<void> {
     for (let at = first; at < moves.length; at += PLANNED_MOVES_MAX) {
       await this.#deps
         .controller()
-        .submit({ kind: 'applyPlannedMoves', moves: moves.slice(at, at + PLANNED_MOVES_MAX) })
+        .submit({ kind: 'applyPlannedMoves', moves: moves.slice(at, at + PLANNED_MOVES_MAX) }, '', origin)
       this.forgetImbalance()
     }
   }

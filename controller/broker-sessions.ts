@@ -7,9 +7,11 @@
 // - Other brokers report it as unreachable. One report is enough if the broker has no stream to this controller. Two
 //   reports are required if the broker has a stream but has stopped sending heartbeats.
 
+import type { HistoryCause } from '../src/base/history-kinds.ts'
 import type { NodeRelease } from '../src/base/release.ts'
 import type { Clock, Logger, Timer, Timers } from '../src/ports.ts'
 import type { DamagedRange } from '../src/rpc/messages.ts'
+import type { Origin } from './history/events.ts'
 import { MoveTracker } from './move-progress.ts'
 import type { BrokerLimits } from './state/replica-capacity.ts'
 
@@ -32,7 +34,7 @@ export interface SessionsDependencies {
   readonly hints: boolean
   readonly graceMs: number
   /** Called when a broker is considered failed, and again on every later check, even if it is already fenced. */
-  expire(brokerId: number, brokerEpoch: number, reason: string): void
+  expire(brokerId: number, brokerEpoch: number, reason: string, origin: Origin): void
   /** Called for each heartbeat. `isResponsive` is true if the broker also receives responses from this controller. */
   onHeartbeat(brokerId: number, isResponsive: boolean): void
 }
@@ -61,6 +63,8 @@ interface BrokerSession {
    * one of the broker's streams is opened or lost.
    */
   receivesResponses: boolean
+  /** True once the broker has requested a controlled shutdown. */
+  isShuttingDown?: boolean
   /** The metadata offset that the broker last reported as applied, or -1 if it is not known yet. */
   metadataOffset: number
   /** The release that the broker reported when it opened its stream. */
@@ -181,7 +185,7 @@ export class BrokerSessions {
     if (session === undefined) return
     session.streams--
     session.receivesResponses = false
-    if (session.streams === 0) this.#scheduleCheck(session, 'connection lost')
+    if (session.streams === 0) this.#scheduleCheck(session, 'connection lost', 'connection-lost')
   }
 
   heartbeat(brokerId: number, brokerEpoch: number, metadataOffset: number, missesResponses = false): void {
@@ -192,6 +196,12 @@ export class BrokerSessions {
     session.receivesResponses = !missesResponses
     this.#checkWaiters()
     this.#deps.onHeartbeat(brokerId, session.receivesResponses)
+  }
+
+  /** Notes that the broker is shutting down, which is then the cause of its fencing, however that is detected. */
+  shuttingDown(brokerId: number, brokerEpoch: number): void {
+    const session = this.#current(brokerId, brokerEpoch)
+    if (session !== undefined) session.isShuttingDown = true
   }
 
   setRelease(brokerId: number, brokerEpoch: number, release: NodeRelease): void {
@@ -221,7 +231,7 @@ export class BrokerSessions {
     if (session === undefined || brokerId === reporterId) return
     if (session.reports.size >= REPORTERS_MAX && !session.reports.has(reporterId)) return
     session.reports.set(reporterId, this.#nowMs())
-    if (session.streams === 0) this.#scheduleCheck(session, `unreachable from broker ${reporterId}`)
+    if (session.streams === 0) this.#scheduleCheck(session, `unreachable from broker ${reporterId}`, 'unreachable')
   }
 
   // ---- queries ------------------------------------------------------------------------------------------
@@ -327,7 +337,7 @@ export class BrokerSessions {
   }
 
   /** Checks the broker again after a grace period, so that a broker process that is still running can reconnect. */
-  #scheduleCheck(session: BrokerSession, reason: string): void {
+  #scheduleCheck(session: BrokerSession, reason: string, cause: HistoryCause): void {
     if (!this.#deps.hints) return
     const lastContactMs = session.lastContactMs
     const timer = this.#deps.timers.after(this.#deps.graceMs, () => {
@@ -336,7 +346,7 @@ export class BrokerSessions {
       if (!isCurrent || session.streams > 0 || session.lastContactMs > lastContactMs) return
       const nowMs = this.#nowMs()
       // If the periodic session check is overdue, this process has stalled. Let that check run first.
-      if (nowMs >= this.#ignoreHintsUntilMs && nowMs - this.#dueMs <= TICK_MS) this.#expire(session, reason)
+      if (nowMs >= this.#ignoreHintsUntilMs && nowMs - this.#dueMs <= TICK_MS) this.#expire(session, reason, cause)
     })
     this.#scheduledChecks.add(timer)
   }
@@ -366,7 +376,7 @@ export class BrokerSessions {
   #checkSession(session: BrokerSession, nowMs: number): void {
     const { sessionTimeoutMs } = this.#deps
     if (nowMs - session.lastContactMs >= sessionTimeoutMs) {
-      this.#expire(session, 'session timeout')
+      this.#expire(session, 'session timeout', 'session-timeout')
       return
     }
     for (const [reporterId, atMs] of session.reports) {
@@ -376,7 +386,7 @@ export class BrokerSessions {
     // heartbeat would unfence it, so it would flap between fenced and unfenced.
     const silent = this.#isSilent(session)
     if (this.#deps.hints && silent && session.reports.size >= 2 && nowMs >= this.#ignoreHintsUntilMs) {
-      this.#expire(session, 'unreachable from at least two brokers')
+      this.#expire(session, 'unreachable from at least two brokers', 'unreachable')
     }
   }
 
@@ -384,8 +394,10 @@ export class BrokerSessions {
     return this.#nowMs() - lastContactMs >= this.#deps.sessionTimeoutMs / 3
   }
 
-  #expire(session: BrokerSession, reason: string): void {
-    this.#deps.expire(session.brokerId, session.brokerEpoch, reason)
+  #expire(session: BrokerSession, reason: string, cause: HistoryCause): void {
+    const detail = cause === 'session-timeout' ? `${this.#deps.sessionTimeoutMs} ms` : reason
+    const origin: Origin = session.isShuttingDown === true ? { cause: 'controlled-shutdown' } : { cause, detail }
+    this.#deps.expire(session.brokerId, session.brokerEpoch, reason, origin)
   }
 
   #nowMs(): number {

@@ -10,6 +10,7 @@ import { AutoBalancer, type BalanceSettings } from './auto-balancer.ts'
 import { Balancer } from './balancer.ts'
 import { BrokerSessions } from './broker-sessions.ts'
 import { DisconnectionMonitor } from './disconnection-monitor.ts'
+import type { Origin } from './history/events.ts'
 import { IsrCleanup } from './isr-cleanup.ts'
 import { LoadReports } from './load-reports.ts'
 import { MoveScheduler } from './move-scheduler.ts'
@@ -69,8 +70,8 @@ export class Maintenance {
       get graceMs() {
         return deps.graceMs
       },
-      expire: (brokerId, brokerEpoch, reason) => {
-        this.#fence(brokerId, brokerEpoch, reason)
+      expire: (brokerId, brokerEpoch, reason, origin) => {
+        this.#fence(brokerId, brokerEpoch, reason, origin)
       },
       onHeartbeat: (brokerId, isResponsive) => {
         this.#isrCleanup.heartbeat(brokerId, isResponsive)
@@ -184,7 +185,7 @@ export class Maintenance {
     }
   }
 
-  #fence(brokerId: number, brokerEpoch: number, reason: string): void {
+  #fence(brokerId: number, brokerEpoch: number, reason: string, origin: Origin): void {
     const controller = this.#deps.controller()
     if (this.#fencing.has(brokerId) || controller.image.brokers.get(brokerId)?.fenced !== false) return
     this.#deps.logger.warn('fencing broker', { broker: brokerId, brokerEpoch, reason })
@@ -192,7 +193,7 @@ export class Maintenance {
     this.#fencing.add(brokerId)
     const responsive = this.sessions.responsive()
     this.#boundary.spawn(
-      this.#submit({ kind: 'fenceBroker', brokerId, brokerEpoch, responsive }).finally(() => {
+      this.#submit({ kind: 'fenceBroker', brokerId, brokerEpoch, responsive }, origin).finally(() => {
         this.#fencing.delete(brokerId)
         this.#isrCleanup.scheduleExcept(responsive)
       })
@@ -200,9 +201,9 @@ export class Maintenance {
   }
 
   /** Submits a command, and resolves with false if it is rejected. The next periodic check then resubmits it. */
-  async #submit(command: Command): Promise<boolean> {
+  async #submit(command: Command, origin?: Origin): Promise<boolean> {
     try {
-      await this.#deps.controller().submit(command)
+      await this.#deps.controller().submit(command, '', origin)
       return true
     } catch (error) {
       if (!(error instanceof WeirError)) throw error

@@ -13,6 +13,7 @@ import type {
   RemoveControllerResponse
 } from '../src/rpc/messages.ts'
 import { OutcomeUnknown, type ActiveController } from './active-controller.ts'
+import type { Origin } from './history/events.ts'
 import { checkEndpoint, checkNewcomer } from './newcomer-check.ts'
 import { MEMBERSHIP_FEATURE_LEVEL } from './quorum-members.ts'
 import type { RaftDriver } from './raft-driver.ts'
@@ -55,7 +56,11 @@ export class MembershipChanges {
   }
 
   /** Makes the controller a learner, and promotes it if it has caught up. Does not wait for it to catch up. */
-  async add(request: AddControllerRequest, timeoutMs: number): Promise<AddControllerResponse> {
+  async add(
+    request: AddControllerRequest,
+    timeoutMs: number,
+    requester: Partial<Origin> = {}
+  ): Promise<AddControllerResponse> {
     const { id, address, learnerOnly } = request
     const deadlineMs = this.#deps.clock.monotonicMs() + timeoutMs
     await this.#deps.controller.read()
@@ -75,7 +80,8 @@ export class MembershipChanges {
     try {
       const isAdded = await this.#addLearner(request, deadlineMs)
       const isPromoted =
-        this.#follower(id)?.caughtUp === true && (await this.#change({ kind: 'promote', id }, deadlineMs))
+        this.#follower(id)?.caughtUp === true &&
+        (await this.#change({ kind: 'promote', id }, deadlineMs, false, requester))
       const progress = await this.#progress(id, isAdded || isPromoted, deadlineMs)
       operation.untilMs = progress.voter ? 0 : this.#deps.clock.monotonicMs() + ABANDONED_AFTER_MS
       return progress
@@ -86,7 +92,11 @@ export class MembershipChanges {
   }
 
   /** Resolves once the removal is committed. A leader that removes itself then hands over its leadership. */
-  async remove({ id, learnerOnly }: RemoveControllerRequest, timeoutMs: number): Promise<RemoveControllerResponse> {
+  async remove(
+    { id, learnerOnly }: RemoveControllerRequest,
+    timeoutMs: number,
+    requester: Partial<Origin> = {}
+  ): Promise<RemoveControllerResponse> {
     const deadlineMs = this.#deps.clock.monotonicMs() + timeoutMs
     await this.#deps.controller.read()
     if (learnerOnly && this.#operation?.id === id && this.#operation.verb === 'added') this.#operation = undefined
@@ -98,7 +108,7 @@ export class MembershipChanges {
     this.#checkLevel('removing a controller')
     const operation = this.#begin(id, 'removed')
     try {
-      return { changed: await this.#change({ kind: 'remove', id }, deadlineMs, learnerOnly) }
+      return { changed: await this.#change({ kind: 'remove', id }, deadlineMs, learnerOnly, requester) }
     } finally {
       operation.untilMs = 0
     }
@@ -148,6 +158,21 @@ export class MembershipChanges {
     return this.#change({ kind: 'add-learner', id, address }, deadlineMs)
   }
 
+  /**
+   * Adds a change of the voters to the metadata history. The entry directly follows the membership in the Raft log, so
+   * it is committed only if the membership is. It may be lost in a failover, which does not fail the request.
+   */
+  async #record({ kind, id }: MembershipChange, before: Member | undefined, requester: Partial<Origin>): Promise<void> {
+    if (before === undefined || (kind !== 'promote' && !before.voter)) return
+    const type = kind === 'promote' ? 'controller-added' : 'controller-removed'
+    const change = { type, controller: id, address: before.address } as const
+    await this.#deps.controller
+      .submit({ kind: 'recordChange' }, '', { ...requester, change })
+      .catch((error: unknown) => {
+        if (!(error instanceof WeirError)) throw error
+      })
+  }
+
   async #progress(id: number, changed: boolean, deadlineMs: number): Promise<AddControllerResponse> {
     const { driver, nodeId } = this.#deps
     await this.#untilCommitted(deadlineMs)
@@ -160,7 +185,12 @@ export class MembershipChanges {
    * Makes one change, and resolves with true once it is committed. Resolves with false if it is no longer needed, or if
    * a promotion has to wait. With `learnerOnly`, a voter is not removed.
    */
-  async #change(change: MembershipChange, deadlineMs: number, learnerOnly = false): Promise<boolean> {
+  async #change(
+    change: MembershipChange,
+    deadlineMs: number,
+    learnerOnly = false,
+    requester: Partial<Origin> = {}
+  ): Promise<boolean> {
     const { clock, driver, electionTimeoutMs } = this.#deps
     const startMs = clock.monotonicMs()
     for (; ; await this.#pause(deadlineMs)) {
@@ -168,9 +198,10 @@ export class MembershipChanges {
       const voters = this.#votersAfter(change)
       const silent = voters.filter((id) => !this.#hasRespondedSince(id, startMs))
       const hasMajority = voters.length === 0 || voters.length - silent.length >= majorityOf(voters.length)
+      const member = this.#member(change.id)
       const result = hasMajority ? driver.changeMembership(change) : undefined
       if (result?.ok === true) {
-        await this.#untilCommitted(deadlineMs)
+        await Promise.all([this.#record(change, member, requester), this.#untilCommitted(deadlineMs)])
         return true
       }
       const refusal = result?.refusal ?? 'no-live-majority'

@@ -7,7 +7,7 @@
 // Standby controllers maintain the ring too, so that brokers can resume from their current offset after a failover.
 
 import { assert } from '../src/base/assert.ts'
-import { encodeRecords, splitRecords } from '../src/metadata/codec.ts'
+import { encodeRecords, recordsForBrokers } from '../src/metadata/codec.ts'
 import { recordsOf, type MetadataImage } from '../src/metadata/image.ts'
 
 /**
@@ -79,7 +79,7 @@ export class MetadataFeed {
   /** Adds a committed entry and the resulting image. Readers receive the entry on the next `flush`. */
   append(data: Uint8Array, image: MetadataImage): void {
     assert(image.offset === this.#end + 1, () => `feed entry ${image.offset} must directly follow entry ${this.#end}`)
-    this.#entries.push({ offset: image.offset, records: splitRecords(data), bytes: data.length })
+    this.#entries.push({ offset: image.offset, records: recordsForBrokers(data), bytes: data.length })
     this.#bytes += data.length
     this.#end = image.offset
     this.#image = image

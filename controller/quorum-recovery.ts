@@ -17,8 +17,10 @@ import { MetadataDelta } from '../src/metadata/delta.ts'
 import { checkFeatureLevel } from '../src/metadata/feature-level.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../src/metadata/image.ts'
 import { RECOVERY_GAP } from '../src/metadata/recovered-partition.ts'
-import { decodeSnapshot, encodeSnapshot } from '../src/metadata/snapshot.ts'
+import { decodeSnapshotWithHistory, encodeSnapshot } from '../src/metadata/snapshot.ts'
 import type { NodeEndpoint } from '../src/rpc/messages.ts'
+import { HISTORY_LEVEL } from './history/events.ts'
+import { MetadataHistory } from './history/metadata-history.ts'
 import { MEMBERSHIP_FEATURE_LEVEL } from './quorum-members.ts'
 import { recoveredImage } from './state/recovered-metadata.ts'
 import { identityPathIn } from './store/directory-identity.ts'
@@ -77,14 +79,18 @@ export async function recoverQuorum(
   try {
     // If the disk is full, fail instead of waiting for space.
     store.stopWaiting()
-    const image = imageOf(store.loaded)
+    const { image, history } = stateOf(store.loaded)
     if (image.clusterId === '') throw empty
     const { index, term } = store.loaded.entries.at(-1) ?? store.loaded.snapshot!
     const epoch = nextEpoch(Math.max(index, store.saved.term, store.recoveryEpoch), wallMs)
     const soleVoter = soleVoterOf(options, store.loaded, image)
     const plan = { lastIndex: index, lastTerm: term, recoveryEpoch: epoch, image, soleVoter }
     const recovered = await confirm(plan)
-    if (recovered) await store.becomeSeed(epoch, encodeSnapshot(recoveredImage(image, epoch)), soleVoter)
+    if (image.featureLevel >= HISTORY_LEVEL) {
+      history.add(wallMs, { cause: 'quorum-recovery' }, [{ type: 'quorum-recovered', controller: options.nodeId }])
+    }
+    if (recovered)
+      await store.becomeSeed(epoch, encodeSnapshot(recoveredImage(image, epoch), history.records()), soleVoter)
     return { ...plan, recovered }
   } finally {
     await store.close()
@@ -115,15 +121,19 @@ export function soleVoterOf(
 }
 
 /** Applies all entries, including those after the saved commit index, because they may have been committed too. */
-function imageOf({ snapshot, entries }: LoadedStore): MetadataImage {
-  let image = snapshot === undefined ? EMPTY_IMAGE : decodeSnapshot(snapshot.data, snapshot.index)
+function stateOf({ snapshot, entries }: LoadedStore): { image: MetadataImage; history: MetadataHistory } {
+  const initial = snapshot && decodeSnapshotWithHistory(snapshot.data, snapshot.index)
+  const history = new MetadataHistory(initial?.history)
+  let image = initial?.image ?? EMPTY_IMAGE
   for (const { index, data } of entries) {
     if (index <= image.offset) continue
     const delta = new MetadataDelta(image)
-    for (const record of splitRecords(data)) delta.replay(decodeRecord(record))
+    const records = splitRecords(data).map(decodeRecord)
+    for (const record of records) delta.replay(record)
     image = delta.apply(index)
+    history.apply(records, delta.base, image)
   }
-  return image
+  return { image, history }
 }
 
 /**

@@ -6,8 +6,11 @@ import { decodeRecord, MetadataCodecError, splitRecords } from '../src/metadata/
 import { MetadataDelta } from '../src/metadata/delta.ts'
 import { NEWEST_FEATURE_LEVEL } from '../src/metadata/feature-level.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../src/metadata/image.ts'
+import type { HistoryRecord } from '../src/metadata/records.ts'
 import { encodeSnapshot } from '../src/metadata/snapshot.ts'
 import { decodeBackupFile } from '../src/storage/quorum-backup.ts'
+import { HISTORY_LEVEL } from './history/events.ts'
+import { MetadataHistory } from './history/metadata-history.ts'
 import { nextEpoch, soleVoterOf, type RecoveryOptions } from './quorum-recovery.ts'
 import { recoveredImage } from './state/recovered-metadata.ts'
 import { restoredMetadata, type BrokerSurvey, type RestoredMetadata } from './state/restored-metadata.ts'
@@ -29,10 +32,12 @@ export interface Backup {
   readonly image: MetadataImage
   readonly term: number
   readonly createdMs: number
+  readonly history?: readonly HistoryRecord[]
 }
 
 export interface RestorePlan extends RestoredMetadata {
   readonly recoveryEpoch: number
+  readonly history: readonly HistoryRecord[]
 }
 
 /** Decodes a backup file. Throws a WeirError that refers to it as `name` if the file is invalid or too new. */
@@ -45,8 +50,9 @@ export function decodeBackup(bytes: Uint8Array, name: string): Backup {
   }
   try {
     const delta = new MetadataDelta(EMPTY_IMAGE)
-    for (const record of splitRecords(records)) delta.replay(decodeRecord(record))
-    return { image: delta.apply(offset), term, createdMs }
+    const decoded = splitRecords(records).map(decodeRecord)
+    for (const record of decoded) delta.replay(record)
+    return { image: delta.apply(offset), term, createdMs, history: decoded.filter((one) => one.kind === 'history') }
   } catch (error) {
     if (error instanceof MetadataCodecError) throw tooNew(`cannot be read by this release: ${error.message}`)
     throw error
@@ -64,7 +70,19 @@ export function planRestore(backup: Backup, survey: BrokerSurvey | undefined, wa
     for (const { lastEpoch } of replicas) highest = Math.max(highest, lastEpoch)
   }
   const recoveryEpoch = nextEpoch(highest, wallMs)
-  return { ...restored, recoveryEpoch, image: recoveredImage(restored.image, recoveryEpoch) }
+  const history = new MetadataHistory(backup.history)
+  if (restored.image.featureLevel >= HISTORY_LEVEL) {
+    const detail = new Date(createdMs).toJSON() as string | null
+    history.add(wallMs, { cause: 'backup-restore', detail: detail ?? 'an unknown time' }, [
+      { type: 'quorum-recovered' }
+    ])
+  }
+  return {
+    ...restored,
+    recoveryEpoch,
+    image: recoveredImage(restored.image, recoveryEpoch),
+    history: history.records()
+  }
 }
 
 /**
@@ -93,7 +111,7 @@ export async function restoreQuorum(
   try {
     // If the disk is full, fail instead of waiting for space.
     store.stopWaiting()
-    await store.becomeSeed(plan.recoveryEpoch, encodeSnapshot(plan.image), soleVoter)
+    await store.becomeSeed(plan.recoveryEpoch, encodeSnapshot(plan.image, plan.history), soleVoter)
     return true
   } finally {
     await store.close()

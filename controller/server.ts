@@ -41,6 +41,7 @@ import { clusterService } from './service/cluster-service.ts'
 import { configService } from './service/config-service.ts'
 import { reassignmentService } from './service/reassignment-service.ts'
 import { Forwarder } from './service/forwarder.ts'
+import { historyService } from './service/history-service.ts'
 import { CancellableDelays } from './service/cancellable-delays.ts'
 import { membershipService } from './service/membership-service.ts'
 import { nodeService } from './service/node-service.ts'
@@ -164,6 +165,7 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     nodeId,
     logger,
     metrics: ports.metrics,
+    wallMs: () => clock.wallMs(),
     get queueMax() {
       return config['controller.queue.max']
     },
@@ -365,6 +367,7 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
         { ...ports, controller, delays, boundary: new ErrorBoundary(ports, { task: 'backup expiry' }) },
         forwarder
       ),
+      ...historyService({ access, controller, timers: ports.timers }, forwarder),
       ...membershipService(forwarder, changes),
       ...nodeService({
         access,

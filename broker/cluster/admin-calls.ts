@@ -1,7 +1,7 @@
 // Forwards admin requests from both listeners to the active controller, on behalf of the client's principal.
 
 import { weirError } from '../../src/base/error-code.ts'
-import { NetworkError, type Caller, type Method } from '../../src/ports.ts'
+import { NetworkError, type Caller, type ForwardedCaller, type Method } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { ControllerLink } from './controller-link.ts'
 
@@ -11,7 +11,7 @@ const MARGIN_MS = 50
 type AdminMethods = typeof methods.admin
 
 /** The principal and timeout of the client whose request is forwarded. */
-export type AdminCaller = Pick<Caller, 'principal' | 'timeoutMs'>
+export type AdminCaller = Pick<Caller, 'principal' | 'timeoutMs'> & Pick<ForwardedCaller, 'via'>
 
 /**
  * The admin methods of the controller. Each rejects with a WeirError. After NETWORK_EXCEPTION, the outcome is unknown.
@@ -50,12 +50,12 @@ async function forward(
   { brokerId, brokerEpoch }: BrokerIdentity,
   method: Method<unknown, unknown>,
   request: unknown,
-  { principal, timeoutMs }: AdminCaller
+  { principal, timeoutMs, via }: AdminCaller
 ): Promise<unknown> {
   try {
     return await link.call(method, request, Math.max(timeoutMs - MARGIN_MS, MARGIN_MS), {
       isIdempotent: isIdempotent(request),
-      forwarded: { principal, brokerId, brokerEpoch: brokerEpoch() }
+      forwarded: { principal, brokerId, brokerEpoch: brokerEpoch(), ...(via && { via }) }
     })
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error

@@ -52,7 +52,7 @@ async function create(
         validateOnly: false,
         requestId: ''
       },
-      { principal, timeoutMs: TIMEOUT_MS }
+      { principal, timeoutMs: TIMEOUT_MS, via: 'auto-creation' }
     )
     return topics.flatMap(({ name, status }) =>
       status?.code === 0 || status?.name === 'TOPIC_ALREADY_EXISTS' ? [name] : []

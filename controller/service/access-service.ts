@@ -12,6 +12,7 @@ import { statusOf } from '../../src/rpc/status-codec.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { Forwarder } from './forwarder.ts'
+import { requestedBy } from './request-origin.ts'
 
 const MATCH_ALL: WireAcl = {
   resourceType: '',
@@ -33,7 +34,7 @@ export interface AccessServiceDependencies {
 export function accessService(deps: AccessServiceDependencies): readonly Handler[] {
   const { controller, forwarder } = deps
   return [
-    forwarder.idempotent(methods.admin.createAcls, async ({ acls, requestId }) => {
+    forwarder.idempotent(methods.admin.createAcls, async ({ acls, requestId }, caller) => {
       requireAuthorizer(deps, acls)
       const read = acls.map(aclOf)
       const created = await controller.submit(
@@ -41,12 +42,13 @@ export function accessService(deps: AccessServiceDependencies): readonly Handler
           kind: 'createAcls',
           acls: read.flatMap((acl) => (acl.ok ? acl.value : []))
         },
-        requestId
+        requestId,
+        requestedBy(caller)
       )
       let next = 0
       return { acls: read.map((acl) => statusOf(acl.ok ? (created[next++] ?? undefined) : acl.fault)) }
     }),
-    forwarder.idempotent(methods.admin.deleteAcls, async ({ filters, requestId }) => {
+    forwarder.idempotent(methods.admin.deleteAcls, async ({ filters, requestId }, caller) => {
       requireAuthorizer(deps, filters)
       const read = filters.map(aclFilterOf)
       const deleted = await controller.submit(
@@ -54,7 +56,8 @@ export function accessService(deps: AccessServiceDependencies): readonly Handler
           kind: 'deleteAcls',
           filters: read.flatMap((filter) => (filter.ok ? filter.value : []))
         },
-        requestId
+        requestId,
+        requestedBy(caller)
       )
       let next = 0
       return {
@@ -98,7 +101,7 @@ export function accessService(deps: AccessServiceDependencies): readonly Handler
       )
       return { allowed: isAllowed, reason: reasonOf(by), acl: typeof by === 'string' ? null : by }
     }),
-    forwarder.idempotent(methods.admin.alterQuotas, async ({ quotas, requestId, validateOnly }) => {
+    forwarder.idempotent(methods.admin.alterQuotas, async ({ quotas, requestId, validateOnly }, caller) => {
       checkItemCount(quotas)
       const read = quotas.map(({ entity, set, unset }) => {
         const found = quotaEntityOf(entity)
@@ -110,7 +113,8 @@ export function accessService(deps: AccessServiceDependencies): readonly Handler
           validateOnly,
           quotas: read.flatMap((one) => (one.ok ? one.value : []))
         },
-        requestId
+        requestId,
+        requestedBy(caller)
       )
       let next = 0
       return { quotas: read.map((one) => statusOf(one.ok ? (altered[next++] ?? undefined) : one.fault)) }

@@ -24,7 +24,7 @@ const BACKUPS_MAX = 4
 const IDLE_MS_MAX = 60_000
 
 export interface BackupDependencies extends Pick<Ports, 'clock' | 'metrics' | 'random' | 'timers'> {
-  readonly controller: Pick<ActiveController, 'read' | 'leadership'>
+  readonly controller: Pick<ActiveController, 'read' | 'leadership' | 'history'>
   readonly boundary: Pick<ErrorBoundary, 'spawn'>
   readonly delays: CancellableDelays
 }
@@ -102,7 +102,7 @@ export class QuorumBackups {
     const { clusterId, featureLevel, offset } = image
     if (clusterId === '') throw weirError('LEADER_NOT_AVAILABLE', 'the cluster is still being formed', 'retry')
     const header = { featureLevel, offset, term: controller.leadership.term, createdMs: Math.floor(clock.wallMs()) }
-    const records = recordsOf(image)
+    const records = [...recordsOf(image), ...controller.history.records()]
     const parts: Uint8Array[] = []
     for (let at = 0; at < records.length; at += RECORDS_PER_TICK) {
       await yieldToEventLoop(timers)

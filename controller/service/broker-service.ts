@@ -234,8 +234,10 @@ export class BrokerStream {
     const own = { brokerId: id, brokerEpoch: epoch }
     const file = message.file && publishedSettings(message.file.settings.map(({ key, value }) => [key, value]))
     if (message.wantFence) {
-      if (!broker.fenced) this.#submitOnce(() => controller.submit({ kind: 'fenceBroker', ...own }))
+      const origin = { cause: 'data-directory-failed' } as const
+      if (!broker.fenced) this.#submitOnce(() => controller.submit({ kind: 'fenceBroker', ...own }, '', origin))
     } else if (message.wantShutdown) {
+      sessions.shuttingDown(id, epoch)
       this.#submitOnce(() => this.#drain(id))
     } else if (file && !isPublished(controller.image, id, file)) {
       // This comes before unfencing, so that the broker never serves a partition without its topic defaults.
@@ -259,7 +261,9 @@ export class BrokerStream {
    */
   async #drain(brokerId: number): Promise<void> {
     const { controller, sessions } = this.#deps
-    const { remaining } = await controller.submit({ kind: 'drainBroker', brokerId })
+    const { remaining } = await controller.submit({ kind: 'drainBroker', brokerId }, '', {
+      cause: 'controlled-shutdown'
+    })
     if (remaining > 0 && canTransferAny(controller.image, brokerId)) return
     const others = [...controller.image.brokers.values()].filter(({ id, fenced }) => id !== brokerId && !fenced)
     await sessions.waitForOffset(

@@ -25,6 +25,7 @@ import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../broker-sessions.ts'
 import { releaseFields } from '../node-releases.ts'
 import type { Forwarder } from './forwarder.ts'
+import { requestedBy } from './request-origin.ts'
 import type { CancellableDelays } from './cancellable-delays.ts'
 import { electLeaders } from './elect-leaders.ts'
 import { resolveTopics } from './resolve-topics.ts'
@@ -79,16 +80,18 @@ export function clusterService(deps: ClusterServiceDependencies): readonly Handl
     forwarder.active(methods.admin.listPartitions, async ({ topics, onlyUnhealthy }, { principal }) => ({
       partitions: listPartitions(resolveTopics(deps.access, principal, await controller.read(), topics), onlyUnhealthy)
     })),
-    forwarder.idempotent(methods.admin.electLeaders, (request) => electLeaders(deps, request)),
-    forwarder.idempotent(methods.admin.drainBroker, ({ id, requestId }) =>
-      controller.submit({ kind: 'drainBroker', brokerId: id }, requestId)
+    forwarder.idempotent(methods.admin.electLeaders, (request, caller) =>
+      electLeaders(deps, request, requestedBy(caller))
     ),
-    forwarder.idempotent(methods.admin.resumeBroker, async ({ id, requestId }) => {
-      await controller.submit({ kind: 'resumeBroker', brokerId: id }, requestId)
+    forwarder.idempotent(methods.admin.drainBroker, ({ id, requestId }, caller) =>
+      controller.submit({ kind: 'drainBroker', brokerId: id }, requestId, requestedBy(caller))
+    ),
+    forwarder.idempotent(methods.admin.resumeBroker, async ({ id, requestId }, caller) => {
+      await controller.submit({ kind: 'resumeBroker', brokerId: id }, requestId, requestedBy(caller))
       return {}
     }),
-    forwarder.idempotent(methods.admin.unregisterBroker, async ({ id, requestId }) => {
-      await controller.submit({ kind: 'unregisterBroker', brokerId: id }, requestId)
+    forwarder.idempotent(methods.admin.unregisterBroker, async ({ id, requestId }, caller) => {
+      await controller.submit({ kind: 'unregisterBroker', brokerId: id }, requestId, requestedBy(caller))
       return {}
     }),
     forwarder.active(methods.admin.describeQuorum, () => Promise.resolve(describeQuorum(deps))),

@@ -12,7 +12,9 @@ import { methods } from '../../src/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../broker-sessions.ts'
 import { describeConfigs, type ConfigDependencies } from './describe-configs.ts'
+import type { Origin } from '../history/events.ts'
 import type { Forwarder } from './forwarder.ts'
+import { requestedBy } from './request-origin.ts'
 import { waitForBrokers } from './topic-service.ts'
 
 export interface ConfigServiceDependencies extends ConfigDependencies {
@@ -39,12 +41,14 @@ export function configService(deps: ConfigServiceDependencies): readonly Handler
     forwarder.active(methods.admin.listConfigResources, async ({ scope }) => ({
       names: resourceNames(await controller.read(), ADMIN_SCOPES[scope])
     })),
-    forwarder.idempotent(methods.admin.alterConfigs, async (request, { principal }) => {
+    forwarder.idempotent(methods.admin.alterConfigs, async (request, caller) => {
+      const { principal } = caller
       checkItemCount(request.resources)
       const resources = await runAuthorized(request.resources, {
         authorize: ({ resource }) => authorizeConfigs(access, principal, 'alter', adminResource(resource)),
         denied: ({ resource }, error) => ({ resource, status: statusOf(error) }),
-        run: async (allowed) => (await alterConfigs(deps, { ...request, resources: allowed })).resources
+        run: async (allowed) =>
+          (await alterConfigs(deps, { ...request, resources: allowed }, requestedBy(caller))).resources
       })
       if (!request.validateOnly) await waitForBrokers(deps)
       return { resources }
@@ -54,7 +58,8 @@ export function configService(deps: ConfigServiceDependencies): readonly Handler
 
 async function alterConfigs(
   { controller, live }: ConfigServiceDependencies,
-  request: AlterConfigsRequest
+  request: AlterConfigsRequest,
+  origin: Partial<Origin>
 ): Promise<AlterConfigsResponse> {
   const results = await controller.submit(
     {
@@ -63,7 +68,8 @@ async function alterConfigs(
       groupLimits: live.values,
       resources: request.resources.map(({ resource, set, unset }) => ({ ...adminResource(resource), set, unset }))
     },
-    request.requestId
+    request.requestId,
+    origin
   )
   return {
     resources: results.map(({ fault: error }, index) => ({

@@ -7,6 +7,7 @@ import { StringMap } from '../../src/base/string-map.ts'
 import type { ElectLeadersRequest, ElectLeadersResponse } from '../../src/rpc/messages.ts'
 import { statusOf } from '../../src/rpc/status-codec.ts'
 import type { ActiveController } from '../active-controller.ts'
+import type { Origin } from '../history/events.ts'
 import type { CancellableDelays } from './cancellable-delays.ts'
 
 const PARTITIONS_MAX = 100_000
@@ -14,7 +15,8 @@ const PARTITIONS_PER_TICK = 10_000
 
 export async function electLeaders(
   { controller, delays }: { readonly controller: ActiveController; readonly delays: CancellableDelays },
-  { partitions, requestId, unclean }: ElectLeadersRequest
+  { partitions, requestId, unclean }: ElectLeadersRequest,
+  origin: Partial<Origin> = {}
 ): Promise<ElectLeadersResponse> {
   if (partitions.length > PARTITIONS_MAX) {
     throw weirError(
@@ -31,7 +33,7 @@ export async function electLeaders(
     if (!ofTopic.has(one.partition)) distinct.push(one)
     ofTopic.add(one.partition)
   }
-  const results = await controller.submit({ kind: 'electLeaders', partitions: distinct, unclean }, requestId)
+  const results = await controller.submit({ kind: 'electLeaders', partitions: distinct, unclean }, requestId, origin)
   const elected: ElectLeadersResponse['partitions'][number][] = []
   for (const [index, { fault, partition, topic }] of results.entries()) {
     if (shouldYield(index, results)) await delays.for(1)

@@ -22,6 +22,7 @@ import { OutcomeUnknown, type ActiveController } from '../active-controller.ts'
 import { AdminAudit, type AdminHandler } from './admin-audit.ts'
 import type { CancellableDelays } from './cancellable-delays.ts'
 import { checkNestedItems } from './nested-items.ts'
+import { viaOf } from './request-origin.ts'
 
 const RETRY_MS = 20
 const REQUEST_ID = /^[A-Za-z0-9_-]{1,64}$/
@@ -172,7 +173,7 @@ export class Forwarder {
       const forwarded =
         caller.node === undefined && caller.forwarded !== undefined
           ? caller.forwarded
-          : { principal: caller.principal, ...NO_BROKER }
+          : { principal: caller.principal, ...NO_BROKER, via: viaOf(caller) }
       return { response: await this.#peer(address).call(method, request, leftMs, forwarded) }
     } catch (error) {
       if (isResultUnknown(error)) throw error

@@ -9,6 +9,7 @@ import type { ActiveController } from '../active-controller.ts'
 import type { Balancer } from '../balancer.ts'
 import type { MoveTracker } from '../move-progress.ts'
 import type { Forwarder } from './forwarder.ts'
+import { requestedBy } from './request-origin.ts'
 import { resolveTopics } from './resolve-topics.ts'
 
 /**
@@ -31,7 +32,7 @@ export function reassignmentService({
   balancer
 }: ReassignmentServiceDependencies): readonly Handler[] {
   return [
-    forwarder.idempotent(methods.admin.movePartitions, async ({ partitions: moves, requestId, queue }) => {
+    forwarder.idempotent(methods.admin.movePartitions, async ({ partitions: moves, requestId, queue }, caller) => {
       if (moves.length > MOVES_MAX) {
         throw weirError(
           'INVALID_REQUEST',
@@ -39,7 +40,11 @@ export function reassignmentService({
           'split it into smaller requests'
         )
       }
-      const results = await controller.submit({ kind: 'movePartitions', moves, queue: queue === true }, requestId)
+      const results = await controller.submit(
+        { kind: 'movePartitions', moves, queue: queue === true },
+        requestId,
+        requestedBy(caller)
+      )
       return {
         partitions: results.map(({ topic, partition, fault: error }) => ({
           topic,
@@ -53,6 +58,8 @@ export function reassignmentService({
       // Permission to describe the cluster covers all reassignments, so topics are not authorized individually.
       return tracker.list(image, resolveTopics(OPEN_ACCESS, principal, image, request.topics), request)
     }),
-    forwarder.idempotent(methods.admin.decommissionBroker, ({ id, requestId }) => balancer.decommission(id, requestId))
+    forwarder.idempotent(methods.admin.decommissionBroker, ({ id, requestId }, caller) =>
+      balancer.decommission(id, requestId, requestedBy(caller))
+    )
   ]
 }

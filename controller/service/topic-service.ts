@@ -25,7 +25,9 @@ import { methods } from '../../src/rpc/protos.ts'
 import { topicMetadata } from '../../src/rpc/topic-metadata.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../broker-sessions.ts'
+import type { Origin } from '../history/events.ts'
 import type { Forwarder } from './forwarder.ts'
+import { requestedBy } from './request-origin.ts'
 
 /** The maximum time to wait for brokers to apply a change. */
 const CATCH_UP_MS = 1_000
@@ -59,7 +61,8 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
     }
   }
   return [
-    forwarder.idempotent(methods.admin.createTopics, async (request, { principal }) => {
+    forwarder.idempotent(methods.admin.createTopics, async (request, caller) => {
+      const { principal } = caller
       checkItemCount(request.topics)
       const topics = await runAuthorized(request.topics, {
         authorize: ({ name }) => changeFault(principal, 'createTopic', name),
@@ -70,7 +73,7 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
           partitions: 0,
           replicationFactor: 0
         }),
-        run: async (allowed) => (await createTopics(deps, { ...request, topics: allowed })).topics
+        run: async (allowed) => (await createTopics(deps, { ...request, topics: allowed }, requestedBy(caller))).topics
       })
       if (!request.validateOnly) await awaitBrokers()
       quotas.record(
@@ -80,25 +83,27 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
       )
       return { topics }
     }),
-    forwarder.idempotent(methods.admin.deleteTopics, async ({ names, requestId }, { principal }) => {
+    forwarder.idempotent(methods.admin.deleteTopics, async ({ names, requestId }, caller) => {
+      const { principal } = caller
       checkItemCount(names)
       const before = controller.image
       const results = await runAuthorized(names, {
         authorize: (name) => changeFault(principal, 'deleteTopic', name),
         denied: (name, error) => ({ name, fault: error }),
-        run: (allowed) => controller.submit({ kind: 'deleteTopics', names: allowed }, requestId)
+        run: (allowed) => controller.submit({ kind: 'deleteTopics', names: allowed }, requestId, requestedBy(caller))
       })
       chargeChanges(principal, before, results)
       await awaitBrokers()
       return { topics: results.map(topicStatus) }
     }),
-    forwarder.idempotent(methods.admin.addPartitions, async (request, { principal }) => {
+    forwarder.idempotent(methods.admin.addPartitions, async (request, caller) => {
+      const { principal } = caller
       checkItemCount(request.topics)
       const before = controller.image
       const results = await runAuthorized(request.topics, {
         authorize: ({ name }) => changeFault(principal, 'addPartitions', name),
         denied: ({ name }, error) => ({ name, fault: error }),
-        run: (allowed) => addPartitions(deps, { ...request, topics: allowed })
+        run: (allowed) => addPartitions(deps, { ...request, topics: allowed }, requestedBy(caller))
       })
       chargeChanges(principal, before, results)
       if (!request.validateOnly) await awaitBrokers()
@@ -146,7 +151,8 @@ export async function waitForBrokers({
 
 async function createTopics(
   deps: TopicServiceDependencies,
-  request: CreateTopicsRequest
+  request: CreateTopicsRequest,
+  origin: Partial<Origin>
 ): Promise<CreateTopicsResponse> {
   const results = await deps.controller.submit(
     {
@@ -168,7 +174,8 @@ async function createTopics(
         assignment: assignment.map(({ brokers }) => brokers)
       }))
     },
-    request.requestId
+    request.requestId,
+    origin
   )
   return {
     topics: results.map(({ name, fault: error, topicId, partitions, replicationFactor }) => ({
@@ -183,7 +190,8 @@ async function createTopics(
 
 function addPartitions(
   { config, controller, random, sessions }: TopicServiceDependencies,
-  request: AddPartitionsRequest
+  request: AddPartitionsRequest,
+  origin: Partial<Origin>
 ) {
   const { requestId, topics, validateOnly } = request
   return controller.submit(
@@ -199,7 +207,8 @@ function addPartitions(
         assignment: assignment.map(({ brokers }) => brokers)
       }))
     },
-    requestId
+    requestId,
+    origin
   )
 }
 

@@ -7,6 +7,7 @@ import { methods } from '../../src/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../broker-sessions.ts'
 import type { Forwarder } from './forwarder.ts'
+import { requestedBy } from './request-origin.ts'
 import { waitForBrokers } from './topic-service.ts'
 
 export interface UpgradeServiceDependencies {
@@ -21,7 +22,7 @@ export interface UpgradeServiceDependencies {
 export function upgradeService(deps: UpgradeServiceDependencies): readonly Handler[] {
   const { controller, controllers, forwarder, releaseOf, sessions } = deps
   return [
-    forwarder.idempotent(methods.admin.finalizeUpgrade, async (request) => {
+    forwarder.idempotent(methods.admin.finalizeUpgrade, async (request, caller) => {
       const { level = NEWEST_FEATURE_LEVEL, requestId, validateOnly } = request
       const reply = await controller.submit(
         {
@@ -34,7 +35,8 @@ export function upgradeService(deps: UpgradeServiceDependencies): readonly Handl
             return release === undefined ? [] : [{ id, epoch, release }]
           })
         },
-        requestId
+        requestId,
+        requestedBy(caller)
       )
       if (!validateOnly) await waitForBrokers(deps)
       return reply

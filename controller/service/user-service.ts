@@ -6,6 +6,7 @@ import { methods } from '../../src/rpc/protos.ts'
 import { statusOf } from '../../src/rpc/status-codec.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { Forwarder } from './forwarder.ts'
+import { requestedBy } from './request-origin.ts'
 
 /** The maximum number of users in one request. */
 const USERS_MAX = 1_000
@@ -25,7 +26,7 @@ export function userService({
   readonly forwarder: Forwarder
 }): readonly Handler[] {
   return [
-    forwarder.idempotent(methods.admin.alterUsers, async ({ requestId, users }) => {
+    forwarder.idempotent(methods.admin.alterUsers, async ({ requestId, users }, caller) => {
       if (users.length > USERS_MAX) {
         throw weirError(
           'INVALID_REQUEST',
@@ -48,7 +49,8 @@ export function userService({
             }))
           }))
         },
-        requestId
+        requestId,
+        requestedBy(caller)
       )
       return { users: results.map(({ fault, user }) => ({ user, status: statusOf(fault) })) }
     }),

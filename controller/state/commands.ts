@@ -24,7 +24,7 @@ import { electLeaders, rebalanceLeaders, moveLeadersOffFullBrokers, removeFenced
 import { startQueuedMoves } from './move-queue-commands.ts'
 import { applyPlannedMoves } from './planned-moves.ts'
 import { movePartitions } from './reassignment-commands.ts'
-import type { CommandResult, KeepAlive } from './command-result.ts'
+import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
 import { alterPartition } from './alter-partition.ts'
 import { addPartitions, createTopics, deleteTopics } from './topic-commands.ts'
 import { createAcls, deleteAcls } from './acl-commands.ts'
@@ -38,6 +38,11 @@ export type { AlterConfigs, AlterConfigResult, ConfigAlteration } from './config
 export type { AlterPartitionResult, IsrProposal } from './alter-partition.ts'
 export type { CreateTopicResult, CreateTopics, NewTopic, TopicResult } from './topic-commands.ts'
 export { canTransferAny, type ElectResult } from './leadership.ts'
+
+/** Changes no metadata. Its Raft entry adds a change that was made by other means to the metadata history. */
+function recordChange(_image: MetadataImage, _command: { readonly kind: 'recordChange' }): CommandResult<undefined> {
+  return accept(undefined, [])
+}
 
 const HANDLERS = {
   formCluster,
@@ -70,7 +75,8 @@ const HANDLERS = {
   electNewestLogs,
   moveLeadersOffCorruptReplicas,
   avoidDisconnections,
-  removeFencedPeers
+  removeFencedPeers,
+  recordChange
 }
 
 export type CommandKind = keyof typeof HANDLERS

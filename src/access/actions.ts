@@ -41,7 +41,8 @@ export const ACTIONS = {
     'Data/GetMetadata',
     'Admin/DescribeTopics',
     'Admin/ListTopics',
-    'Admin/ListPartitions'
+    'Admin/ListPartitions',
+    'Admin/ListHistory'
   ),
   createTopic: on('TOPIC', 'CREATE', 'CreateTopics', 'Admin/CreateTopics'),
   deleteTopic: on('TOPIC', 'DELETE', 'DeleteTopics', 'Admin/DeleteTopics'),

@@ -13,6 +13,7 @@ const LOADERS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   group: async () => (await import('./commands/group.ts')).addGroup,
   transaction: async () => (await import('./commands/transaction.ts')).addTransaction,
   cluster: async () => (await import('./commands/cluster.ts')).addCluster,
+  history: async () => (await import('./commands/history.ts')).addHistory,
   node: async () => (await import('./commands/node.ts')).addNode,
   quorum: async () => (await import('./commands/quorum.ts')).addQuorum,
   partition: async () => (await import('./commands/partition.ts')).addPartition,

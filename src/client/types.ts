@@ -28,6 +28,7 @@ import type {
   UpgradeStatus
 } from './admin/cluster-types.ts'
 import type { HealthReport } from './admin/health-types.ts'
+import type { HistoryAdmin } from './admin/history-types.ts'
 import type { PartitionMove } from './admin/move-types.ts'
 import type { PartitionReplicas } from './admin/replica-types.ts'
 import type { Producer, ProducerOptions } from './producer/producer-types.ts'
@@ -46,6 +47,7 @@ export type * from './admin/cluster-types.ts'
 export type * from './consumer/consumer-types.ts'
 export type * from './group/group-types.ts'
 export type * from './admin/health-types.ts'
+export type * from './admin/history-types.ts'
 export type * from './admin/move-types.ts'
 export type * from './admin/replica-types.ts'
 export type * from './producer/producer-types.ts'
@@ -326,7 +328,7 @@ export interface User {
  * The admin API. Its methods work with both broker and controller bootstrap addresses, retry after retriable errors,
  * and reject with `WeirError`.
  */
-export interface Admin extends AccessAdmin, BalanceAdmin {
+export interface Admin extends AccessAdmin, BalanceAdmin, HistoryAdmin {
   /** Creates a topic. Rejects with TOPIC_ALREADY_EXISTS if the topic exists, unless `ifNotExists` is set. */
   createTopic(topic: NewTopic & CreateTopicOptions): Promise<CreatedTopic>
   /** Creates several topics and resolves with one result per topic. Check the `error` of each result. */

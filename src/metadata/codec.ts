@@ -249,7 +249,14 @@ const SCHEMAS: Schemas = {
   removeCredential: { number: 13, version: 0, level: 1, fields: { user: text, mechanism } },
   acl: { number: 14, version: 0, level: 1, fields: acl },
   removeAcl: { number: 15, version: 0, level: 1, fields: acl },
-  quota: { number: 16, version: 0, level: 1, fields: { entity: text, key: text, value: nullableText } }
+  quota: { number: 16, version: 0, level: 1, fields: { entity: text, key: text, value: nullableText } },
+  origin: { number: 23, version: 0, level: 2, fields: { timeMs: offset, json: longText } },
+  history: {
+    number: 24,
+    version: 0,
+    level: 2,
+    fields: { id: offset, ordinal: offset, timeMs: offset, type: text, json: longText }
+  }
 }
 
 /** All record kinds. */
@@ -334,6 +341,12 @@ export function decodeRecord(bytes: Uint8Array): MetadataRecord {
   if (problem !== undefined)
     throw new MetadataCodecError('MALFORMED', `malformed metadata record ${schema.kind}: ${problem}`)
   return record as unknown as MetadataRecord
+}
+
+/** Returns the records of a Raft entry that brokers receive, which are all but its origin. */
+export function recordsForBrokers(entry: Uint8Array): Uint8Array[] {
+  const records = splitRecords(entry)
+  return records[0]?.[0] === SCHEMAS.origin.number ? records.slice(1) : records
 }
 
 /** Joins encoded records into the data of one Raft entry or snapshot. An empty list yields an empty buffer. */

@@ -196,6 +196,10 @@ export class MetadataDelta {
         else limits.set(key, value)
         return
       }
+      // The history is not part of the image.
+      case 'origin':
+      case 'history':
+        return
       default:
         unreachable(record)
     }

@@ -209,6 +209,27 @@ export interface QuotaRecord {
   readonly value: string | null
 }
 
+/**
+ * States when and why the other records of a Raft entry were written, and is the entry's first record. Only controllers
+ * read it, to derive the metadata history. Needs feature level 2.
+ */
+export interface OriginRecord {
+  readonly kind: 'origin'
+  readonly timeMs: number
+  readonly json: string
+}
+
+/** One entry of the metadata history. It occurs only in snapshots and backups. Needs feature level 2. */
+export interface HistoryRecord {
+  readonly kind: 'history'
+  readonly id: number
+  /** The number of earlier entries in the same queue of the history, including discarded ones. */
+  readonly ordinal: number
+  readonly timeMs: number
+  readonly type: string
+  readonly json: string
+}
+
 export type MetadataRecord =
   | ClusterIdRecord
   | FeatureLevelRecord
@@ -231,5 +252,7 @@ export type MetadataRecord =
   | AclRecord
   | RemoveAclRecord
   | QuotaRecord
+  | OriginRecord
+  | HistoryRecord
 
 export type RecordKind = MetadataRecord['kind']

@@ -3,26 +3,36 @@
 // A snapshot consists of its version (1 byte), the hash of the image (16 hex digits), and the records of the image. The
 // snapshot is rejected if the decoded image has a different hash. The hash does not cover the names of deleted topics,
 // so each of those names has its own checksum.
+//
+// The entries of the metadata history precede the records of the image. Only the checksum of the file covers them.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { MetadataCodecError, decodeRecord, encodeRecords, joinRecords, splitRecords } from './codec.ts'
 import { placeholderTopicId } from './deleted-topic-names.ts'
 import { MetadataDelta } from './delta.ts'
 import { EMPTY_IMAGE, imageHash, recordsOf, type MetadataImage } from './image.ts'
+import type { HistoryRecord } from './records.ts'
 
 const VERSION = 0
 const HASH_LENGTH = 16
 
-export function encodeSnapshot(image: MetadataImage): Uint8Array {
+export function encodeSnapshot(image: MetadataImage, history: readonly HistoryRecord[] = []): Uint8Array {
   const to = new ByteWriter(4096)
   to.int8(VERSION)
   to.utf8(imageHash(image))
-  to.bytes(joinRecords(encodeRecords(recordsOf(image))))
+  to.bytes(joinRecords(encodeRecords([...history, ...recordsOf(image)])))
   return to.finish()
 }
 
 /** Decodes a snapshot that was taken at metadata offset `offset`. Throws MetadataCodecError if it is unreadable. */
 export function decodeSnapshot(bytes: Uint8Array, offset: number): MetadataImage {
+  return decodeSnapshotWithHistory(bytes, offset).image
+}
+
+export function decodeSnapshotWithHistory(
+  bytes: Uint8Array,
+  offset: number
+): { readonly image: MetadataImage; readonly history: readonly HistoryRecord[] } {
   const from = new ByteReader(bytes)
   const version = from.uint8()
   const hash = from.utf8(HASH_LENGTH)
@@ -35,10 +45,12 @@ export function decodeSnapshot(bytes: Uint8Array, offset: number): MetadataImage
   }
   const delta = new MetadataDelta(EMPTY_IMAGE)
   const removedIds: string[] = []
+  const history: HistoryRecord[] = []
   for (const encoded of splitRecords(bytes.subarray(from.position))) {
     const record = decodeRecord(encoded)
     delta.replay(record)
     if (record.kind === 'removeTopic') removedIds.push(record.topicId)
+    if (record.kind === 'history') history.push(record)
   }
   const image = delta.apply(offset)
   if ([...image.deletedTopicNames].map(placeholderTopicId).join() !== removedIds.join()) {
@@ -53,5 +65,5 @@ export function decodeSnapshot(bytes: Uint8Array, offset: number): MetadataImage
       `metadata snapshot at offset ${offset} has hash ${imageHash(image)}, expected ${hash}`
     )
   }
-  return image
+  return { image, history }
 }

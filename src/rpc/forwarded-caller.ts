@@ -9,14 +9,19 @@ import type { ForwardedCaller } from '../ports.ts'
 const KEY = 'weir-forwarded-caller-bin'
 /** Contains the client's address. Absent if the broker makes the call on its own behalf. */
 const HOST_KEY = 'weir-forwarded-host'
+const VIA_KEY = 'weir-forwarded-via'
 /** Matches the broker id, the broker epoch, and the principal's type and name. */
 const FORMAT = /^(-?\d{1,15}) (-?\d{1,15}) ([^:]*):(.*)$/s
 /** The value returned for malformed metadata. No broker has the id -1, so controllers never trust this caller. */
 const MALFORMED: ForwardedCaller = { principal: ANONYMOUS, brokerId: -1, brokerEpoch: -1 }
 
-export function writeForwardedCaller(metadata: Metadata, { principal, brokerId, brokerEpoch }: ForwardedCaller): void {
+export function writeForwardedCaller(
+  metadata: Metadata,
+  { principal, brokerId, brokerEpoch, via }: ForwardedCaller
+): void {
   metadata.set(KEY, Buffer.from(`${brokerId} ${brokerEpoch} ${principal.type}:${principal.name}`))
   if (principal.host !== undefined) metadata.set(HOST_KEY, principal.host)
+  if (via !== undefined) metadata.set(VIA_KEY, via)
 }
 
 /** Returns undefined if the call was not forwarded. */
@@ -27,5 +32,7 @@ export function readForwardedCaller(metadata: Metadata): ForwardedCaller | undef
   if (type === undefined || name === undefined) return MALFORMED
   const [host] = metadata.get(HOST_KEY)
   const principal = host === undefined ? { type, name } : { type, name, host: host.toString() }
-  return { principal, brokerId: Number(brokerId), brokerEpoch: Number(brokerEpoch) }
+  const caller = { principal, brokerId: Number(brokerId), brokerEpoch: Number(brokerEpoch) }
+  const [via] = metadata.get(VIA_KEY)
+  return via === 'kafka' || via === 'auto-creation' ? { ...caller, via } : caller
 }

@@ -133,6 +133,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
     ...change
   }),
   'Admin/ListConfigResources': of({ scope: 0 }),
+  'Admin/ListHistory': of({ topic: 'secret', types: [] }),
   'Admin/DescribeCluster': of({}),
   'Admin/BackupQuorum': of({ backupId: '', position: 0 }),
   'Admin/DescribeQuorum': of({}),

@@ -296,6 +296,11 @@ export function grpcContents(topicId: string): Readonly<Record<string, ExpectedC
     'Admin/ListConfigResources': { filtered: ['topic'] },
     'Admin/ListTopics': { filtered: ['topic'] },
     'Admin/ListPartitions': { filtered: ['topic'], probes: [of({ topics: ['secret'], onlyUnhealthy: false })] },
+    'Admin/ListHistory': {
+      filtered: ['setting'],
+      operator: ['topic', 'user'],
+      probes: [of({ types: [], limit: 1_000 })]
+    },
     'Admin/ListUsers': { operator: ['user'] },
     'Admin/DescribeAcls': { operator: ['topic', 'user'] },
     'Admin/DescribeQuotas': { filtered: ['user', 'setting'] }

@@ -29,6 +29,7 @@ class ActiveControllerFixture {
 
   constructor(queueMax = 100) {
     this.controller = new ActiveController({
+      wallMs: () => 1_000,
       nodeId: 1,
       logger: new FakeLogger(),
       metrics: noMetrics,

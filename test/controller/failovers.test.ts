@@ -38,6 +38,7 @@ class Quorum {
   readonly nodes = [1, 2, 3].map(
     (id) =>
       new ActiveController({
+        wallMs: () => 1_000,
         nodeId: id,
         logger: new FakeLogger(),
         metrics: noMetrics,

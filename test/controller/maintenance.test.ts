@@ -50,6 +50,7 @@ class MaintenanceFixture {
       observe: () => {}
     }
     this.controller = new ActiveController({
+      wallMs: () => 1_000,
       nodeId: 1,
       logger,
       metrics,

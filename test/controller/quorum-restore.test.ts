@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { MetadataHistory } from '../../controller/history/metadata-history.ts'
 import { decodeBackup, planRestore, type BrokerInventory } from '../../controller/quorum-restore.ts'
 import { QuorumBackups } from '../../controller/service/backup-service.ts'
 import { CancellableDelays } from '../../controller/service/cancellable-delays.ts'
@@ -44,7 +45,11 @@ describe('downloading a quorum backup', () => {
   const image = imageWith(Array.from({ length: 12_000 }, () => [1, 2, 3]))
   const controller = (time = new FakeTime()) =>
     new QuorumBackups({
-      controller: { read: () => Promise.resolve(image), leadership: { leaderId: 1, term: 3 } },
+      controller: {
+        read: () => Promise.resolve(image),
+        leadership: { leaderId: 1, term: 3 },
+        history: new MetadataHistory()
+      },
       boundary: { spawn: (task) => void task.catch(failOnInternalError) },
       delays: new CancellableDelays(time),
       clock: time,

@@ -101,6 +101,8 @@ export function samplesFor(random: () => number) {
     removeAcl: acl,
     brokerFile: () => ({ brokerId: int(), key: text(), value: flag() ? null : text() }),
     groupConfig: () => ({ group: text(), key: text(), value: flag() ? null : text() }),
+    origin: () => ({ timeMs: 1_800_000_000_000, json: text() }),
+    history: () => ({ id: 2 ** 40, ordinal: 3, timeMs: 1_800_000_000_000, type: text(), json: text() }),
     quota: () => ({ entity: text(), key: text(), value: flag() ? null : text() })
   }
   return { record: (kind: RecordKind) => ({ kind, ...bodies[kind]() }) as MetadataRecord }
@@ -225,6 +227,8 @@ export const EACH_KIND: readonly MetadataRecord[] = [
   { kind: 'quota', entity: '{"user":"gone"}', key: 'k', value: '1' },
   { kind: 'quota', entity: '{"user":"gone"}', key: 'k', value: null },
   { kind: 'quota', entity: '{"user":null}', key: 'k', value: '1.5' },
+  { kind: 'origin', timeMs: 1_800_000_000_000, json: '{"cause":"admin-request"}' },
+  { kind: 'history', id: 7, ordinal: 2, timeMs: 1_800_000_000_000, type: 'topic-deleted', json: '{"topic":"a"}' },
   { kind: 'request', requestId: 'r1', command: 'createTopics', reply: '[]' }
 ]
 

@@ -63,6 +63,7 @@ function controllerFixture() {
   let committed = 0
   let term = 0
   const controller = new ActiveController({
+    wallMs: () => 1_000,
     nodeId: 1,
     logger: new FakeLogger(),
     metrics: noMetrics,

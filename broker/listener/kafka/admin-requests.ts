@@ -24,7 +24,7 @@ export function adminTimeoutMs(timeoutMs: number): number {
 
 /** Returns the principal and timeout with which a request is forwarded to the controller. */
 export function adminCaller({ principal }: Pick<AdminCaller, 'principal'>, timeoutMs: number): AdminCaller {
-  return { principal, timeoutMs: adminTimeoutMs(timeoutMs) }
+  return { principal, timeoutMs: adminTimeoutMs(timeoutMs), via: 'kafka' }
 }
 
 /** Awaits a call and converts a WeirError into a failed Result. Any other error is rethrown. */

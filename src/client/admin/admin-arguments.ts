@@ -29,6 +29,7 @@ import type {
   CreateTopicOptions,
   FinalizeUpgradeOptions,
   GroupResetOptions,
+  HistoryQuery,
   NewTopic,
   QuotaEntity,
   TopicPartition
@@ -185,6 +186,20 @@ const RESET_OPTIONS = shape<GroupResetOptions>(
   { aliases: { topic: 'partitions', topics: 'partitions', dryRun: { key: 'execute', harmless: [true] } } }
 )
 
+const HISTORY_QUERY = shape<HistoryQuery>(
+  {
+    topic: STRING,
+    partition: INTEGER,
+    broker: INTEGER,
+    types: listOf(STRING),
+    sinceMs: INTEGER,
+    untilMs: INTEGER,
+    limit: INTEGER,
+    before: INTEGER
+  },
+  { aliases: { since: 'sinceMs', until: 'untilMs', type: 'types', brokerId: 'broker' } }
+)
+
 /** Validates an unexpected argument: an options object that the caller passes after a method's last parameter. */
 const EXTRA_ARGUMENT = shape<object>({}, { aliases: NO_DRY_RUN })
 
@@ -235,6 +250,7 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
     ['options', shape<NonNullable<Parameters<Admin['movePartitions']>[1]>>({ queue: BOOLEAN }, { aliases: NO_DRY_RUN })]
   ],
   listMoves: [['topics', listOf(STRING)]],
+  listHistory: [['query', HISTORY_QUERY]],
   describeUpgrade: [],
   finalizeUpgrade: [
     ['options', shape<FinalizeUpgradeOptions>({ level: INTEGER, validateOnly: BOOLEAN }, { aliases: DRY_RUN })]

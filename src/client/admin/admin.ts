@@ -16,6 +16,7 @@ import { previewRetention } from './retention-preview.ts'
 import { GroupAdmin } from './group-admin.ts'
 import { assessHealth } from './health-assessment.ts'
 import { HealthObserver } from './health-observer.ts'
+import { listHistory } from './history-admin.ts'
 import { toMovePlan } from './move-plan.ts'
 import { callLeader } from '../cluster/leader-call.ts'
 import { resolvePositions } from '../consumer/offset-lookup.ts'
@@ -49,6 +50,8 @@ import type {
   GroupReset,
   GroupResetOptions,
   HealthReport,
+  HistoryPage,
+  HistoryQuery,
   LogDirDescription,
   MovePlan,
   NewAcl,
@@ -217,6 +220,10 @@ export class WeirAdmin implements Admin {
 
   async describeHealth(): Promise<HealthReport> {
     return assessHealth(await new HealthObserver(this.#cluster).observe())
+  }
+
+  listHistory(query: HistoryQuery = {}): Promise<HistoryPage> {
+    return listHistory((request) => this.#call(methods.admin.listHistory, request), query)
   }
 
   async describeUpgrade(): Promise<UpgradeStatus> {

@@ -90,11 +90,16 @@ import type { FollowerProgress as _weir_v1_FollowerProgress, FollowerProgress__O
 import type { GetMetadataRequest as _weir_v1_GetMetadataRequest, GetMetadataRequest__Output as _weir_v1_GetMetadataRequest__Output } from './weir/v1/GetMetadataRequest.ts';
 import type { GetMetadataResponse as _weir_v1_GetMetadataResponse, GetMetadataResponse__Output as _weir_v1_GetMetadataResponse__Output } from './weir/v1/GetMetadataResponse.ts';
 import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Output } from './weir/v1/Header.ts';
+import type { HistoryEntry as _weir_v1_HistoryEntry, HistoryEntry__Output as _weir_v1_HistoryEntry__Output } from './weir/v1/HistoryEntry.ts';
+import type { HistoryPartition as _weir_v1_HistoryPartition, HistoryPartition__Output as _weir_v1_HistoryPartition__Output } from './weir/v1/HistoryPartition.ts';
+import type { HistorySetting as _weir_v1_HistorySetting, HistorySetting__Output as _weir_v1_HistorySetting__Output } from './weir/v1/HistorySetting.ts';
 import type { LagPartition as _weir_v1_LagPartition, LagPartition__Output as _weir_v1_LagPartition__Output } from './weir/v1/LagPartition.ts';
 import type { Leader as _weir_v1_Leader, Leader__Output as _weir_v1_Leader__Output } from './weir/v1/Leader.ts';
 import type { LeaderlessPartition as _weir_v1_LeaderlessPartition, LeaderlessPartition__Output as _weir_v1_LeaderlessPartition__Output } from './weir/v1/LeaderlessPartition.ts';
 import type { ListConfigResourcesRequest as _weir_v1_ListConfigResourcesRequest, ListConfigResourcesRequest__Output as _weir_v1_ListConfigResourcesRequest__Output } from './weir/v1/ListConfigResourcesRequest.ts';
 import type { ListConfigResourcesResponse as _weir_v1_ListConfigResourcesResponse, ListConfigResourcesResponse__Output as _weir_v1_ListConfigResourcesResponse__Output } from './weir/v1/ListConfigResourcesResponse.ts';
+import type { ListHistoryRequest as _weir_v1_ListHistoryRequest, ListHistoryRequest__Output as _weir_v1_ListHistoryRequest__Output } from './weir/v1/ListHistoryRequest.ts';
+import type { ListHistoryResponse as _weir_v1_ListHistoryResponse, ListHistoryResponse__Output as _weir_v1_ListHistoryResponse__Output } from './weir/v1/ListHistoryResponse.ts';
 import type { ListMovesRequest as _weir_v1_ListMovesRequest, ListMovesRequest__Output as _weir_v1_ListMovesRequest__Output } from './weir/v1/ListMovesRequest.ts';
 import type { ListMovesResponse as _weir_v1_ListMovesResponse, ListMovesResponse__Output as _weir_v1_ListMovesResponse__Output } from './weir/v1/ListMovesResponse.ts';
 import type { ListOffsetsPartition as _weir_v1_ListOffsetsPartition, ListOffsetsPartition__Output as _weir_v1_ListOffsetsPartition__Output } from './weir/v1/ListOffsetsPartition.ts';
@@ -264,12 +269,17 @@ export interface ProtoGrpcType {
       GetMetadataRequest: MessageTypeDefinition<_weir_v1_GetMetadataRequest, _weir_v1_GetMetadataRequest__Output>
       GetMetadataResponse: MessageTypeDefinition<_weir_v1_GetMetadataResponse, _weir_v1_GetMetadataResponse__Output>
       Header: MessageTypeDefinition<_weir_v1_Header, _weir_v1_Header__Output>
+      HistoryEntry: MessageTypeDefinition<_weir_v1_HistoryEntry, _weir_v1_HistoryEntry__Output>
+      HistoryPartition: MessageTypeDefinition<_weir_v1_HistoryPartition, _weir_v1_HistoryPartition__Output>
+      HistorySetting: MessageTypeDefinition<_weir_v1_HistorySetting, _weir_v1_HistorySetting__Output>
       Isolation: EnumTypeDefinition
       LagPartition: MessageTypeDefinition<_weir_v1_LagPartition, _weir_v1_LagPartition__Output>
       Leader: MessageTypeDefinition<_weir_v1_Leader, _weir_v1_Leader__Output>
       LeaderlessPartition: MessageTypeDefinition<_weir_v1_LeaderlessPartition, _weir_v1_LeaderlessPartition__Output>
       ListConfigResourcesRequest: MessageTypeDefinition<_weir_v1_ListConfigResourcesRequest, _weir_v1_ListConfigResourcesRequest__Output>
       ListConfigResourcesResponse: MessageTypeDefinition<_weir_v1_ListConfigResourcesResponse, _weir_v1_ListConfigResourcesResponse__Output>
+      ListHistoryRequest: MessageTypeDefinition<_weir_v1_ListHistoryRequest, _weir_v1_ListHistoryRequest__Output>
+      ListHistoryResponse: MessageTypeDefinition<_weir_v1_ListHistoryResponse, _weir_v1_ListHistoryResponse__Output>
       ListMovesRequest: MessageTypeDefinition<_weir_v1_ListMovesRequest, _weir_v1_ListMovesRequest__Output>
       ListMovesResponse: MessageTypeDefinition<_weir_v1_ListMovesResponse, _weir_v1_ListMovesResponse__Output>
       ListOffsetsPartition: MessageTypeDefinition<_weir_v1_ListOffsetsPartition, _weir_v1_ListOffsetsPartition__Output>

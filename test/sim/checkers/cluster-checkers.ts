@@ -4,6 +4,7 @@ import type { RaftEnvelope } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import type { SimCluster } from '../cluster.ts'
 import { FeatureLevels } from './feature-levels.ts'
+import { MetadataHistories } from './metadata-histories.ts'
 import { MetadataImages } from './metadata-images.ts'
 import { MetadataSanity } from './metadata-sanity.ts'
 import { ProducerLogs } from './producer-logs.ts'
@@ -15,6 +16,7 @@ export class ClusterCheckers {
   readonly images: MetadataImages
   readonly metadata: MetadataSanity
   readonly replication: Replication
+  readonly #histories: MetadataHistories
   readonly #producers: ProducerLogs
   readonly #cluster: SimCluster
   #stableTerm: number | undefined
@@ -23,6 +25,7 @@ export class ClusterCheckers {
     this.#cluster = cluster
     this.raft = new RaftSafety(cluster.observed)
     this.images = new MetadataImages(cluster.observed)
+    this.#histories = new MetadataHistories(cluster.world)
     this.metadata = new MetadataSanity(cluster.observed)
     this.replication = new Replication(cluster.observed)
     this.#producers = new ProducerLogs(cluster.world, this.replication.lossy)
@@ -49,6 +52,7 @@ export class ClusterCheckers {
         this.raft.check(node)
         levels.checkController(node)
         if (node.controller !== undefined) this.images.check(node, node.controller.controller.image)
+        if (node.controller !== undefined) this.#histories.check(name, node.controller.controller)
         this.metadata.check()
         this.replication.checkIsrMembers()
       }
@@ -83,6 +87,7 @@ export class ClusterCheckers {
     for (const node of this.#cluster.nodes) {
       const image = node.broker?.metadata.image ?? node.controller?.controller.image
       if (image !== undefined && image.offset >= 0) this.images.check(node, image, true)
+      if (node.controller !== undefined) this.#histories.check(node.name, node.controller.controller, true)
     }
   }
 }

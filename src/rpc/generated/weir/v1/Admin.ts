@@ -48,6 +48,8 @@ import type { FinalizeUpgradeRequest as _weir_v1_FinalizeUpgradeRequest, Finaliz
 import type { FinalizeUpgradeResponse as _weir_v1_FinalizeUpgradeResponse, FinalizeUpgradeResponse__Output as _weir_v1_FinalizeUpgradeResponse__Output } from '../../weir/v1/FinalizeUpgradeResponse.ts';
 import type { ListConfigResourcesRequest as _weir_v1_ListConfigResourcesRequest, ListConfigResourcesRequest__Output as _weir_v1_ListConfigResourcesRequest__Output } from '../../weir/v1/ListConfigResourcesRequest.ts';
 import type { ListConfigResourcesResponse as _weir_v1_ListConfigResourcesResponse, ListConfigResourcesResponse__Output as _weir_v1_ListConfigResourcesResponse__Output } from '../../weir/v1/ListConfigResourcesResponse.ts';
+import type { ListHistoryRequest as _weir_v1_ListHistoryRequest, ListHistoryRequest__Output as _weir_v1_ListHistoryRequest__Output } from '../../weir/v1/ListHistoryRequest.ts';
+import type { ListHistoryResponse as _weir_v1_ListHistoryResponse, ListHistoryResponse__Output as _weir_v1_ListHistoryResponse__Output } from '../../weir/v1/ListHistoryResponse.ts';
 import type { ListMovesRequest as _weir_v1_ListMovesRequest, ListMovesRequest__Output as _weir_v1_ListMovesRequest__Output } from '../../weir/v1/ListMovesRequest.ts';
 import type { ListMovesResponse as _weir_v1_ListMovesResponse, ListMovesResponse__Output as _weir_v1_ListMovesResponse__Output } from '../../weir/v1/ListMovesResponse.ts';
 import type { ListPartitionsRequest as _weir_v1_ListPartitionsRequest, ListPartitionsRequest__Output as _weir_v1_ListPartitionsRequest__Output } from '../../weir/v1/ListPartitionsRequest.ts';
@@ -285,6 +287,15 @@ export interface AdminClient extends grpc.Client {
   listConfigResources(argument: _weir_v1_ListConfigResourcesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListConfigResourcesResponse__Output>): grpc.ClientUnaryCall;
   listConfigResources(argument: _weir_v1_ListConfigResourcesRequest, callback: grpc.requestCallback<_weir_v1_ListConfigResourcesResponse__Output>): grpc.ClientUnaryCall;
   
+  ListHistory(argument: _weir_v1_ListHistoryRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListHistoryResponse__Output>): grpc.ClientUnaryCall;
+  ListHistory(argument: _weir_v1_ListHistoryRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListHistoryResponse__Output>): grpc.ClientUnaryCall;
+  ListHistory(argument: _weir_v1_ListHistoryRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListHistoryResponse__Output>): grpc.ClientUnaryCall;
+  ListHistory(argument: _weir_v1_ListHistoryRequest, callback: grpc.requestCallback<_weir_v1_ListHistoryResponse__Output>): grpc.ClientUnaryCall;
+  listHistory(argument: _weir_v1_ListHistoryRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListHistoryResponse__Output>): grpc.ClientUnaryCall;
+  listHistory(argument: _weir_v1_ListHistoryRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListHistoryResponse__Output>): grpc.ClientUnaryCall;
+  listHistory(argument: _weir_v1_ListHistoryRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListHistoryResponse__Output>): grpc.ClientUnaryCall;
+  listHistory(argument: _weir_v1_ListHistoryRequest, callback: grpc.requestCallback<_weir_v1_ListHistoryResponse__Output>): grpc.ClientUnaryCall;
+  
   ListMoves(argument: _weir_v1_ListMovesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListMovesResponse__Output>): grpc.ClientUnaryCall;
   ListMoves(argument: _weir_v1_ListMovesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListMovesResponse__Output>): grpc.ClientUnaryCall;
   ListMoves(argument: _weir_v1_ListMovesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListMovesResponse__Output>): grpc.ClientUnaryCall;
@@ -426,6 +437,8 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   
   ListConfigResources: grpc.handleUnaryCall<_weir_v1_ListConfigResourcesRequest__Output, _weir_v1_ListConfigResourcesResponse>;
   
+  ListHistory: grpc.handleUnaryCall<_weir_v1_ListHistoryRequest__Output, _weir_v1_ListHistoryResponse>;
+  
   ListMoves: grpc.handleUnaryCall<_weir_v1_ListMovesRequest__Output, _weir_v1_ListMovesResponse>;
   
   ListPartitions: grpc.handleUnaryCall<_weir_v1_ListPartitionsRequest__Output, _weir_v1_ListPartitionsResponse>;
@@ -473,6 +486,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   ExplainAccess: MethodDefinition<_weir_v1_ExplainAccessRequest, _weir_v1_ExplainAccessResponse, _weir_v1_ExplainAccessRequest__Output, _weir_v1_ExplainAccessResponse__Output>
   FinalizeUpgrade: MethodDefinition<_weir_v1_FinalizeUpgradeRequest, _weir_v1_FinalizeUpgradeResponse, _weir_v1_FinalizeUpgradeRequest__Output, _weir_v1_FinalizeUpgradeResponse__Output>
   ListConfigResources: MethodDefinition<_weir_v1_ListConfigResourcesRequest, _weir_v1_ListConfigResourcesResponse, _weir_v1_ListConfigResourcesRequest__Output, _weir_v1_ListConfigResourcesResponse__Output>
+  ListHistory: MethodDefinition<_weir_v1_ListHistoryRequest, _weir_v1_ListHistoryResponse, _weir_v1_ListHistoryRequest__Output, _weir_v1_ListHistoryResponse__Output>
   ListMoves: MethodDefinition<_weir_v1_ListMovesRequest, _weir_v1_ListMovesResponse, _weir_v1_ListMovesRequest__Output, _weir_v1_ListMovesResponse__Output>
   ListPartitions: MethodDefinition<_weir_v1_ListPartitionsRequest, _weir_v1_ListPartitionsResponse, _weir_v1_ListPartitionsRequest__Output, _weir_v1_ListPartitionsResponse__Output>
   ListTopics: MethodDefinition<_weir_v1_ListTopicsRequest, _weir_v1_ListTopicsResponse, _weir_v1_ListTopicsRequest__Output, _weir_v1_ListTopicsResponse__Output>

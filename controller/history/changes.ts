@@ -1,0 +1,200 @@
+// Derives the changes that the history keeps from the records of one Raft entry.
+//
+// Every controller must derive the same list. It therefore follows the order of the records, and never iterates over
+// the maps of an image, whose order depends on whether the controller started from a snapshot. It must not throw
+// for any entry that can be applied, because every controller would stop at that entry.
+
+import { getOrCreate } from '../../src/base/maps.ts'
+import type { ConfigEntries, MetadataImage } from '../../src/metadata/image.ts'
+import { replicationFactorRange } from '../../src/metadata/reassignment.ts'
+import type {
+  BrokerChangeRecord,
+  BrokerFileRecord,
+  ConfigRecord,
+  CredentialRecord,
+  GroupConfigRecord,
+  MetadataRecord,
+  QuotaRecord,
+  RemoveCredentialRecord
+} from '../../src/metadata/records.ts'
+import type { Change, Origin, SettingChange } from './events.ts'
+import { PartitionChanges } from './partition-changes.ts'
+
+const VALUE_CHARS_MAX = 200
+/** No setting that the metadata accepts is a secret. This keeps one out of the history if it is ever added. */
+const SECRET_KEY = /password|secret|token|credential|jaas|\.key$/i
+
+type SettingRecord = ConfigRecord | BrokerFileRecord | GroupConfigRecord | QuotaRecord
+
+/** A change that collects several records. */
+interface Draft extends Change {
+  settings?: SettingChange[]
+  setMechanisms?: string[]
+  removedMechanisms?: string[]
+}
+
+interface EntryContext {
+  readonly before: MetadataImage
+  readonly after: MetadataImage
+  readonly origin: Origin
+  /** Called once per record; see `RaftKeepAlive`. */
+  readonly keepAlive: () => void
+}
+
+export function changesOf(
+  records: readonly MetadataRecord[],
+  { before, after, origin, keepAlive }: EntryContext
+): readonly Change[] {
+  const changes = new ChangeList(before, after)
+  const partitions = new PartitionChanges(before, origin)
+  for (const record of records) {
+    keepAlive()
+    if (record.kind === 'partitionChange') partitions.change(record)
+    else if (record.kind === 'queueMove' || record.kind === 'cancelQueuedMove') partitions.queue(record)
+    else changes.add(record)
+  }
+  return [...changes.list, ...partitions.list()]
+}
+
+class ChangeList {
+  readonly list: Change[] = []
+  readonly #before: MetadataImage
+  readonly #after: MetadataImage
+  readonly #drafts = new Map<string, Draft>()
+
+  constructor(before: MetadataImage, after: MetadataImage) {
+    this.#before = before
+    this.#after = after
+  }
+
+  add(record: MetadataRecord): void {
+    const [before, after] = [this.#before, this.#after]
+    switch (record.kind) {
+      case 'clusterId':
+        this.list.push({ type: 'cluster-created', featureLevel: after.featureLevel })
+        return
+      case 'featureLevel':
+        if (before.clusterId !== '') this.list.push({ type: 'feature-level-changed', featureLevel: record.level })
+        return
+      case 'topic': {
+        const { topicId, name: topic } = record
+        const partitions = after.topics.get(topicId)?.partitions ?? []
+        const { replicationFactor } = replicationFactorRange(partitions)
+        const partitionCount = partitions.length
+        // The topic's initial settings are added to this change.
+        this.#draft(`topic ${topicId}`, { type: 'topic-created', topic, topicId, partitionCount, replicationFactor })
+        return
+      }
+      case 'removeTopic': {
+        const old = before.topics.get(record.topicId)
+        if (old === undefined) return
+        const { id: topicId, name: topic, partitions } = old
+        this.list.push({ type: 'topic-deleted', topic, topicId, partitionCount: partitions.length })
+        return
+      }
+      case 'partition': {
+        const old = before.topics.get(record.topicId)
+        if (record.partition !== old?.partitions.length) return
+        const partitionTotal = (after.topics.get(old.id) ?? old).partitions.length
+        const partitionCount = partitionTotal - old.partitions.length
+        this.list.push({ type: 'partitions-added', topic: old.name, partitionCount, partitionTotal })
+        return
+      }
+      case 'config':
+      case 'brokerFile':
+      case 'groupConfig':
+      case 'quota':
+        return this.#addSetting(record)
+      case 'registerBroker':
+        this.list.push({ type: 'broker-registered', broker: record.brokerId, address: record.address })
+        return
+      case 'brokerChange':
+        return this.#addBrokerChange(record)
+      case 'unregisterBroker':
+        this.list.push({ type: 'broker-unregistered', broker: record.brokerId })
+        return
+      case 'credential':
+      case 'removeCredential':
+        return this.#addCredential(record)
+      case 'acl':
+      case 'removeAcl': {
+        const { resourceType, resourceName, patternType, principal, host, operation, permission } = record
+        const acl = { resourceType, resourceName, patternType, principal, host, operation, permission }
+        this.list.push({ type: record.kind === 'acl' ? 'acl-added' : 'acl-removed', acl })
+        return
+      }
+      case 'partitionChange':
+      case 'queueMove':
+      case 'cancelQueuedMove':
+      case 'producerIds':
+      case 'request':
+      case 'origin':
+      case 'history':
+    }
+  }
+
+  #addBrokerChange({ brokerId: broker, fenced, draining }: BrokerChangeRecord): void {
+    if (fenced !== undefined) this.list.push({ type: fenced ? 'broker-fenced' : 'broker-unfenced', broker })
+    if (draining !== undefined) this.list.push({ type: draining ? 'broker-draining' : 'broker-resumed', broker })
+  }
+
+  #addCredential({ kind, user, mechanism }: CredentialRecord | RemoveCredentialRecord): void {
+    const draft = this.#draft(`user ${user}`, {
+      type: this.#after.users.has(user) ? 'user-changed' : 'user-deleted',
+      user
+    })
+    const mechanisms = kind === 'credential' ? (draft.setMechanisms ??= []) : (draft.removedMechanisms ??= [])
+    mechanisms.push(mechanism)
+  }
+
+  #addSetting(record: SettingRecord): void {
+    // Unregistering a broker also removes the settings of its file, which is not a change of its own.
+    if (record.kind === 'brokerFile' && !this.#after.brokers.has(record.brokerId)) return
+    const { key, value } = record
+    const [draft, entries] = this.#ownerOf(record)
+    const old = entries?.get(key)
+    draft.settings ??= []
+    draft.settings.push({
+      key,
+      ...(old !== undefined && { before: recordedValue(key, old) }),
+      ...(value !== null && { after: recordedValue(key, value) })
+    })
+  }
+
+  /** Returns the change that a setting belongs to, and the earlier settings of the same resource. */
+  #ownerOf(record: SettingRecord): readonly [Draft, ConfigEntries | undefined] {
+    const { configs, quotas } = this.#before
+    const type = 'config-changed'
+    if (record.kind === 'quota') {
+      const { entity } = record
+      return [this.#draft(`quota ${entity}`, { type: 'quota-changed', entity }), quotas.get(entity)]
+    }
+    if (record.kind === 'groupConfig') {
+      return [this.#draft(`group ${record.group}`, { type, group: record.group }), configs.groups.get(record.group)]
+    }
+    if (record.kind === 'brokerFile') {
+      const broker = record.brokerId
+      return [this.#draft(`file ${broker}`, { type, broker }), configs.files.get(broker)]
+    }
+    const { scope, name } = record
+    if (scope === 'topic') {
+      const topic = this.#after.topics.get(name)?.name ?? name
+      return [this.#draft(`topic ${name}`, { type, topic }), configs.topics.get(name)]
+    }
+    if (name === '') return [this.#draft('cluster', { type }), configs.cluster]
+    return [this.#draft(`broker ${name}`, { type, broker: Number(name) }), configs.brokers.get(Number(name))]
+  }
+
+  /** Returns the draft for `key`. If there is none, `initial` becomes the draft and is appended to the list. */
+  #draft(key: string, initial: Draft): Draft {
+    return getOrCreate(this.#drafts, key, () => {
+      this.list.push(initial)
+      return initial
+    })
+  }
+}
+
+function recordedValue(key: string, value: string): string {
+  if (SECRET_KEY.test(key)) return '(hidden)'
+  return value.length > VALUE_CHARS_MAX ? `${value.slice(0, VALUE_CHARS_MAX)}...` : value
+}

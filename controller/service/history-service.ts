@@ -1,0 +1,140 @@
+// The Admin RPC that lists the metadata history, one page at a time.
+
+import type { Access } from '../../src/access/authorizer.ts'
+import { yieldToEventLoop } from '../../src/base/async.ts'
+import { WeirError, weirError } from '../../src/base/error-code.ts'
+import {
+  HISTORY_PAGE_DEFAULT,
+  HISTORY_PAGE_MAX,
+  HISTORY_TYPES,
+  type HistoryType
+} from '../../src/base/history-kinds.ts'
+import { getOrCreate } from '../../src/base/maps.ts'
+import { principalText, type Principal } from '../../src/base/principal.ts'
+import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
+import type { HistoryRecord } from '../../src/metadata/records.ts'
+import type { Handler, Timers } from '../../src/ports.ts'
+import type { HistoryEntry, HistoryPartition, ListHistoryRequest, ListHistoryResponse } from '../../src/rpc/messages.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import type { ActiveController } from '../active-controller.ts'
+import { HISTORY_LEVEL, type HistoryEvent, type Transition } from '../history/events.ts'
+import { eventOf } from '../history/metadata-history.ts'
+import { select, type Viewer } from '../history/selection.ts'
+import { partitionCountOf, sentenceOf, topicsOf } from '../history/sentences.ts'
+import type { Forwarder } from './forwarder.ts'
+
+const LISTED_PARTITIONS_MAX = 100
+const TOPIC_CHARS_MAX = 249
+/** A page ends once its entries have about this size. */
+const PAGE_BYTES = 512 * 1024
+/** The amount of stored JSON that is parsed per event loop iteration, so that a search does not delay heartbeats. */
+const CHARS_PER_TICK = 128 * 1024
+
+export interface HistoryServiceDependencies {
+  readonly access: Access
+  readonly controller: Pick<ActiveController, 'read' | 'history'>
+  readonly timers: Timers
+}
+
+export function historyService(deps: HistoryServiceDependencies, forwarder: Forwarder): readonly Handler[] {
+  return [
+    forwarder.active(methods.admin.listHistory, (request, { principal }) => listHistory(deps, request, principal))
+  ]
+}
+
+export async function listHistory(
+  { access, controller, timers }: HistoryServiceDependencies,
+  request: ListHistoryRequest,
+  principal: Principal
+): Promise<ListHistoryResponse> {
+  const { topic, limit = HISTORY_PAGE_DEFAULT } = request
+  const denial = topic === undefined ? undefined : access.authorize(principal, 'describeTopic', topic)
+  if (denial !== undefined) throw new WeirError(denial)
+  checkRequest(request)
+  const tooOld = checkFeatureLevel(await controller.read(), HISTORY_LEVEL, 'the metadata history')
+  if (tooOld !== undefined) throw new WeirError(tooOld)
+  const types = request.types.length === 0 ? HISTORY_TYPES : (request.types as readonly HistoryType[])
+  const completeSinceMs = controller.history.completeSinceMs(types)
+  const page = { entries: [] as HistoryEntry[], ...(completeSinceMs !== undefined && { completeSinceMs }) }
+  const viewer = viewerOf(access, principal)
+  let [parsedChars, pageBytes] = [0, 0]
+  for (const record of controller.history.records().reverse()) {
+    if (!mayMatch(record, request)) continue
+    if (parsedChars >= CHARS_PER_TICK) {
+      await yieldToEventLoop(timers)
+      parsedChars = 0
+    }
+    parsedChars += record.json.length
+    const event = select(eventOf(record), request, viewer)
+    if (event === undefined) continue
+    if (page.entries.length === limit || pageBytes >= PAGE_BYTES) return { ...page, next: page.entries.at(-1)!.id }
+    const entry = toEntry(record, event)
+    page.entries.push(entry)
+    pageBytes += JSON.stringify(entry).length
+  }
+  return page
+}
+
+function checkRequest({ topic, partition, types, limit }: ListHistoryRequest): void {
+  const invalid = (message: string, hint?: string) => weirError('INVALID_REQUEST', message, hint)
+  if (limit !== undefined && (limit < 1 || limit > HISTORY_PAGE_MAX)) {
+    throw invalid(`the limit is ${limit}, but must be between 1 and ${HISTORY_PAGE_MAX}`)
+  }
+  if (topic !== undefined && (topic === '' || topic.length > TOPIC_CHARS_MAX)) {
+    throw invalid(`the topic name has ${topic.length} characters, but must have 1 to ${TOPIC_CHARS_MAX}`)
+  }
+  if (partition !== undefined && topic === undefined) throw invalid('a partition filter needs a topic')
+  if (types.length > HISTORY_TYPES.length) {
+    throw invalid(`the request lists ${types.length} types, but there are only ${HISTORY_TYPES.length}`)
+  }
+  const unknown = types.find((type) => !(HISTORY_TYPES as readonly string[]).includes(type))
+  if (unknown === undefined) return
+  throw invalid(`unknown history type ${JSON.stringify(unknown.slice(0, 100))}`, `use ${HISTORY_TYPES.join(', ')}`)
+}
+
+/** Applies the filters that need no parsing. A valid topic name appears in JSON as it is. */
+function mayMatch({ id, timeMs, type, json }: HistoryRecord, request: ListHistoryRequest): boolean {
+  const { before = Infinity, sinceMs = -Infinity, untilMs = Infinity, topic, types } = request
+  if (id >= before || timeMs < sinceMs || timeMs > untilMs) return false
+  return (types.length === 0 || types.includes(type)) && (topic === undefined || json.includes(topic))
+}
+
+function viewerOf(access: Access, principal: Principal): Viewer {
+  // One failover can name more topics than the authorizer caches decisions for.
+  const topics = new Map<string, boolean>()
+  return {
+    principal: principalText(principal),
+    canDescribeCluster: access.isAuthorized(principal, 'describeCluster'),
+    canDescribeClusterConfigs: access.isAuthorized(principal, 'describeClusterConfigs'),
+    canDescribeTopic: (name) =>
+      !access.isEnforced || getOrCreate(topics, name, () => access.isAuthorized(principal, 'describeTopic', name)),
+    canDescribeTopicConfigs: (name) => access.isAuthorized(principal, 'describeTopicConfigs', name),
+    canDescribeGroupConfigs: (name) => access.isAuthorized(principal, 'describeGroupConfigs', name)
+  }
+}
+
+function toEntry({ id, timeMs }: HistoryRecord, event: HistoryEvent): HistoryEntry {
+  const { type, cause, principal, host, protocol, topicId, broker, controller, group, user } = event
+  const { transitions = [], settings = [], partitionCount = partitionCountOf(transitions) } = event
+  const topics = topicsOf(transitions)
+  const topic = topics.size === 1 ? [...topics][0] : event.topic
+  return {
+    ...{ id, timeMs, type, cause, message: sentenceOf(event) },
+    ...{ principal, host, protocol, topic, topicId, broker, controller, group, user },
+    partitions: firstPartitions(transitions),
+    partitionCount,
+    settings
+  }
+}
+
+function firstPartitions(transitions: readonly Transition[]): readonly HistoryPartition[] {
+  const listed: HistoryPartition[] = []
+  for (const { before, after, unclean = false, topics } of transitions) {
+    for (const [topic, ...partitions] of topics.slice(0, LISTED_PARTITIONS_MAX - listed.length)) {
+      for (const partition of partitions.slice(0, LISTED_PARTITIONS_MAX - listed.length)) {
+        listed.push({ topic, partition, before, after, unclean })
+      }
+    }
+  }
+  return listed.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1))
+}

@@ -1,0 +1,25 @@
+// Describes the sender of an Admin request for the metadata history.
+
+import { principalText } from '../../src/base/principal.ts'
+import type { Caller, ForwardedCaller } from '../../src/ports.ts'
+import type { Origin } from '../history/events.ts'
+
+const PRINCIPAL_CHARS_MAX = 300
+const HOST_CHARS_MAX = 64
+
+/** Returns how a forwarded request reached the broker. A client with a certificate cannot make this claim itself. */
+export function viaOf({ node, forwarded }: Caller): ForwardedCaller['via'] {
+  return node === '' ? undefined : forwarded?.via
+}
+
+export function requestedBy(caller: Caller): Partial<Origin> {
+  const { principal } = caller
+  const via = viaOf(caller)
+  if (principal.type === 'Node') return via === 'auto-creation' ? { cause: 'internal-topic' } : {}
+  return {
+    ...(via === 'auto-creation' && { cause: via }),
+    principal: principalText(principal).slice(0, PRINCIPAL_CHARS_MAX),
+    ...(principal.host !== undefined && { host: principal.host.slice(0, HOST_CHARS_MAX) }),
+    protocol: via === undefined ? 'grpc' : 'kafka'
+  }
+}

@@ -1,0 +1,63 @@
+// Original file: proto/admin.proto
+
+import type { HistoryPartition as _weir_v1_HistoryPartition, HistoryPartition__Output as _weir_v1_HistoryPartition__Output } from '../../weir/v1/HistoryPartition.ts';
+import type { HistorySetting as _weir_v1_HistorySetting, HistorySetting__Output as _weir_v1_HistorySetting__Output } from '../../weir/v1/HistorySetting.ts';
+import type { Long } from '@grpc/proto-loader';
+
+export interface HistoryEntry {
+  'id'?: (number | string | Long);
+  'timeMs'?: (number | string | Long);
+  'type'?: (string);
+  'cause'?: (string);
+  'message'?: (string);
+  'principal'?: (string);
+  'host'?: (string);
+  'protocol'?: (string);
+  'topic'?: (string);
+  'topicId'?: (string);
+  'broker'?: (number);
+  'controller'?: (number);
+  'group'?: (string);
+  'user'?: (string);
+  'partitions'?: (_weir_v1_HistoryPartition)[];
+  'partitionCount'?: (number);
+  'settings'?: (_weir_v1_HistorySetting)[];
+  '_principal'?: "principal";
+  '_host'?: "host";
+  '_protocol'?: "protocol";
+  '_topic'?: "topic";
+  '_topicId'?: "topicId";
+  '_broker'?: "broker";
+  '_controller'?: "controller";
+  '_group'?: "group";
+  '_user'?: "user";
+}
+
+export interface HistoryEntry__Output {
+  'id': (number);
+  'timeMs': (number);
+  'type': (string);
+  'cause': (string);
+  'message': (string);
+  'principal'?: (string);
+  'host'?: (string);
+  'protocol'?: (string);
+  'topic'?: (string);
+  'topicId'?: (string);
+  'broker'?: (number);
+  'controller'?: (number);
+  'group'?: (string);
+  'user'?: (string);
+  'partitions': (_weir_v1_HistoryPartition__Output)[];
+  'partitionCount': (number);
+  'settings': (_weir_v1_HistorySetting__Output)[];
+  '_principal'?: "principal";
+  '_host'?: "host";
+  '_protocol'?: "protocol";
+  '_topic'?: "topic";
+  '_topicId'?: "topicId";
+  '_broker'?: "broker";
+  '_controller'?: "controller";
+  '_group'?: "group";
+  '_user'?: "user";
+}

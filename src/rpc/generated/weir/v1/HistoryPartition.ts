@@ -1,0 +1,18 @@
+// Original file: proto/admin.proto
+
+
+export interface HistoryPartition {
+  'topic'?: (string);
+  'partition'?: (number);
+  'before'?: (number)[];
+  'after'?: (number)[];
+  'unclean'?: (boolean);
+}
+
+export interface HistoryPartition__Output {
+  'topic': (string);
+  'partition': (number);
+  'before': (number)[];
+  'after': (number)[];
+  'unclean': (boolean);
+}

@@ -1,0 +1,18 @@
+// Original file: proto/admin.proto
+
+
+export interface HistorySetting {
+  'key'?: (string);
+  'before'?: (string);
+  'after'?: (string);
+  '_before'?: "before";
+  '_after'?: "after";
+}
+
+export interface HistorySetting__Output {
+  'key': (string);
+  'before'?: (string);
+  'after'?: (string);
+  '_before'?: "before";
+  '_after'?: "after";
+}
