@@ -56,6 +56,7 @@ const PACKAGE_IMPORTERS = {
   protobufjs: ['src/rpc/'],
   'level|classic-level|abstract-level|memory-level': ['src/os/'],
   hono: ['src/console/server/'],
+  'preact|preact-iso|uplot': ['src/console/ui/'],
   pino: ['src/observe/'],
   'prom-client': ['src/observe/'],
   yaml: ['src/config/'],
@@ -117,6 +118,7 @@ module.exports = {
       ports,
       'src/(base|client|metadata|os|records|rpc)/'
     ),
+    only('src/console/ui/', 'src/console/api/'),
     only('src/drill/', ports, 'src/(base|client)/'),
     only('src/bench/', ports, 'src/(base|client|drill|records|rpc)/'),
     only('src/testing/', 'src/', '(controller|broker)/server[.]ts$'),
@@ -221,6 +223,8 @@ module.exports = {
   // The dependencies of the third-party clients and fixtures are not installed in this checkout, so both are excluded.
   options: {
     tsPreCompilationDeps: true,
+    // The console's packages declare their entry points only in `exports`.
+    enhancedResolveOptions: { exportsFields: ['exports'], conditionNames: ['import', 'require', 'node', 'default'] },
     doNotFollow: { path: 'node_modules' },
     exclude: { path: '^test/(interop/clients|fixtures)/' }
   }

@@ -4,7 +4,7 @@ MOCHA := node_modules/.bin/mocha
 SOURCE_DIRS := src controller broker test
 
 # Tests that have their own targets, because they take minutes each or need third-party clients.
-LONG := 'dist/test/e2e/long/**' 'dist/test/interop/**'
+LONG := 'dist/test/e2e/long/**' 'dist/test/interop/**' 'dist/test/console/browser/**'
 SUITE := $(addprefix --ignore ,$(LONG)) 'dist/test/**/*.test.js'
 # The number of test files that run in parallel: two per core, because many tests spend their time waiting for clusters.
 TEST_JOBS ?= $(shell node -p 'Math.min(2 * os.availableParallelism(), 12)')
@@ -38,17 +38,18 @@ WEIR := node dist/src/cli/main.js
 
 .PHONY: build test test-slow e2e lint verify fix proto proto-check demo bench bench-kafka profile cluster fuzz clean test-nodes drill-smoke interop \
 	bad-network pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft mutants compat-sample docs \
-	drill-upgrade
+	drill-upgrade test-console
 
 # Installs when node_modules is missing or older than the lock file.
 node_modules/.package-lock.json: package-lock.json
 	npm ci --no-audit --no-fund
 	@touch $@
 
-# Compiles, bundles the broker and controller, and removes the output of deleted sources so that no stale test runs.
+# Compiles, bundles the servers and the console, and removes the output of deleted sources so that no stale test runs.
 build: node_modules/.package-lock.json
 	node_modules/.bin/tsc
 	@node dist/src/tools/bundle/main.js
+	@node dist/src/tools/console/main.js
 	@chmod +x dist/src/cli/main.js
 	@find $(addprefix dist/,$(SOURCE_DIRS)) -name '*.js' 2>/dev/null | while read -r file; do \
 		source=$${file#dist/}; [ -e "$${source%.js}.ts" ] || rm -f "$$file" "$$file.map" "$${file%.js}.d.ts"; \
@@ -61,6 +62,10 @@ test: build
 # Runs the tests that `make test` skips because their title contains `@slow`.
 test-slow: build
 	@$(MOCHA) --parallel --jobs $(TEST_JOBS) --fgrep @slow $(SUITE)
+
+# Tests the console in the Chromium on PATH. SCREENSHOTS=dir saves a picture of every view.
+test-console: build
+	@$(MOCHA) 'dist/test/console/browser/**/*.test.js'
 
 e2e: build
 	@$(MOCHA) 'dist/test/e2e/**/*.test.js'

@@ -17,6 +17,8 @@ const ROOTS = [
   'src/testing/cluster.ts',
   'src/tools/bundle/main.ts',
   'src/tools/commonjs/main.ts',
+  'src/tools/console/main.ts',
+  'src/console/ui/main.tsx',
   // The entry points of the bundles.
   'controller/program.ts',
   'broker/program.ts'
@@ -26,12 +28,13 @@ const IS_TEST_ROOT = /^test\/(.*\.test|.*\/main)\.ts$/
 const EVERYWHERE: readonly (readonly [string, RegExp])[] = [
   ['a disabled lint or format rule', /(ox|es)lint-disable|biome-ignore/],
   ['a machine-specific path', /(^|['"`\s(])\/(home|root|Users|work|mnt)\//],
-  ['a relative import without .ts', /\bfrom '\.{1,2}\/[^']*(?<!\.ts|\.json)'/]
+  ['a relative import without .ts', /\bfrom '\.{1,2}\/[^']*(?<!\.tsx?|\.json)'/]
 ]
 const IN_PRODUCTION: readonly (readonly [string, RegExp])[] = [
   ['a catch clause without an error variable', /\bcatch\s*\{/],
   // The spaces distinguish a shift operator from the `>>` that closes nested type arguments.
   ['a 32-bit shift of an offset', /[oO]ffset\)? (>>>?|<<)=?( |$)/],
+  ['markup from a string', /dangerouslySetInnerHTML/],
   ['a bigint', /\b\d+n\b|\bBigInt\b|\bbigint\b/]
 ]
 
@@ -127,7 +130,7 @@ describe('tidy', () => {
   })
 
   it('forbids generic file names', () => {
-    const generic = /\/(utils?|helpers?|common|misc|shared|index)((\.test)?\.ts$|\/)/
+    const generic = /\/(utils?|helpers?|common|misc|shared|index)((\.test)?\.tsx?$|\/)/
     expect(files.filter((file) => generic.test(`/${file}`) && !ROOTS.includes(file))).to.deep.equal([])
     expect(
       files.filter((file) => !/^[a-z0-9/.-]+$/.test(file)),
@@ -159,6 +162,7 @@ describe('tidy self-test', () => {
     ['a relative import without .ts', "import { x } from '../x.js'"],
     ['a catch clause without an error variable', '} catch {'],
     ['a 32-bit shift of an offset', 'const high = (baseOffset >> 8)'],
+    ['markup from a string', '<p dangerouslySetInnerHTML={html} />'],
     ['a bigint', 'const x = 1n']
   ]
   const patterns = [...EVERYWHERE, ...IN_PRODUCTION]

@@ -20,7 +20,7 @@ export function sourceFiles(): string[] {
         (name) => `${room}/${name.replaceAll('\\', '/')}`
       )
     )
-    .filter((file) => file.endsWith('.ts') && !notOurs.test(file))
+    .filter((file) => /\.tsx?$/.test(file) && !notOurs.test(file))
     .sort()
 }
 

@@ -2,11 +2,12 @@
 // Resolving, reading and linking hundreds of modules would dominate startup time. src/os/bundle.ts runs the scripts.
 
 import { build, type Plugin } from 'esbuild'
-import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { mkdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 
 import { builtPath, repoPath } from '../paths.ts'
 import { embedFiles } from './embedded-files.ts'
+import { licences } from './licences.ts'
 import { replaceFile } from './replace-file.ts'
 
 const TO = repoPath('dist/bundle')
@@ -50,20 +51,6 @@ async function writeBundle(kind: string): Promise<readonly string[]> {
   })
   replaceFile(join(TO, `${kind}.js`), outputFiles[0]!.text)
   return Object.keys(metafile.inputs)
-}
-
-/** Returns the name, version and license text of each package that `inputs` belong to. */
-function licences(inputs: readonly string[]): string {
-  const dirs = new Set(inputs.flatMap((input) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(input)?.[0] ?? []))
-  return [...dirs]
-    .sort()
-    .map((dir) => {
-      const read = (file: string) => readFileSync(join(repoPath(dir), file), 'utf8')
-      const { name, version, license = '' } = JSON.parse(read('package.json')) as Record<string, string>
-      const files = readdirSync(repoPath(dir)).filter((file) => /^(licen[cs]e|notice)/i.test(file))
-      return [`==== ${name!} ${version!} ${license}`, ...files.map(read)].join('\n\n')
-    })
-    .join('\n')
 }
 
 mkdirSync(TO, { recursive: true })

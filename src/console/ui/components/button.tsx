@@ -1,0 +1,63 @@
+// Buttons, and links that look like buttons.
+
+import type { ComponentChildren } from 'preact'
+
+import { useSession } from '../data/session.ts'
+import { Icon, type IconName } from './icon.tsx'
+
+interface Appearance {
+  readonly variant?: 'default' | 'primary' | 'danger' | 'ghost' | undefined
+  readonly small?: boolean | undefined
+  readonly icon?: IconName | undefined
+  /** The accessible name and tooltip. It is required if the button shows only an icon. */
+  readonly label?: string | undefined
+  readonly children?: ComponentChildren
+}
+
+export interface ButtonProps extends Appearance {
+  readonly onClick?: (() => void) | undefined
+  readonly type?: 'button' | 'submit'
+  readonly disabled?: boolean | undefined
+  /** Shows a spinner and ignores clicks. */
+  readonly pending?: boolean | undefined
+  /** Marks a button that changes the cluster. It is disabled, with the reason, if the console is read-only. */
+  readonly writes?: boolean | undefined
+  readonly pressed?: boolean | undefined
+  readonly expanded?: boolean | undefined
+}
+
+function classOf({ variant = 'default', small, children }: Appearance): string {
+  return `button ${variant}${small ? ' small' : ''}${children === undefined ? ' icon-only' : ''}`
+}
+
+/** A button. It stays focusable while disabled, so that keyboard users keep their place. */
+export function Button(props: ButtonProps) {
+  const { type = 'button', icon, label, pending, onClick, children } = props
+  const session = useSession()
+  const isReadOnly = props.writes === true && session.readOnly
+  const isDisabled = isReadOnly || props.disabled === true || pending === true
+  return (
+    <button
+      type={type}
+      class={classOf(props)}
+      aria-label={label}
+      aria-disabled={isDisabled || undefined}
+      aria-pressed={props.pressed}
+      aria-expanded={props.expanded}
+      title={isReadOnly ? session.readOnlyReason : label}
+      onClick={(event) => (isDisabled ? event.preventDefault() : onClick?.())}
+    >
+      {pending ? <span class="spinner" /> : icon && <Icon name={icon} />}
+      {children}
+    </button>
+  )
+}
+
+export function LinkButton(props: Appearance & { readonly href: string; readonly download?: string }) {
+  return (
+    <a class={classOf(props)} href={props.href} download={props.download} aria-label={props.label} title={props.label}>
+      {props.icon && <Icon name={props.icon} />}
+      {props.children}
+    </a>
+  )
+}

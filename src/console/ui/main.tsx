@@ -1,0 +1,14 @@
+// The entry point of the console's browser bundle.
+
+import './styles/tokens.css'
+import './styles/base.css'
+import './styles/layout.css'
+import './styles/components.css'
+
+import { render } from 'preact'
+
+import { App } from './layout/app.tsx'
+import { applyTheme } from './layout/theme.ts'
+
+applyTheme()
+render(<App />, document.querySelector('#app')!)

@@ -1,0 +1,41 @@
+// Builds the URLs of the console's pages.
+
+/** Query parameters. Those that are undefined or empty are omitted. */
+export type Query = Readonly<Record<string, string | number | boolean | undefined>>
+
+/** Appends `query` to `path`. */
+export function withQuery(path: string, query: Query = {}): string {
+  const entries = Object.entries(query).filter(([, value]) => value !== undefined && value !== '')
+  const search = new URLSearchParams(entries.map(([key, value]) => [key, String(value)])).toString()
+  return search === '' ? path : `${path}?${search}`
+}
+
+/**
+ * Encodes a name as a path segment. Browsers remove the segments "." and "..", even if they are percent-encoded, so
+ * these names and the empty name get the prefix "~". So does a name that already starts with "~".
+ */
+function toSegment(name: string): string {
+  return (/^(\.{0,2}$|~)/.test(name) ? '~' : '') + encodeURIComponent(name)
+}
+
+/** Returns the name in a path segment that the router has already percent-decoded. */
+export function fromSegment(segment: string): string {
+  return segment.startsWith('~') ? segment.slice(1) : segment
+}
+
+const tabPath = (path: string, tab = '') => (tab === '' ? path : `${path}/${tab}`)
+
+export const paths = {
+  overview: '/console/',
+  broker: (id: number, tab?: string) => tabPath(`/console/brokers/${id}`, tab),
+  topics: '/console/topics',
+  topic: (name: string, tab?: string, query?: Query) =>
+    withQuery(tabPath(`/console/topics/${toSegment(name)}`, tab), query),
+  groups: '/console/groups',
+  group: (id: string, tab?: string, query?: Query) =>
+    withQuery(tabPath(`/console/groups/${toSegment(id)}`, tab), query),
+  transactions: '/console/transactions',
+  moves: '/console/moves',
+  access: '/console/access',
+  history: '/console/history'
+}
