@@ -4,6 +4,7 @@ import { dirname } from 'node:path'
 
 import type { Command } from 'commander'
 
+import { findConnectFailure, isExposed, parseAdvertisedHost, parseBindHost } from '../local/local-hosts.ts'
 import { BASE_MAX, NODES_MAX } from '../local/local-ports.ts'
 import { integer, parseDirectory, UsageError } from '../parse.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
@@ -18,6 +19,8 @@ interface UpOptions {
   readonly data?: string
   readonly ephemeral?: boolean
   readonly port: number
+  readonly bind?: string
+  readonly advertise?: string
   readonly restart?: boolean
   readonly secure?: boolean
 }
@@ -36,6 +39,17 @@ export function addUp(program: Command, cli: CommandLine): void {
         'base+201 (broker HTTP) and base+301 (controller HTTP)',
       option(integer(BASE_MIN, BASE_MAX)),
       7_100
+    )
+    .option(
+      '--bind <address>',
+      'IP address to listen on, such as 0.0.0.0 in a container (default: 127.0.0.1)',
+      option(parseBindHost)
+    )
+    .option(
+      '--advertise <host>',
+      'host at which clients and the brokers themselves reach the brokers (default: the --bind address, or ' +
+        '127.0.0.1 for a wildcard)',
+      option(parseAdvertisedHost)
     )
     .option('--secure', 'enable TLS and require authentication on all connections')
     .option('--restart', 'restart nodes that exit')
@@ -61,6 +75,8 @@ async function up(run: CommandRun, options: UpOptions): Promise<void> {
       controllers: options.controllers,
       brokers: options.brokers,
       port: options.port,
+      bind: options.bind,
+      advertise: options.advertise,
       restart: options.restart === true,
       secure: options.secure === true,
       signal: stop.signal,
@@ -70,6 +86,7 @@ async function up(run: CommandRun, options: UpOptions): Promise<void> {
       ...(options.data === undefined ? {} : { data: options.data })
     })
     const readyMs = Math.round(run.io.nowMs())
+    await warnAboutAddresses(run, cluster, options)
     await run.print(documentOf(cluster, readyMs), () => textOf(cluster, readyMs, options.data !== undefined))
     await interrupted
     run.note('draining and stopping all nodes')
@@ -80,6 +97,20 @@ async function up(run: CommandRun, options: UpOptions): Promise<void> {
   } finally {
     removeHandler()
   }
+}
+
+async function warnAboutAddresses(run: CommandRun, cluster: LocalCluster, options: UpOptions): Promise<void> {
+  if (options.bind !== undefined && isExposed(options.bind) && cluster.clientFile === undefined) {
+    run.note(`warning: anyone who can reach the ports on ${options.bind} has full access; --secure prevents this`)
+  }
+  if (options.advertise === undefined) return
+  const address = cluster.bootstrap[0]!
+  const failure = await findConnectFailure(address)
+  if (failure === undefined) return
+  run.note(
+    `warning: cannot connect to the advertised address ${address} from here (${failure}), so the brokers cannot ` +
+      'reach each other; pass --advertise a host that leads to the --bind address, also from this machine or container'
+  )
 }
 
 function documentOf(cluster: LocalCluster, readyMs: number): unknown {

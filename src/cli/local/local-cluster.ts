@@ -5,12 +5,14 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 
+import { bareHost } from '../../base/address.ts'
 import { deferred, noop } from '../../base/async.ts'
 import { weirError } from '../../base/error-code.ts'
 import { LOCAL_GROUPS } from '../../config/local-settings.ts'
 import { EPHEMERAL_DIR_VARIABLE, removeEphemeral } from '../../os/parent-pipe.ts'
 import { PortReservations } from '../../os/port-reservations.ts'
 import type { DiskLock } from '../../ports.ts'
+import { hostsOf, LOOPBACK, type HostOptions } from './local-hosts.ts'
 import { lockData } from './local-lock.ts'
 import { LocalNode } from './local-node.ts'
 import { fixedPorts, freePorts, type NodePorts, type PortPlan } from './local-ports.ts'
@@ -18,7 +20,6 @@ import { fileError, UsageError } from '../parse.ts'
 
 export type { LocalNode } from './local-node.ts'
 
-const HOST = '127.0.0.1'
 const BASE_PORT = 7100
 const CLUSTER_FILE = 'cluster.json'
 const SECURE_DIRECTORY = 'secure'
@@ -47,7 +48,7 @@ const NODE_SPECIFIC_VARIABLES = [
 const RESTART_BACKOFF_MS = 250
 const RESTART_BACKOFF_MS_MAX = 10_000
 
-export interface LocalClusterOptions {
+export interface LocalClusterOptions extends HostOptions {
   readonly controllers: number
   readonly brokers: number
   /** The data directory. Default: a temporary directory that is removed when the cluster is closed. */
@@ -173,7 +174,7 @@ class NodeSupervisor {
     this.data =
       options.data === undefined ? mkdtempSync(join(options.temporaryRoot ?? tmpdir(), 'weir-')) : resolve(options.data)
     this.#clusterId = loadOrCreateClusterId(this.data, options)
-    const controllers = ports.controllers.map(({ grpc }, index) => `${index + 1}@${HOST}:${grpc}`).join(',')
+    const controllers = ports.controllers.map(({ grpc }, index) => `${index + 1}@${LOOPBACK}:${grpc}`).join(',')
     this.controllers = ports.controllers.map((one, index) =>
       this.#createNode('controller', one, index + 1, controllers)
     )
@@ -192,14 +193,18 @@ class NodeSupervisor {
   ): LocalNode {
     const { grpc, http, kafka } = ports
     const name = `${kind}-${id}`
+    const { advertise, bind, local } = hostsOf(this.#options)
+    // Only the nodes connect to a controller's gRPC listener, because the brokers forward the requests of clients.
+    const isBroker = kind === 'broker'
     const node = new LocalNode({
       kind,
       id,
       env: this.#environment(),
       ca: () => this.#secured.get(name)?.['tls.ca.file'],
-      grpc: `${HOST}:${grpc}`,
-      http: `${HOST}:${http}`,
-      kafka: kafka === undefined ? '' : `${HOST}:${kafka}`,
+      grpc: `${isBroker ? advertise : LOOPBACK}:${grpc}`,
+      http: `${advertise}:${http}`,
+      localHttp: `${local}:${http}`,
+      kafka: isBroker ? `${advertise}:${kafka}` : '',
       dir: join(this.data, name),
       onUnexpectedExit: (dead, code) => {
         this.#onNodeExit(dead, code)
@@ -207,8 +212,15 @@ class NodeSupervisor {
     })
     const options = this.#options
     const joins = kind === 'controller' && id > options.controllers
+    const listeners = {
+      listen: `${isBroker ? bind : LOOPBACK}:${grpc}`,
+      http: `${bind}:${http}`,
+      ...(isBroker && { 'kafka.listen': `${bind}:${kafka}` }),
+      ...(isBroker && advertise !== bind && { advertised: node.grpc, 'kafka.advertised': node.kafka })
+    }
     const configure = () => {
-      writeConfig(node, { clusterId: this.#clusterId, controllers, joins, options, secured: this.#secured.get(name) })
+      const secured = this.#secured.get(name)
+      writeConfig(node, { clusterId: this.#clusterId, controllers, joins, listeners, options, secured })
     }
     node.release = this.#options.release
     this.#configure.set(node, configure)
@@ -228,10 +240,12 @@ class NodeSupervisor {
     const dir = join(this.data, SECURE_DIRECTORY)
     if (this.#options.secure !== true && !existsSync(dir)) return
     const { secureClient, secureNodes } = await import('../secure/secure-files.ts')
+    const { advertise, local } = hostsOf(this.#options)
+    const hosts = [...new Set([LOOPBACK, 'localhost', local, advertise].map(bareHost))]
     this.#secured = await secureNodes(
       dir,
       this.#clusterId,
-      this.#all.map(({ id, kind }) => ({ kind, id, hosts: [HOST, 'localhost'] })),
+      this.#all.map(({ id, kind }) => ({ kind, id, hosts })),
       CERTIFICATE_DAYS
     )
     this.clientFile = await secureClient(
@@ -429,6 +443,7 @@ function writeConfig(
     readonly clusterId: string
     readonly controllers: string
     readonly joins: boolean
+    readonly listeners: Readonly<Record<string, string>>
     readonly options: LocalClusterOptions
     readonly secured: Readonly<Record<string, string>> | undefined
   }
@@ -439,8 +454,7 @@ function writeConfig(
   const config = {
     'node.id': node.id,
     'cluster.id': clusterId,
-    listen: node.grpc,
-    http: node.http,
+    ...of.listeners,
     'data.dir': node.dir,
     controllers,
     ...(of.joins ? { 'quorum.join': true } : {}),
@@ -448,7 +462,6 @@ function writeConfig(
     ...(node.kind !== 'broker'
       ? {}
       : {
-          'kafka.listen': node.kafka,
           'drain.timeout.ms': DRAIN_TIMEOUT_MS,
           ...LOCAL_GROUPS,
           // Release 0.2 does not start with a setting that it does not know.

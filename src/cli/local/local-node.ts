@@ -21,9 +21,11 @@ const TAIL_LINES = 8
 export interface LocalNodeOptions {
   readonly kind: 'controller' | 'broker'
   readonly id: number
-  /** The listener addresses, as `host:port`. */
+  /** The addresses at which clients reach the listeners, as `host:port`. */
   readonly grpc: string
   readonly http: string
+  /** The address at which this process reaches the HTTP listener. */
+  readonly localHttp: string
   /** The Kafka listener address, or an empty string for a controller. */
   readonly kafka: string
   /** The directory that contains the node's data, config.json and log file. */
@@ -147,7 +149,7 @@ export class LocalNode {
         onProgress(`${this.name} ${text}`)
       }
     )
-    while (!(await isHealthy(this.http, this.#options.ca()))) {
+    while (!(await isHealthy(this.#options.localHttp, this.#options.ca()))) {
       if (!this.alive) {
         throw weirError(
           'BROKER_NOT_AVAILABLE',
