@@ -32,6 +32,7 @@ import { openLogs } from './wiring/logs.ts'
 import { createMembership, type ClusterMembership } from './wiring/membership.ts'
 import { VotersFile } from './wiring/voters-file.ts'
 import { createReplication, type Replication } from './wiring/replication.ts'
+import { sampleBrokerMetrics } from './wiring/sampled-metrics.ts'
 import { createSecurity, type Security } from './wiring/security.ts'
 
 const CLOSE_GRACE_MS = 500
@@ -156,6 +157,7 @@ async function createComponents(
   const loadReporter = createLoadReporter(config, ports, membership, logs, replicas)
   const { groups } = coordinators
   const groupLag = new GroupLagMetrics({ clock, timers, metrics, onInternalError, groups, brokerCalls })
+  sampleBrokerMetrics(config, ports, replicas, coordinators)
   const directory = new DataDirectoryMonitor({
     dir: config['data.dir'],
     disk,

@@ -37,7 +37,8 @@ import { accessService } from './service/access-service.ts'
 import { backupService } from './service/backup-service.ts'
 import { balanceService } from './service/balance-service.ts'
 import { brokerService, type BrokerStream } from './service/broker-service.ts'
-import { clusterService } from './service/cluster-service.ts'
+import { sampleClusterMetrics } from './service/cluster-metrics.ts'
+import { clusterService, type ClusterServiceDependencies } from './service/cluster-service.ts'
 import { configService } from './service/config-service.ts'
 import { reassignmentService } from './service/reassignment-service.ts'
 import { Forwarder } from './service/forwarder.ts'
@@ -348,6 +349,25 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
   const { 'cluster.id': clusterId, 'raft.election.timeout.ms': electionTimeoutMs } = config
   const changes = new MembershipChanges({ ...services, nodeId, clusterId, electionTimeoutMs, clock, network })
   const releaseOf = (id: number) => transport.runningRelease(id)
+  const cluster: ClusterServiceDependencies = {
+    access,
+    nodeId,
+    controller,
+    sessions,
+    quorum: driver,
+    balancer: services.balancer,
+    forwarder,
+    clock,
+    delays,
+    controllers,
+    isOpen: config['tls.mode'] !== 'required',
+    electionTimeoutMs,
+    releaseOf,
+    isFollowing: (id) => transport.isFollowing(id),
+    lastContactMs: (id) => transport.lastContactMs(id),
+    isNearlyFull: (id) => transport.isNearlyFull(id)
+  }
+  sampleClusterMetrics(ports.metrics, cluster)
   return [
     ...forNodesOnly('controller', ({ hello }: RaftEnvelope) => hello?.from, raftService(transport)),
     ...forNodesOnly(
@@ -381,24 +401,7 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
           origin: driver.raft.origin
         })
       }),
-      ...clusterService({
-        access,
-        nodeId,
-        controller,
-        sessions,
-        quorum: driver,
-        balancer: services.balancer,
-        forwarder,
-        clock,
-        delays,
-        controllers,
-        isOpen: config['tls.mode'] !== 'required',
-        electionTimeoutMs,
-        releaseOf,
-        isFollowing: (id) => transport.isFollowing(id),
-        lastContactMs: (id) => transport.lastContactMs(id),
-        isNearlyFull: (id) => transport.isNearlyFull(id)
-      })
+      ...clusterService(cluster)
     ])
   ]
 }

@@ -448,6 +448,16 @@ export interface Logger {
   neverQuieter?(): Logger
 }
 
+export type MetricLabels = Readonly<Record<string, string>>
+
+/** Receives the current values of the metrics in src/observe/sampled-metrics-table.ts. */
+export interface MetricSamples {
+  /** Adds one series of a gauge or counter. `labels` must contain every label of the metric. */
+  add(name: string, value: number, labels?: MetricLabels): void
+  /** `counts` has the number of observations in each bucket, not cumulative, and then the number above the last. */
+  addHistogram(name: string, counts: readonly number[], sum: number, labels: MetricLabels): void
+}
+
 /** Records the metrics defined in src/observe/metrics-table.ts. An unknown name fails an assertion. */
 export interface Metrics {
   count(name: string, by?: number): void
@@ -455,6 +465,8 @@ export interface Metrics {
   gauge(name: string, value: number | undefined, labels?: Readonly<Record<string, string>>): void
   /** Adds an observation to a histogram. The unit is given by the suffix of the metric's name. */
   observe(name: string, value: number): void
+  /** Calls `sample` for every scrape. A series that it does not add is absent from that scrape. */
+  onScrape(sample: (samples: MetricSamples) => void): void
 }
 
 /** All external dependencies of `startController` and `startBroker`. */

@@ -136,6 +136,7 @@ export async function fetch(
           return withhold(request, response)
         }
         deps.metrics.count('weir_fetched_bytes_total', fetched)
+        for (const { bytes, source } of response) if (source !== undefined) source.fetchedBytes += bytes
         deps.quotas.record(caller, 'consumer_byte_rate', fetched)
         return response
       }

@@ -42,6 +42,8 @@ export interface ReadLimits {
 }
 
 export interface FetchOutcome {
+  /** The replica that was read. Undefined after an error. */
+  readonly source?: Pick<Partition, 'fetchedBytes'>
   readonly fault: Fault | undefined
   readonly highWatermark: number
   readonly lastStableOffset: number
@@ -198,9 +200,9 @@ function outcomeOf(
   { bytes, endOffset, nextOffset, parts }: BatchCollector
 ): FetchOutcome {
   const { log } = partition
-  partition.fetchedBytes += bytes
   return {
     fault: undefined,
+    source: partition,
     highWatermark: log.highWatermark,
     lastStableOffset: log.lastStableOffset,
     logStartOffset: log.logStartOffset,

@@ -142,6 +142,17 @@ export class TransactionCoordinator {
     )
   }
 
+  /** Counts the incomplete transactions of the loaded shards. `oldestStartMs` is Infinity if there are none. */
+  summarizeOpen(): { readonly count: number; readonly oldestStartMs: number } {
+    let oldestStartMs = Infinity
+    const count = this.#runtime.sum((shard) => {
+      const starts = [...shard.openSinceMs()]
+      for (const startMs of starts) oldestStartMs = Math.min(oldestStartMs, startMs)
+      return starts.length
+    })
+    return { count, oldestStartMs }
+  }
+
   /** Returns the state of a transactional id, omitting the partitions of topics that `principal` may not describe. */
   async describe(id: string, principal: Principal): Promise<Result<TransactionState>> {
     const found = await this.#authorizeAndFindShard(principal, 'describeTransaction', id)

@@ -147,6 +147,8 @@ export class TransactionShard implements Shard<TransactionRecord> {
       timeoutMs: state.timeoutMs
     })
     this.#context.spawn(this.#abort(transaction))
+    // The state is unchanged if the append failed, in which case this method runs again.
+    if (transaction.state !== state) this.#context.metrics.count('weir_transactions_timed_out_total')
   }
 
   /**
@@ -184,6 +186,9 @@ export class TransactionShard implements Shard<TransactionRecord> {
       },
       state.partitions,
       timers
+    )
+    this.#context.metrics.count(
+      state.status === 'PrepareCommit' ? 'weir_transactions_committed_total' : 'weir_transactions_aborted_total'
     )
     for (;;) {
       const { isAppended, replication } = this.#save(transaction, prepareComplete(state, clock.wallMs()))
@@ -371,6 +376,13 @@ export class TransactionShard implements Shard<TransactionRecord> {
 
   list(): readonly TransactionListing[] {
     return Array.from(this.#transactions.values(), ({ id, state }) => ({ transactionalId: id, state }))
+  }
+
+  /** Yields the wall-clock start time of each transaction that is open, or whose markers are being written. */
+  *openSinceMs(): Iterable<number> {
+    for (const { state } of this.#transactions.values()) {
+      if (state.status === 'Ongoing' || checkNotCompleting(state) !== undefined) yield state.startMs
+    }
   }
 
   describe(id: string): TransactionState | undefined {

@@ -20,6 +20,7 @@ import { capConnections } from '../log/directory/file-budget.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import { advertisedAddresses, type BrokerAddresses, type FindLocalHost } from './advertised-addresses.ts'
 import type { Coordinators } from './coordinators.ts'
+import { measureRequests } from './grpc-request-metrics.ts'
 import type { ClusterMembership } from './membership.ts'
 import type { Security } from './security.ts'
 
@@ -56,8 +57,9 @@ export async function openListeners(
 ): Promise<BrokerListeners> {
   const kafka = createKafkaListener(config, ports, backends)
   const { authenticator } = backends.security
+  const clientHandlers = measureRequests(ports, createClientHandlers(config, ports, backends))
   const grpc = await ports.network.listen(config.listen, [
-    ...authenticateClients(ports, authenticator, config['tls.mode'], createClientHandlers(config, ports, backends)),
+    ...authenticateClients(ports, authenticator, config['tls.mode'], clientHandlers),
     ...createInterBrokerHandlers(config, ports, backends)
   ])
   try {

@@ -101,7 +101,7 @@ export function clusterService(deps: ClusterServiceDependencies): readonly Handl
 
 // ---- cluster ------------------------------------------------------------------------------------------------
 
-function describeCluster(
+export function describeCluster(
   deps: ClusterServiceDependencies,
   principal: Principal,
   image: MetadataImage
@@ -202,7 +202,7 @@ function listPartitions(topics: readonly TopicImage[], onlyUnhealthy: boolean): 
 
 // ---- controllers --------------------------------------------------------------------------------------------
 
-function describeQuorum(deps: ClusterServiceDependencies): DescribeQuorumResponse {
+export function describeQuorum(deps: ClusterServiceDependencies): DescribeQuorumResponse {
   const { term, commit, last, followers } = deps.quorum.status()
   const nowMs = deps.clock.monotonicMs()
   const describe = ({ id, address }: NodeAddress, role: string): QuorumVoter => {

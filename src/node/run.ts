@@ -6,6 +6,7 @@ import type { ConfigOf, KeyTable } from '../config/keys.ts'
 import { isLoopback } from '../base/address.ts'
 import { noop } from '../base/async.ts'
 import { WeirError } from '../base/error-code.ts'
+import { RELEASE_VERSION } from '../base/release.ts'
 import { startEndpoint, type ConsoleHandler, type Endpoint, type Health } from '../observe/endpoint.ts'
 import { internalErrorReporter } from '../observe/internal-errors.ts'
 import { createLogger, type LogLevel } from '../observe/logger.ts'
@@ -16,7 +17,7 @@ import { EPHEMERAL_DIR_VARIABLE, onParentExit, PARENT_PIPE_VARIABLE, removeEphem
 import { dieWith, EXIT, exit, installCrashPolicy, logWarnings, onSignals, readEnv, setExitCode } from '../os/process.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
 import { systemTcp } from '../os/tcp.ts'
-import { DiskError, NetworkError, type Logger, type Ports, type HttpClient } from '../ports.ts'
+import { DiskError, NetworkError, type Logger, type MetricLabels, type Ports, type HttpClient } from '../ports.ts'
 import { grpcNetwork } from '../rpc/grpc-network.ts'
 import { listenerLimits, type ListenerLimitConfig } from '../rpc/listener-limits.ts'
 import { nodeTls, type TlsConfig } from '../rpc/node-tls.ts'
@@ -88,6 +89,10 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
     tls = nodeTls(common, { clock, logger })
     if (tls !== undefined) stopExpiryCheck = watchExpiry(tls.certificates, { logger, metrics, timers, onInternalError })
     const health = () => node?.health() ?? { ok: false, detail: 'starting' }
+    metrics.onScrape((samples) => {
+      samples.add('weir_node_info', 1, infoLabels(program.kind, common))
+      samples.add('weir_node_ready', Number(health().ok))
+    })
     const authorize = (client: HttpClient) =>
       node?.authorizeHttpRequest(client) ?? Promise.resolve('the node is still starting')
     if (common.http !== '') {
@@ -148,6 +153,16 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
     })
   }
   logger.info('listening', { address: running.address, http: endpoint?.address ?? '' })
+}
+
+function infoLabels(kind: string, config: NodeConfig): MetricLabels {
+  return {
+    cluster_id: config['cluster.id'],
+    kind,
+    node_id: String(config['node.id']),
+    tls_mode: config['tls.mode'],
+    version: RELEASE_VERSION
+  }
 }
 
 function exitWithParent(logger: Logger): void {

@@ -1,4 +1,5 @@
-// Defines all metrics. To add a metric, add a row. Its help text also appears in the documentation.
+// Defines the metrics that components update as events occur. To add a metric, add a row. Its help text also appears
+// in the documentation. sampled-metrics-table.ts defines the metrics that are read at each scrape.
 
 export interface MetricRow {
   /**
@@ -10,12 +11,12 @@ export interface MetricRow {
   readonly help: string
   /** The upper bounds of a histogram's buckets, in ascending order and in the metric's unit. */
   readonly buckets?: readonly number[]
-  /** The label names of a gauge. The gauge has one series for each combination of label values that has been set. */
+  /** The label names. In this table, only gauges have labels, with a series for each combination that has been set. */
   readonly labels?: readonly string[]
 }
 
 /** Latency buckets in milliseconds. The smallest suits a cached read, and the largest suits a stalled disk. */
-const LATENCY_MS: readonly number[] = [
+export const LATENCY_MS: readonly number[] = [
   0.25, 0.5, 1, 2, 3, 5, 7.5, 10, 15, 20, 30, 50, 75, 100, 250, 500, 1000, 5000, 30_000
 ]
 
@@ -34,7 +35,7 @@ export const METRICS: readonly MetricRow[] = [
   {
     name: 'weir_tls_certificate_days_left',
     kind: 'gauge',
-    help: "Number of days until this node's TLS certificate expires. Not set if TLS is disabled."
+    help: "Number of days until this node's TLS certificate expires. 0 if TLS is disabled."
   },
   {
     name: 'weir_internal_errors_total',
@@ -159,6 +160,21 @@ export const METRICS: readonly MetricRow[] = [
     kind: 'histogram',
     buckets: LATENCY_MS,
     help: 'Rebalance duration in milliseconds, from its trigger until all members have their assignments.'
+  },
+  {
+    name: 'weir_transactions_committed_total',
+    kind: 'counter',
+    help: 'Total number of transactions that this broker has committed as their coordinator.'
+  },
+  {
+    name: 'weir_transactions_aborted_total',
+    kind: 'counter',
+    help: 'Total number of transactions that this broker has aborted as their coordinator, for any reason.'
+  },
+  {
+    name: 'weir_transactions_timed_out_total',
+    kind: 'counter',
+    help: 'Total number of transactions that this broker has aborted because their timeout expired.'
   },
   {
     name: 'weir_log_lines_lost_total',

@@ -1,11 +1,13 @@
-// Implements the Metrics port with prom-client. Exposes the metrics in metrics-table.ts and Node.js process metrics.
+// Implements the Metrics port with prom-client. Exposes the metrics of both tables and Node.js process metrics.
 
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client'
 
 import { assert } from '../base/assert.ts'
 import { printableLines } from '../base/printable.ts'
-import type { Metrics } from '../ports.ts'
+import type { Metrics, MetricSamples } from '../ports.ts'
 import { METRICS, type MetricRow } from './metrics-table.ts'
+import { SAMPLED_METRICS } from './sampled-metrics-table.ts'
+import { Scrape } from './scrape.ts'
 
 /** The sampling interval for event loop delay. It is short enough to detect stalls, but cheap on an idle node. */
 const LOOP_SAMPLING_MS = 20
@@ -32,6 +34,7 @@ class PrometheusMetrics implements RenderedMetrics {
   readonly #counters = new Map<string, BufferedCounter>()
   readonly #gauges = new Map<string, Gauge>()
   readonly #histograms = new Map<string, Histogram>()
+  readonly #samplers: ((samples: MetricSamples) => void)[] = []
   #watchesProcess = false
 
   constructor(rows: readonly MetricRow[]) {
@@ -63,6 +66,10 @@ class PrometheusMetrics implements RenderedMetrics {
     find(this.#histograms, 'histogram', name).observe(value)
   }
 
+  onScrape(sample: (samples: MetricSamples) => void): void {
+    this.#samplers.push(sample)
+  }
+
   async render(): Promise<string> {
     // Collection of process metrics starts with the first scrape.
     if (!this.#watchesProcess) {
@@ -77,7 +84,9 @@ class PrometheusMetrics implements RenderedMetrics {
       buffered.counter.inc(buffered.pending)
       buffered.pending = 0
     }
-    return this.#registry.metrics()
+    const scrape = new Scrape(SAMPLED_METRICS)
+    for (const sample of this.#samplers) sample(scrape)
+    return (await this.#registry.metrics()) + scrape.render()
   }
 
   #register(row: MetricRow): void {

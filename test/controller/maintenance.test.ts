@@ -47,7 +47,8 @@ class MaintenanceFixture {
       gauge: (name, value) => {
         this.metrics.set(name, Number(value))
       },
-      observe: () => {}
+      observe: () => {},
+      onScrape: () => {}
     }
     this.controller = new ActiveController({
       wallMs: () => 1_000,

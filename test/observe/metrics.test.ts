@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs'
 
 import { createMetrics } from '../../src/observe/metrics.ts'
 import { METRICS, type MetricRow } from '../../src/observe/metrics-table.ts'
+import { SAMPLED_METRICS } from '../../src/observe/sampled-metrics-table.ts'
 import { repoPath, sourceFiles } from '../support/paths.ts'
 
 const ROWS: readonly MetricRow[] = [
@@ -93,13 +94,13 @@ describe('createMetrics', () => {
 
 describe('the metrics table', () => {
   it('follows the naming conventions', () => {
-    for (const row of METRICS) {
+    for (const row of [...METRICS, ...SAMPLED_METRICS]) {
       expect(row.name).to.match(/^weir_[a-z0-9]+(_[a-z0-9]+)*$/)
       expect(row.name.endsWith('_total'), row.name).to.equal(row.kind === 'counter')
       expect(row.help, row.name).to.match(/^[A-Z].*[.]$/)
       expect(row.buckets !== undefined, row.name).to.equal(row.kind === 'histogram')
-      expect(row.labels === undefined || row.kind === 'gauge', row.name).to.equal(true)
     }
+    for (const row of METRICS) expect(row.labels === undefined || row.kind === 'gauge', row.name).to.equal(true)
     for (const { buckets = [] } of METRICS) {
       expect(buckets).to.deep.equal([...new Set(buckets)].sort((a, b) => a - b))
     }
@@ -108,13 +109,13 @@ describe('the metrics table', () => {
   it('defines exactly the metrics that the servers use', () => {
     const used = new Set<string>()
     for (const file of sourceFiles().filter((name) => /^(src|broker|controller)\//.test(name))) {
-      // Skip the file that defines the metrics. Also skip the benchmarks, which read prom-client's metrics from other
+      // Skip the files that define the metrics. Also skip the benchmarks, which read prom-client's metrics from other
       // processes.
-      if (file === 'src/observe/metrics-table.ts' || file.startsWith('src/bench/')) continue
+      if (file.endsWith('metrics-table.ts') || file.startsWith('src/bench/')) continue
       for (const [name] of readFileSync(repoPath(file), 'utf8').matchAll(/(?<=')weir_[a-z0-9_]+[a-z0-9](?=')/g)) {
         used.add(name)
       }
     }
-    expect([...used].sort()).to.deep.equal(METRICS.map((row) => row.name).sort())
+    expect([...used].sort()).to.deep.equal([...METRICS, ...SAMPLED_METRICS].map((row) => row.name).sort())
   })
 })

@@ -49,7 +49,7 @@ const READ_TIMEOUT_MS = 2_000
 const NO_VOTER_STATE: VoterState = { storeId: 0, canVote: false, initialVoters: [] }
 
 const silent: Logger = { debug: noop, info: noop, warn: noop, error: noop, with: () => silent }
-const noMetrics: Metrics = { count: noop, gauge: noop, observe: noop }
+const noMetrics: Metrics = { count: noop, gauge: noop, observe: noop, onScrape: noop }
 
 export class SimVoter implements ObservedVoter {
   readonly id: number

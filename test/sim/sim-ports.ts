@@ -85,7 +85,7 @@ export function timePorts(
   return { clock: machine.port(floor), timers }
 }
 
-export const noMetrics: Metrics = { count: () => {}, gauge: () => {}, observe: () => {} }
+export const noMetrics: Metrics = { count: () => {}, gauge: () => {}, observe: () => {}, onScrape: () => {} }
 
 /** Returns a logger that writes all lines except debug lines to the trace. */
 export function traceLogger(

@@ -51,9 +51,12 @@ export class FakeMetrics implements Metrics {
   observe(): void {
     /* histograms are not recorded */
   }
+  onScrape(): void {
+    /* nothing scrapes these metrics */
+  }
 }
 
-export const noMetrics: Metrics = { count: () => {}, gauge: () => {}, observe: () => {} }
+export const noMetrics: Metrics = { count: () => {}, gauge: () => {}, observe: () => {}, onScrape: () => {} }
 
 /**
  * Rethrows an internal error as an uncaught exception, so that the test fails even though the node caught the error.

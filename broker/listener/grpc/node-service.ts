@@ -39,14 +39,25 @@ export function nodeService(deps: NodeServiceDependencies): readonly Handler[] {
   ]
 }
 
-function describeNode(deps: NodeServiceDependencies): DescribeNodeResponse {
-  const { brokerId, controllers, coordinators, metadata, peers, readiness, replicas } = deps
+/** Counts the partitions and the coordinator shards of this broker that make no progress. */
+export function countStalled(deps: Pick<NodeServiceDependencies, 'brokerId' | 'coordinators' | 'replicas'>): {
+  readonly stalledPartitions: number
+  readonly unavailableCoordinators: number
+} {
+  const { brokerId, coordinators, replicas } = deps
   let stalledPartitions = 0
   for (const { image, log } of replicas.partitions()) {
     // Followers count too. After a leader change, the new leader may have a new replica that has not seen the start of
     // the stall, or a hung disk that keeps it from learning of its role.
     if (image.isr.includes(brokerId) && log.stalledMs >= STALL_MS) stalledPartitions++
   }
+  const unavailableCoordinators = coordinators.reduce((sum, shards) => sum + shards.countUnavailable(STALL_MS), 0)
+  return { stalledPartitions, unavailableCoordinators }
+}
+
+function describeNode(deps: NodeServiceDependencies): DescribeNodeResponse {
+  const { brokerId, controllers, metadata, peers, readiness } = deps
+  const { stalledPartitions, unavailableCoordinators } = countStalled(deps)
   return {
     kind: 'broker',
     id: brokerId,
@@ -58,6 +69,6 @@ function describeNode(deps: NodeServiceDependencies): DescribeNodeResponse {
     disconnectedBrokers: [...peers.disconnected],
     stalledPartitions,
     metadataStalled: metadata.publishingMs >= STALL_MS,
-    unavailableCoordinators: coordinators.reduce((sum, shards) => sum + shards.countUnavailable(STALL_MS), 0)
+    unavailableCoordinators
   }
 }

@@ -22,9 +22,10 @@ import type { Received, Sent, Shape } from '../../../src/kafka/schema.ts'
 import type { Sliced } from '../../../src/kafka/sliced-codec.ts'
 import type { AuthenticatedSession } from '../../../src/authentication/authenticator.ts'
 import type { SaslExchange } from '../../../src/authentication/sasl.ts'
+import type { RequestMetrics } from '../../../src/observe/request-metrics.ts'
 import type { Clock, Ports, Timers } from '../../../src/ports.ts'
 import { messageOf } from './admin-requests.ts'
-import { translateErrors } from './error-codes.ts'
+import { firstErrorCode, translateErrors } from './error-codes.ts'
 import { errorResponse } from './error-responses.ts'
 import { MS_PER_PERCENT, RequestMeter } from './request-meter.ts'
 
@@ -134,6 +135,7 @@ export interface DispatchDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly quotas: Quotas
+  readonly requests?: RequestMetrics
   /** Returns the reason for closing the connection if the client's authentication state does not allow `api`. */
   readonly checkAuthentication?: (api: Api, client: ConnectionContext) => string | undefined
   /** Returns the features that ApiVersions advertises. */
@@ -236,25 +238,43 @@ export class Dispatch {
   ): Promise<DispatchResult> {
     if (malformed !== undefined) return closeConnection(header, `malformed ${api.name}: ${malformed}`)
     const { client, timers } = call
+    const startedMs = this.#deps.clock.monotonicMs()
     const exceeded = call.isLarge ? this.#deps.checkLimits?.(api, request) : undefined
     if (exceeded !== undefined) {
       const response = errorResponse(api, request, exceeded.code, messageOf(exceeded))!
-      return encode(api, header, this.#applyThrottle(api, client, response), call)
+      return this.#respond(api, header, this.#applyThrottle(api, client, response), call, startedMs)
     }
     const meter = timers instanceof RequestMeter ? timers : undefined
-    const startedMs = this.#deps.clock.monotonicMs()
     try {
       const running = run(request as never, call)
       const tookMs = this.#deps.clock.monotonicMs() - startedMs
       if (meter === undefined) this.#deps.quotas.record(client, 'request_percentage', tookMs / MS_PER_PERCENT)
       const result = await running
       meter?.charge()
-      const encoded = encode(api, header, this.#applyThrottle(api, client, result), call, call.whenSent)
+      const throttled = this.#applyThrottle(api, client, result)
+      const encoded = this.#respond(api, header, throttled, call, startedMs, call.whenSent)
       return encoded instanceof Promise ? await encoded : encoded
     } catch (error) {
       const errorCode = this.#codeOf(error, api, header, client)
-      return encode(api, header, errorResponse(api, request, errorCode) ?? closeConnection(header, String(error)), call)
+      const response = errorResponse(api, request, errorCode) ?? closeConnection(header, String(error))
+      return this.#respond(api, header, response, call, startedMs)
     }
+  }
+
+  /** Encodes the response, and records the request with the error that the client sees. */
+  #respond(
+    api: Api,
+    header: RequestHeader,
+    result: HandlerResult<Shape>,
+    call: RequestContext,
+    startedMs: number,
+    whenSent?: () => void
+  ): DispatchResult | Promise<DispatchResult> {
+    const { clock, requests } = this.#deps
+    // Encoding translates the error codes in `result`, so it must come first.
+    const encoded = encode(api, header, result, call, whenSent)
+    requests?.of(api.name).record(errorCodeOf(api, result), clock.monotonicMs() - startedMs)
+    return encoded
   }
 
   /** If the client exceeds a quota, mutes its connection and sets `throttleTimeMs` in the response. */
@@ -289,6 +309,11 @@ export class Dispatch {
  */
 function carriesRecords({ key }: Api): boolean {
   return key === produce.key || key === fetch.key
+}
+
+function errorCodeOf(api: Api, result: HandlerResult<Shape>): number {
+  if (result === NO_RESPONSE) return 0
+  return result instanceof CloseConnection ? ErrorCode.NETWORK_EXCEPTION : firstErrorCode(api, result)
 }
 
 function encode(

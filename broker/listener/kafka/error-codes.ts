@@ -200,39 +200,61 @@ export function clientErrorCode(api: Api, version: number, errorCode: number): n
 // ---- responses --------------------------------------------------------------------------------------------
 
 type ResponseStruct = Record<string, unknown>
-type ResponseTranslator = (struct: ResponseStruct, codes: CodeTranslations) => void
 
-const translators = new Map<number, ResponseTranslator>()
+/** The fields of a response, or of an item in it, that contain error codes. */
+interface CodeLayout {
+  readonly code: string | undefined
+  /** The lists whose items contain error codes. */
+  readonly lists: readonly { readonly name: string; readonly items: CodeLayout }[]
+}
+
+const layouts = new Map<number, CodeLayout>()
+const NO_ITEMS: readonly ResponseStruct[] = []
 
 /** Translates every error code in `response`, in place. */
 export function translateErrors(api: Api, version: number, response: unknown): void {
   const codes = translationsOf(api, version)
-  if (codes.size === 0) return
-  let translator = translators.get(api.key)
-  if (translator === undefined) translators.set(api.key, (translator = createTranslator(api.response)))
-  translator(response as ResponseStruct, codes)
+  if (codes.size > 0) translate(layoutOf(api), response as ResponseStruct, codes)
 }
 
-/** Builds a function that translates the error codes in a response. It skips lists that cannot contain any. */
-function createTranslator(shape: Shape): ResponseTranslator {
-  const code = codeField(shape)
-  const lists = Object.entries(shape).flatMap(
-    ([
-      name,
-      {
-        traits: { type }
-      }
-    ]) =>
-      type.kind === 'list' && type.of.kind === 'struct' && holdsCodes(type.of.shape)
-        ? [{ name, visit: createTranslator(type.of.shape) }]
-        : []
-  )
-  return (struct, codes) => {
-    if (code !== undefined && struct[code] !== 0) struct[code] = codes.get(struct[code] as number) ?? struct[code]
-    for (const { name, visit } of lists) {
-      for (const element of (struct[name] ?? []) as readonly ResponseStruct[]) visit(element, codes)
+/** Returns the first error code in `response`, or 0 if it reports no error. */
+export function firstErrorCode(api: Api, response: unknown): number {
+  return findError(layoutOf(api), response as ResponseStruct)
+}
+
+function translate({ code, lists }: CodeLayout, struct: ResponseStruct, codes: CodeTranslations): void {
+  if (code !== undefined && struct[code] !== 0) struct[code] = codes.get(struct[code] as number) ?? struct[code]
+  for (const { name, items } of lists) {
+    for (const item of (struct[name] ?? NO_ITEMS) as readonly ResponseStruct[]) translate(items, item, codes)
+  }
+}
+
+function findError({ code, lists }: CodeLayout, struct: ResponseStruct): number {
+  const own = code === undefined ? 0 : ((struct[code] as number | undefined) ?? 0)
+  if (own !== 0) return own
+  for (const { name, items } of lists) {
+    for (const item of (struct[name] ?? NO_ITEMS) as readonly ResponseStruct[]) {
+      const found = findError(items, item)
+      if (found !== 0) return found
     }
   }
+  return 0
+}
+
+function layoutOf(api: Api): CodeLayout {
+  let layout = layouts.get(api.key)
+  if (layout === undefined) layouts.set(api.key, (layout = createLayout(api.response)))
+  return layout
+}
+
+function createLayout(shape: Shape): CodeLayout {
+  const lists = Object.entries(shape).flatMap(([name, { traits }]) => {
+    const { type } = traits
+    return type.kind === 'list' && type.of.kind === 'struct' && holdsCodes(type.of.shape)
+      ? [{ name, items: createLayout(type.of.shape) }]
+      : []
+  })
+  return { code: codeField(shape), lists }
 }
 
 function codeField(shape: Shape): string | undefined {

@@ -7,6 +7,7 @@ import type { LiveConfig } from '../../../src/config/live-config.ts'
 import type { Authenticator } from '../../../src/authentication/authenticator.ts'
 import { mechanismsOf } from '../../../src/authentication/sasl.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { RequestMetrics } from '../../../src/observe/request-metrics.ts'
 import type { Ports } from '../../../src/ports.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import type { InternalTopics } from '../../cluster/internal-topic-creator.ts'
@@ -148,6 +149,7 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
         clock,
         timers,
         quotas,
+        requests: new RequestMetrics(metrics, 'kafka'),
         features: () => clusterFeatures(image()),
         checkAuthentication: (api, client) => checkAuthentication(authenticator, api, client),
         checkLimits: requestLimits(() => config['group.max.size'])

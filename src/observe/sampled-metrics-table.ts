@@ -1,0 +1,101 @@
+// Defines the metrics that are read from a node's state at each scrape (see `Metrics.onScrape`). Unlike those in
+// metrics-table.ts, a series exists only while the node reports it, so it cannot outlive a topic or a leadership.
+
+import { LATENCY_MS, type MetricRow } from './metrics-table.ts'
+
+function gauge(name: string, help: string, labels?: readonly string[]): MetricRow {
+  return { name, kind: 'gauge', help, ...(labels && { labels }) }
+}
+
+export const NODE_METRICS: readonly MetricRow[] = [
+  gauge('weir_node_info', 'Always 1. The labels describe the node.', [
+    'cluster_id',
+    'kind',
+    'node_id',
+    'tls_mode',
+    'version'
+  ]),
+  gauge('weir_node_ready', 'Whether the readiness probe passes (1) or not (0).')
+]
+
+export const ACTIVE_CONTROLLER_METRICS: readonly MetricRow[] = [
+  gauge('weir_cluster_topics', 'Number of topics, including internal ones.'),
+  gauge('weir_cluster_partitions', 'Number of partitions.'),
+  gauge('weir_cluster_leaderless_partitions', 'Number of offline partitions, which have no leader.'),
+  gauge('weir_cluster_under_min_isr_partitions', 'Number of partitions whose ISR is below min.insync.replicas.'),
+  gauge(
+    'weir_cluster_under_replicated_partitions',
+    'Number of partitions with fewer in-sync replicas than their replication factor.'
+  ),
+  gauge('weir_cluster_brokers', 'Number of registered brokers that are active, draining, starting or fenced.', [
+    'state'
+  ]),
+  gauge('weir_cluster_broker_fenced', 'Whether a registered broker is fenced or still starting (1) or not (0).', [
+    'broker'
+  ]),
+  gauge('weir_cluster_failed_replicas', 'Number of replicas that are offline because of a disk error.', ['broker']),
+  gauge(
+    'weir_quorum_member_up',
+    'Whether a voter or learner has responded within the election timeout (1) or not (0).',
+    ['controller']
+  ),
+  gauge('weir_quorum_member_lag_entries', 'Number of committed metadata log entries that a voter or learner lacks.', [
+    'controller'
+  ]),
+  gauge('weir_quorum_failure_tolerance', 'Number of additional voters that can fail before the quorum is lost.'),
+  gauge('weir_moves_running', 'Number of partition moves that have started and are not complete.'),
+  gauge('weir_moves_stalled', 'Number of running or queued partition moves that cannot complete.'),
+  gauge('weir_moves_remaining_bytes', 'Bytes that the running moves still have to copy, as reported by their leaders.')
+]
+
+export const BROKER_METRICS: readonly MetricRow[] = [
+  {
+    name: 'weir_requests_total',
+    kind: 'counter',
+    labels: ['protocol', 'api'],
+    help: 'Total number of client requests that this broker has completed.'
+  },
+  {
+    name: 'weir_request_errors_total',
+    kind: 'counter',
+    labels: ['protocol', 'api', 'error'],
+    help: 'Total number of requests that failed entirely or in part, by the first error in the response.'
+  },
+  {
+    name: 'weir_request_ms',
+    kind: 'histogram',
+    labels: ['protocol', 'api'],
+    buckets: LATENCY_MS,
+    help: 'Time from a decoded request to its response in milliseconds, including waits for replication or records.'
+  },
+  {
+    name: 'weir_topic_produced_bytes_total',
+    kind: 'counter',
+    labels: ['topic'],
+    help: 'Total bytes of record batches that producers have written to a topic on this broker.'
+  },
+  {
+    name: 'weir_topic_fetched_bytes_total',
+    kind: 'counter',
+    labels: ['topic'],
+    help: 'Total bytes of record batches that consumers have read from a topic on this broker.'
+  },
+  gauge(
+    'weir_partitions_stalled',
+    'Number of in-sync replicas on this broker that have uncommitted records and have committed none for 3 seconds.'
+  ),
+  gauge(
+    'weir_coordinators_unavailable',
+    'Number of group and transaction coordinator partitions that have failed, or have been loading for 3 seconds.'
+  ),
+  gauge('weir_transactions_open', 'Number of open or completing transactions that this broker coordinates.'),
+  gauge('weir_transaction_oldest_open_ms', 'Age of the oldest of these transactions in milliseconds, or 0.'),
+  gauge(
+    'weir_transaction_blocking_ms',
+    'The longest time for which a transaction has held the last stable offset of a partition that this broker ' +
+      'leads, in milliseconds since the first scrape that saw it. Includes hanging transactions.'
+  ),
+  gauge('weir_transaction_max_timeout_ms', 'The value of transaction.max.timeout.ms.')
+]
+
+export const SAMPLED_METRICS: readonly MetricRow[] = [...NODE_METRICS, ...ACTIVE_CONTROLLER_METRICS, ...BROKER_METRICS]
