@@ -4,7 +4,7 @@ MOCHA := node_modules/.bin/mocha
 SOURCE_DIRS := src controller broker test
 
 # Tests that have their own targets, because they take minutes each or need third-party clients.
-LONG := 'dist/test/e2e/long/**' 'dist/test/interop/**' 'dist/test/console/browser/**'
+LONG := 'dist/test/e2e/long/**' 'dist/test/interop/**' 'dist/test/console/browser/**' 'dist/test/deploy/**'
 SUITE := $(addprefix --ignore ,$(LONG)) 'dist/test/**/*.test.js'
 # The number of test files that run in parallel: two per core, because many tests spend their time waiting for clusters.
 TEST_JOBS ?= $(shell node -p 'Math.min(2 * os.availableParallelism(), 12)')
@@ -38,7 +38,7 @@ WEIR := node dist/src/cli/main.js
 
 .PHONY: build test test-slow e2e lint verify fix proto proto-check demo bench bench-kafka profile cluster fuzz clean test-nodes drill-smoke interop \
 	bad-network pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft mutants compat-sample docs \
-	drill-upgrade test-console
+	drill-upgrade test-console test-deploy
 
 # Installs when node_modules is missing or older than the lock file.
 node_modules/.package-lock.json: package-lock.json
@@ -165,6 +165,11 @@ fuzz: build
 # Tests third-party clients and tools against Weir. Each is installed into .cache, or skipped with a reason.
 interop: build
 	@$(MOCHA) --exit 'dist/test/interop/**/*.test.js'
+
+# Tests deploy/ with Prometheus, Helm, Compose and network namespaces. A test is skipped, with the reason, if it lacks a
+# program or root privileges.
+test-deploy: build
+	@$(MOCHA) 'dist/test/deploy/**/*.test.js'
 
 # Runs Kafka clients over a faulty network against Weir and Kafka. Options: CLIENTS=kafkajs, SEED=2 (other faults).
 bad-network: build

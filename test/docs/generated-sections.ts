@@ -18,7 +18,9 @@ import {
 } from '../../src/config/keys.ts'
 import { defaultsOf } from '../../src/config/topic-default-keys.ts'
 import { DRILLS } from '../../src/drill/scripts.ts'
-import { METRICS } from '../../src/observe/metrics-table.ts'
+import { METRICS, type MetricRow } from '../../src/observe/metrics-table.ts'
+import { ACTIVE_CONTROLLER_METRICS, BROKER_METRICS, NODE_METRICS } from '../../src/observe/sampled-metrics-table.ts'
+import { alertRules } from '../deploy/monitoring-files.ts'
 import { statusOfFault } from '../../src/rpc/grpc-status.ts'
 import { INTENDED_DIFFERENCES } from '../differential/intended-differences.ts'
 import { APIS } from '../kafka/apis.ts'
@@ -58,10 +60,19 @@ export const GENERATED_SECTIONS: Readonly<Record<string, () => string>> = {
   'kafka-comparison': comparisonTables,
   errors: errors,
   permissions: permissions,
-  metrics: () =>
+  metrics: () => metricsTable([...NODE_METRICS, ...METRICS]),
+  'cluster-metrics': () => metricsTable(ACTIVE_CONTROLLER_METRICS),
+  'broker-metrics': () => metricsTable(BROKER_METRICS),
+  alerts: () =>
     table(
-      ['Metric', 'Type', 'Description'],
-      METRICS.map(({ name, kind, help }) => [code(name), kind, help])
+      ['Alert', 'Severity', 'Condition', 'For', 'Next step'],
+      alertRules().map(({ alert, labels, annotations, for: duration }) => [
+        `[${alert}](${annotations.runbook.replace(/^docs\/(monitoring\.md)?/, '')})`,
+        labels.severity,
+        annotations.summary,
+        duration ?? '',
+        annotations.next_step
+      ])
     ),
   drills: () =>
     table(
@@ -211,4 +222,11 @@ function errors(): string {
 
 function statusOf(name: ErrorName): grpcStatus {
   return statusOfFault({ code: ErrorCode[name], message: errorName(ErrorCode[name]) }).code
+}
+
+function metricsTable(rows: readonly MetricRow[]): string {
+  return table(
+    ['Metric', 'Type', 'Labels', 'Description'],
+    rows.map(({ name, kind, labels = [], help }) => [code(name), kind, labels.map(code).join(', '), help])
+  )
 }
