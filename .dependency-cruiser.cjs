@@ -62,6 +62,8 @@ const PACKAGE_IMPORTERS = {
   yaml: ['src/config/'],
   re2js: ['broker/wiring/topic-pattern[.]ts$'],
   commander: ['src/cli/'],
+  'csv-parse': ['src/cli/records/csv-rows[.]ts$'],
+  'lossless-json': ['src/cli/records/key-field[.]ts$'],
   'cli-progress': ['src/cli/'],
   'string-width': ['src/cli/output/table[.]ts$'],
   '@peculiar/x509|reflect-metadata': ['src/cli/'],

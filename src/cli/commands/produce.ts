@@ -1,5 +1,5 @@
-// `weir produce`: writes records from stdin or a file to a topic. Each input line is one record, as text or JSON.
-// Alternatively, the whole input is sent as a single record.
+// `weir produce`: writes records from stdin or a file to a topic. Each input line is one record, as text, JSON or
+// CSV. Alternatively, the whole input is sent as a single record.
 
 import { statSync } from 'node:fs'
 
@@ -10,7 +10,16 @@ import { WeirError } from '../../base/error-code.ts'
 import type { CodecName, Producer, ProducerOptions } from '../../client/types.ts'
 import { EXIT, option, type ExitCode, type CommandRun, type CommandLine } from '../command-run.ts'
 import { fileChunks } from '../records/file-chunks.ts'
-import { collectHeader, fileError, integer, oneOf, expandEscapes, UsageError, type HeaderText } from '../parse.ts'
+import {
+  collectHeader,
+  fileError,
+  integer,
+  oneOf,
+  expandEscapes,
+  quoted,
+  UsageError,
+  type HeaderText
+} from '../parse.ts'
 import { reportFailure, summaryText } from '../records/produce-report.ts'
 import { bytesText, startProgress, type ProgressDisplay } from '../output/progress-bar.ts'
 import { RecordInput, type InputOptions, type RecordSink } from '../records/record-input.ts'
@@ -32,6 +41,12 @@ interface ProduceOptions {
   readonly nullMarker?: string
   readonly wholeFile?: boolean
   readonly jsonl?: boolean
+  readonly csv?: boolean
+  readonly delimiter?: string
+  readonly quote?: string
+  readonly headerLine?: number
+  readonly columns?: readonly string[]
+  readonly keyField?: string
   readonly encoding?: string
   readonly skipLines: number
   readonly partition?: number
@@ -44,7 +59,7 @@ export function addProduce(program: Command, cli: CommandLine): void {
   program
     .command('produce')
     .argument('<topic>')
-    .description('write records to a topic; the input can be lines of text, JSON, or a whole file')
+    .description('write records to a topic; the input can be lines of text, JSON, CSV, or a whole file')
     .option('--file <path>', 'read this file instead of stdin; the whole file is validated before any record is sent')
     .option('-k, --key <text>', 'default key, used when an input record has no key of its own')
     .option(
@@ -63,6 +78,25 @@ export function addProduce(program: Command, cli: CommandLine): void {
       '--jsonl',
       'read JSON Lines or a JSON array of {"key","value","headers","timestamp","partition"} objects, ' +
         'as printed by `consume --format json`; write binary data as {"base64":"…"}'
+    )
+    .option('--csv', 'read CSV with a header, and send each row as a JSON object whose values are strings')
+    .option(
+      '--key-field <name>',
+      'take the key from this CSV column, or from this field of plain JSON Lines, which are sent unchanged'
+    )
+    .option(
+      '--delimiter <text>',
+      String.raw`with --csv, the field delimiter, such as \t (default: detect a comma, semicolon, tab or |)`,
+      expandEscapes
+    )
+    .option('--quote <char>', `with --csv, the quote character, or '' if fields are never quoted (default: ")`)
+    .option(
+      '--header-line <n>',
+      'with --csv, the line that has the column names; earlier lines, such as a title, are ignored',
+      option(integer(1, Number.MAX_SAFE_INTEGER))
+    )
+    .option('--columns <a,b,…>', 'with --csv, the column names of an input that has no header', (text) =>
+      text.split(',').map((name) => name.trim())
     )
     .option(
       '--encoding <name>',
@@ -95,6 +129,7 @@ export function addProduce(program: Command, cli: CommandLine): void {
 
 async function produce(run: CommandRun, topic: string, options: ProduceOptions): Promise<ExitCode> {
   validateOptions(options)
+  validateFieldOptions(options)
   const source = sourceOf(run, options)
   const startedMs = run.io.nowMs()
   const weir = await run.connect()
@@ -162,6 +197,46 @@ function validateOptions(options: ProduceOptions): void {
   }
 }
 
+/** Validates --csv, --key-field and the options that depend on them. */
+function validateFieldOptions(options: ProduceOptions): void {
+  const { columns, csv, delimiter, headerLine, jsonl, keyField, quote = '"' } = options
+  const firstGiven = (values: Readonly<Record<string, unknown>>) =>
+    Object.keys(values).find((name) => values[name] !== undefined)
+  const forCsv = firstGiven({
+    '--delimiter': delimiter,
+    '--quote': options.quote,
+    '--header-line': headerLine,
+    '--columns': columns
+  })
+  if (forCsv !== undefined && csv !== true) throw new UsageError(`${forCsv} requires --csv`)
+  const form = firstGiven({ '--csv': csv, '--key-field': keyField })
+  if (form === undefined) return
+  if (csv !== true && jsonl === true) {
+    throw new UsageError(
+      '--key-field cannot be used with --jsonl',
+      '--jsonl reads the output of `consume --format json`; remove it to send each object unchanged as a value'
+    )
+  }
+  const conflict = firstGiven({
+    '--jsonl': jsonl,
+    '--whole-file': options.wholeFile,
+    '--key-separator': options.keySeparator,
+    '--record-separator': options.recordSeparator,
+    '--null-marker': csv === true ? undefined : options.nullMarker,
+    [`--encoding ${BINARY}`]: options.encoding === BINARY ? true : undefined
+  })
+  if (conflict !== undefined)
+    throw new UsageError(`${form} cannot be used with ${conflict}`, 'remove one of these options')
+  if (keyField === '') throw new UsageError('--key-field must not be empty')
+  if (columns !== undefined && headerLine !== undefined) {
+    throw new UsageError('--columns cannot be used with --header-line', 'to replace a header, use --skip-lines')
+  }
+  if (!/^[!-~]?$/.test(quote))
+    throw new UsageError(`invalid --quote ${quoted(quote)}`, "expected one ASCII character, or ''")
+  if (delimiter !== undefined && (!/^[^\r\n]+$/.test(delimiter) || (quote !== '' && delimiter.includes(quote))))
+    throw new UsageError(`invalid --delimiter ${quoted(delimiter)}`, 'expected text without a quote or a line break')
+}
+
 function additionsOf({ header = [], key, partition }: ProduceOptions): RecordAdditions {
   return {
     headers: header.map(([name, value]) => ({ key: name, value: Buffer.from(value) })),
@@ -172,8 +247,11 @@ function additionsOf({ header = [], key, partition }: ProduceOptions): RecordAdd
 
 function inputOptions(run: CommandRun, options: ProduceOptions): InputOptions {
   const { encoding, jsonl, keySeparator, nullMarker, recordSeparator, skipLines, wholeFile } = options
+  const { columns, csv, delimiter, headerLine, key, keyField, quote } = options
   return {
-    form: wholeFile === true ? 'whole' : jsonl === true ? 'jsonl' : 'lines',
+    form: wholeFile === true ? 'whole' : jsonl === true ? 'jsonl' : csv === true ? 'csv' : 'lines',
+    csv: { columns, delimiter, headerLine, quote },
+    ...(keyField === undefined ? {} : { keyField: { name: keyField, hasDefault: key !== undefined } }),
     skipLines,
     warn: (text) => {
       run.note(text)

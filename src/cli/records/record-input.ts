@@ -1,11 +1,13 @@
-// Reads the records that `produce` sends: lines of text, JSON Lines, a JSON array, or the whole input as one record.
-// Errors include the line number.
+// Reads the records that `produce` sends: lines of text, JSON Lines, a JSON array, CSV, or the whole input as one
+// record. Errors include the line number.
 
 import { isUtf8 } from 'node:buffer'
 
 import { weirError } from '../../base/error-code.ts'
 import type { RecordParts } from '../../records/builder.ts'
+import { CsvInput, type CsvOptions, type CsvRecord } from './csv-input.ts'
 import { ArraySplitter, isSpace } from './json-array.ts'
+import { keyFromJson, type KeyField } from './key-field.ts'
 import { LineSplitter } from './lines.ts'
 import { UsageError } from '../parse.ts'
 import { parseRecordLine, SourceError, type RecordLine } from './record-json.ts'
@@ -15,9 +17,14 @@ const LF = 0x0a
 const CR = 0x0d
 const ARRAY_START = 0x5b
 const RECORD_BYTES_MAX = 64 * 1024 * 1024
+/** Every CSV record repeats the column names, so a chunk can grow a lot. Reading yields after this many bytes. */
+const CSV_STEP_BYTES = 256 * 1024
 
 export interface InputOptions {
-  readonly form: 'lines' | 'jsonl' | 'whole'
+  /** With `lines` and a `keyField`, the input consists of JSON objects, which are sent unchanged. */
+  readonly form: 'lines' | 'jsonl' | 'csv' | 'whole'
+  readonly csv?: CsvOptions
+  readonly keyField?: KeyField
   /** The input encoding as accepted by `decodeToUtf8`, or BINARY. */
   readonly encoding?: string
   readonly recordSeparator?: Uint8Array
@@ -55,7 +62,7 @@ export class RecordInput {
 
   /** Passes each record to `sink`, and yields after each input chunk. Throws UsageError at the first invalid record. */
   async *read(chunks: AsyncIterable<Uint8Array>, sink: RecordSink): AsyncGenerator<void, void, undefined> {
-    const { encoding, form } = this.#options
+    const { encoding, form, keyField } = this.#options
     if (form === 'whole') {
       const value = await readAll(chunks)
       this.#convert(1, () => {
@@ -64,7 +71,8 @@ export class RecordInput {
       return
     }
     const text = encoding === BINARY ? chunks : decodeToUtf8(chunks, encoding)
-    if (form === 'lines') yield* this.#readText(text, sink)
+    if (form === 'csv') yield* this.#readCsv(text, sink)
+    else if (form === 'lines' && keyField === undefined) yield* this.#readText(text, sink)
     else yield* this.#readJson(text, sink)
   }
 
@@ -73,8 +81,8 @@ export class RecordInput {
    * and may resolve with false even if all lines are short enough. Like `read`, it rejects if the input is not text.
    */
   async hasShortLines(chunks: AsyncIterable<Uint8Array>, maxBytes: number): Promise<boolean> {
-    const { encoding, form, recordSeparator } = this.#options
-    if (form !== 'lines' || recordSeparator !== undefined) return false
+    const { encoding, form, keyField, recordSeparator } = this.#options
+    if (form !== 'lines' || keyField !== undefined || recordSeparator !== undefined) return false
     let partialLineBytes = 0
     for await (const chunk of encoding === BINARY ? chunks : decodeToUtf8(chunks, encoding)) {
       if (chunk.length > maxBytes) return false
@@ -173,27 +181,65 @@ export class RecordInput {
     this.#warned = true
   }
 
+  // ---- CSV --------------------------------------------------------------------------------------------------
+
+  async *#readCsv(text: AsyncIterable<Uint8Array>, sink: RecordSink): AsyncGenerator<void, void, undefined> {
+    const { csv, keyField, nullMarker, skipLines } = this.#options
+    const input = new CsvInput({
+      ...csv,
+      keyField,
+      nullMarker: nullMarker === undefined ? undefined : decodeUtf8(nullMarker),
+      skipLines,
+      warn: (warning) => {
+        if (!this.#warned) this.#options.warn(warning)
+        this.#warned = true
+      }
+    })
+    for await (const chunk of text) yield* this.#passOn(input.push(chunk), sink)
+    yield* this.#passOn(input.end(), sink)
+  }
+
+  *#passOn(records: Iterable<CsvRecord>, sink: RecordSink): Generator<void, void, undefined> {
+    let bytes = 0
+    for (const { line, record } of records) {
+      this.#convert(line, () => {
+        sink.record(record, line)
+      })
+      bytes += record.value?.length ?? 0
+      if (bytes < CSV_STEP_BYTES) continue
+      bytes = 0
+      yield
+    }
+    yield
+  }
+
   // ---- JSON -------------------------------------------------------------------------------------------------
 
   async *#readJson(text: AsyncIterable<Uint8Array>, sink: RecordSink): AsyncGenerator<void, void, undefined> {
+    const { keyField } = this.#options
     let number = 0
     const convert = (json: Uint8Array, name?: string) => {
       this.#convert(
         number,
         () => {
           const content = decodeUtf8(json)
-          if (content.trim() !== '') sink.record(parseRecordLine(content), number)
+          if (content.trim() === '') return
+          if (keyField === undefined) sink.record(parseRecordLine(content), number)
+          else sink.record({ key: keyFromJson(content, keyField), value: json, headers: [] }, number)
         },
         name
       )
     }
-    const lines = new LineSplitter((bytes, start, end) => {
-      number++
-      convert(bytes.subarray(start, end))
-    })
+    const lines = new LineSplitter(
+      (bytes, start, end) => {
+        number++
+        convert(bytes.subarray(start, end))
+      },
+      { dropCr: true }
+    )
     const elements = new ArraySplitter((json, line) => {
       number++
-      convert(json, `record ${number} (line ${line})`)
+      convert(trimSpaces(json), `record ${number} (line ${line})`)
     })
     let splitter: LineSplitter | ArraySplitter | undefined
     for await (const chunk of text) {
@@ -233,6 +279,13 @@ function decodeUtf8(bytes: Uint8Array): string {
       'use --encoding NAME (such as windows-1252) to convert the input; write binary data as {"base64": "…"}'
     )
   }
+}
+
+function trimSpaces(bytes: Uint8Array): Uint8Array {
+  return bytes.subarray(
+    bytes.findIndex((byte) => !isSpace(byte)),
+    bytes.findLastIndex((byte) => !isSpace(byte)) + 1
+  )
 }
 
 async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {

@@ -15,6 +15,8 @@ const FIELDS = ['topic', 'partition', 'offset', 'timestamp', 'key', 'value', 'he
 /** With the `u` flag, this matches only unpaired surrogates, which UTF-8 cannot represent. */
 const LONE_SURROGATE = /\p{Surrogate}/u
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
+const PLAIN_JSON_HINT =
+  'to send each object unchanged as a value, remove --jsonl, and select its key with --key-field NAME'
 
 /** A record parsed from the input of `weir produce`. */
 export type RecordLine = Omit<OutgoingRecord, 'topic'> & {
@@ -50,7 +52,7 @@ export function bytesFromJson(json: unknown, what: string): Uint8Array | null {
   }
   throw new UsageError(
     `invalid type for ${what}: ${quoted(JSON.stringify(json))}`,
-    'expected a string, null, or {"base64": "…"}'
+    `expected a string, null, or {"base64": "…"}; ${PLAIN_JSON_HINT}`
   )
 }
 
@@ -77,18 +79,22 @@ export function formatRecordLine(record: ConsumedRecord): string {
  * document printed by a failed `weir consume`.
  */
 export function parseRecordLine(line: string): RecordLine {
-  const json = parseJson(line)
+  const json = parseJson(
+    line,
+    'expected one record per line, such as {"key":"k","value":"v"}; `jq -c .` produces this format'
+  )
   if (!isObject(json)) throw new UsageError(`expected an object, found ${quoted(line)}`)
   const failure = json['error']
   if (isObject(failure) && typeof failure['code'] === 'string') {
     throw new SourceError(`${failure['code']}: ${String(failure['message'])}`)
   }
-  for (const name of Object.keys(json)) {
-    if ((FIELDS as readonly string[]).includes(name)) continue
-    const near = nearest(FIELDS, name)
+  const [name, ...otherNames] = Object.keys(json).filter((key) => !(FIELDS as readonly string[]).includes(key))
+  if (name !== undefined) {
+    // A single unknown field may be a typo. Several suggest that the input is not in the record format at all.
+    const near = otherNames.length === 0 ? nearest(FIELDS, name) : undefined
     throw new UsageError(
       `unknown field ${quoted(name)}`,
-      near === undefined ? `valid fields are ${FIELDS.join(', ')}` : `did you mean ${near}?`
+      near === undefined ? `valid fields are ${FIELDS.join(', ')}; ${PLAIN_JSON_HINT}` : `did you mean ${near}?`
     )
   }
   // A record with an offset comes from `weir consume`, so its timestamp is already in milliseconds.
@@ -107,7 +113,8 @@ export function parseRecordLine(line: string): RecordLine {
 /** Thrown when the program that generates the input has written an error report instead of a record. */
 export class SourceError extends Error {}
 
-function parseJson(line: string): unknown {
+/** Throws a UsageError with `hint` if the line is not valid JSON. */
+export function parseJson(line: string, hint: string): unknown {
   try {
     return JSON.parse(line)
   } catch (error) {
@@ -116,9 +123,7 @@ function parseJson(line: string): unknown {
     // inside a string.
     throw new UsageError(
       `invalid JSON: ${error.message}`,
-      /\r\s*\S/.test(line)
-        ? "the input uses \\r line endings; convert them with `tr '\\r' '\\n'`"
-        : 'expected one record per line, such as {"key":"k","value":"v"}; `jq -c .` produces this format'
+      /\r\s*\S/.test(line) ? "the input uses \\r line endings; convert them with `tr '\\r' '\\n'`" : hint
     )
   }
 }
@@ -180,6 +185,6 @@ function checkUnit(timestamp: unknown): void {
   )
 }
 
-function isObject(json: unknown): json is Readonly<Record<string, unknown>> {
+export function isObject(json: unknown): json is Readonly<Record<string, unknown>> {
   return typeof json === 'object' && json !== null && !Array.isArray(json)
 }

@@ -132,7 +132,7 @@ export class RecordChecker implements RecordSink {
     if (key === null && isCompacted) {
       throw new UsageError(
         `record has no key, but topic ${topic} is compacted (cleanup.policy)`,
-        'provide a key, for example with --key-separator or --key'
+        'provide a key, for example with --key-separator or --key, or with --key-field for JSON and CSV'
       )
     }
     if (recordSizeUpperBound(key, value, headers) > this.#largeBytes) this.#checkSize(record)

@@ -1,0 +1,214 @@
+// Converts CSV rows to records whose values are JSON objects. Every field becomes a JSON string with exactly the text of
+// the input, because guessing types would change values such as 007 and long ids. Input that could be misread is
+// rejected with its line number.
+
+import { nearest } from '../../base/spelling.ts'
+import { quoted, UsageError } from '../parse.ts'
+import { CsvRowSplitter, type CsvBlock, type CsvRow } from './csv-rows.ts'
+import type { KeyField } from './key-field.ts'
+import type { RecordLine } from './record-json.ts'
+
+const COLUMNS_MAX = 16_384
+const COLUMNS_SHOWN = 12
+/** Matches numbers, dates and times, which are unusual as column names. */
+const DATA = /^[-+]?\d[\d.,:/ TZ+-]*$/
+
+export interface CsvOptions {
+  readonly delimiter?: string | undefined
+  /** Default: a double quote. An empty string disables quoting. */
+  readonly quote?: string | undefined
+  /** The line that contains the column names. Default: the first row that is not empty. */
+  readonly headerLine?: number | undefined
+  /** The column names, if the input has no header. */
+  readonly columns?: readonly string[] | undefined
+}
+
+export interface CsvInputOptions extends CsvOptions {
+  readonly keyField: KeyField | undefined
+  /** A field that equals this text becomes null. */
+  readonly nullMarker: string | undefined
+  /** The rows that start on the first `skipLines` lines are skipped. The header is read in any case. */
+  readonly skipLines: number
+  readonly warn: (text: string) => void
+}
+
+export interface CsvRecord {
+  readonly record: RecordLine
+  readonly line: number
+}
+
+interface Header {
+  /** An empty name marks a column that must have no values. Spreadsheets export such columns. */
+  readonly names: readonly string[]
+  /** Each name as JSON, followed by a colon. */
+  readonly prefixes: readonly string[]
+  /** The index of the key column, or -1. */
+  readonly keyIndex: number
+  /** Undefined if the names come from --columns. */
+  readonly line: number | undefined
+}
+
+export class CsvInput {
+  readonly #options: CsvInputOptions
+  readonly #splitter: CsvRowSplitter
+  #header: Header | undefined
+  #records = 0
+  #emptyRows = 0
+  #repeatedHeaders = 0
+
+  constructor(options: CsvInputOptions) {
+    const { columns, delimiter, headerLine = 1, quote = '"' } = options
+    this.#options = options
+    this.#splitter = new CsvRowSplitter({ delimiter, quote, firstLine: headerLine })
+    if (columns !== undefined) this.#header = this.#headerOf(columns, undefined)
+  }
+
+  /** Yields the records that `chunk` completes. Throws UsageError at the first invalid row. */
+  push(chunk: Uint8Array): Iterable<CsvRecord> {
+    return this.#convert(this.#splitter.push(chunk))
+  }
+
+  *end(): Iterable<CsvRecord> {
+    yield* this.#convert(this.#splitter.end())
+    const { headerLine, warn } = this.#options
+    if (this.#header === undefined && headerLine !== undefined)
+      throw new UsageError(`the input has no column names on or after line ${headerLine} (--header-line)`)
+    const skipped = [
+      ...(this.#emptyRows === 0 ? [] : [`${this.#emptyRows} empty rows`]),
+      ...(this.#repeatedHeaders === 0 ? [] : [`${this.#repeatedHeaders} rows that repeat the header`])
+    ]
+    if (skipped.length > 0) warn(`skipped ${skipped.join(' and ')}`)
+  }
+
+  *#convert({ error, rows }: CsvBlock): Iterable<CsvRecord> {
+    for (const [index, row] of rows.entries()) {
+      if (this.#header !== undefined && row.line <= this.#options.skipLines) continue
+      if (isEmpty(row)) this.#emptyRows++
+      else if (this.#header === undefined) this.#header = this.#readHeader(row, rows.slice(index + 1))
+      else if (repeatsHeader(row, this.#header)) this.#repeatedHeaders++
+      else yield { record: this.#recordOf(row, this.#header), line: row.line }
+    }
+    if (error !== undefined) throw error
+  }
+
+  #readHeader(row: CsvRow, following: readonly CsvRow[]): Header {
+    const { headerLine, skipLines } = this.#options
+    checkEncoding(row)
+    const names = row.fields.map((name) => name.trim())
+    // A title looks like a header with a single name. Check ahead, so that a subtitle is not sent as a record.
+    if (names.filter((name) => name !== '').length === 1) {
+      const wider = following.find(({ fields }) => fields.some((field, at) => field !== '' && !names[at]))
+      if (wider !== undefined && (wider.line > skipLines || headerLine === undefined))
+        checkShape(wider, { names, line: row.line }, true)
+    }
+    const data = headerLine === undefined ? names.find((name) => DATA.test(name)) : undefined
+    if (data !== undefined) {
+      throw new UsageError(
+        `line ${row.line} looks like data instead of column names, because it contains ${quoted(data)}`,
+        `if the input has no header, name its columns with --columns A,B,…; otherwise use --header-line ${row.line}`
+      )
+    }
+    return this.#headerOf(names, row.line)
+  }
+
+  #headerOf(names: readonly string[], line: number | undefined): Header {
+    const where = line === undefined ? '--columns' : `line ${line}`
+    if (names.length > COLUMNS_MAX)
+      throw new UsageError(`${where}: ${names.length} columns exceed the limit of ${COLUMNS_MAX}`)
+    const seen = new Map<string, number>()
+    for (const [index, name] of names.entries()) {
+      const earlier = seen.get(name)
+      if (earlier !== undefined && name !== '') {
+        throw new UsageError(
+          `${where}: columns ${earlier + 1} and ${index + 1} are both named ${quoted(name)}`,
+          line === undefined ? undefined : renameHint(line)
+        )
+      }
+      seen.set(name, index)
+    }
+    const keyName = this.#options.keyField?.name
+    const keyIndex = keyName === undefined ? -1 : names.indexOf(keyName)
+    if (keyName !== undefined && keyIndex < 0) {
+      const near = nearest(names, keyName)
+      const shown = names.slice(0, COLUMNS_SHOWN).map(quoted).join(', ') + (names.length > COLUMNS_SHOWN ? ', …' : '')
+      throw new UsageError(
+        `${where}: no column is named ${quoted(keyName)} (--key-field)`,
+        near === undefined ? `the columns are ${shown}` : `did you mean ${quoted(near)}?`
+      )
+    }
+    return { names, prefixes: names.map((name) => `${JSON.stringify(name)}:`), keyIndex, line }
+  }
+
+  #recordOf(row: CsvRow, header: Header): RecordLine {
+    const { nullMarker } = this.#options
+    checkEncoding(row)
+    checkShape(row, header, this.#records === 0)
+    this.#records++
+    // The JSON is built as text, which preserves the column order and treats `__proto__` like any other name.
+    let json = ''
+    for (const [index, name] of header.names.entries()) {
+      if (name === '') continue
+      const field = row.fields[index]!
+      json += `${json === '' ? '' : ','}${header.prefixes[index]}${field === nullMarker ? 'null' : JSON.stringify(field)}`
+    }
+    return { key: this.#keyOf(row, header), value: Buffer.from(`{${json}}`), headers: [] }
+  }
+
+  #keyOf({ fields, line }: CsvRow, { keyIndex }: Header): Uint8Array | null {
+    const { keyField, nullMarker } = this.#options
+    if (keyField === undefined) return null
+    const key = fields[keyIndex]!
+    if (key === nullMarker || (key === '' && keyField.hasDefault)) return null
+    if (key !== '') return Buffer.from(key)
+    throw new UsageError(
+      `line ${line}: the key column ${quoted(keyField.name)} is empty`,
+      "set a default key with --key, or send empty fields as null with --null-marker ''"
+    )
+  }
+}
+
+function isEmpty({ fields }: CsvRow): boolean {
+  return fields.every((field) => field.trim() === '')
+}
+
+/** Concatenated files repeat their header. With a single column, such a row is as likely to be data. */
+function repeatsHeader({ fields }: CsvRow, { line, names }: Header): boolean {
+  return line !== undefined && names.length > 1 && names.every((name, at) => fields[at]?.trim() === name)
+}
+
+function checkEncoding({ isUtf8, line }: CsvRow): void {
+  if (isUtf8) return
+  throw new UsageError(
+    `line ${line}: invalid UTF-8`,
+    'specify the encoding with --encoding; Excel on Windows saves Western European text as windows-1252'
+  )
+}
+
+/** Throws UsageError unless the row has a field for every named column, and no value in any other column. */
+function checkShape({ fields, line }: CsvRow, header: Pick<Header, 'names' | 'line'>, isFirst: boolean): void {
+  const { names } = header
+  const source = header.line === undefined ? '--columns' : `the header on line ${header.line}`
+  const titleHint =
+    isFirst && header.line !== undefined
+      ? `if line ${header.line} is a title and line ${line} has the column names, use --header-line ${line}; otherwise `
+      : ''
+  // Even an empty extra field is an error, because it may be the last field of a row that an unquoted delimiter shifted.
+  if (fields.length > names.length || fields.length <= names.findLastIndex((name) => name !== '')) {
+    throw new UsageError(
+      `line ${line} has ${fields.length} ${fields.length === 1 ? 'field' : 'fields'}, but ${source} has ${names.length}`,
+      fields.length > names.length
+        ? `${titleHint}quote the fields that contain the delimiter, or specify another one with --delimiter`
+        : 'add a delimiter for each missing field, or remove the line if it is a note or a total'
+    )
+  }
+  const unnamed = fields.findIndex((field, at) => field !== '' && names[at] === '')
+  if (unnamed < 0) return
+  throw new UsageError(
+    `line ${line} has a value in column ${unnamed + 1}, which has no name in ${source}`,
+    header.line === undefined ? undefined : titleHint + renameHint(header.line)
+  )
+}
+
+function renameHint(headerLine: number): string {
+  return `correct the header, or replace it with --columns A,B,… --skip-lines ${headerLine}`
+}

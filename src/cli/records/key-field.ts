@@ -1,0 +1,65 @@
+// Extracts a record's key from a field of its JSON value, for `weir produce --key-field`.
+
+import { isLosslessNumber, parse } from 'lossless-json'
+
+import { nearest } from '../../base/spelling.ts'
+import { quoted, UsageError } from '../parse.ts'
+import { bytesFromJson, isObject, parseJson } from './record-json.ts'
+
+const FIELDS_SHOWN = 12
+
+export interface KeyField {
+  /** A column or field name. In JSON, dots also select a nested field. */
+  readonly name: string
+  /** True if --key supplies the key of a record that lacks the field. */
+  readonly hasDefault: boolean
+}
+
+/** Returns the field as UTF-8, with a number exactly as it is written. Throws UsageError if it cannot be a key. */
+export function keyFromJson(text: string, { hasDefault, name }: KeyField): Uint8Array | null {
+  const json = parseJson(
+    text,
+    '--key-field expects one JSON object per line, which `jq -c .` produces; for CSV input, add --csv'
+  )
+  if (!isObject(json)) throw new UsageError(`expected an object, found ${quoted(text)}`)
+  const value = fieldOf(json, name)
+  if (value === null || (value === undefined && hasDefault)) return null
+  if (typeof value === 'string') return bytesFromJson(value, `field ${quoted(name)}`)
+  if (typeof value === 'boolean') return Buffer.from(String(value))
+  if (typeof value === 'number') return Buffer.from(numberText(text, name))
+  if (value !== undefined) {
+    throw new UsageError(
+      `field ${quoted(name)} is an ${Array.isArray(value) ? 'array' : 'object'}, which cannot be a key`,
+      'select a string or a number; a nested field is written as PARENT.CHILD'
+    )
+  }
+  const names = Object.keys(json)
+  const near = nearest(names, name)
+  throw new UsageError(
+    `the object has no field ${quoted(name)} (--key-field)`,
+    near === undefined
+      ? `its fields are ${names.slice(0, FIELDS_SHOWN).map(quoted).join(', ')}; --key sets a default key`
+      : `did you mean ${quoted(near)}?`
+  )
+}
+
+/** A field whose name contains dots takes precedence over a nested field. */
+function fieldOf(json: Readonly<Record<string, unknown>>, name: string): unknown {
+  if (Object.hasOwn(json, name)) return json[name]
+  let value: unknown = json
+  for (const part of name.split('.')) value = isObject(value) && Object.hasOwn(value, part) ? value[part] : undefined
+  return value
+}
+
+/** Parses the text again, because `JSON.parse` rounds integers above 2^53. */
+function numberText(text: string, name: string): string {
+  try {
+    // Of two fields with the same name, `JSON.parse` keeps the last.
+    const json = parse(text, null, { onDuplicateKey: ({ newValue }) => newValue })
+    const value = isObject(json) ? fieldOf(json, name) : undefined
+    if (isLosslessNumber(value)) return value.value
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error
+  }
+  throw new UsageError(`cannot read the number in field ${quoted(name)}`, 'the object may be nested too deeply')
+}
