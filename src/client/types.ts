@@ -15,7 +15,15 @@ import type {
   GroupConsumerOptions,
   Position
 } from './consumer/consumer-types.ts'
-import type { GroupDescription, GroupListing, GroupReset, GroupResetOptions, ResetTarget } from './group/group-types.ts'
+import type {
+  GroupDescription,
+  GroupListing,
+  GroupReset,
+  GroupResetOptions,
+  GroupSelection,
+  GroupSummary,
+  ResetTarget
+} from './group/group-types.ts'
 import type {
   AddControllerOptions,
   BackupOptions,
@@ -460,6 +468,11 @@ export interface Admin extends AccessAdmin, BalanceAdmin, HistoryAdmin {
   trimPartition(partition: TopicPartition, before: Position): Promise<{ readonly logStartOffset: number }>
   /** Lists all consumer groups, sorted by name. */
   listGroups(): Promise<readonly GroupListing[]>
+  /**
+   * Returns the member count, topics and total lag of consumer groups, sorted by name. This is much cheaper than
+   * describing each group. Groups that the caller may not describe are omitted.
+   */
+  summarizeGroups(selection?: GroupSelection): Promise<readonly GroupSummary[]>
   /**
    * Returns the members, lag and recent rebalances of a consumer group. Rejects with GROUP_ID_NOT_FOUND if the group
    * does not exist.

@@ -91,6 +91,18 @@ export async function lagsOf(
   members: readonly MemberDescription[],
   callFor: BrokerCaller
 ): Promise<readonly GroupLag[]> {
+  const partitions = progressOf(committed, members).sort((a, b) =>
+    a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1
+  )
+  const lags = await deps.brokerCalls.callLeaders(methods.data.describeLag, partitions, callFor)
+  return partitions.map((one, index) => wireLag(one, lags[index]!, deps.clock.wallMs()))
+}
+
+/** Returns the committed offset and the member of every partition that has either. */
+export function progressOf(
+  committed: readonly FetchedOffset[],
+  members: readonly MemberDescription[]
+): GroupPartitionOffsets[] {
   const progress = new Map<string, GroupPartitionOffsets>(
     committed.map(({ offset, partition, topic }) => [
       `${topic}-${partition}`,
@@ -105,11 +117,7 @@ export async function lagsOf(
       }
     }
   }
-  const partitions = [...progress.values()].sort((a, b) =>
-    a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1
-  )
-  const lags = await deps.brokerCalls.callLeaders(methods.data.describeLag, partitions, callFor)
-  return partitions.map((one, index) => wireLag(one, lags[index]!, deps.clock.wallMs()))
+  return [...progress.values()]
 }
 
 function wireLag(progress: GroupPartitionOffsets, lag: PartitionLag | Fault, nowMs: number): GroupLag {

@@ -12,6 +12,7 @@ import type {
   FetchOffsetsRequest,
   FetchOffsetsResponse,
   GroupDescription,
+  ListGroupsRequest,
   ListGroupsResponse
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
@@ -22,6 +23,7 @@ import { StreamMemberRegistry } from '../../group/stream/stream-member-registry.
 import { describeGroup, NO_DESCRIPTION, wireListing, type GroupDescriptionDependencies } from './group-description.ts'
 import { serveJoinStream } from './group-join-stream.ts'
 import { serveResetOffsets, type GroupResetDependencies } from './group-reset.ts'
+import { summarizeGroups } from './group-summary.ts'
 import { CoordinatorRouting, type CoordinatorRoutingDependencies } from './coordinator-routing.ts'
 
 /** The maximum number of groups in one request. */
@@ -54,7 +56,7 @@ export function groupService(deps: GroupServiceDependencies): readonly Handler[]
       const local = () => fetchOffsets(deps, request, caller.principal)
       return routing.atCoordinator(request.group, { method: methods.groups.fetchOffsets, request, local }, caller)
     }),
-    unary(methods.groups.listGroups, (_request, caller) => listGroups(deps, routing, caller)),
+    unary(methods.groups.listGroups, (request, caller) => listGroups(deps, routing, request, caller)),
     unary(methods.groups.describeGroups, async ({ groups }, caller) => ({
       groups: await mapGroups(
         groups,
@@ -201,21 +203,27 @@ async function fetchOffsets(
 async function listGroups(
   deps: GroupServiceDependencies,
   routing: CoordinatorRouting,
+  request: ListGroupsRequest,
   caller: Caller
 ): Promise<ListGroupsResponse> {
-  const local = () => {
-    const found = deps.groups.list(caller.principal)
-    return found.ok
-      ? Promise.resolve({ groups: found.value.map((one) => wireListing(one, deps.brokerId)) })
-      : Promise.reject(new WeirError(found.fault))
+  const { summarize } = request
+  checkCount('groups', summarize?.groups ?? [], GROUPS_MAX)
+  const local = async (): Promise<ListGroupsResponse> => {
+    const listed = valueOf(deps.groups.list(caller.principal))
+    return summarize
+      ? { groups: [], summaries: await summarizeGroups(deps, listed, summarize, caller) }
+      : { groups: listed.map((one) => wireListing(one, deps.brokerId)), summaries: [] }
   }
   if (caller.forwarded !== undefined) return local()
   const lists = await routing.retry(caller, (callFor) =>
     Promise.all(
-      routing
-        .coordinators()
-        .map((id) => routing.at(id, { method: methods.groups.listGroups, request: {}, local }, callFor))
+      routing.coordinators().map((id) => routing.at(id, { method: methods.groups.listGroups, request, local }, callFor))
     )
   )
-  return { groups: lists.flatMap(({ groups }) => groups).sort((a, b) => (a.group < b.group ? -1 : 1)) }
+  return {
+    groups: lists.flatMap(({ groups }) => groups).sort((a, b) => (a.group < b.group ? -1 : 1)),
+    summaries: lists
+      .flatMap(({ summaries }) => summaries)
+      .sort((a, b) => (a.listing!.group < b.listing!.group ? -1 : 1))
+  }
 }

@@ -29,6 +29,7 @@ import type {
   CreateTopicOptions,
   FinalizeUpgradeOptions,
   GroupResetOptions,
+  GroupSelection,
   HistoryQuery,
   NewTopic,
   QuotaEntity,
@@ -296,6 +297,7 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
     ['before', required(POSITION)]
   ],
   listGroups: [],
+  summarizeGroups: [['selection', shape<GroupSelection>({ topic: STRING, groups: listOf(STRING) })]],
   describeGroup: [['group', NAME]],
   resetGroup: [
     ['group', NAME],

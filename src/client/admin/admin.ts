@@ -49,6 +49,8 @@ import type {
   GroupListing,
   GroupReset,
   GroupResetOptions,
+  GroupSelection,
+  GroupSummary,
   HealthReport,
   HistoryPage,
   HistoryQuery,
@@ -438,6 +440,10 @@ export class WeirAdmin implements Admin {
 
   listGroups(): Promise<readonly GroupListing[]> {
     return this.#groups.list()
+  }
+
+  summarizeGroups(selection?: GroupSelection): Promise<readonly GroupSummary[]> {
+    return this.#groups.summarize(selection)
   }
 
   describeGroup(group: string): Promise<GroupDescription> {

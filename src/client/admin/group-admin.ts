@@ -2,7 +2,7 @@
 
 import { weirError, type WeirError } from '../../base/error-code.ts'
 import type { Method } from '../../ports.ts'
-import type { ResetOffsetsRequest } from '../../rpc/messages.ts'
+import type { GroupDescription as WireDescription, ResetOffsetsRequest } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
 import { errorOf } from '../../rpc/status-codec.ts'
 import { checkPosition } from '../consumer/offset-lookup.ts'
@@ -12,6 +12,8 @@ import type {
   GroupListing,
   GroupReset,
   GroupResetOptions,
+  GroupSelection,
+  GroupSummary,
   ResetTarget
 } from '../group/group-types.ts'
 
@@ -19,6 +21,9 @@ const END = -1
 const START = -2
 /** The partition number that selects all partitions of a topic. */
 const ALL = -1
+const GROUPS_PER_DESCRIBE = 100
+/** The errors for which a group is left out of the summaries. */
+const OMITTED: ReadonlySet<string> = new Set(['GROUP_ID_NOT_FOUND', 'GROUP_AUTHORIZATION_FAILED'])
 
 export class GroupAdmin {
   readonly #cluster: ClusterClient
@@ -29,6 +34,20 @@ export class GroupAdmin {
 
   async list(): Promise<readonly GroupListing[]> {
     return (await this.#call(methods.groups.listGroups, {})).groups
+  }
+
+  async summarize({ groups, topic = '' }: GroupSelection = {}): Promise<readonly GroupSummary[]> {
+    if (groups?.length === 0) return []
+    const response = await this.#call(methods.groups.listGroups, { summarize: { topic, groups: groups ?? [] } })
+    const summaries: GroupSummary[] = response.summaries.map(({ listing, ...summary }) => ({ ...listing!, ...summary }))
+    // Brokers of release 0.2 list their groups instead of summarizing them.
+    const listed = response.groups.map(({ group }) => group).filter((group) => groups?.includes(group) ?? true)
+    for (let start = 0; start < listed.length; start += GROUPS_PER_DESCRIBE) {
+      const request = { groups: listed.slice(start, start + GROUPS_PER_DESCRIBE) }
+      const described = await this.#call(methods.groups.describeGroups, request)
+      summaries.push(...described.groups.flatMap((description) => summaryOf(description, topic) ?? []))
+    }
+    return summaries.sort((a, b) => (a.group < b.group ? -1 : 1))
   }
 
   async describe(group: string): Promise<GroupDescription> {
@@ -71,6 +90,25 @@ export class GroupAdmin {
 
   #call<Req, Res>(method: Method<Req, Res>, request: Req): Promise<Res> {
     return this.#cluster.callBroker(method, request, this.#cluster.nowMs + this.#cluster.timeoutMs)
+  }
+}
+
+/** Returns undefined if the group does not read `topic`, no longer exists, or may not be described. */
+function summaryOf({ listing, members, partitions, status }: WireDescription, topic: string): GroupSummary | undefined {
+  const error = errorOf(status)
+  if (error !== undefined && OMITTED.has(error.name)) return undefined
+  throwIf(error)
+  const topics = new Set([...partitions.map((one) => one.topic), ...members.flatMap((member) => member.topics)])
+  if (topic !== '' && !topics.has(topic)) return undefined
+  const selected = partitions.filter((one) => topic === '' || one.topic === topic)
+  const known = selected.filter((one) => errorOf(one.status) === undefined)
+  return {
+    ...listing!,
+    members: members.length,
+    topics: [...topics].sort(),
+    partitions: selected.length,
+    lag: known.reduce((sum, { records }) => sum + records, 0),
+    unavailablePartitions: selected.length - known.length
   }
 }
 

@@ -15,6 +15,30 @@ export interface GroupListing {
   readonly coordinator: number
 }
 
+/** Selects the groups for `summarizeGroups`. By default, all groups are selected. */
+export interface GroupSelection {
+  /** Selects the groups that subscribe to this topic or have a committed offset in it. */
+  readonly topic?: string
+  /** Selects up to 1,000 groups by name. Names that do not exist are ignored. */
+  readonly groups?: readonly string[]
+}
+
+export interface GroupSummary extends GroupListing {
+  /** The number of members. */
+  readonly members: number
+  /** The topics to which the group subscribes, or in which it has a committed offset. */
+  readonly topics: readonly string[]
+  /**
+   * The number of partitions that are assigned or have a committed offset. If a topic is selected, this field and the
+   * following ones cover only that topic.
+   */
+  readonly partitions: number
+  /** The total lag in records. It may include transaction markers, but is 0 once every record has been consumed. */
+  readonly lag: number
+  /** The number of partitions that are missing from `lag` because their leaders are unavailable. */
+  readonly unavailablePartitions: number
+}
+
 export interface GroupMember {
   readonly memberId: string
   /** The instance id of a static member, or an empty string for a dynamic member. */

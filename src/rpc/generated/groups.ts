@@ -20,6 +20,8 @@ import type { GroupLag as _weir_v1_GroupLag, GroupLag__Output as _weir_v1_GroupL
 import type { GroupListing as _weir_v1_GroupListing, GroupListing__Output as _weir_v1_GroupListing__Output } from './weir/v1/GroupListing.ts';
 import type { GroupMember as _weir_v1_GroupMember, GroupMember__Output as _weir_v1_GroupMember__Output } from './weir/v1/GroupMember.ts';
 import type { GroupPartition as _weir_v1_GroupPartition, GroupPartition__Output as _weir_v1_GroupPartition__Output } from './weir/v1/GroupPartition.ts';
+import type { GroupSelection as _weir_v1_GroupSelection, GroupSelection__Output as _weir_v1_GroupSelection__Output } from './weir/v1/GroupSelection.ts';
+import type { GroupSummary as _weir_v1_GroupSummary, GroupSummary__Output as _weir_v1_GroupSummary__Output } from './weir/v1/GroupSummary.ts';
 import type { GroupsClient as _weir_v1_GroupsClient, GroupsDefinition as _weir_v1_GroupsDefinition } from './weir/v1/Groups.ts';
 import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Output } from './weir/v1/Header.ts';
 import type { JoinGroup as _weir_v1_JoinGroup, JoinGroup__Output as _weir_v1_JoinGroup__Output } from './weir/v1/JoinGroup.ts';
@@ -63,6 +65,8 @@ export interface ProtoGrpcType {
       GroupListing: MessageTypeDefinition<_weir_v1_GroupListing, _weir_v1_GroupListing__Output>
       GroupMember: MessageTypeDefinition<_weir_v1_GroupMember, _weir_v1_GroupMember__Output>
       GroupPartition: MessageTypeDefinition<_weir_v1_GroupPartition, _weir_v1_GroupPartition__Output>
+      GroupSelection: MessageTypeDefinition<_weir_v1_GroupSelection, _weir_v1_GroupSelection__Output>
+      GroupSummary: MessageTypeDefinition<_weir_v1_GroupSummary, _weir_v1_GroupSummary__Output>
       Groups: SubtypeConstructor<typeof grpc.Client, _weir_v1_GroupsClient> & { service: _weir_v1_GroupsDefinition }
       Header: MessageTypeDefinition<_weir_v1_Header, _weir_v1_Header__Output>
       Isolation: EnumTypeDefinition
