@@ -91,7 +91,7 @@ export function parseRecordLine(line: string): RecordLine {
   const [name, ...otherNames] = Object.keys(json).filter((key) => !(FIELDS as readonly string[]).includes(key))
   if (name !== undefined) {
     // A single unknown field may be a typo. Several suggest that the input is not in the record format at all.
-    const near = otherNames.length === 0 ? nearest(FIELDS, name) : undefined
+    const near = otherNames.length === 0 && name.length > 2 ? nearest(FIELDS, name) : undefined
     throw new UsageError(
       `unknown field ${quoted(name)}`,
       near === undefined ? `valid fields are ${FIELDS.join(', ')}; ${PLAIN_JSON_HINT}` : `did you mean ${near}?`
