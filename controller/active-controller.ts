@@ -38,7 +38,8 @@ import type { MetadataRecord } from '../src/metadata/records.ts'
 import { decodeSnapshotWithHistory, encodeSnapshot } from '../src/metadata/snapshot.ts'
 import type { Logger, Metrics } from '../src/ports.ts'
 import { HISTORY_LEVEL, type Origin } from './history/events.ts'
-import { MetadataHistory, originRecord } from './history/metadata-history.ts'
+import { HistoryRecorder } from './history/history-recorder.ts'
+import { originRecord } from './history/metadata-history.ts'
 import { originOf } from './history/origins.ts'
 import { handle, type Command, type CommandResult, type Decision, type ReplyOf } from './state/commands.ts'
 
@@ -76,6 +77,8 @@ export interface ActiveControllerDependencies {
   readBarrier(): Promise<void>
   /** Called for each record that is generated, proposed or applied. See `RaftKeepAlive`. */
   readonly keepAlive?: () => void
+  /** See `HistoryRecorder`. */
+  readonly postpone?: (task: () => void) => void
   /** Returns the host:port of a controller, for use in NOT_CONTROLLER responses. */
   addressOf(nodeId: number): string
   /** `activated` and `deactivated` are called synchronously when the controller becomes or ceases to be active. */
@@ -150,9 +153,9 @@ type ControllerRole =
 export class ActiveController {
   readonly #deps: ActiveControllerDependencies
   readonly #pending: Fifo<PendingCommand>
+  readonly #history: HistoryRecorder
   /** The initial offset is 0 because Raft indexes start at 1. */
   #image: MetadataImage = { ...EMPTY_IMAGE, offset: 0 }
-  #history = new MetadataHistory()
   #role: ControllerRole = { kind: 'standby' }
   #leadership: LeaderAndTerm = { leaderId: -1, term: 0 }
   #commandsWithoutEffect = 0
@@ -160,6 +163,7 @@ export class ActiveController {
   constructor(deps: ActiveControllerDependencies) {
     this.#deps = deps
     this.#pending = new Fifo(() => deps.queueMax)
+    this.#history = new HistoryRecorder(deps)
   }
 
   /** The committed and applied metadata. */
@@ -167,7 +171,7 @@ export class ActiveController {
     return this.#image
   }
   /** The changes that led to `image`. */
-  get history(): Pick<MetadataHistory, 'records' | 'completeSinceMs'> {
+  get history(): Pick<HistoryRecorder, 'records' | 'completeSinceMs'> {
     return this.#history
   }
   get isActive(): boolean {
@@ -358,7 +362,7 @@ export class ActiveController {
     const delta = own?.delta ?? new MetadataDelta(this.#image)
     const records = own?.records ?? this.#replay(entry.data, delta)
     this.#image = own?.next ?? delta.apply(entry.index)
-    this.#history.apply(records, delta.base, this.#image, this.#deps.keepAlive)
+    this.#history.applied({ records, before: delta.base, after: this.#image })
     this.#deps.applied(entry.data, delta, this.#image)
     this.#replyUpTo(entry.index)
     if (this.#role.kind === 'taking-over' && entry.term === this.#leadership.term) {
@@ -420,7 +424,10 @@ export class ActiveController {
 
   /** Returns a snapshot of the entire state at the last applied index. */
   takeSnapshot(): { readonly index: number; readonly data: Uint8Array } {
-    return { index: this.#image.offset, data: encodeSnapshot(this.#image, this.#history.records()) }
+    return {
+      index: this.#image.offset,
+      data: encodeSnapshot(this.#image, this.#history.records(), this.#deps.keepAlive)
+    }
   }
 
   /** Replaces the state with a snapshot. Throws MetadataCodecError if this release cannot read the snapshot. */
@@ -429,7 +436,7 @@ export class ActiveController {
     assert(index > this.#image.offset, () => `snapshot ${index} must be ahead of metadata offset ${this.#image.offset}`)
     const { image, history } = decodeSnapshotWithHistory(data, index)
     this.#image = image
-    this.#history = new MetadataHistory(history)
+    this.#history.restore(history)
     this.#deps.restored(this.#image)
   }
 }

@@ -72,10 +72,8 @@ export function planRestore(backup: Backup, survey: BrokerSurvey | undefined, wa
   const recoveryEpoch = nextEpoch(highest, wallMs)
   const history = new MetadataHistory(backup.history)
   if (restored.image.featureLevel >= HISTORY_LEVEL) {
-    const detail = new Date(createdMs).toJSON() as string | null
-    history.add(wallMs, { cause: 'backup-restore', detail: detail ?? 'an unknown time' }, [
-      { type: 'quorum-recovered' }
-    ])
+    const detail = `${Math.round(Math.max(wallMs - createdMs, 0) / 60_000)} min`
+    history.add(wallMs, { cause: 'backup-restore', detail }, [{ type: 'quorum-recovered' }])
   }
   return {
     ...restored,

@@ -58,6 +58,8 @@ const CLOSE_GRACE_MS = 300
 const HANDOVER_WAIT_MS = 500
 const TAKEOVER_TIMEOUT_MS = 3_000
 const POLL_MS = 5
+/** How long a large change, such as a failover, waits before it is added to the history. */
+const HISTORY_DELAY_MS = 3_000
 
 export interface ControllerStatus {
   readonly active: boolean
@@ -162,11 +164,15 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
   const initialLevel = (): number => initialFeatureLevel(config['initial.feature.level'], releases())
   const maintenance = createMaintenance(config, ports, () => controller, initialLevel)
   const { sessions } = maintenance
+  const delays = new CancellableDelays(timers)
   const controller: ActiveController = new ActiveController({
     nodeId,
     logger,
     metrics: ports.metrics,
     wallMs: () => clock.wallMs(),
+    postpone: (task) => {
+      new ErrorBoundary(ports, { task: 'metadata history' }).spawn(delays.for(HISTORY_DELAY_MS).then(task))
+    },
     get queueMax() {
       return config['controller.queue.max']
     },
@@ -209,7 +215,6 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     configured,
     isNearlyFull: () => directory.isNearlyFull
   })
-  const delays = new CancellableDelays(timers)
   const { access, authorizer, authenticator } = createSecurity(config, ports, () => controller.image)
   const forwarder = new Forwarder({ controller, network, clock, timers, delays, access, isMember })
   const services = {

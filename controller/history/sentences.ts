@@ -16,7 +16,7 @@ const CHANGES: Readonly<Record<HistoryType, Phrase>> = {
   'feature-level-changed': ({ featureLevel }) => `The feature level was raised to ${featureLevel}`,
   'quorum-recovered': ({ cause, controller, detail }) =>
     cause === 'backup-restore'
-      ? `The quorum was restored from a backup of ${detail}; the history since that backup is lost`
+      ? `The quorum was restored from a backup that was ${detail} old; the history since that backup is lost`
       : `The quorum was recovered from the log of controller ${controller}; changes that it had not received are lost`,
   'controller-added': ({ controller, address }) => `Controller ${controller} at ${address} became a voter`,
   'controller-removed': ({ controller }) => `Controller ${controller} was removed from the quorum`,

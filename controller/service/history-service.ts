@@ -58,7 +58,7 @@ export async function listHistory(
   const page = { entries: [] as HistoryEntry[], ...(completeSinceMs !== undefined && { completeSinceMs }) }
   const viewer = viewerOf(access, principal)
   let [parsedChars, pageBytes] = [0, 0]
-  for (const record of controller.history.records().reverse()) {
+  for (const record of controller.history.records().toReversed()) {
     if (!mayMatch(record, request)) continue
     if (parsedChars >= CHARS_PER_TICK) {
       await yieldToEventLoop(timers)

@@ -6,6 +6,7 @@
 //
 // The entries of the metadata history precede the records of the image. Only the checksum of the file covers them.
 
+import { noop } from '../base/async.ts'
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { MetadataCodecError, decodeRecord, encodeRecords, joinRecords, splitRecords } from './codec.ts'
 import { placeholderTopicId } from './deleted-topic-names.ts'
@@ -15,12 +16,27 @@ import type { HistoryRecord } from './records.ts'
 
 const VERSION = 0
 const HASH_LENGTH = 16
+const HISTORY_RECORDS_PER_PART = 64
 
-export function encodeSnapshot(image: MetadataImage, history: readonly HistoryRecord[] = []): Uint8Array {
-  const to = new ByteWriter(4096)
-  to.int8(VERSION)
-  to.utf8(imageHash(image))
-  to.bytes(joinRecords(encodeRecords([...history, ...recordsOf(image)])))
+/** `keepAlive` is called once per entry of the history. */
+export function encodeSnapshot(
+  image: MetadataImage,
+  history: readonly HistoryRecord[] = [],
+  keepAlive = noop
+): Uint8Array {
+  const header = new ByteWriter()
+  header.int8(VERSION)
+  header.utf8(imageHash(image))
+  const parts = [header.finish()]
+  // Encoding megabytes at once would spend most of its time growing buffers.
+  for (let at = 0; at < history.length; at += HISTORY_RECORDS_PER_PART) {
+    const records = history.slice(at, at + HISTORY_RECORDS_PER_PART)
+    for (const _ of records) keepAlive()
+    parts.push(joinRecords(encodeRecords(records)))
+  }
+  parts.push(joinRecords(encodeRecords(recordsOf(image))))
+  const to = new ByteWriter(parts.reduce((sum, { length }) => sum + length, 0))
+  for (const part of parts) to.bytes(part)
   return to.finish()
 }
 

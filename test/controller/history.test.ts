@@ -32,12 +32,16 @@ const TIMEOUT = { cause: 'session-timeout', detail: '600 ms' } as const
 /** A controller whose entries are committed as soon as they are proposed. */
 class Node {
   readonly log: CommittedEntry[] = []
+  readonly postponed: (() => void)[] = []
+  steps = 0
   nowMs = 1_000
   readonly controller = new ActiveController({
     nodeId: 1,
     logger: new FakeLogger(),
     metrics: new FakeMetrics(),
     wallMs: () => this.nowMs,
+    keepAlive: () => void this.steps++,
+    postpone: (task) => void this.postponed.push(task),
     queueMax: 100,
     propose: (data) => this.log.push({ index: this.log.length + 1, term: 1, data }) > 0,
     lastIndex: () => this.log.length,
@@ -74,7 +78,7 @@ class Node {
   async told(command: Command, origin?: Partial<Origin>): Promise<readonly string[]> {
     await this.run(command, origin)
     const { entries } = await this.list({ sinceMs: this.nowMs++ })
-    return entries.map(({ cause, message }) => `${cause}: ${message}`).reverse()
+    return entries.map(({ cause, message }) => `${cause}: ${message}`).toReversed()
   }
 
   list(request: Partial<ListHistoryRequest> = {}, access = OPEN_ACCESS, name = 'bob') {
@@ -266,6 +270,24 @@ describe('the metadata history', () => {
       expect(all!.message).to.contain('Leadership of 10,000 partitions of big moved from broker 4 to broker 2')
       const [one] = (await node.list({ topic: 'big', partition: 9_999 })).entries
       expect(one!.message).to.contain('Leadership of big:9999 moved')
+    })
+
+    it('postpones a large entry and those after it, and drops them when a snapshot replaces the state', async () => {
+      const node = await started()
+      await node.run(creation([{ ...newTopic('big'), partitions: 500 }]))
+      await node.run({ kind: 'deleteTopics', names: ['big'] })
+      const [timed, replaced] = [new Node(), new Node()]
+      timed.controller.committed(node.log)
+      const stepsBefore = timed.steps
+      expect(timed.postponed).to.have.length(1)
+      timed.postponed[0]!()
+      expect(timed.steps - stepsBefore).to.be.above(500)
+      replaced.controller.committed(node.log.slice(0, -1))
+      const { index, data } = node.controller.takeSnapshot()
+      replaced.controller.restore(index, data)
+      const records = node.controller.history.records()
+      expect(records.slice(-2).map(({ type }) => type)).to.deep.equal(['topic-created', 'topic-deleted'])
+      for (const { controller } of [timed, replaced]) expect(controller.history.records()).to.deep.equal(records)
     })
 
     it('lets a flood of ISR changes displace only ISR changes, in the same way on every controller', async () => {

@@ -69,7 +69,8 @@ function lineOf({ timeMs, message }: HistoryEntry): string {
 }
 
 function timeText(ms: number): string {
-  return (new Date(ms).toJSON() as string | null) ?? String(ms)
+  const date = new Date(ms)
+  return Number.isNaN(date.getTime()) ? String(ms) : date.toISOString()
 }
 
 function parseTopic(text: string): NonNullable<HistoryOptions['topic']> {
