@@ -39,7 +39,7 @@ export class HistoryRecorder {
     this.#backlogRecords += entry.records.length
     const isFull = this.#backlog.length >= BACKLOG_ENTRIES_MAX || this.#backlogRecords >= BACKLOG_RECORDS_MAX
     if (isFull || this.#backlogRecords <= IMMEDIATE_RECORDS_MAX) this.#catchUp()
-    else if (this.#backlog.length === 1) this.#deps.postpone?.(() => void this.#catchUp())
+    else if (this.#backlog.length === 1) this.#deps.postpone?.(() => this.#catchUp())
   }
 
   /** Replaces the history with that of a snapshot. */

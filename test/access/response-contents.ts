@@ -297,7 +297,8 @@ export function grpcContents(topicId: string): Readonly<Record<string, ExpectedC
     'Admin/ListTopics': { filtered: ['topic'] },
     'Admin/ListPartitions': { filtered: ['topic'], probes: [of({ topics: ['secret'], onlyUnhealthy: false })] },
     'Admin/ListHistory': {
-      filtered: ['setting'],
+      filtered: ['setting', 'topic', 'user'],
+      // The operator finds these names in the entries for ACLs and users, as in DescribeAcls.
       operator: ['topic', 'user'],
       probes: [of({ types: [], limit: 1_000 })]
     },
