@@ -1,6 +1,7 @@
 // The listeners that `make fuzz` covers. The LISTENER variable selects them by name.
 
 import type { ClientIdentity, Protocol } from './protocol.ts'
+import { CONSOLE } from './protocols/console.ts'
 import { directProtocol } from './protocols/direct.ts'
 import { grpcProtocol } from './protocols/grpc.ts'
 import { HTTP } from './protocols/http.ts'
@@ -37,5 +38,6 @@ export const LISTENERS: readonly FuzzListener[] = [
       protocol: HTTP,
       identities: ['open', 'user', 'user', 'admin', 'anonymous']
     }
-  ])
+  ]),
+  { name: 'console', node: 'broker', port: 'http', protocol: CONSOLE, identities: CLIENTS }
 ]

@@ -113,9 +113,14 @@ async function warnAboutAddresses(run: CommandRun, cluster: LocalCluster, option
   )
 }
 
+function consoleUrl({ brokers, clientFile }: LocalCluster): string {
+  return `${clientFile === undefined ? 'http' : 'https'}://${brokers[0]!.http}/console/`
+}
+
 function documentOf(cluster: LocalCluster, readyMs: number): unknown {
   return {
     readyMs,
+    console: consoleUrl(cluster),
     data: cluster.data,
     ...(cluster.clientFile === undefined ? {} : { client: cluster.clientFile }),
     controllers: cluster.controllers.map(({ id, grpc, http, pid }) => ({ id, grpc, http, pid })),
@@ -133,6 +138,7 @@ function textOf(cluster: LocalCluster, readyMs: number, isPersistent: boolean): 
     '\n' +
     keyValueTable([
       ['ready in', `${readyMs} ms`],
+      ['console', consoleUrl(cluster)],
       ['bootstrap', cluster.bootstrap.join(',')],
       ['Kafka bootstrap', cluster.kafkaBootstrap.join(',')],
       ...(clientFile === undefined

@@ -4,13 +4,15 @@ import type { ServerResponse } from 'node:http'
 
 import type { Authenticator } from '../../authentication/authenticator.ts'
 import { fault, WeirError } from '../../base/error-code.ts'
-import { ErrorBoundary } from '../../error-boundary.ts'
+import { ErrorBoundary, INTERNAL_ERROR } from '../../error-boundary.ts'
 import { startChildProgram, type ChildProgram } from '../../os/child-program.ts'
-import type { Ports } from '../../ports.ts'
+import type { Ports, Timer } from '../../ports.ts'
 import type { ConsoleSettings, GatewayMessage, HttpRequest, LoginResult, ServerMessage } from '../messages.ts'
 import { refuse } from './refusal.ts'
 
 const FLAGS = ['--max-old-space-size=512', '--max-semi-space-size=8']
+/** A process that takes longer than this to end a canceled request is stuck. */
+export const CANCEL_MS = 60_000
 const SECURITY_DISABLED = fault('SECURITY_DISABLED', 'this broker accepts no passwords or tokens')
 
 export interface ConsoleProcessDependencies extends Pick<Ports, 'logger' | 'timers' | 'onInternalError'> {
@@ -20,11 +22,18 @@ export interface ConsoleProcessDependencies extends Pick<Ports, 'logger' | 'time
   onCrash(): void
 }
 
+interface RelayedRequest {
+  /** Undefined after the client has disconnected. */
+  response: ServerResponse | undefined
+  watchdog: Timer | undefined
+  readonly onEnd: () => void
+}
+
 export class ConsoleProcess {
   readonly #deps: ConsoleProcessDependencies
   readonly #boundary: ErrorBoundary
   readonly #child: ChildProgram<GatewayMessage>
-  readonly #responses = new Map<number, ServerResponse>()
+  readonly #requests = new Map<number, RelayedRequest>()
   /** For each session, the function that stops watching its credentials. */
   readonly #logins = new Map<number, () => void>()
   #lastId = 0
@@ -40,27 +49,28 @@ export class ConsoleProcess {
         this.#receive(message)
       }),
       exit: this.#boundary.guard((reason, output) => {
-        if (this.#isStopped) return
-        deps.logger.warn('console process exited', { reason, output })
-        this.stop()
-        deps.onCrash()
+        this.#fail(reason, output)
       })
     })
     this.#child.send({ kind: 'start', settings: deps.settings })
     deps.logger.info('console process started', { consolePid: this.#child.pid ?? -1 })
   }
 
-  relay(request: HttpRequest, response: ServerResponse): void {
+  /**
+   * Returns a function that cancels the request. `onEnd` is called when the process is done with the request, even if
+   * it was canceled earlier, so that requests cannot pile up in front of a process that has stopped reading them.
+   */
+  relay(request: HttpRequest, response: ServerResponse, onEnd: () => void): () => void {
     const id = ++this.#lastId
-    this.#responses.set(id, response)
+    const relayed: RelayedRequest = { response, watchdog: undefined, onEnd }
+    this.#requests.set(id, relayed)
     this.#child.send({ kind: 'request', id, request })
-  }
-
-  /** Cancels the request of a client that has disconnected. Does nothing if the response is complete. */
-  cancel(response: ServerResponse): void {
-    for (const [id, pending] of this.#responses) {
-      if (pending !== response) continue
-      this.#responses.delete(id)
+    return () => {
+      if (!this.#requests.has(id)) return
+      relayed.response = undefined
+      relayed.watchdog = this.#boundary.after(CANCEL_MS, () => {
+        this.#fail(`killed after ${CANCEL_MS} ms without a response`, '')
+      })
       this.#child.send({ kind: 'cancel', id })
     }
   }
@@ -71,33 +81,45 @@ export class ConsoleProcess {
     this.#child.kill()
     for (const unwatch of this.#logins.values()) unwatch()
     this.#logins.clear()
-    for (const response of this.#responses.values()) {
-      refuse(response, 503, 'CONSOLE_UNAVAILABLE', "the console process has exited; the broker's log has the reason")
+    for (const id of this.#requests.keys()) {
+      const response = this.#end(id)
+      if (response !== undefined) refuse(response, 503, 'CONSOLE_UNAVAILABLE', 'the console process has exited')
     }
-    this.#responses.clear()
+  }
+
+  #fail(reason: string, output: string): void {
+    if (this.#isStopped) return
+    this.#deps.logger.warn('console process exited', { reason, output })
+    this.#deps.onCrash()
+    this.stop()
+  }
+
+  /** Returns the request's response, unless the client has disconnected. */
+  #end(id: number): ServerResponse | undefined {
+    const relayed = this.#requests.get(id)
+    this.#requests.delete(id)
+    if (relayed?.watchdog !== undefined) this.#boundary.cancel(relayed.watchdog)
+    relayed?.onEnd()
+    return relayed?.response
   }
 
   #receive(message: ServerMessage): void {
     if (this.#isStopped) return
+    const response = 'id' in message ? this.#requests.get(message.id)?.response : undefined
     switch (message.kind) {
       case 'head':
-        this.#responses
-          .get(message.id)
-          ?.writeHead(message.status, [...message.headers])
-          .flushHeaders()
+        response?.writeHead(message.status, [...message.headers]).flushHeaders()
         return
       case 'chunk':
-        this.#responses.get(message.id)?.write(message.bytes, () => {
+        response?.write(message.bytes, () => {
           this.#child.send({ kind: 'written', id: message.id })
         })
         return
-      case 'end': {
-        const response = this.#responses.get(message.id)
-        this.#responses.delete(message.id)
+      case 'end':
+        this.#end(message.id)
         if (message.isComplete) response?.end()
         else response?.destroy()
         return
-      }
       case 'login':
         this.#boundary.spawn(this.#logIn(message))
         return
@@ -132,8 +154,8 @@ export class ConsoleProcess {
       logger.info('console login', { user: session.user, from: peer })
       reply({ user: session.user, expiresMs: session.expiresMs })
     } catch (error) {
+      reply({ fault: error instanceof WeirError ? error.fault() : INTERNAL_ERROR })
       if (!(error instanceof WeirError)) throw error
-      reply({ fault: error.fault() })
     }
   }
 }

@@ -23,6 +23,7 @@ export const REQUESTS_MAX = 128
 /** A connection is closed after this long without traffic. The console process responds or sends a heartbeat sooner. */
 const SILENCE_MS = 60_000
 const RESTART_DELAY_MS = 2_000
+const CRASHED = "the console process is not running: retry in a few seconds, and see the broker's log for the reason"
 /** The only request headers that the console process receives. */
 const HEADERS = ['host', 'origin', 'sec-fetch-site', 'cookie', 'content-type', 'accept-encoding']
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'DELETE']
@@ -37,8 +38,8 @@ export interface GatewayDependencies extends Pick<Ports, 'clock' | 'logger' | 't
 export class ConsoleGateway {
   readonly #deps: GatewayDependencies
   readonly #boundary: ErrorBoundary
-  /** The requests in progress by connection, as functions that release their resources. */
-  readonly #requests = new WeakMap<object, Set<() => void>>()
+  /** Keyed by socket. */
+  readonly #closeListeners = new WeakMap<object, Set<() => void>>()
   #requestCount = 0
   #bufferedBytes = 0
   #process: ConsoleProcess | undefined
@@ -72,22 +73,43 @@ export class ConsoleGateway {
     if (this.#requestCount >= REQUESTS_MAX) {
       return refuse(response, 503, 'CONSOLE_BUSY', `too many concurrent console requests (limit ${REQUESTS_MAX})`)
     }
+    const headers = HEADERS.flatMap((name) => {
+      const value = request.headers[name]
+      return typeof value === 'string' ? [[name, value] as const] : []
+    })
+    this.#receive(request, response, { method, target, headers, peer, certificate })
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#stopProcess()
+  }
+
+  /** Reads the body and relays the request, which counts toward the limits until it has ended. */
+  #receive(request: IncomingMessage, response: ServerResponse, head: Omit<HttpRequest, 'body'>): void {
     const chunks: Buffer[] = []
     let bytes = 0
-    let isRefused = false
-    this.#track(request, response, () => {
+    let isReading = true
+    this.#requestCount++
+    this.#cancelIdleTimer()
+    const release = () => {
+      isReading = false
       this.#bufferedBytes -= bytes
-      isRefused = true
+      if (--this.#requestCount === 0 && this.#process !== undefined) this.#startIdleTimer()
+    }
+    let cancel = release
+    this.#whenClosed(request, response, () => {
+      cancel()
     })
     request.on('data', (chunk: Buffer) => {
-      if (isRefused) return
+      if (!isReading) return
       chunks.push(chunk)
       bytes += chunk.length
       this.#bufferedBytes += chunk.length
-      isRefused = bytes > BODY_BYTES_MAX || this.#bufferedBytes > BUFFERED_BYTES_MAX
+      isReading = bytes <= BODY_BYTES_MAX && this.#bufferedBytes <= BUFFERED_BYTES_MAX
       if (bytes > BODY_BYTES_MAX) {
         refuse(response, 413, 'BODY_TOO_LARGE', `the request body exceeds the limit of ${BODY_BYTES_MAX} bytes`)
-      } else if (isRefused) {
+      } else if (!isReading) {
         refuse(
           response,
           503,
@@ -96,63 +118,55 @@ export class ConsoleGateway {
         )
       }
     })
-    request.on(
-      'end',
-      this.#boundary.guard(() => {
-        if (isRefused) return
-        const headers = HEADERS.flatMap((name) => {
-          const value = request.headers[name]
-          return typeof value === 'string' ? [[name, value] as const] : []
-        })
-        request.socket.setTimeout(SILENCE_MS)
-        this.#relay({ method, target, headers, body: Buffer.concat(chunks.splice(0)), peer, certificate }, response)
-      })
-    )
-  }
-
-  close(): void {
-    this.#isClosed = true
-    this.#stopProcess()
-  }
-
-  #relay(request: HttpRequest, response: ServerResponse): void {
-    const { advertised, clock, config } = this.#deps
-    if (this.#isClosed) return refuse(response, 503, 'CONSOLE_UNAVAILABLE', 'the broker is shutting down')
-    if (clock.monotonicMs() < this.#crashedMs + RESTART_DELAY_MS) {
-      return refuse(response, 503, 'CONSOLE_UNAVAILABLE', 'the console process has exited; retry in a few seconds')
+    const relay = () => {
+      if (!isReading) return
+      const running = this.#runningProcess()
+      if (typeof running === 'string') return refuse(response, 503, 'CONSOLE_UNAVAILABLE', running)
+      request.socket.setTimeout(SILENCE_MS)
+      cancel = running.relay({ ...head, body: Buffer.concat(chunks.splice(0)) }, response, release)
     }
-    this.#process ??= new ConsoleProcess({
-      ...this.#deps,
-      settings: consoleSettings(config, advertised),
-      onCrash: () => {
-        this.#crashedMs = clock.monotonicMs()
-        this.#process = undefined
-      }
-    })
-    this.#process.relay(request, response)
+    request.on('end', this.#boundary.guard(relay))
   }
 
-  /** Counts a request until it is finished, and then calls `onFinished`. */
-  #track({ socket }: IncomingMessage, response: ServerResponse, onFinished: () => void): void {
-    const known = this.#requests.get(socket)
-    const requests = known ?? new Set()
+  /** Starts the console process if necessary. Returns the reason if that is not possible. */
+  #runningProcess(): ConsoleProcess | string {
+    const { advertised, clock, config, logger } = this.#deps
+    if (this.#isClosed) return 'the broker is shutting down'
+    if (clock.monotonicMs() < this.#crashedMs + RESTART_DELAY_MS) return CRASHED
+    const onCrash = () => {
+      this.#crashedMs = clock.monotonicMs()
+      this.#process = undefined
+    }
+    try {
+      return (this.#process ??= new ConsoleProcess({
+        ...this.#deps,
+        settings: consoleSettings(config, advertised),
+        onCrash
+      }))
+    } catch (error) {
+      // Node.js throws some errors of `fork`, such as ENOMEM, and reports the others as an event.
+      logger.warn('failed to start the console process', { reason: String(error) })
+      onCrash()
+      return CRASHED
+    }
+  }
+
+  /** Calls `closed` once, when the response is complete or its connection is lost. */
+  #whenClosed({ socket }: IncomingMessage, response: ServerResponse, closed: () => void): void {
+    const known = this.#closeListeners.get(socket)
+    const listeners = known ?? new Set()
     if (known === undefined) {
-      this.#requests.set(socket, requests)
+      this.#closeListeners.set(socket, listeners)
       // A pipelined response that is still waiting for its turn has no 'close' event when the connection is lost.
       socket.once('close', () => {
-        for (const finishRequest of requests) finishRequest()
+        for (const notify of listeners) notify()
       })
     }
-    const finish = () => {
-      if (!requests.delete(finish)) return
-      onFinished()
-      this.#process?.cancel(response)
-      if (--this.#requestCount === 0 && this.#process !== undefined) this.#startIdleTimer()
-    }
-    requests.add(finish)
-    response.once('close', finish)
-    this.#requestCount++
-    this.#cancelIdleTimer()
+    const listener = this.#boundary.guard(() => {
+      if (listeners.delete(listener)) closed()
+    })
+    listeners.add(listener)
+    response.once('close', listener)
   }
 
   /** No session is lost when the timer fires, because every session has expired by then. */
@@ -169,8 +183,9 @@ export class ConsoleGateway {
   }
 
   #stopProcess(): void {
-    this.#cancelIdleTimer()
-    this.#process?.stop()
+    const running = this.#process
     this.#process = undefined
+    this.#cancelIdleTimer()
+    running?.stop()
   }
 }

@@ -28,6 +28,8 @@ export interface ConsoleEnv {
     readonly certificate: string | undefined
     /** Aborted when the response is complete or the client has disconnected. */
     readonly finished: AbortSignal
+    /** Called before a handler's input is validated. The fuzzer uses it to discover the fields of a route. */
+    readonly onInput?: (where: 'query' | 'body', fields: Readonly<Record<string, unknown>>) => void
   }
   /** Available as `c.var`. */
   Variables: {

@@ -69,7 +69,9 @@ export class Sessions {
     if (login === undefined) return
     if ('fault' in result) {
       const error = new WeirError(result.fault)
-      return login.done.reject(error.retriable ? error : new ApiError(401, error.name, error.message))
+      return login.done.reject(
+        error.name === 'SASL_AUTHENTICATION_FAILED' ? new ApiError(401, error.name, error.message) : error
+      )
     }
     this.#makeRoom(result.user)
     const controller = new AbortController()

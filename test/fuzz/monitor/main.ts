@@ -89,7 +89,8 @@ function collectGarbage(): void {
   collect()
 }
 
-if (isMainThread) monitor(dirname(process.argv.at(-1)!))
+// The console process inherits the broker's NODE_OPTIONS, but has no configuration file.
+if (isMainThread && process.argv.includes('--config')) monitor(dirname(process.argv.at(-1)!))
 
 /** Returns the peak RSS. On Linux, reads /proc, because `maxRSS` starts at the size of the parent process. */
 function peakRssKib(): number {
