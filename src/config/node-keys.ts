@@ -49,7 +49,9 @@ export const NODE_KEYS = {
     default: '',
     form: ADDRESS_OR_OFF,
     expected: 'host:port or empty',
-    doc: 'The address (host:port) of the HTTP endpoint that serves /metrics and /health. An empty value disables it'
+    doc:
+      "The address (host:port) of the HTTP endpoint that serves /metrics, /health and a broker's /console/. An empty " +
+      'value disables it'
   },
   'tls.mode': {
     type: 'enum',
