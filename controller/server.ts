@@ -169,10 +169,7 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     nodeId,
     logger,
     metrics: ports.metrics,
-    wallMs: () => clock.wallMs(),
-    postpone: (task) => {
-      new ErrorBoundary(ports, { task: 'metadata history' }).spawn(delays.for(HISTORY_DELAY_MS).then(task))
-    },
+    ...historyTiming(ports, delays),
     get queueMax() {
       return config['controller.queue.max']
     },
@@ -252,6 +249,16 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     readiness,
     handlers: createHandlers({ ...ports, logger }, services),
     authorizeHttpRequest: createHttpAuthorizer(authenticator, access)
+  }
+}
+
+function historyTiming(ports: Ports, delays: CancellableDelays) {
+  const boundary = new ErrorBoundary(ports, { task: 'metadata history' })
+  return {
+    wallMs: () => ports.clock.wallMs(),
+    postpone: (task: () => void) => {
+      boundary.spawn(delays.for(HISTORY_DELAY_MS).then(task))
+    }
   }
 }
 

@@ -146,6 +146,10 @@ describe('nodes of the previous release and of this one @slow', () => {
       }
     })
 
+    it('say that the history needs a newer release', async () => {
+      expect(await weir.admin.listHistory().catch(String)).to.include('the metadata history needs feature level 2')
+    })
+
     it('cannot finalize while one broker runs the previous release', async () => {
       await roll(cluster.controllers, undefined)
       const direct = await connect({ bootstrap: [cluster.controllers[0]!.grpc], timeoutMs: WAIT_MS })

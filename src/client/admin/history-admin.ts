@@ -20,7 +20,8 @@ export async function listHistory(
   const { entries, next, completeSinceMs } = await call({ ...filters, types }).catch(rethrowForOlderRelease)
   return {
     entries: entries.map(
-      (entry) => ({ ...definedFields(entry), settings: entry.settings.map(definedFields) }) as HistoryEntry
+      ({ partitions, settings, ...fields }) =>
+        ({ ...definedFields(fields), partitions, settings: settings.map(definedFields) }) as HistoryEntry
     ),
     ...definedFields({ next, completeSinceMs })
   }
