@@ -119,7 +119,7 @@ describe('searching records', () => {
     const results = await pages(options)
     expect(results.map(({ records }) => records.length)).to.deep.equal([1, 1, 1])
     const [found] = results[0]!.records
-    expect(found).to.include({ valueBytes: 900_006, keyBytes: -1, truncated: true, headerCount: 2 })
+    expect(found).to.include({ valueBytes: 900_006, keyBytes: -1, headersTruncated: true, headerCount: 2 })
     expect([found!.value!.buffer.byteLength, found!.headers.length]).to.deep.equal([100, 1])
   })
 

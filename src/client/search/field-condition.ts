@@ -10,7 +10,7 @@ const EXPONENT_MAX = 1e9
 /** Matches `.name`, `[0]`, `[*]` or `["name"]`. */
 const STEP = /\.([^.[\]=!<>"]+)|\.?\[(?:(\d{1,9})|(\*)|("(?:[^"\\]|\\.)*"))\]/y
 const OPERATOR = /^\s*(!=|<=|>=|==?|<|>)\s*/
-const LITERALS = ['true', 'false', 'null']
+const LITERALS = new Set(['true', 'false', 'null'])
 const [MINUS, ZERO, NINE] = [0x2d, 0x30, 0x39]
 
 const ORDERINGS: Readonly<Record<string, (order: number) => boolean>> = {
@@ -51,7 +51,7 @@ export function parseCondition(condition: string): FieldCondition {
   }
   const text = operand.startsWith('"') ? parseString(operand) : operand
   if (text === undefined) throw invalid(condition, 'the quoted value is not a valid JSON string')
-  const isEqual = equalityTest(jsonText(text), number, LITERALS.includes(operand))
+  const isEqual = equalityTest(jsonText(text), number, LITERALS.has(operand))
   if (operator === '!=') return { path, test: (json, start, end) => !isEqual(json, start, end), requiredText: lastName }
   // A number has many spellings, so its text need not occur in the document.
   return { path, test: isEqual, requiredText: number === undefined && text !== '' ? text : lastName }

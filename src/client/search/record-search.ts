@@ -32,7 +32,7 @@ export async function searchRecords(cluster: ClusterClient, given: SearchOptions
   const isolation = options.isolation === 'read_uncommitted' ? 0 : 1
   const session = new SearchSession(cluster, options, cursor?.topicId)
   try {
-    const { ranges, tailCursor, topicId, unresolved } = await resolveRanges(session, options, cursor, isolation)
+    const { ranges, unresolved, ...topic } = await resolveRanges(session, options, cursor, isolation)
     const search = new RecordSearch({ session, options, limits, filter, isolation }, ranges)
     const limit = await search.run()
     const { records } = search.page
@@ -40,11 +40,10 @@ export async function searchRecords(cluster: ClusterClient, given: SearchOptions
     const leaderless = remaining.map(({ partition }) => partition).filter((one) => session.leaderOf(one) === '')
     const isFull = remaining.length > leaderless.length
     return {
-      topicId,
+      ...topic,
       records: isolation === 0 ? await withOutcomes(session, records) : records,
       stoppedBy: remaining.length === 0 ? 'end' : (limit ?? (isFull ? 'records' : 'unavailable')),
-      cursor: remaining.length === 0 ? undefined : formatCursor({ topicId, isTail: false, ranges: remaining }),
-      tailCursor,
+      cursor: remaining.length === 0 ? undefined : formatCursor({ topicId: topic.topicId, isTail: false, ranges: remaining }),
       scannedBytes: search.scannedBytes,
       scannedOffsets: countOffsets(ranges) - countOffsets(remaining),
       remainingOffsets: countOffsets(remaining),
@@ -229,7 +228,7 @@ class RecordSearch {
       keyBytes: record.key?.length ?? -1,
       valueBytes: record.value?.length ?? -1,
       headerCount: record.headers.length,
-      truncated: false,
+      headersTruncated: false,
       producerId: batch.producerId(bytes, at)
     }
     if (batch.isControl(bytes, at))

@@ -77,6 +77,6 @@ function truncatedCopy(record: FoundRecord, maxBytes: number): FoundRecord {
     key: copy(record.key, maxBytes),
     value: copy(record.value, maxBytes),
     headers,
-    truncated: left < 0 || record.keyBytes > maxBytes || record.valueBytes > maxBytes
+    headersTruncated: left < 0
   }
 }

@@ -12,6 +12,7 @@ const ATTEMPT_MS = 2_000
 
 export interface SearchRanges {
   readonly topicId: string
+  readonly partitionCount: number
   readonly ranges: readonly OffsetRange[]
   readonly tailCursor: string | undefined
   /** The partitions that have no range, because they have no leader that could report their offsets. */
@@ -36,7 +37,8 @@ export async function resolveRanges(
       `partition ${missing} does not exist: topic ${topic} has partitions 0 to ${all.length - 1}`
     )
   }
-  if (cursor?.isTail === false) return { topicId, ranges: cursor.ranges, tailCursor: undefined, unresolved: [] }
+  const partitionCount = all.length
+  if (cursor?.isTail === false) return { topicId, partitionCount, ranges: cursor.ranges, tailCursor: undefined, unresolved: [] }
   const { ends, led, logEnds, logStarts, starts } = await lookUpOffsets(session, selected, {
     ...(cursor === undefined ? options : {}),
     topicId,
@@ -54,7 +56,7 @@ export async function resolveRanges(
     return { partition, start: Math.min(start, end), end }
   })
   const tailRanges = [...tail].map(([partition, start]) => ({ partition, start, end: start }))
-  return { topicId, ranges, unresolved, tailCursor: formatCursor({ topicId, isTail: true, ranges: tailRanges }) }
+  return { topicId, partitionCount, ranges, unresolved, tailCursor: formatCursor({ topicId, isTail: true, ranges: tailRanges }) }
 }
 
 interface OffsetLookup extends Pick<SearchOptions, 'from' | 'until'> {

@@ -70,8 +70,8 @@ export interface FoundRecord extends ConsumedRecord {
   readonly keyBytes: number
   /** The size of the whole value in bytes, or -1 if the value is null. */
   readonly valueBytes: number
-  /** True if the key, the value or the headers are incomplete. */
-  readonly truncated: boolean
+  /** True if some headers are missing, or the value of the last one is incomplete. */
+  readonly headersTruncated: boolean
   /** The number of headers of the whole record. */
   readonly headerCount: number
   /** The id of the producer, or -1 if it is not idempotent. */
@@ -88,6 +88,8 @@ export interface FoundRecord extends ConsumedRecord {
 /** One page of the results of a search. */
 export interface SearchResult {
   readonly topicId: string
+  /** The number of partitions that the topic has. */
+  readonly partitionCount: number
   readonly records: readonly FoundRecord[]
   /**
    * Why the search stopped: it reached the end of the range, the result is full, it reached `maxBytes` or

@@ -3,5 +3,6 @@
 import type { Hono } from 'hono'
 
 import type { ConsoleEnv } from '../context.ts'
+import { recordRoutes } from './records.ts'
 
-export const AREAS: readonly Hono<ConsoleEnv>[] = []
+export const AREAS: readonly Hono<ConsoleEnv>[] = [recordRoutes]

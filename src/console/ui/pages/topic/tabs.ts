@@ -2,6 +2,8 @@
 
 import type { ComponentChildren } from 'preact'
 
+import { RecordsTab } from './records/records-tab.tsx'
+
 export interface TopicTab {
   /** The last segment of the tab's URL. It is empty for the first tab. */
   readonly id: string
@@ -12,6 +14,7 @@ export interface TopicTab {
 export const TOPIC_TABS: readonly TopicTab[] = [
   // The partitions.
   // The records.
+  { id: 'records', label: 'Records', component: RecordsTab },
   // The groups.
   // The settings and the history.
 ]

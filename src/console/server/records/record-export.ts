@@ -1,0 +1,86 @@
+// Writes the results of a search as JSON Lines, in the format of `weir consume --format json`.
+//
+// A line is built in pieces, because the escaped text of one large record could exceed the console's heap.
+
+import { isUtf8 } from 'node:buffer'
+
+import type { ConsumedRecord, SearchResult } from '../../../client/types.ts'
+import type { Clock } from '../../../ports.ts'
+import type { ErrorBody } from '../../api/responses.ts'
+import type { Write } from '../streaming.ts'
+
+const EXPORT_BYTES_MAX = 1024 ** 3
+const EXPORT_MS_MAX = 600_000
+/** A multiple of 3, so that the pieces of base64 can be concatenated. */
+const PIECE_BYTES = 3 * 64 * 1024
+
+export interface RecordExport {
+  readonly clock: Pick<Clock, 'monotonicMs'>
+  readonly first: SearchResult
+  readonly next: (cursor: string) => Promise<SearchResult>
+  readonly write: Write<string>
+}
+
+/** If the export is incomplete, its last line is an error document, which `weir produce --jsonl` rejects. */
+export async function exportRecords({ clock, first, next, write }: RecordExport): Promise<void> {
+  const endMs = clock.monotonicMs() + EXPORT_MS_MAX
+  let scannedBytes = 0
+  for (let page = first; ; ) {
+    let text = ''
+    for (const piece of linesOf(page.records)) {
+      text += piece
+      if (text.length < PIECE_BYTES) continue
+      await write(text)
+      text = ''
+    }
+    // An empty line shows the gateway that a search without matches is still running. Readers of the file skip it.
+    await write(page.records.length === 0 && page.cursor !== undefined ? '\n' : text)
+    scannedBytes += page.scannedBytes
+    if (page.cursor === undefined || page.stoppedBy === 'unavailable') {
+      const [partition] = [...first.unavailablePartitions, ...page.unavailablePartitions]
+      if (partition === undefined) return
+      return write(errorLine('LEADER_NOT_AVAILABLE', `partition ${partition} had no leader`, 'try again later'))
+    }
+    if (scannedBytes >= EXPORT_BYTES_MAX || clock.monotonicMs() >= endMs) {
+      const limits = `it may read at most ${EXPORT_BYTES_MAX} bytes and run for ${EXPORT_MS_MAX} ms`
+      return write(errorLine('POLICY_VIOLATION', limits, 'select fewer records, or use `weir consume --format json`'))
+    }
+    page = await next(page.cursor)
+  }
+}
+
+function errorLine(code: string, reason: string, hint: string): string {
+  const body: ErrorBody = { error: { code, message: `the download is incomplete: ${reason}`, hint } }
+  return `${JSON.stringify(body)}\n`
+}
+
+function* linesOf(records: readonly ConsumedRecord[]): Generator<string> {
+  for (const { headers, key, offset, partition, timestamp, topic, value } of records) {
+    yield `${JSON.stringify({ topic, partition, offset, timestamp }).slice(0, -1)},"key":`
+    yield* jsonOf(key)
+    yield ',"value":'
+    yield* jsonOf(value)
+    yield ',"headers":['
+    for (const [index, header] of headers.entries()) {
+      yield `${index === 0 ? '' : ','}{"key":${JSON.stringify(header.key)},"value":`
+      yield* jsonOf(header.value)
+      yield '}'
+    }
+    yield ']}\n'
+  }
+}
+
+function* jsonOf(bytes: Uint8Array | null): Generator<string> {
+  if (bytes === null) return yield 'null'
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  const isText = isUtf8(buffer)
+  yield isText ? '"' : '{"base64":"'
+  for (let start = 0; start < buffer.length; ) {
+    let end = Math.min(start + PIECE_BYTES, buffer.length)
+    // A piece of text must not end before a continuation byte.
+    if (isText) while (((buffer[end] ?? 0) & 0xc0) === 0x80) end++
+    yield isText ? JSON.stringify(buffer.toString('utf8', start, end)).slice(1, -1) : buffer.toString('base64', start, end)
+    start = end
+  }
+  yield isText ? '"' : '"}'
+}

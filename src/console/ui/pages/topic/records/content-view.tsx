@@ -1,0 +1,107 @@
+// Shows the key, the value or a header of a record: in one line for lists, or in full with a choice of formats.
+
+import { useMemo, useState } from 'preact/hooks'
+
+import { printable, printableLines } from '../../../../../base/printable.ts'
+import type { Bytes } from '../../../../api/records.ts'
+import { LinkButton } from '../../../components/button.tsx'
+import { Segmented } from '../../../components/form.tsx'
+import { CopyButton } from '../../../components/text.tsx'
+import { formatBytes } from '../../../format.ts'
+import { decode, describeInteger, hexDump, hexOf, indentJson, type Content } from './record-content.ts'
+
+const PREVIEW_CHARACTERS = 240
+/** The number of characters that a preview shows before the text that was searched for. */
+const CONTEXT_CHARACTERS = 32
+/** Longer documents are not colored, because each token would be an element. */
+const COLORED_TOKENS_MAX = 5000
+const FORMATS = [
+  { value: 'json', label: 'JSON' },
+  { value: 'text', label: 'Text' },
+  { value: 'hex', label: 'Hex' }
+] as const
+
+export interface Highlight {
+  readonly text?: string | undefined
+  readonly ignoreCase?: boolean | undefined
+}
+
+function find(text: string, { ignoreCase, text: wanted }: Highlight): RegExpExecArray | null {
+  if (wanted === undefined) return null
+  return new RegExp(wanted.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&'), ignoreCase ? 'iu' : 'u').exec(text)
+}
+
+const oneLine = (text: string) => printable(text.replaceAll(/\r?\n\s*/g, ' '))
+
+/** Shows the beginning of the bytes, or the part around the text that was searched for. */
+export function Preview(props: { readonly bytes: Bytes | null; readonly highlight?: Highlight; readonly whole?: boolean }) {
+  const content = useMemo(() => props.bytes && decode(props.bytes), [props.bytes])
+  if (content === null || content.size === 0) return <span class="record-absent">{content ? 'empty' : 'null'}</span>
+  const { bytes, format, text } = content
+  const length = props.whole ? text.length : PREVIEW_CHARACTERS
+  if (format === 'hex') {
+    return (
+      <>
+        <span class="record-absent">hex</span> {hexOf(props.whole ? bytes : bytes.subarray(0, length / 3))}
+      </>
+    )
+  }
+  const match = find(text, props.highlight ?? {})
+  if (match === null) return <>{props.whole ? printableLines(text) : oneLine(text.slice(0, length))}</>
+  const [start, end] = [Math.max(0, match.index - CONTEXT_CHARACTERS), match.index + match[0].length]
+  return (
+    <>
+      {start > 0 && '…'}
+      {oneLine(text.slice(start, match.index))}
+      <mark>{oneLine(match[0])}</mark>
+      {oneLine(text.slice(end, end + length))}
+    </>
+  )
+}
+
+function Formatted({ content, format }: { readonly content: Content; readonly format: Content['format'] }) {
+  return useMemo(() => {
+    if (format !== 'json') return <>{format === 'hex' ? hexDump(content.bytes) : printableLines(content.text)}</>
+    const tokens = indentJson(content.text)
+    if (tokens.length > COLORED_TOKENS_MAX) return <>{tokens.map(({ text }) => text).join('')}</>
+    return <>{tokens.map(({ kind, text }) => (kind === 'plain' ? text : <span class={`json-${kind}`}>{text}</span>))}</>
+  }, [content, format])
+}
+
+export function ContentView(props: { readonly label: 'Key' | 'Value'; readonly bytes: Bytes; readonly href: string }) {
+  const { label, href } = props
+  const content = useMemo(() => decode(props.bytes), [props.bytes])
+  const [chosen, setFormat] = useState<Content['format']>()
+  const format = chosen ?? content.format
+  const isComplete = content.bytes.length === content.size
+  const notes = [formatBytes(content.size), describeInteger(content), !content.isUtf8 && 'not UTF-8']
+  const name = label.toLowerCase()
+  return (
+    <div class="record-content">
+      <div class="row">
+        <strong>{label}</strong>
+        <span class="muted">{notes.filter(Boolean).join(' · ')}</span>
+        <span class="spacer" />
+        <Segmented
+          label={`Format of the ${name}`}
+          value={format}
+          onChange={setFormat}
+          options={FORMATS.filter(({ value }) => value !== 'json' || content.format === 'json')}
+        />
+        {isComplete && content.isUtf8 && <CopyButton text={content.text} label={`Copy the ${name}`} />}
+        <LinkButton variant="ghost" small icon="download" label={`Download the ${name}`} href={href} download="" />
+      </div>
+      <pre class={format} role="group" aria-label={label} tabIndex={0}>
+        <Formatted content={content} format={format} />
+      </pre>
+      {!isComplete && (
+        <p class="muted">
+          Showing the first {formatBytes(content.bytes.length)}.{' '}
+          <a href={href} download="">
+            Download all {formatBytes(content.size)}
+          </a>
+        </p>
+      )}
+    </div>
+  )
+}
