@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url'
 
 import { balanceRow } from './balance-rows.ts'
 import { compactionRow } from './compaction-rows.ts'
+import { consoleSearchRow, openConsoleRow } from './console-rows.ts'
 import { killControllerRow, killFollowerRow, killLeaderRow, pauseLeaderRow } from './drill-rows.ts'
 import { countFromEnvironment } from './environment.ts'
 import { groupsRow } from './group-rows.ts'
@@ -49,6 +50,8 @@ const ROWS: Readonly<Record<string, Row>> = {
   groups: groupsRow,
   security: securityRow,
   logins: (harness) => authenticationRow(harness, mainFile),
+  'console-open': openConsoleRow,
+  'console-search': consoleSearchRow,
   soak: soakRow,
   growth: growthRow,
   'large-log': largeLogRow

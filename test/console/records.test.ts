@@ -58,7 +58,9 @@ describe('the record routes', () => {
     const { records } = await search({ partition: 0, offset: 3 })
     const location = `topic=odd&topicId=${topicId}&partition=0&offset=3`
     const detail = await client.get<ListedRecord>(`records/record?${location}`)
-    expect([...records, detail].map(({ truncated, value }) => [atob(value!.base64).length, value!.size, truncated])).to.deep.equal([
+    expect(
+      [...records, detail].map(({ truncated, value }) => [atob(value!.base64).length, value!.size, truncated])
+    ).to.deep.equal([
       [2048, Buffer.byteLength(LARGE_TEXT), true],
       [128 * 1024, Buffer.byteLength(LARGE_TEXT), true]
     ])

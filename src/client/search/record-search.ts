@@ -43,7 +43,8 @@ export async function searchRecords(cluster: ClusterClient, given: SearchOptions
       ...topic,
       records: isolation === 0 ? await withOutcomes(session, records) : records,
       stoppedBy: remaining.length === 0 ? 'end' : (limit ?? (isFull ? 'records' : 'unavailable')),
-      cursor: remaining.length === 0 ? undefined : formatCursor({ topicId: topic.topicId, isTail: false, ranges: remaining }),
+      cursor:
+        remaining.length === 0 ? undefined : formatCursor({ topicId: topic.topicId, isTail: false, ranges: remaining }),
       scannedBytes: search.scannedBytes,
       scannedOffsets: countOffsets(ranges) - countOffsets(remaining),
       remainingOffsets: countOffsets(remaining),

@@ -38,7 +38,8 @@ export async function resolveRanges(
     )
   }
   const partitionCount = all.length
-  if (cursor?.isTail === false) return { topicId, partitionCount, ranges: cursor.ranges, tailCursor: undefined, unresolved: [] }
+  if (cursor?.isTail === false)
+    return { topicId, partitionCount, ranges: cursor.ranges, tailCursor: undefined, unresolved: [] }
   const { ends, led, logEnds, logStarts, starts } = await lookUpOffsets(session, selected, {
     ...(cursor === undefined ? options : {}),
     topicId,
@@ -56,7 +57,13 @@ export async function resolveRanges(
     return { partition, start: Math.min(start, end), end }
   })
   const tailRanges = [...tail].map(([partition, start]) => ({ partition, start, end: start }))
-  return { topicId, partitionCount, ranges, unresolved, tailCursor: formatCursor({ topicId, isTail: true, ranges: tailRanges }) }
+  return {
+    topicId,
+    partitionCount,
+    ranges,
+    unresolved,
+    tailCursor: formatCursor({ topicId, isTail: true, ranges: tailRanges })
+  }
 }
 
 interface OffsetLookup extends Pick<SearchOptions, 'from' | 'until'> {

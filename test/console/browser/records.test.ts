@@ -45,7 +45,8 @@ describe('the Records tab @slow', () => {
   const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true })
   const row = (page: Page, text: string) => page.locator('.records tr:not(.detail)', { hasText: text })
   const keys = (page: Page) => page.locator('.record-key').allTextContents()
-  const firstKey = (page: Page, key: string) => page.locator('.records tbody tr:first-child', { hasText: key }).waitFor()
+  const firstKey = (page: Page, key: string) =>
+    page.locator('.records tbody tr:first-child', { hasText: key }).waitFor()
 
   before(async () => {
     const topics = ['odd', 'tx', 'live'].map((name) => ({ name, partitions: 1 }))
@@ -153,7 +154,7 @@ describe('the Records tab @slow', () => {
     await row(page, 'deleted').getByText('Tombstone').waitFor()
     expect(await keys(page)).to.deep.equal([MARKUP, 'hex 7f ff ff ff ff ff ff ff', 'deleted', 'null', 'large', 'deep'])
     for (const offset of [0, 1]) await button(page, `Record ${offset} of partition 0`).click()
-    await page.getByText('int64 9223372036854775807').waitFor()
+    await page.getByText('as int64: 9223372036854775807').waitFor()
     const values = page.getByRole('group', { name: 'Value' })
     expect(await values.allTextContents()).to.deep.equal([
       `{\n  "${MARKUP}": "${MARKUP}\\u202e"\n}`,
@@ -162,7 +163,11 @@ describe('the Records tab @slow', () => {
     const cells = await page.locator('.record-headers :is(dt, dd)').allTextContents()
     expect(cells).to.deep.equal([MARKUP, MARKUP, 'twice', 'hex fe 00', 'twice', 'null'])
     await audit(page, 'records-odd')
-    await page.getByRole('radiogroup', { name: 'Format of the value' }).last().getByRole('radio', { name: 'Text' }).check()
+    await page
+      .getByRole('radiogroup', { name: 'Format of the value' })
+      .last()
+      .getByRole('radio', { name: 'Text' })
+      .check()
     await values.getByText('caf\uFFFD <b>').waitFor()
     for (const offset of [4, 5]) await button(page, `Record ${offset} of partition 0`).click()
     await values.getByText('beyond the list').waitFor()
@@ -247,7 +252,12 @@ describe('the Records tab @slow', () => {
     const client = await fixture.logIn('viewer')
     const { topicId } = await fixture.weir.admin.describeTopic('orders')
     const location = `topic=orders&topicId=${topicId}&partition=0&offset=0`
-    for (const path of [`record?${location}`, `bytes?${location}&part=value`, 'export?topic=orders', 'export?topic=odd']) {
+    for (const path of [
+      `record?${location}`,
+      `bytes?${location}&part=value`,
+      'export?topic=orders',
+      'export?topic=odd'
+    ]) {
       expect((await client.request('GET', `records/${path}`)).status, path).to.equal(403)
     }
     const produced = await client.request('POST', 'records', { body: { topic: 'orders', key: null, value: 'x' } })

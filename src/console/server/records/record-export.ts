@@ -79,7 +79,9 @@ function* jsonOf(bytes: Uint8Array | null): Generator<string> {
     let end = Math.min(start + PIECE_BYTES, buffer.length)
     // A piece of text must not end before a continuation byte.
     if (isText) while (((buffer[end] ?? 0) & 0xc0) === 0x80) end++
-    yield isText ? JSON.stringify(buffer.toString('utf8', start, end)).slice(1, -1) : buffer.toString('base64', start, end)
+    yield isText
+      ? JSON.stringify(buffer.toString('utf8', start, end)).slice(1, -1)
+      : buffer.toString('base64', start, end)
     start = end
   }
   yield isText ? '"' : '"}'

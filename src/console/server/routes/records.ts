@@ -111,7 +111,9 @@ recordRoutes.get('/records/export', async (c) => {
   const options: SearchOptions = { ...optionsOf(selection), order: 'partition', maxRecords: 10_000 }
   const next = (cursor: string | undefined) => search(c, { ...options, ...(cursor !== undefined && { cursor }) })
   const first = await next(ranges === undefined ? undefined : `${topicId}~${ranges}`)
-  return streamDownload(c, `${selection.topic}.jsonl`, (write) => exportRecords({ clock: c.env.clock, first, next, write }))
+  return streamDownload(c, `${selection.topic}.jsonl`, (write) =>
+    exportRecords({ clock: c.env.clock, first, next, write })
+  )
 })
 
 recordRoutes.post('/records', async (c) => {
@@ -168,9 +170,16 @@ async function readRecord(
   const [record] = result.records
   if (record !== undefined) return record
   if (result.stoppedBy !== 'end') {
-    throw new ApiError(503, 'LEADER_NOT_AVAILABLE', `offset ${offset} of ${topic}-${partition} cannot be read right now`)
+    throw new ApiError(
+      503,
+      'LEADER_NOT_AVAILABLE',
+      `offset ${offset} of ${topic}-${partition} cannot be read right now`
+    )
   }
-  throw notFound(`${topic}-${partition} has no record at offset ${offset}`, 'retention or compaction may have removed it')
+  throw notFound(
+    `${topic}-${partition} has no record at offset ${offset}`,
+    'retention or compaction may have removed it'
+  )
 }
 
 function listed(record: FoundRecord): ListedRecord {
@@ -184,7 +193,10 @@ function listed(record: FoundRecord): ListedRecord {
     headers: record.headers.map(({ key, value }) => ({ key, value: bytesOf(value, value?.length ?? 0) })),
     headerCount,
     headersTruncated,
-    truncated: headersTruncated || record.keyBytes > (record.key?.length ?? 0) || record.valueBytes > (record.value?.length ?? 0),
+    truncated:
+      headersTruncated ||
+      record.keyBytes > (record.key?.length ?? 0) ||
+      record.valueBytes > (record.value?.length ?? 0),
     producerId,
     transaction,
     marker

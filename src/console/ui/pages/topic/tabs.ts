@@ -14,7 +14,7 @@ export interface TopicTab {
 export const TOPIC_TABS: readonly TopicTab[] = [
   // The partitions.
   // The records.
-  { id: 'records', label: 'Records', component: RecordsTab },
+  { id: 'records', label: 'Records', component: RecordsTab }
   // The groups.
   // The settings and the history.
 ]

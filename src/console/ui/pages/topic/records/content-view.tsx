@@ -12,7 +12,7 @@ import { decode, describeInteger, hexDump, hexOf, indentJson, type Content } fro
 
 const PREVIEW_CHARACTERS = 240
 /** The number of characters that a preview shows before the text that was searched for. */
-const CONTEXT_CHARACTERS = 32
+const CONTEXT_CHARACTERS = 24
 /** Longer documents are not colored, because each token would be an element. */
 const COLORED_TOKENS_MAX = 5000
 const FORMATS = [
@@ -34,7 +34,11 @@ function find(text: string, { ignoreCase, text: wanted }: Highlight): RegExpExec
 const oneLine = (text: string) => printable(text.replaceAll(/\r?\n\s*/g, ' '))
 
 /** Shows the beginning of the bytes, or the part around the text that was searched for. */
-export function Preview(props: { readonly bytes: Bytes | null; readonly highlight?: Highlight; readonly whole?: boolean }) {
+export function Preview(props: {
+  readonly bytes: Bytes | null
+  readonly highlight?: Highlight
+  readonly whole?: boolean
+}) {
   const content = useMemo(() => props.bytes && decode(props.bytes), [props.bytes])
   if (content === null || content.size === 0) return <span class="record-absent">{content ? 'empty' : 'null'}</span>
   const { bytes, format, text } = content

@@ -33,8 +33,8 @@ export function DownloadDialog(props: {
     <Dialog title="Download records" onClose={props.onClose}>
       <div class="dialog-body">
         <p>
-          The file has one whole record per line, as JSON. <code>weir produce --jsonl</code> reads it back with its keys,
-          headers and timestamps.
+          The file has one whole record per line, as JSON. <code class="nowrap">weir produce --jsonl</code> reads it
+          back with its keys, headers and timestamps.
         </p>
         <p class="muted">
           A download reads at most 1 GiB of the topic. If it is incomplete, its last line says so. This command has no

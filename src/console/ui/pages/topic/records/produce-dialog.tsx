@@ -28,7 +28,10 @@ export interface RecordDraft {
 
 export const EMPTY_DRAFT: RecordDraft = { key: '', value: '', isTombstone: false, partition: '', headers: [] }
 
-function HeaderFields(props: { readonly headers: readonly HeaderDraft[]; readonly onChange: (to: HeaderDraft[]) => void }) {
+function HeaderFields(props: {
+  readonly headers: readonly HeaderDraft[]
+  readonly onChange: (to: HeaderDraft[]) => void
+}) {
   const { headers, onChange } = props
   return (
     <div class="stack tight">
@@ -37,14 +40,39 @@ function HeaderFields(props: { readonly headers: readonly HeaderDraft[]; readonl
         const name = `header ${index + 1}`
         return (
           <div key={index} class="record-header-fields">
-            <TextField label={`Name of ${name}`} hideLabel mono required placeholder="Name" value={header.key} onChange={(key) => change({ key })} />
-            <TextField label={`Value of ${name}`} hideLabel mono placeholder="Value" value={header.value} onChange={(value) => change({ value })} />
-            <Button variant="ghost" icon="trash" label={`Remove ${name}`} onClick={() => onChange(headers.toSpliced(index, 1))} />
+            <TextField
+              label={`Name of ${name}`}
+              hideLabel
+              mono
+              required
+              placeholder="Name"
+              value={header.key}
+              onChange={(key) => change({ key })}
+            />
+            <TextField
+              label={`Value of ${name}`}
+              hideLabel
+              mono
+              placeholder="Value"
+              value={header.value}
+              onChange={(value) => change({ value })}
+            />
+            <Button
+              variant="ghost"
+              icon="trash"
+              label={`Remove ${name}`}
+              onClick={() => onChange(headers.toSpliced(index, 1))}
+            />
           </div>
         )
       })}
       <div>
-        <Button small icon="plus" disabled={headers.length >= HEADERS_MAX} onClick={() => onChange([...headers, { key: '', value: '' }])}>
+        <Button
+          small
+          icon="plus"
+          disabled={headers.length >= HEADERS_MAX}
+          onClick={() => onChange([...headers, { key: '', value: '' }])}
+        >
           Add header
         </Button>
       </div>
@@ -84,7 +112,13 @@ export function ProduceDialog(props: {
       onClose={props.onClose}
     >
       <div class="columns fields">
-        <TextField label="Key" mono hint="Leave it empty for a null key." value={key} onChange={(to) => change({ key: to })} />
+        <TextField
+          label="Key"
+          mono
+          hint="Leave it empty for a null key."
+          value={key}
+          onChange={(to) => change({ key: to })}
+        />
         <Select
           label="Partition"
           hint="Automatic uses the hash of the key, as Kafka does."
@@ -98,7 +132,11 @@ export function ProduceDialog(props: {
         mono
         rows={8}
         disabled={isTombstone}
-        hint={isTombstone ? 'In a compacted topic, a tombstone deletes all earlier records with its key.' : 'The text is sent unchanged, as UTF-8.'}
+        hint={
+          isTombstone
+            ? 'In a compacted topic, a tombstone deletes all earlier records with its key.'
+            : 'The text is sent unchanged, as UTF-8.'
+        }
         value={isTombstone ? '' : value}
         onChange={(to) => change({ value: to })}
       />

@@ -32,7 +32,13 @@ export function decode({ base64, size }: Bytes): Content {
   const toText = (fatal: boolean) => new TextDecoder('utf-8', { fatal, ignoreBOM: true }).decode(bytes, { stream })
   try {
     const text = toText(true)
-    return { bytes, size, text, isUtf8: true, format: isJson(text, stream) ? 'json' : BINARY.test(text) ? 'hex' : 'text' }
+    return {
+      bytes,
+      size,
+      text,
+      isUtf8: true,
+      format: isJson(text, stream) ? 'json' : BINARY.test(text) ? 'hex' : 'text'
+    }
   } catch {
     return { bytes, size, text: toText(false), isUtf8: false, format: 'hex' }
   }
@@ -83,5 +89,5 @@ export function hexDump(bytes: Uint8Array): string {
 export function describeInteger({ bytes, format, size }: Content): string | undefined {
   if (format !== 'hex' || (size !== 4 && size !== 8)) return undefined
   const view = new DataView(bytes.buffer)
-  return size === 4 ? `int32 ${view.getInt32(0)}` : `int64 ${view.getBigInt64(0)}`
+  return size === 4 ? `as int32: ${view.getInt32(0)}` : `as int64: ${view.getBigInt64(0)}`
 }

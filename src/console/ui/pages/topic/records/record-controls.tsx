@@ -23,7 +23,10 @@ const ISOLATIONS = [
 ]
 
 export function partitionOptions(count: number, firstLabel: string): readonly Option<string>[] {
-  const partitions = Array.from({ length: count }, (_, index) => ({ value: String(index), label: `Partition ${index}` }))
+  const partitions = Array.from({ length: count }, (_, index) => ({
+    value: String(index),
+    label: `Partition ${index}`
+  }))
   return [{ value: '', label: firstLabel }, ...partitions]
 }
 
@@ -54,7 +57,11 @@ export function PositionControls(props: {
   const { start, selection } = props.view
   const [, setUrl] = useUrlState()
   const offset = useDraft(String(selection.offset ?? 0))
-  const time = useDraft(formatTime(selection.timestamp ?? 0).slice(0, -3).replace(' ', 'T'))
+  const time = useDraft(
+    formatTime(selection.timestamp ?? 0)
+      .slice(0, -3)
+      .replace(' ', 'T')
+  )
   const setStart = (from: Start) =>
     setUrl({
       from: from === 'newest' ? undefined : from,
@@ -62,13 +69,17 @@ export function PositionControls(props: {
       time: from === 'time' ? Math.floor((Date.now() - HOUR_MS) / 60_000) * 60_000 : undefined
     })
   const apply = () =>
-    setUrl(start === 'offset' ? { offset: offset.value } : { time: Math.max(0, new Date(time.value).getTime()) }, { push: true })
+    setUrl(start === 'offset' ? { offset: offset.value } : { time: Math.max(0, new Date(time.value).getTime()) }, {
+      push: true
+    })
   return (
     <div class="toolbar record-position">
       <Segmented label="Start" options={STARTS} value={start} onChange={setStart} />
       {(start === 'offset' || start === 'time') && (
         <Form class="row" onSubmit={apply}>
-          {start === 'offset' && <TextField label="First offset" hideLabel required type="number" min={0} max={1e15 - 1} {...offset} />}
+          {start === 'offset' && (
+            <TextField label="First offset" hideLabel required type="number" min={0} max={1e15 - 1} {...offset} />
+          )}
           {start === 'time' && <TextField label="Start time" hideLabel required type="datetime-local" {...time} />}
           <Button type="submit">Go</Button>
         </Form>
@@ -100,7 +111,7 @@ export function FilterControls({ view, onRepeat }: { readonly view: RecordView; 
   const isApplied = (['text', 'key', 'where'] as const).every((name) => filter[name] === (selection[name] ?? ''))
   return (
     <Form class="toolbar record-filter" onSubmit={() => (isApplied ? onRepeat() : setUrl(filter, { push: true }))}>
-      <TextField label="Contains" placeholder="Text in key, value or headers" {...text} />
+      <TextField label="Contains" placeholder="Key, value or header text" {...text} />
       <TextField label="Key is" placeholder="Exact key" {...key} />
       <TextField label="JSON field" mono placeholder="user.id=42 && total>9.99" {...where} />
       <div class="row">

@@ -40,7 +40,11 @@ function Headers({ record }: { readonly record: ListedRecord }) {
   )
 }
 
-export function RecordDetail(props: { readonly topic: string; readonly topicId: string; readonly record: ListedRecord }) {
+export function RecordDetail(props: {
+  readonly topic: string
+  readonly topicId: string
+  readonly record: ListedRecord
+}) {
   const { topic, topicId } = props
   const { offset, partition, producerId, timestamp, transaction, truncated } = props.record
   const location = { topic, topicId, partition, offset }
@@ -54,7 +58,11 @@ export function RecordDetail(props: { readonly topic: string; readonly topicId: 
       <div class="stack">
         <ErrorNotice error={longer.error} />
         {record.value && (
-          <ContentView label="Value" bytes={record.value} href={apiUrl('/records/bytes', { ...location, part: 'value' })} />
+          <ContentView
+            label="Value"
+            bytes={record.value}
+            href={apiUrl('/records/bytes', { ...location, part: 'value' })}
+          />
         )}
         {record.value === null && (
           <p class="muted">The value is null. In a compacted topic, this tombstone deletes the key.</p>

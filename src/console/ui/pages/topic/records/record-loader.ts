@@ -124,7 +124,10 @@ export class RecordLoader {
   /** A partition that had no leader when the search began is not in the cursor, so later responses do not list it. */
   #withUnavailable(response: SearchResponse): SearchResponse {
     if (response.tailCursor !== undefined) this.#neverSearched = response.unavailablePartitions
-    return { ...response, unavailablePartitions: [...new Set([...this.#neverSearched, ...response.unavailablePartitions])] }
+    return {
+      ...response,
+      unavailablePartitions: [...new Set([...this.#neverSearched, ...response.unavailablePartitions])]
+    }
   }
 
   async #follow(signal: AbortSignal): Promise<void> {
@@ -148,7 +151,11 @@ export class RecordLoader {
     const endMs = performance.now() + SEARCH_MS
     for (; ; await sleep(RETRY_MS)) {
       try {
-        const response = await api.post<SearchResponse>('/records/search', { ...selection, order, cursor, limit }, { signal })
+        const response = await api.post<SearchResponse>(
+          '/records/search',
+          { ...selection, order, cursor, limit },
+          { signal }
+        )
         signal.throwIfAborted()
         return response
       } catch (thrown) {

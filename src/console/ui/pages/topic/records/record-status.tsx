@@ -18,7 +18,9 @@ export function LiveStatus({ loader, state }: Props) {
   return (
     <div class="record-status">
       <span role="status">
-        <Status tone={!isRunning ? 'neutral' : error ? 'warn' : 'ok'}>{!isRunning ? 'Paused' : error ? 'Retrying' : 'Live'}</Status>
+        <Status tone={!isRunning ? 'neutral' : error ? 'warn' : 'ok'}>
+          {!isRunning ? 'Paused' : error ? 'Retrying' : 'Live'}
+        </Status>
       </span>
       <span class="muted record-summary">
         {isRunning && error ? formatSentence(error.message) : `Keeps the latest ${LIVE_RECORDS} records.`}
@@ -45,7 +47,8 @@ const TONES = { running: 'info', done: 'ok', limited: 'warn', stopped: 'neutral'
 export function SearchStatus({ loader, state, view }: Props) {
   const { phase, position, records, response, scannedBytes, scannedOffsets } = state
   // Loading a page without a filter usually takes one request, which needs no progress report.
-  if (!view.hasFilter && (phase === 'done' || (phase === 'running' && !state.error && records.length === 0))) return null
+  if (!view.hasFilter && (phase === 'done' || (phase === 'running' && !state.error && records.length === 0)))
+    return null
   const total = scannedOffsets + (response?.remainingOffsets ?? 0)
   const isRunning = phase === 'running'
   return (
@@ -77,7 +80,13 @@ export function RecordPager({ loader, state }: Props) {
       <span aria-live="polite">
         {records.length > 0 && `${formatNumber(position + 1)}–${formatNumber(position + records.length)}`}
       </span>
-      <Button small icon="left" label="Previous page" disabled={!loader.hasPrevious} onClick={() => loader.previousPage()} />
+      <Button
+        small
+        icon="left"
+        label="Previous page"
+        disabled={!loader.hasPrevious}
+        onClick={() => loader.previousPage()}
+      />
       <Button small icon="right" label="Next page" disabled={!hasNext} onClick={() => loader.nextPage()} />
     </nav>
   )

@@ -94,7 +94,10 @@ export function RecordTable(props: {
       cell: (record) => (
         <>
           {gaps.has(record) && (
-            <span class="record-gap" title={`${formatCount(gaps.get(record)!, 'offset')} not listed, because of ${cause}`}>
+            <span
+              class="record-gap"
+              title={`${formatCount(gaps.get(record)!, 'offset')} not listed, because of ${cause}`}
+            >
               gap of {formatNumber(gaps.get(record))}
             </span>
           )}
@@ -120,7 +123,8 @@ export function RecordTable(props: {
     }
   ]
   const detail = (record: ListedRecord) =>
-    record.marker === undefined && expanded.has(idOf(record)) && <RecordDetail topic={topic} topicId={topicId} record={record} />
+    record.marker === undefined &&
+    expanded.has(idOf(record)) && <RecordDetail topic={topic} topicId={topicId} record={record} />
   return (
     <div class="records">
       <Table label="Records" columns={columns} rows={records} rowKey={idOf} detail={detail} />

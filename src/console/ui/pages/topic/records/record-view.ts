@@ -53,7 +53,9 @@ export function commandOf(selection: RecordSelection): string {
     ['isolation', isolation],
     ['format', 'json']
   ]
-  const words = options.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, shellQuote(String(value))]))
+  const words = options.flatMap(([name, value]) =>
+    value === undefined ? [] : [`--${name}`, shellQuote(String(value))]
+  )
   if (ignoreCase === true && text !== undefined) words.push('--ignore-case')
   const name = shellQuote(topic)
   return ['weir consume', ...(topic.startsWith('-') ? [...words, '--', name] : [name, ...words])].join(' ')

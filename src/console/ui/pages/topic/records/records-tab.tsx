@@ -29,7 +29,11 @@ interface ResultProps {
 function NoRecords({ view, state }: ResultProps) {
   const { hasFilter, selection, start } = view
   if (start === 'live' && state.response !== undefined) {
-    return <Empty title={hasFilter ? 'Waiting for matching records' : 'Waiting for records'}>New records appear here as they are written.</Empty>
+    return (
+      <Empty title={hasFilter ? 'Waiting for matching records' : 'Waiting for records'}>
+        New records appear here as they are written.
+      </Empty>
+    )
   }
   if (state.phase === 'running') return <Loading rows={8} />
   if (state.phase !== 'done') return <Empty icon="search" title="Nothing found so far" />
@@ -44,7 +48,9 @@ function NoRecords({ view, state }: ResultProps) {
   }
   return (
     <Empty title="No records">
-      {start === 'offset' || start === 'time' ? `There is no record at or after this ${start}.` : 'Nothing has been written yet, or retention has deleted it.'}
+      {start === 'offset' || start === 'time'
+        ? `There is no record at or after this ${start}.`
+        : 'Nothing has been written yet, or retention has deleted it.'}
       {hidden}
     </Empty>
   )
@@ -57,7 +63,12 @@ function Results(props: ResultProps) {
   const restart = () => loader.restart()
   if (failure?.code === 'UNKNOWN_TOPIC_ID') {
     return (
-      <Empty icon="warn" tone="warn" title="This topic was deleted and re-created" action={<Button onClick={restart}>Show the new topic</Button>}>
+      <Empty
+        icon="warn"
+        tone="warn"
+        title="This topic was deleted and re-created"
+        action={<Button onClick={restart}>Show the new topic</Button>}
+      >
         The records that were listed here no longer exist.
       </Empty>
     )
@@ -73,7 +84,10 @@ function Results(props: ResultProps) {
       {isLive ? <LiveStatus {...props} /> : <SearchStatus {...props} />}
       <ErrorNotice error={failure} />
       {unavailable.length > 0 && (
-        <Notice tone="warn" title={`Records may be missing from ${formatCount(unavailable.length, 'partition')} without a leader:`}>
+        <Notice
+          tone="warn"
+          title={`Records may be missing from ${formatCount(unavailable.length, 'partition')} without a leader:`}
+        >
           {unavailable.slice(0, NAMED_PARTITIONS_MAX).join(', ')}
           {unavailable.length > NAMED_PARTITIONS_MAX && ' and others'}
         </Notice>
@@ -82,7 +96,12 @@ function Results(props: ResultProps) {
         <NoRecords {...props} />
       ) : (
         // The tail pauses when a record is opened, because new records would push it off the screen.
-        <RecordTable view={view} topicId={response.topicId} records={records} onExpand={() => isLive && loader.stop()} />
+        <RecordTable
+          view={view}
+          topicId={response.topicId}
+          records={records}
+          onExpand={() => isLive && loader.stop()}
+        />
       )}
       {!isLive && <RecordPager {...props} />}
     </>
@@ -107,7 +126,10 @@ export function RecordsTab({ topic }: { readonly topic: string }) {
   const [isLive, close] = [view.start === 'live', () => setDialog(undefined)]
   return (
     <Card flush>
-      <PositionControls view={view} partitionCount={Math.max(partitionCount.current, Math.min((view.selection.partition ?? -1) + 1, 10_000))}>
+      <PositionControls
+        view={view}
+        partitionCount={Math.max(partitionCount.current, Math.min((view.selection.partition ?? -1) + 1, 10_000))}
+      >
         {!isLive && <Button icon="refresh" label="Reload" onClick={() => loader.restart()} />}
         <Button icon="download" disabled={response === undefined} onClick={() => setDialog('download')}>
           Download
@@ -119,7 +141,13 @@ export function RecordsTab({ topic }: { readonly topic: string }) {
       <FilterControls view={view} onRepeat={() => loader.restart()} />
       <Results key={viewKey} view={view} loader={loader} state={state} />
       {dialog === 'download' && response && (
-        <DownloadDialog view={view} topicId={response.topicId} records={records} hasSkipped={state.skippedOffsets > 0} onClose={close} />
+        <DownloadDialog
+          view={view}
+          topicId={response.topicId}
+          records={records}
+          hasSkipped={state.skippedOffsets > 0}
+          onClose={close}
+        />
       )}
       {dialog === 'produce' && (
         <ProduceDialog

@@ -1,0 +1,164 @@
+// Measures what the web console costs producers: during a search of 1 GB, and while pages are open. The requests are
+// those that the pages send. No browser runs, because it would take CPU time from the cluster.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+
+import type { BenchContext, Load } from '../../src/bench/context.ts'
+import { benchLatency } from '../../src/bench/latency.ts'
+import { benchProduce } from '../../src/bench/produce.ts'
+import { withTopic } from '../../src/bench/topic.ts'
+import type { SearchRequest, SearchResponse } from '../../src/console/api/records.ts'
+import { ConsoleClient } from '../console/console-client.ts'
+import { median } from '../support/numbers.ts'
+import type { Harness } from './harness.ts'
+import type { Measurement } from './measurement.ts'
+
+const SEARCHED_BYTES = 1e9
+const RECORDS_PER_FLUSH = 10_000
+const RATE = 1_000
+const LATENCY_MS = 6_000
+const SEARCH_MS_MAX = 180_000
+const ROUNDS = 7
+const RUN_MS = 3_000
+
+const LOAD: Load = {
+  topic: undefined,
+  partitions: 6,
+  replicationFactor: 3,
+  flushMode: 'sync',
+  records: Infinity,
+  durationMs: RUN_MS,
+  recordBytes: 1_024,
+  batchBytes: 65_536,
+  acks: 'all',
+  compression: 'none',
+  lingerMs: 2
+}
+
+async function consoleOf(harness: Harness): Promise<ConsoleClient> {
+  const client = new ConsoleClient(`http://${(await harness.cluster()).brokers[0]!.http}/console/`)
+  await client.get('session')
+  return client
+}
+
+/** Writes JSON values of about 1 KiB, whose `id` is the last field. Resolves with the id of the last one. */
+async function fill({ weir }: BenchContext, topic: string): Promise<number> {
+  const items = JSON.stringify(Array.from({ length: 25 }, (_, n) => ({ sku: `SKU-${1000 + n}`, price: 10.5 + n, n })))
+  const producer = weir.producer({ batchBytes: 131_072, lingerMs: 5 })
+  let id = 0
+  for (let bytes = 0; bytes < SEARCHED_BYTES; ) {
+    const values = Array.from({ length: RECORDS_PER_FLUSH }, () => `{"items":${items},"id":${++id}}`)
+    await Promise.all(values.map((value) => producer.send({ topic, value })))
+    bytes += values.reduce((sum, { length }) => sum + length, 0)
+  }
+  await producer.close()
+  return id
+}
+
+/** Resolves with the number of bytes read. Every value is parsed to its end, because each contains the field's name. */
+async function searchAll(client: ConsoleClient, topic: string, id: number): Promise<number> {
+  let [bytes, matches] = [0, 0]
+  let cursor: string | undefined
+  do {
+    const request: SearchRequest = { topic, where: `id=${id}`, order: 'newest', cursor }
+    const response = await client.post<SearchResponse>('records/search', request)
+    bytes += response.scannedBytes
+    matches += response.records.length
+    cursor = response.cursor
+  } while (cursor !== undefined)
+  if (matches !== 1) throw new Error(`the search found ${matches} records instead of 1`)
+  return bytes
+}
+
+export async function consoleSearchRow(harness: Harness): Promise<readonly Measurement[]> {
+  const context = await harness.context()
+  const client = await consoleOf(harness)
+  const p99 = async (durationMs: number, signal = context.signal) =>
+    (await benchLatency({ ...context, signal }, { ...LOAD, durationMs }, RATE)).produceMs.p99
+  return withTopic(context, { ...LOAD, replicationFactor: 1 }, async ({ name }) => {
+    const id = await fill(context, name)
+    // Discard the first run, because the cluster is still cold.
+    await p99(RUN_MS)
+    const before = await p99(LATENCY_MS)
+    const searching = new AbortController()
+    const [otherLoad, startMs] = [await harness.otherLoad(), performance.now()]
+    const [during, [bytes, seconds]] = await Promise.all([
+      p99(SEARCH_MS_MAX, AbortSignal.any([searching.signal, context.signal])),
+      searchAll(client, name, id)
+        .then((read) => [read, (performance.now() - startMs) / 1000] as const)
+        .finally(() => searching.abort())
+    ])
+    const others = otherLoad()
+    const after = await p99(LATENCY_MS)
+    return [
+      {
+        figure: 'produce p99 during ÷ without a search of 1 GB in the console',
+        value: during / ((before + after) / 2),
+        unit: '×',
+        aim: { most: 2 },
+        note: `${before.toFixed(1)} ms before, ${during.toFixed(1)} ms during, ${after.toFixed(1)} ms after`
+      },
+      {
+        figure: '  duration of the search',
+        value: seconds,
+        unit: 's',
+        note: `${Math.round(bytes / 1e6)} MB read; the console and other programs used ${Math.round(others)} % CPU`
+      }
+    ]
+  })
+}
+
+/** Sends the requests of two open windows, the overview and a live tail of `topic`, until `signal` is aborted. */
+async function keepOpen(client: ConsoleClient, topic: string, signal: AbortSignal): Promise<void> {
+  const poll = async (intervalMs: number, load: () => Promise<unknown>) => {
+    while (!signal.aborted) {
+      await load()
+      await sleep(intervalMs, undefined, { signal }).catch(() => undefined)
+    }
+  }
+  let cursor: string | undefined
+  await Promise.all([
+    poll(3_000, () => client.get('overview')),
+    poll(5_000, () => client.get('history?limit=8')),
+    poll(1_000, async () => {
+      const request: SearchRequest = { topic, order: 'newest', cursor }
+      cursor = (await client.post<SearchResponse>('records/search', request)).tailCursor
+    })
+  ])
+}
+
+export async function openConsoleRow(harness: Harness): Promise<readonly Measurement[]> {
+  const context = await harness.context()
+  const client = await consoleOf(harness)
+  const produce = (isOpen: boolean) =>
+    withTopic(context, LOAD, async ({ name }) => {
+      const closing = new AbortController()
+      const [{ mbPerSecond }] = await Promise.all([
+        benchProduce(context, { ...LOAD, topic: name, batchBytes: 131_072, lingerMs: 5 }).finally(() =>
+          closing.abort()
+        ),
+        isOpen && keepOpen(client, name, closing.signal)
+      ])
+      return mbPerSecond
+    })
+  await produce(true)
+  await produce(true)
+  const otherLoad = await harness.otherLoad()
+  const ratios: number[] = []
+  for (let round = 0; round < ROUNDS; round++) {
+    // Alternate the order, so that neither measurement always runs right after the other.
+    const isOpenFirst = round % 2 === 0
+    const [first, second] = [await produce(isOpenFirst), await produce(!isOpenFirst)]
+    ratios.push(isOpenFirst ? first / second : second / first)
+  }
+  return [
+    {
+      figure: 'produce throughput with ÷ without an open overview and live tail',
+      value: median(ratios),
+      unit: '×',
+      aim: { least: 0.97 },
+      otherLoad: otherLoad(),
+      note: `median of ${ROUNDS} pairs, from ${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`
+    }
+  ]
+}
