@@ -17,7 +17,17 @@ export interface Contexts {
 const MODE = 0o600
 
 export function contextsFile(): string {
-  return join(process.env['XDG_CONFIG_HOME'] ?? join(homedir(), '.config'), 'weir', 'contexts.json')
+  return join(process.env['XDG_CONFIG_HOME'] ?? join(homeDirectory(), '.config'), 'weir', 'contexts.json')
+}
+
+/** A user without HOME and without an entry in /etc/passwd gets the root directory, as container runtimes do. */
+function homeDirectory(): string {
+  try {
+    return homedir()
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_SYSTEM_ERROR') throw error
+    return '/'
+  }
 }
 
 /** Reads the contexts file, which may be missing. Throws WeirError INVALID_CONFIG if it is unreadable or malformed. */

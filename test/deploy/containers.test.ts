@@ -83,11 +83,11 @@ describe('containers', () => {
     await network.close()
   })
 
-  async function startSingle(...options: readonly string[]): Promise<Container> {
+  async function startSingle(env: Record<string, string> = {}, ...options: readonly string[]): Promise<Container> {
     const container = await network.start({
       hosts: ['weir'],
       command: [...IMAGE.entrypoint, ...IMAGE.command, ...options],
-      env: {},
+      env,
       user: IMAGE.user,
       volumes: [`${network.volume('data')}:${IMAGE.volume}:rw`]
     })
@@ -103,7 +103,8 @@ describe('containers', () => {
     await clients.createTopic()
     await clients.exchange(['-b', 'localhost:9092'])
     expect(await get(host, 'http://localhost:7301/metrics')).to.include('weir_node_ready 1')
-    // CONSOLE
+    expect(await get(host, 'http://localhost:7301/console/')).to.include('/console/assets/')
+    expect(JSON.parse(await get(host, 'http://localhost:7301/console/api/session'))).to.include({ readOnly: true })
     // The clients must not have learned the container's own address, which a port mapping does not expose.
     expect(await host.exec(['kcat', '-b', 'localhost:9092', '-L']))
       .to.include('127.0.0.1:9094')
@@ -111,10 +112,11 @@ describe('containers', () => {
     expect(await first.stop('SIGTERM')).to.equal(0)
 
     // A new container with the same volume serves other containers under its name.
-    await startSingle('--advertise', 'weir')
+    await startSingle({ WEIR_CONSOLE_MODE: 'read-write' }, '--advertise', 'weir')
     const neighbor = await network.startClient()
     await neighbor.exec(['weir', 'cluster', 'health', '--wait', '50s', '--bootstrap', 'weir:7201'])
     await clients.exchange(['-b', 'weir:9092'], neighbor)
+    expect(JSON.parse(await get(neighbor, 'http://weir:7301/console/api/session'))).to.include({ readOnly: false })
   })
 
   it('the compose file serves its network and the host, also after nodes return with new addresses', async function () {
