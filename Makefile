@@ -167,9 +167,9 @@ interop: build
 	@$(MOCHA) --exit 'dist/test/interop/**/*.test.js'
 
 # Tests deploy/ with Prometheus, Helm, Compose and network namespaces. A test is skipped, with the reason, if it lacks a
-# program or root privileges.
+# program or root privileges. SHORT=1 omits the tests with `@slow` in their title.
 test-deploy: build
-	@$(MOCHA) 'dist/test/deploy/**/*.test.js'
+	@$(MOCHA) --parallel --jobs 3 $(if $(SHORT),--fgrep @slow --invert) 'dist/test/deploy/**/*.test.js'
 
 # Runs Kafka clients over a faulty network against Weir and Kafka. Options: CLIENTS=kafkajs, SEED=2 (other faults).
 bad-network: build

@@ -44,7 +44,27 @@ export const IMAGE = {
     })
 }
 
-export function requireNamespaces(context: Mocha.Context): void {
+/** Gives each test in the enclosing `describe` a new network, and prints its containers' output if the test fails. */
+export function useContainerNetwork(): { readonly network: ContainerNetwork } {
+  let network: ContainerNetwork
+  before(function () {
+    requireNamespaces(this)
+  })
+  beforeEach(async () => {
+    network = await ContainerNetwork.create()
+  })
+  afterEach(async function () {
+    if (this.currentTest?.state === 'failed') console.log(network.logs())
+    await network.close()
+  })
+  return {
+    get network() {
+      return network
+    }
+  }
+}
+
+function requireNamespaces(context: Mocha.Context): void {
   requirePrograms(context, 'ip', 'nsenter', 'unshare', 'setpriv', 'chroot', 'kcat')
   const probe = ['--net', '--mount', '--pid', '--fork', 'ip', 'link', 'add', 'type', 'veth']
   if (spawnSync('unshare', probe).status !== 0) skip(context, 'creating network namespaces requires root privileges')
@@ -107,7 +127,7 @@ export class Container {
   }
 }
 
-export class ContainerNetwork {
+class ContainerNetwork {
   readonly #dir = makeTempDir('containers')
   readonly #bridge: ChildProcess
   readonly #containers: Container[] = []

@@ -1,4 +1,4 @@
-// Tests what the Helm chart renders and which values it rejects. containers.test.ts runs the rendered pods.
+// Tests what the Helm chart renders and which values it rejects. helm-pods.test.ts runs the rendered pods.
 
 import { expect } from 'chai'
 

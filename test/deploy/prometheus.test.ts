@@ -105,8 +105,13 @@ describe('Prometheus', () => {
     const names = new Set(alertRules().flatMap(({ expr }) => expr.match(/\bweir_\w+/g) ?? []))
     await untilAllReturnData([...names].filter((name) => !FAULT_METRICS.includes(name)))
     expect(await api<object>('metadata')).to.include.keys(FAULT_METRICS)
-    const { groups } = await api<{ groups: { rules: { health: string }[] }[] }>('rules')
-    expect(groups.flatMap(({ rules }) => rules.map(({ health }) => health))).to.deep.equal(alertRules().map(() => 'ok'))
+    await until(async () => {
+      const { groups } = await api<{ groups: { rules: { health: string }[] }[] }>('rules')
+      const rules = groups.flatMap((group) => group.rules)
+      expect(rules).to.have.length(alertRules().length)
+      const failing = rules.filter(({ health }) => health !== 'ok')
+      return failing.length === 0 ? undefined : JSON.stringify(failing)
+    }, WAIT_MS)
   })
 
   it('raises the alerts for a broker and an active controller that are killed', async () => {
