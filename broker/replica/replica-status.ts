@@ -86,6 +86,7 @@ export async function describeReplicas(
     partitionCount: topic.partitions.length,
     timeMs: Math.round(clock.wallMs()),
     diskFull: sample?.log.isDiskFull ?? false,
+    fencedBrokers: [...image.brokers.values()].filter(({ fenced }) => fenced).map(({ id }) => id),
     canWrite: access.isAuthorized(principal, 'produce', topic.name),
     canRead: access.isAuthorized(principal, 'fetch', topic.name),
     partitions,

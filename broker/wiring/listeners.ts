@@ -149,6 +149,7 @@ function createClientHandlers(config: BrokerConfig, ports: Ports, backends: Requ
   return [
     ...dataService({
       access,
+      brokerId,
       quotas,
       replicas,
       clock,

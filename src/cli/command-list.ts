@@ -14,6 +14,8 @@ const LOADERS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   transaction: async () => (await import('./commands/transaction.ts')).addTransaction,
   cluster: async () => (await import('./commands/cluster.ts')).addCluster,
   history: async () => (await import('./commands/history.ts')).addHistory,
+  explain: async () => (await import('./commands/explain.ts')).addExplain,
+  doctor: async () => (await import('./commands/doctor.ts')).addDoctor,
   node: async () => (await import('./commands/node.ts')).addNode,
   quorum: async () => (await import('./commands/quorum.ts')).addQuorum,
   partition: async () => (await import('./commands/partition.ts')).addPartition,

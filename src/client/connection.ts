@@ -5,6 +5,7 @@ import { WeirAdmin } from './admin/admin.ts'
 import { withArgumentChecks } from './admin/admin-arguments.ts'
 import { checkConsumerOptions, checkProducerOptions } from './arguments/arguments.ts'
 import { WeirConsumer } from './consumer/consumer.ts'
+import type { ClientSetup } from './diagnosis/doctor-observer.ts'
 import { WeirGroupConsumer } from './group/group-consumer.ts'
 import { integerOption, TIMEOUT_MS } from './arguments/numeric-options.ts'
 import { WeirProducer } from './producer/producer.ts'
@@ -36,9 +37,9 @@ class WeirConnection implements Weir {
   readonly #open = new Set<Producer | TransactionalProducer | Consumer>()
   #closing: Promise<void> | undefined
 
-  constructor(cluster: ClusterClient) {
+  constructor(cluster: ClusterClient, setup: ClientSetup) {
     this.#cluster = cluster
-    this.admin = withArgumentChecks(new WeirAdmin(cluster))
+    this.admin = withArgumentChecks(new WeirAdmin(cluster, setup))
   }
 
   producer(options: TransactionalProducerOptions): TransactionalProducer
@@ -96,8 +97,12 @@ class WeirConnection implements Weir {
 }
 
 /** Resolves when one of the `bootstrap` nodes has responded, or immediately if `lazy` is set. */
-export async function openConnection(options: ConnectOptions, ports: ClientPorts): Promise<Weir> {
-  const { bootstrap, signal } = options
+export async function openConnection(
+  options: ConnectOptions,
+  ports: ClientPorts,
+  usesSystemNetwork = false
+): Promise<Weir> {
+  const { bootstrap, signal, tls, token, user } = options
   if (bootstrap.length === 0) {
     throw weirError(
       'INVALID_REQUEST',
@@ -122,7 +127,7 @@ export async function openConnection(options: ConnectOptions, ports: ClientPorts
   try {
     if (options.lazy === true) cluster.lifetime.throwIfEnded()
     else await cluster.start(cluster.nowMs + timeoutMs)
-    return new WeirConnection(cluster)
+    return new WeirConnection(cluster, { bootstrap, tls, user, hasToken: token !== undefined, usesSystemNetwork })
   } catch (error) {
     cluster.close()
     throw error

@@ -39,3 +39,11 @@ export function isRetriableError(error: unknown): boolean {
   if (error instanceof NetworkError) return error.code !== 'OVERSIZE' && error.code !== 'INVALID_ADDRESS'
   return error instanceof WeirError && error.retriable
 }
+
+/** Returns a short reason for a failure. Prefers the system error code, because gRPC's messages are long. */
+export function failureReason(error: unknown): string {
+  const cause = error instanceof WeirError ? error.cause : error
+  if (cause instanceof NetworkError && cause.code === 'TIMEOUT') return 'timed out'
+  const { message } = error as Error
+  return /\bE(?:CONN[A-Z]+|HOSTUNREACH|NETUNREACH|NOTFOUND)\b/.exec(message)?.[0] ?? message
+}

@@ -4,7 +4,7 @@
 import '../os/bundle-require.ts'
 
 import { weirError } from '../base/error-code.ts'
-import { Certificates } from '../os/certificates.ts'
+import { clientCertificates } from '../os/certificates.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
 import { grpcNetwork } from '../rpc/grpc-network.ts'
 import { checkConnectOptions } from './arguments/arguments.ts'
@@ -25,7 +25,7 @@ export type * from './types.ts'
  */
 export async function connect(options: ConnectOptions): Promise<Weir> {
   checkConnectOptions(options)
-  return openConnection(options, options.ports ?? systemPorts(options))
+  return openConnection(options, options.ports ?? systemPorts(options), options.ports === undefined)
 }
 
 function systemPorts({ password, tls, token, user = '' }: ConnectOptions): ClientPorts {
@@ -41,15 +41,11 @@ function systemPorts({ password, tls, token, user = '' }: ConnectOptions): Clien
   }
   const basic = password === undefined ? undefined : `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
   const authorization = token !== undefined ? bearerAuthorization(token) : basic === undefined ? undefined : () => basic
-  const certificates =
-    tls === undefined
-      ? undefined
-      : new Certificates({ ca: tls.ca ?? '', cert: tls.cert ?? '', key: tls.key ?? tls.cert ?? '', crl: '' })
   return {
     clock: systemClock(),
     timers: systemTimers(),
     random: systemRandom(),
-    network: grpcNetwork({ tls: { dial: certificates, authorization } })
+    network: grpcNetwork({ tls: { dial: clientCertificates(tls), authorization } })
   }
 }
 

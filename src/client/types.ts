@@ -24,6 +24,7 @@ import type {
   GroupSummary,
   ResetTarget
 } from './group/group-types.ts'
+import type { DiagnosisAdmin } from './diagnosis/diagnosis-types.ts'
 import type {
   AddControllerOptions,
   BackupOptions,
@@ -53,6 +54,7 @@ export type * from './admin/access-types.ts'
 export type * from './admin/balance-types.ts'
 export type * from './admin/cluster-types.ts'
 export type * from './consumer/consumer-types.ts'
+export type * from './diagnosis/diagnosis-types.ts'
 export type * from './group/group-types.ts'
 export type * from './admin/health-types.ts'
 export type * from './admin/history-types.ts'
@@ -336,7 +338,7 @@ export interface User {
  * The admin API. Its methods work with both broker and controller bootstrap addresses, retry after retriable errors,
  * and reject with `WeirError`.
  */
-export interface Admin extends AccessAdmin, BalanceAdmin, HistoryAdmin {
+export interface Admin extends AccessAdmin, BalanceAdmin, DiagnosisAdmin, HistoryAdmin {
   /** Creates a topic. Rejects with TOPIC_ALREADY_EXISTS if the topic exists, unless `ifNotExists` is set. */
   createTopic(topic: NewTopic & CreateTopicOptions): Promise<CreatedTopic>
   /** Creates several topics and resolves with one result per topic. Check the `error` of each result. */
@@ -425,8 +427,8 @@ export interface Admin extends AccessAdmin, BalanceAdmin, HistoryAdmin {
    */
   describeLogDir(brokerId: number): Promise<LogDirDescription>
   /**
-   * Returns the offsets of every replica of up to 10,000 `partitions` of a topic (default: all). It sends one request to
-   * each broker, and works without a quorum. The replicas of a broker that does not respond have an `error`.
+   * Returns the offsets of every replica of up to 10,000 `partitions` of a topic (default: all). It sends one request
+   * to each broker, and works without a quorum. The replicas of a broker that does not respond have an `error`.
    */
   describeReplicas(topic: string, partitions?: readonly number[]): Promise<readonly PartitionReplicas[]>
   /** Returns the producers known to the partition leader, least recently active first. */

@@ -7,6 +7,7 @@ import { createSecureContext, DEFAULT_CIPHERS, type SecureContext, type SecureCo
 
 import { noop } from '../base/async.ts'
 import { weirError, WeirError } from '../base/error-code.ts'
+import type { ClientTls } from './client-file.ts'
 
 /** The paths of the PEM files. An empty path means that the file is not used. */
 export interface CertificateFiles {
@@ -78,6 +79,11 @@ export class Certificates {
     if (fault !== '' && fault !== this.#fault) this.#onFault(fault)
     this.#fault = fault
   }
+}
+
+/** Loads the files in the `tls` option of a client, if it has one. Throws WeirError INVALID_CONFIG. */
+export function clientCertificates(tls: ClientTls | undefined): Certificates | undefined {
+  return tls && new Certificates({ ca: tls.ca ?? '', cert: tls.cert ?? '', key: tls.key ?? tls.cert ?? '', crl: '' })
 }
 
 function read(files: CertificateFiles): Pem {

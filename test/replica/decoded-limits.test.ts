@@ -57,6 +57,7 @@ async function brokerWith(...logs: readonly (readonly Uint8Array[])[]) {
     fetchBytesMax: 8 * MIB,
     fetchWaitMsMax: 0,
     produceBytesMax: MIB,
+    brokerId: 1,
     controllerId: () => 1
   }
   const handler = dataService(deps).find(({ method }) => method === methods.data.fetch) as unknown as {

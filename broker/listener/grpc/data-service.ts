@@ -8,7 +8,7 @@
 import { yieldToEventLoop, noop } from '../../../src/base/async.ts'
 import { fault, WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
 import { Fifo } from '../../../src/base/fifo.ts'
-import type { Principal } from '../../../src/base/principal.ts'
+import { principalText, type Principal } from '../../../src/base/principal.ts'
 import { streamBoundary } from '../../../src/error-boundary.ts'
 import { stream, unary, type Caller, type Handler, type MessageStream } from '../../../src/ports.ts'
 import type {
@@ -57,6 +57,7 @@ export interface DataServiceDependencies extends FetchDependencies, ProduceDepen
   readonly fetchBytesMax: number
   readonly fetchWaitMsMax: number
   readonly produceBytesMax: number
+  readonly brokerId: number
   controllerId(): number
 }
 
@@ -379,16 +380,14 @@ async function serveListOffsets(
   return { partitions }
 }
 
-function serveMetadata(
+async function serveMetadata(
   deps: DataServiceDependencies,
   principal: Principal,
   request: GetMetadataRequest
 ): Promise<GetMetadataResponse> {
   const image = deps.image()
-  if (image.offset < 0) {
-    return Promise.reject(weirError('LEADER_NOT_AVAILABLE', 'this broker has no metadata yet', 'retry'))
-  }
-  return describeMetadata({
+  if (image.offset < 0) throw weirError('LEADER_NOT_AVAILABLE', 'this broker has no metadata yet', 'retry')
+  const metadata = await describeMetadata({
     image,
     access: deps.access,
     timers: deps.timers,
@@ -396,4 +395,7 @@ function serveMetadata(
     names: request.topics,
     controllerId: deps.controllerId()
   })
+  if (request.describeConnection !== true) return metadata
+  const timeMs = Math.round(deps.clock.wallMs())
+  return { ...metadata, connection: { brokerId: deps.brokerId, timeMs, principal: principalText(principal) } }
 }

@@ -1,5 +1,6 @@
 // Formats the text output of `weir group describe`, including the consumer lag of each partition.
 
+import { durationText } from '../../base/quantities.ts'
 import type { GroupDescription, GroupLag, Rebalance } from '../../client/types.ts'
 import { keyValueTable, table } from './table.ts'
 
@@ -82,15 +83,4 @@ function rebalanceRow({ cause, durationMs, memberId, members, started }: Rebalan
   return [at, cause, durationMs < 0 ? 'in progress' : durationText(durationMs), members, memberId]
 }
 
-const UNITS: readonly (readonly [name: string, ms: number])[] = [
-  ['d', 86_400_000],
-  ['h', 3_600_000],
-  ['min', 60_000],
-  ['s', 1_000]
-]
-
-/** Formats a duration in the largest unit that gives a value of at least 2, which limits the rounding error. */
-export function durationText(ms: number): string {
-  const unit = UNITS.find(([, unitMs]) => ms >= 2 * unitMs)
-  return unit === undefined ? `${Math.round(ms)} ms` : `${Math.round(ms / unit[1])} ${unit[0]}`
-}
+export { durationText }

@@ -4,6 +4,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 
+import { shellWord } from '../../base/shell-word.ts'
 import type { ClientFile } from '../../os/client-file.ts'
 import { UsageError } from '../parse.ts'
 
@@ -126,8 +127,4 @@ function propertyOf(value: string): string {
     .replaceAll('\\', '\\\\')
     .replaceAll('\n', '\\n')
     .replaceAll(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
-}
-
-function shellWord(value: string): string {
-  return /^[\w./:,@%+=-]*$/.test(value) ? value : `'${value.replaceAll("'", "'\\''")}'`
 }

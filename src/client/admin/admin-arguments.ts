@@ -27,6 +27,7 @@ import type {
   ConfigResource,
   ControllerAddress,
   CreateTopicOptions,
+  ExplainOptions,
   FinalizeUpgradeOptions,
   GroupResetOptions,
   GroupSelection,
@@ -201,6 +202,11 @@ const HISTORY_QUERY = shape<HistoryQuery>(
   { aliases: { since: 'sinceMs', until: 'untilMs', type: 'types', brokerId: 'broker' } }
 )
 
+const EXPLAIN_SUBJECT = shape<{ topic?: string; partition?: number; group?: string; broker?: number }>(
+  { topic: STRING, partition: INTEGER, group: STRING, broker: INTEGER },
+  { unknownKeys: 'ignore' }
+)
+
 /** Validates an unexpected argument: an options object that the caller passes after a method's last parameter. */
 const EXTRA_ARGUMENT = shape<object>({}, { aliases: NO_DRY_RUN })
 
@@ -238,6 +244,11 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
   ],
   describeCluster: [],
   describeHealth: [],
+  explain: [
+    ['subject', required(EXPLAIN_SUBJECT)],
+    ['options', shape<ExplainOptions>({ watchMs: INTEGER })]
+  ],
+  doctor: [],
   listPartitions: [
     ['topics', listOf(STRING)],
     ['onlyUnhealthy', BOOLEAN]

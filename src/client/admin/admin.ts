@@ -11,6 +11,7 @@ import { errorOf } from '../../rpc/status-codec.ts'
 import { WeirAccessAdmin } from './access-admin.ts'
 import { downloadBackup } from './backup-download.ts'
 import { toClusterDescription } from './cluster-description.ts'
+import type { ClientSetup } from '../diagnosis/doctor-observer.ts'
 import { asWeirError } from '../errors.ts'
 import { previewRetention } from './retention-preview.ts'
 import { GroupAdmin } from './group-admin.ts'
@@ -43,6 +44,10 @@ import type {
   CreatedTopic,
   CreateTopicOptions,
   Decommission,
+  Diagnosis,
+  DoctorReport,
+  ExplainOptions,
+  ExplainSubject,
   FinalizedUpgrade,
   FinalizeUpgradeOptions,
   GroupDescription,
@@ -89,13 +94,15 @@ const MECHANISMS = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const
 
 export class WeirAdmin implements Admin {
   readonly #cluster: ClusterClient
+  readonly #setup: ClientSetup
   readonly #groups: GroupAdmin
   readonly #quorum: QuorumAdmin
   readonly #transactions: TransactionAdmin
   readonly #access: WeirAccessAdmin
 
-  constructor(cluster: ClusterClient) {
+  constructor(cluster: ClusterClient, setup: ClientSetup) {
     this.#cluster = cluster
+    this.#setup = setup
     this.#groups = new GroupAdmin(cluster)
     this.#quorum = new QuorumAdmin(cluster)
     this.#transactions = new TransactionAdmin(cluster)
@@ -226,6 +233,15 @@ export class WeirAdmin implements Admin {
 
   listHistory(query: HistoryQuery = {}): Promise<HistoryPage> {
     return listHistory((request) => this.#call(methods.admin.listHistory, request), query)
+  }
+
+  // The diagnosis code is loaded on demand, so that clients start faster.
+  async explain(subject: ExplainSubject, options?: ExplainOptions): Promise<Diagnosis> {
+    return (await import('../diagnosis/diagnosis-admin.ts')).explain(this.#cluster, this, subject, options)
+  }
+
+  async doctor(): Promise<DoctorReport> {
+    return (await import('../diagnosis/diagnosis-admin.ts')).doctor(this.#cluster, this, this.#setup)
   }
 
   async describeUpgrade(): Promise<UpgradeStatus> {

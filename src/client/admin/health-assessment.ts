@@ -84,6 +84,18 @@ export function isQuorumInSync(cluster: ClusterDescription, quorum: QuorumDescri
 
 // ---- brokers ------------------------------------------------------------------------------------------------
 
+/** Returns the problems that concern one broker. */
+export function problemsOfBroker({ metadata, probes }: ClusterObservation, id: number): HealthProblem[] {
+  const broker = metadata?.cluster.brokers.find((candidate) => candidate.id === id)
+  const own = probes.filter((probe) => probe.kind === 'broker' && probe.id === id)
+  return [
+    ...(broker === undefined ? own.flatMap(stallProblems) : brokerProblems(broker, probes)),
+    ...probes
+      .filter((other) => other.kind === 'broker' && other.id !== id)
+      .flatMap((other) => disconnectedPairs([...own, other]))
+  ]
+}
+
 function brokerProblems(broker: BrokerDescription, probes: readonly NodeProbe[]): HealthProblem[] {
   const { id, address, damaged = [], failedReplicas, full, state } = broker
   const probe = probes.find((candidate) => candidate.kind === 'broker' && candidate.id === id)

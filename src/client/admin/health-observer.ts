@@ -8,7 +8,7 @@ import type { DescribeNodeResponse, NodeEndpoint } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { toClusterDescription } from './cluster-description.ts'
-import { isRetriableError } from '../errors.ts'
+import { failureReason, isRetriableError } from '../errors.ts'
 import { isQuorumInSync } from './health-assessment.ts'
 import { runMetadataRound } from '../cluster/metadata-round.ts'
 import type { ClusterDescription, ClusterObservation, NodeProbe } from '../types.ts'
@@ -192,14 +192,7 @@ export class HealthObserver {
 }
 
 function failedReply(error: unknown): NodeReply {
-  if (!(error instanceof WeirError)) return { responded: false, error: reasonOf(error) }
+  if (!(error instanceof WeirError)) return { responded: false, error: failureReason(error) }
   if (NEUTRAL_ERRORS.has(error.code)) return { responded: true }
   return { responded: true, error: `${error.name}: ${error.message}` }
-}
-
-/** Returns a short reason for a failure. Prefers the system error code, because gRPC's messages are long. */
-function reasonOf(error: unknown): string {
-  if (error instanceof NetworkError && error.code === 'TIMEOUT') return 'timed out'
-  const { message } = error as Error
-  return /\bE(?:CONN[A-Z]+|HOSTUNREACH|NETUNREACH|NOTFOUND)\b/.exec(message)?.[0] ?? message
 }

@@ -104,7 +104,9 @@ async function combine(
   const assigned =
     newest?.partitions.flatMap(({ metadata }) => metadata ?? []) ?? (await assignment(client, query.topic, deadlineMs))
   const byIndex = new Map(assigned.map((one) => [one.partition, { ...one, reported: new Map<number, LocalReplica>() }]))
-  const brokers = new Map(replies.map((reply) => [reply.id, checkReply(reply, newest)]))
+  // The list of brokers was fetched earlier, so it may not show the fencing that caused a change of leader or ISR.
+  const isFenced = ({ fenced, id }: BrokerReply) => newest?.fencedBrokers.includes(id) ?? fenced
+  const brokers = new Map(replies.map((reply) => [reply.id, { ...checkReply(reply, newest), fenced: isFenced(reply) }]))
   for (const { id, response } of brokers.values()) {
     for (const { metadata, replica } of response?.partitions ?? []) {
       if (metadata !== null && replica !== null) byIndex.get(metadata.partition)?.reported.set(id, replica)

@@ -409,4 +409,4 @@ export class ClusterClient {
 }
 
 /** An invalid topic name, used to request only the brokers. An empty topic list would request every topic. */
-const NO_TOPIC = '.'
+export const NO_TOPIC = '.'

@@ -31,6 +31,7 @@ import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_
 import type { ConfigResource as _weir_v1_ConfigResource, ConfigResource__Output as _weir_v1_ConfigResource__Output } from './weir/v1/ConfigResource.ts';
 import type { ConfigSynonym as _weir_v1_ConfigSynonym, ConfigSynonym__Output as _weir_v1_ConfigSynonym__Output } from './weir/v1/ConfigSynonym.ts';
 import type { ConfigValue as _weir_v1_ConfigValue, ConfigValue__Output as _weir_v1_ConfigValue__Output } from './weir/v1/ConfigValue.ts';
+import type { ConnectionDescription as _weir_v1_ConnectionDescription, ConnectionDescription__Output as _weir_v1_ConnectionDescription__Output } from './weir/v1/ConnectionDescription.ts';
 import type { ControllerDescription as _weir_v1_ControllerDescription, ControllerDescription__Output as _weir_v1_ControllerDescription__Output } from './weir/v1/ControllerDescription.ts';
 import type { CreateAclsRequest as _weir_v1_CreateAclsRequest, CreateAclsRequest__Output as _weir_v1_CreateAclsRequest__Output } from './weir/v1/CreateAclsRequest.ts';
 import type { CreateAclsResponse as _weir_v1_CreateAclsResponse, CreateAclsResponse__Output as _weir_v1_CreateAclsResponse__Output } from './weir/v1/CreateAclsResponse.ts';
@@ -209,6 +210,7 @@ export interface ProtoGrpcType {
       ConfigScope: EnumTypeDefinition
       ConfigSynonym: MessageTypeDefinition<_weir_v1_ConfigSynonym, _weir_v1_ConfigSynonym__Output>
       ConfigValue: MessageTypeDefinition<_weir_v1_ConfigValue, _weir_v1_ConfigValue__Output>
+      ConnectionDescription: MessageTypeDefinition<_weir_v1_ConnectionDescription, _weir_v1_ConnectionDescription__Output>
       ControllerDescription: MessageTypeDefinition<_weir_v1_ControllerDescription, _weir_v1_ControllerDescription__Output>
       CreateAclsRequest: MessageTypeDefinition<_weir_v1_CreateAclsRequest, _weir_v1_CreateAclsRequest__Output>
       CreateAclsResponse: MessageTypeDefinition<_weir_v1_CreateAclsResponse, _weir_v1_CreateAclsResponse__Output>

@@ -5,6 +5,7 @@ import type { ActiveProducer as _weir_v1_ActiveProducer, ActiveProducer__Output 
 import type { BrokerAddress as _weir_v1_BrokerAddress, BrokerAddress__Output as _weir_v1_BrokerAddress__Output } from './weir/v1/BrokerAddress.ts';
 import type { CompactionProgress as _weir_v1_CompactionProgress, CompactionProgress__Output as _weir_v1_CompactionProgress__Output } from './weir/v1/CompactionProgress.ts';
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from './weir/v1/ConfigEntry.ts';
+import type { ConnectionDescription as _weir_v1_ConnectionDescription, ConnectionDescription__Output as _weir_v1_ConnectionDescription__Output } from './weir/v1/ConnectionDescription.ts';
 import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from './weir/v1/DamagedRange.ts';
 import type { DataClient as _weir_v1_DataClient, DataDefinition as _weir_v1_DataDefinition } from './weir/v1/Data.ts';
 import type { DescribeLagRequest as _weir_v1_DescribeLagRequest, DescribeLagRequest__Output as _weir_v1_DescribeLagRequest__Output } from './weir/v1/DescribeLagRequest.ts';
@@ -70,6 +71,7 @@ export interface ProtoGrpcType {
       BrokerAddress: MessageTypeDefinition<_weir_v1_BrokerAddress, _weir_v1_BrokerAddress__Output>
       CompactionProgress: MessageTypeDefinition<_weir_v1_CompactionProgress, _weir_v1_CompactionProgress__Output>
       ConfigEntry: MessageTypeDefinition<_weir_v1_ConfigEntry, _weir_v1_ConfigEntry__Output>
+      ConnectionDescription: MessageTypeDefinition<_weir_v1_ConnectionDescription, _weir_v1_ConnectionDescription__Output>
       DamagedRange: MessageTypeDefinition<_weir_v1_DamagedRange, _weir_v1_DamagedRange__Output>
       Data: SubtypeConstructor<typeof grpc.Client, _weir_v1_DataClient> & { service: _weir_v1_DataDefinition }
       DescribeLagRequest: MessageTypeDefinition<_weir_v1_DescribeLagRequest, _weir_v1_DescribeLagRequest__Output>

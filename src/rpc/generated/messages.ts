@@ -45,6 +45,7 @@ export type ConfigResource = Message<import('./weir/v1/ConfigResource.ts').Confi
 export type ConfigScope = Message<import('./weir/v1/ConfigScope.ts').ConfigScope__Output>
 export type ConfigSynonym = Message<import('./weir/v1/ConfigSynonym.ts').ConfigSynonym__Output>
 export type ConfigValue = Message<import('./weir/v1/ConfigValue.ts').ConfigValue__Output>
+export type ConnectionDescription = Message<import('./weir/v1/ConnectionDescription.ts').ConnectionDescription__Output>
 export type ControllerDescription = Message<import('./weir/v1/ControllerDescription.ts').ControllerDescription__Output>
 export type CreateAclsRequest = Message<import('./weir/v1/CreateAclsRequest.ts').CreateAclsRequest__Output>
 export type CreateAclsResponse = Message<import('./weir/v1/CreateAclsResponse.ts').CreateAclsResponse__Output>

@@ -15,6 +15,7 @@ export interface DescribeReplicasResponse {
   'settings'?: (_weir_v1_ConfigEntry)[];
   'canWrite'?: (boolean);
   'canRead'?: (boolean);
+  'fencedBrokers'?: (number)[];
 }
 
 export interface DescribeReplicasResponse__Output {
@@ -28,4 +29,5 @@ export interface DescribeReplicasResponse__Output {
   'settings': (_weir_v1_ConfigEntry__Output)[];
   'canWrite': (boolean);
   'canRead': (boolean);
+  'fencedBrokers': (number)[];
 }

@@ -3,8 +3,12 @@
 
 export interface GetMetadataRequest {
   'topics'?: (string)[];
+  'describeConnection'?: (boolean);
+  '_describeConnection'?: "describeConnection";
 }
 
 export interface GetMetadataRequest__Output {
   'topics': (string)[];
+  'describeConnection'?: (boolean);
+  '_describeConnection'?: "describeConnection";
 }

@@ -2,6 +2,7 @@
 
 import type { BrokerAddress as _weir_v1_BrokerAddress, BrokerAddress__Output as _weir_v1_BrokerAddress__Output } from '../../weir/v1/BrokerAddress.ts';
 import type { TopicMetadata as _weir_v1_TopicMetadata, TopicMetadata__Output as _weir_v1_TopicMetadata__Output } from '../../weir/v1/TopicMetadata.ts';
+import type { ConnectionDescription as _weir_v1_ConnectionDescription, ConnectionDescription__Output as _weir_v1_ConnectionDescription__Output } from '../../weir/v1/ConnectionDescription.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface GetMetadataResponse {
@@ -10,6 +11,8 @@ export interface GetMetadataResponse {
   'controllerId'?: (number);
   'brokers'?: (_weir_v1_BrokerAddress)[];
   'topics'?: (_weir_v1_TopicMetadata)[];
+  'connection'?: (_weir_v1_ConnectionDescription | null);
+  '_connection'?: "connection";
 }
 
 export interface GetMetadataResponse__Output {
@@ -18,4 +21,6 @@ export interface GetMetadataResponse__Output {
   'controllerId': (number);
   'brokers': (_weir_v1_BrokerAddress__Output)[];
   'topics': (_weir_v1_TopicMetadata__Output)[];
+  'connection'?: (_weir_v1_ConnectionDescription__Output | null);
+  '_connection'?: "connection";
 }

@@ -1,0 +1,45 @@
+// Implements `admin.explain` and `admin.doctor`. Each pairs an observer, which performs the I/O, with an assessment.
+
+import { weirError } from '../../base/error-code.ts'
+import { integerOption } from '../arguments/numeric-options.ts'
+import type { ClusterClient } from '../cluster/cluster-client.ts'
+import type { Admin, Diagnosis, DoctorReport, ExplainOptions, ExplainSubject } from '../types.ts'
+import { assessBroker } from './broker-assessment.ts'
+import { observeBroker } from './broker-observer.ts'
+import { assessSetup } from './doctor-assessment.ts'
+import { SetupObserver, type ClientSetup } from './doctor-observer.ts'
+import { assessGroup } from './group-assessment.ts'
+import { observeGroup } from './group-observer.ts'
+import { assessTopic } from './topic-assessment.ts'
+import { observeTopic } from './topic-observer.ts'
+
+const WATCH_MS = { name: 'watchMs', min: 1, max: 300_000, defaultValue: 12_000 }
+
+export async function explain(
+  client: ClusterClient,
+  admin: Admin,
+  subject: ExplainSubject,
+  options: ExplainOptions = {}
+): Promise<Diagnosis> {
+  const watchMs = integerOption(options.watchMs, WATCH_MS)
+  const { broker, group, partition, topic } = subject as {
+    topic?: string
+    partition?: number
+    group?: string
+    broker?: number
+  }
+  const isSingle = [topic, group, broker].filter((value) => value !== undefined).length === 1
+  if (isSingle && topic !== undefined) return assessTopic(await observeTopic(client, admin, topic, partition))
+  if (isSingle && partition === undefined) {
+    if (group !== undefined) return assessGroup(await observeGroup(client, admin, group, watchMs))
+    if (broker !== undefined) return assessBroker(await observeBroker(client, admin, broker))
+  }
+  throw weirError(
+    'INVALID_REQUEST',
+    'explain: subject: expected exactly one of { topic, partition? }, { group } and { broker }'
+  )
+}
+
+export async function doctor(client: ClusterClient, admin: Admin, setup: ClientSetup): Promise<DoctorReport> {
+  return assessSetup(await new SetupObserver(client, admin, setup).observe())
+}

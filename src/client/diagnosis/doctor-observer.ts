@@ -1,0 +1,236 @@
+// Collects the input of `assessSetup`. It begins with the bootstrap addresses and continues as far as it can, so that
+// it also has a result if the first connection fails.
+
+import { isWildcard, parseAddress } from '../../base/address.ts'
+import { ErrorCode, WeirError } from '../../base/error-code.ts'
+import { readListeners } from '../../base/listeners.ts'
+import { clientCertificates, type Certificates } from '../../os/certificates.ts'
+import { probeEndpoint, type EndpointProbe, type Protocol } from '../../os/endpoint-probe.ts'
+import type { BrokerAddress, ConfigValue } from '../../rpc/messages.ts'
+import { methods } from '../../rpc/protos.ts'
+import { errorOf } from '../../rpc/status-codec.ts'
+import { NO_TOPIC, type ClusterClient } from '../cluster/cluster-client.ts'
+import type { Admin, BrokerDescription, ClientTls, HealthReport, SkippedCheck, TopicListing } from '../types.ts'
+import { OptionalChecks } from './optional-checks.ts'
+
+const ADDRESS_TIMEOUT_MS = 3_000
+const TOPICS_MAX = 1_000
+const TOPICS_PER_REQUEST = 50
+const TOPIC_SCOPE = 0
+
+/** How this client connects. */
+export interface ClientSetup {
+  readonly bootstrap: readonly string[]
+  readonly tls: ClientTls | undefined
+  readonly user: string | undefined
+  readonly hasToken: boolean
+  /** False if the caller supplied the network, in which case no sockets are opened next to it. */
+  readonly usesSystemNetwork: boolean
+}
+
+/** The response of the node at a gRPC address. A broker of release 0.2 reports only its cluster and the brokers. */
+export interface NodeReply {
+  readonly kind: 'broker' | 'controller'
+  readonly id: number | undefined
+  readonly clusterId: string | undefined
+  readonly brokers: readonly BrokerAddress[]
+  readonly principal?: string
+  /** How far the broker's clock is ahead of this client's. The error is at most half of `roundTripMs`. */
+  readonly skew?: { readonly aheadMs: number; readonly roundTripMs: number }
+}
+
+export interface Endpoint {
+  readonly address: string
+  readonly protocol: Protocol
+  /** The node that advertises the address. Absent for a bootstrap address that no broker advertises. */
+  readonly node?: { readonly kind: 'broker' | 'controller'; readonly id: number }
+  /** The name of a Kafka listener. */
+  readonly listener?: string
+  /** Undefined if the connection has its own network, whose sockets cannot be probed. */
+  readonly probe: EndpointProbe | undefined
+  /** Set for the gRPC addresses of brokers, and for bootstrap addresses. */
+  readonly reply?: NodeReply | WeirError
+}
+
+export type Settings = ReadonlyMap<string, Pick<ConfigValue, 'value' | 'source'>>
+
+export interface SetupObservation {
+  readonly nowMs: number
+  readonly client: ClientSetup & {
+    /** When the client's certificate expires, or Infinity if there is none. */
+    readonly expiresMs: number
+  }
+  readonly brokers: readonly BrokerAddress[]
+  readonly endpoints: readonly Endpoint[]
+  readonly health: HealthReport | undefined
+  readonly brokerSettings: ReadonlyMap<number, Settings>
+  readonly topics: readonly (TopicListing & { readonly settings: Settings })[]
+  readonly skipped: readonly SkippedCheck[]
+}
+
+/** Collects a single observation. Responses are cached, so create a new instance for each observation. */
+export class SetupObserver {
+  readonly #client: ClusterClient
+  readonly #admin: Admin
+  readonly #setup: ClientSetup
+  readonly #checks: OptionalChecks
+  readonly #certificates: Certificates | undefined
+  readonly #grpc = new Map<string, Promise<Endpoint>>()
+
+  constructor(client: ClusterClient, admin: Admin, setup: ClientSetup) {
+    this.#client = client
+    this.#admin = admin
+    this.#setup = setup
+    this.#checks = new OptionalChecks(client)
+    this.#certificates = setup.usesSystemNetwork ? clientCertificates(setup.tls) : undefined
+  }
+
+  async observe(): Promise<SetupObservation> {
+    const { bootstrap, tls, usesSystemNetwork } = this.#setup
+    if (!usesSystemNetwork)
+      this.#checks.skip('TLS, and the Kafka and HTTP addresses', 'this connection has its own network')
+    const first = await Promise.all([...new Set(bootstrap)].map((address) => this.#examineGrpc(address)))
+    const replies = first.flatMap(({ reply }) => (reply === undefined || reply instanceof WeirError ? [] : [reply]))
+    const brokers = (replies.find(({ kind }) => kind === 'broker') ?? replies[0])?.brokers ?? []
+    const [advertised, health] = await Promise.all([
+      Promise.all(
+        brokers.map(async ({ address, id }) => ({
+          ...(await this.#examineGrpc(address)),
+          node: { kind: 'broker', id } as const
+        }))
+      ),
+      replies.length === 0 ? undefined : this.#checks.health()
+    ])
+    const cluster = health?.observation.metadata?.cluster
+    if (cluster === undefined) {
+      const reason =
+        replies.length === 0
+          ? 'no node accepted this client'
+          : 'this needs an active controller and the DESCRIBE permission on the cluster'
+      this.#checks.skip('the Kafka and HTTP addresses, versions and settings', reason)
+    }
+    const running = cluster?.brokers.filter(({ state }) => state === 'active' || state === 'draining') ?? []
+    const [others, controllers, brokerSettings, topics] = await Promise.all([
+      Promise.all(running.flatMap((broker) => this.#examineListeners(broker))),
+      Promise.all(
+        (tls === undefined ? [] : (cluster?.controllers ?? [])).map(({ address, id }) =>
+          this.#examine({ address, protocol: 'grpc', node: { kind: 'controller', id } })
+        )
+      ),
+      this.#readBrokerSettings(running),
+      cluster === undefined ? [] : this.#readTopics()
+    ])
+    const unadvertised = first.filter(({ address }) => !brokers.some((broker) => broker.address === address))
+    return {
+      nowMs: this.#client.ports.clock.wallMs(),
+      client: { ...this.#setup, expiresMs: this.#certificates?.current.expiresMs ?? Infinity },
+      brokers,
+      endpoints: [...unadvertised, ...advertised, ...others, ...controllers],
+      health,
+      brokerSettings,
+      topics,
+      skipped: this.#checks.skipped
+    }
+  }
+
+  // ---- addresses --------------------------------------------------------------------------------------------
+
+  async #examine(endpoint: Omit<Endpoint, 'probe'>): Promise<Endpoint> {
+    if (!this.#setup.usesSystemNetwork) return { ...endpoint, probe: undefined }
+    const options = { context: this.#certificates?.current.context, timeoutMs: ADDRESS_TIMEOUT_MS }
+    const probe = await this.#client.lifetime.within(probeEndpoint(endpoint.address, endpoint.protocol, options))
+    return { ...endpoint, probe }
+  }
+
+  #examineGrpc(address: string): Promise<Endpoint> {
+    let examined = this.#grpc.get(address)
+    if (examined === undefined) {
+      examined = Promise.all([
+        this.#examine({ address, protocol: 'grpc' }),
+        this.#checks.settle(this.#ask(address))
+      ]).then(([endpoint, reply]) => ({ ...endpoint, reply }))
+      this.#grpc.set(address, examined)
+    }
+    return examined
+  }
+
+  #examineListeners({ address: grpc, httpAddress, id, kafkaAddress }: BrokerDescription): Promise<Endpoint>[] {
+    const node = { kind: 'broker', id } as const
+    // Kafka clients are given the gRPC host in place of a wildcard.
+    const resolved = (address: string) =>
+      isWildcard(address) ? `${parseAddress(grpc)?.host}:${parseAddress(address)?.port}` : address
+    return [
+      ...Array.from(readListeners(kafkaAddress) ?? [], ([listener, address]) =>
+        this.#examine({ address: resolved(address), protocol: 'kafka', node, listener })
+      ),
+      ...(httpAddress === '' ? [] : [this.#examine({ address: resolved(httpAddress), protocol: 'http', node })])
+    ]
+  }
+
+  async #ask(address: string): Promise<NodeReply> {
+    const client = this.#client
+    const request = { topics: [NO_TOPIC], describeConnection: true }
+    const ask = () => client.callAt(address, methods.data.getMetadata, request, ADDRESS_TIMEOUT_MS)
+    try {
+      // The first request opens the connection and authenticates, so only the second is fast enough to compare clocks.
+      await ask()
+    } catch (error) {
+      if (error instanceof WeirError && error.code === ErrorCode.UNSUPPORTED_VERSION)
+        return this.#askController(address)
+      throw error
+    }
+    const [sentMs, startMs] = [client.ports.clock.wallMs(), client.nowMs]
+    const { brokers, clusterId, connection } = await ask()
+    const roundTripMs = client.nowMs - startMs
+    if (!connection) return { kind: 'broker', id: undefined, clusterId, brokers }
+    const skew = { aheadMs: connection.timeMs - (sentMs + roundTripMs / 2), roundTripMs }
+    return { kind: 'broker', id: connection.brokerId, clusterId, brokers, principal: connection.principal, skew }
+  }
+
+  async #askController(address: string): Promise<NodeReply> {
+    const { brokers, id, join } = await this.#client.callAt(address, methods.node.describeNode, {}, ADDRESS_TIMEOUT_MS)
+    const listed = brokers.map((broker) => ({ ...broker, rack: '', fenced: false }))
+    return { kind: 'controller', id, clusterId: join?.clusterId, brokers: listed }
+  }
+
+  // ---- settings ---------------------------------------------------------------------------------------------
+
+  async #readBrokerSettings(brokers: readonly BrokerDescription[]): Promise<ReadonlyMap<number, Settings>> {
+    const found = new Map<number, Settings>()
+    await Promise.all(
+      brokers.map(async ({ id }) => {
+        const describe = () => this.#admin.describeConfigs({ scope: 'broker', name: String(id) })
+        const values = await this.#checks.run(`the settings of broker ${id}`, describe, ADDRESS_TIMEOUT_MS)
+        if (values !== undefined) found.set(id, settingsOf(values))
+      })
+    )
+    return found
+  }
+
+  async #readTopics(): Promise<SetupObservation['topics']> {
+    const [client, check] = [this.#client, 'the settings of some topics']
+    const listed = (await this.#checks.run(check, () => this.#admin.listTopics())) ?? []
+    const topics = listed.filter(({ internal }) => !internal)
+    if (topics.length > TOPICS_MAX)
+      this.#checks.skip(check, `only ${TOPICS_MAX} of ${topics.length} topics are checked`)
+    const found = []
+    for (let at = 0; at < Math.min(topics.length, TOPICS_MAX); at += TOPICS_PER_REQUEST) {
+      const page = topics.slice(at, at + TOPICS_PER_REQUEST)
+      const resources = page.map(({ name }) => ({ scope: TOPIC_SCOPE, name }) as const)
+      const describe = () =>
+        client.callAny(methods.admin.describeConfigs, { resources }, client.nowMs + client.timeoutMs)
+      const response = await this.#checks.run(check, describe)
+      if (response === undefined) break
+      for (const [index, { status, values }] of response.resources.entries()) {
+        const error = errorOf(status)
+        if (error === undefined) found.push({ ...page[index]!, settings: settingsOf(values) })
+        else this.#checks.skip(check, error.message)
+      }
+    }
+    return found
+  }
+}
+
+function settingsOf(values: readonly Pick<ConfigValue, 'key' | 'value' | 'source'>[]): Settings {
+  return new Map(values.map(({ key, source, value }) => [key, { value, source }]))
+}

@@ -1,0 +1,292 @@
+// Tells why a consumer group lags or rebalances, from what `group-observer.ts` collects. This module performs no I/O.
+
+import { ErrorCode, WeirError } from '../../base/error-code.ts'
+import { OFFSETS_TOPIC } from '../../metadata/topic-name.ts'
+import type { Diagnosis, Finding, GroupDescription, GroupLag, Rebalance } from '../types.ts'
+import { conclude, mergePartitions } from './findings.ts'
+import { isLagging, LAG_MS, partitionName, type GroupObservation, type Progress } from './group-observer.ts'
+import { problemFinding } from './health-findings.ts'
+import { describeTransaction } from './topic-assessment.ts'
+import { command, count, durationText, list, sentence, timeText } from './wording.ts'
+
+const RECENT_MS = 10 * 60_000
+/** This many recent rebalances are reported as a pattern. Joins do not count, because each new member causes one. */
+const REPEATED_MIN = 3
+const LONG_REBALANCE_MS = 10_000
+
+/** The health problems that can make a coordinator unavailable. */
+const COORDINATOR_PROBLEMS: ReadonlySet<string> = new Set([
+  'no-quorum',
+  'broker-inactive',
+  'broker-unreachable',
+  'coordinators-unavailable'
+])
+
+const CAUSES: Readonly<Record<string, string>> = {
+  joined: 'joined',
+  left: 'left',
+  'timed out': 'missed its session or rebalance timeout',
+  disconnected: 'lost its connection',
+  'subscription changed': 'changed its subscription',
+  restarted: 'restarted'
+}
+
+export function assessGroup(observation: GroupObservation): Diagnosis {
+  const { description, group, skipped } = observation
+  const subject = `group ${group}`
+  if (description instanceof WeirError) {
+    return conclude(subject, 'The group could not be described.', undescribed(observation, description), skipped)
+  }
+  // Put the largest lag first, because a merged finding describes its first partition.
+  const lags = [...description.partitions]
+    .sort((a, b) => b.records - a.records)
+    .flatMap((lag) =>
+      assessLag(observation, description, lag).map((finding) => ({
+        ...finding,
+        topic: lag.topic,
+        partitions: [lag.partition]
+      }))
+    )
+  const findings = [
+    ...mergePartitions(lags),
+    ...assessRebalances(description, observation.nowMs),
+    ...idleMembers(description)
+  ]
+  return conclude(subject, summaryOf(description), findings, skipped)
+}
+
+function undescribed({ group, health }: GroupObservation, error: WeirError): Finding[] {
+  const finding = (code: Finding['code'], message: string, nextStep: string): Finding => ({
+    code,
+    severity: 'error',
+    message: sentence(message),
+    nextStep
+  })
+  if (error.code === ErrorCode.GROUP_ID_NOT_FOUND) {
+    const nextStep = 'Run `weir group list`. A group exists from its first join or commit until its offsets expire.'
+    return [finding('not-found', error.message, nextStep)]
+  }
+  if (error.code === ErrorCode.GROUP_AUTHORIZATION_FAILED) {
+    const nextStep = `Ask an administrator to run ${command('acl add USER describe', `group:${group}`)}.`
+    return [finding('not-authorized', error.message, nextStep)]
+  }
+  if (!error.retriable) throw error
+  return [
+    finding(
+      'coordinator-unavailable',
+      `the coordinator of the group is unavailable (${error.message}), so members can neither join nor commit`,
+      `Run \`weir explain ${OFFSETS_TOPIC}\`. The leader of one of its partitions is the coordinator.`
+    ),
+    ...(health?.problems ?? []).filter(({ code }) => COORDINATOR_PROBLEMS.has(code)).map(problemFinding)
+  ]
+}
+
+function summaryOf({ coordinator, members, partitions, state }: GroupDescription): string {
+  const records = partitions.reduce((sum, lag) => sum + Math.max(lag.records, 0), 0)
+  const behindMs = partitions.reduce((most, lag) => Math.max(most, lag.behindMs), 0)
+  return (
+    `The group is ${state}, with ${count(members.length, 'member')} and broker ${coordinator} as its coordinator. ` +
+    `It is ${count(records, 'record')}${behindMs > 0 ? ` and up to ${durationText(behindMs)}` : ''} behind in ` +
+    `${count(partitions.length, 'partition')}.`
+  )
+}
+
+// ---- lag ----------------------------------------------------------------------------------------------------
+
+function assessLag(observation: GroupObservation, description: GroupDescription, lag: GroupLag): Finding[] {
+  const name = partitionName(lag)
+  if (lag.error !== undefined) {
+    const message = sentence(`the group cannot read ${name}, or its lag is unknown: ${lag.error.message}`)
+    return [{ code: 'lag-unknown', severity: 'error', message, nextStep: `Run ${command('explain', name)}.` }]
+  }
+  const findings = outOfRange(description, lag)
+  if (!isLagging(lag)) return findings
+  if (lag.memberId === '') return [...findings, ...unread(description, lag)]
+  const progress = observation.progress.get(name)
+  if (progress === undefined || observation.watchedMs === 0) return findings
+  const member = memberText(description, lag.memberId)
+  return [
+    ...findings,
+    ...(progress.lastCommit === undefined ? [stuck(observation, lag, member)] : moving(progress, lag, member))
+  ]
+}
+
+function lagText(lag: GroupLag): string {
+  const age = lag.behindMs < 0 ? '' : ` (${durationText(lag.behindMs)})`
+  return `${count(lag.records, 'record')}${age} behind in ${partitionName(lag)}`
+}
+
+function memberText({ members }: GroupDescription, memberId: string): string {
+  const member = members.find((one) => one.memberId === memberId)
+  if (member === undefined) return `member ${JSON.stringify(memberId)}`
+  return `member ${JSON.stringify(member.clientId === '' ? memberId : member.clientId)} at ${member.host}`
+}
+
+function outOfRange({ group }: GroupDescription, lag: GroupLag): Finding[] {
+  const { highWatermark, logStartOffset, offset } = lag
+  if (offset < 0 || (offset >= logStartOffset && offset <= highWatermark)) return []
+  const isBefore = offset < logStartOffset
+  const why = isBefore
+    ? `the log starts at ${logStartOffset}, so the group lost ${count(logStartOffset - offset, 'record')} to ` +
+      'retention or a trim before reading them'
+    : `the high watermark is only ${highWatermark}: the offset was set too high, or the log lost records`
+  const reset = command('group reset', group, `--topic=${partitionName(lag)} --to ${isBefore ? 'start' : 'end'}`)
+  return [
+    {
+      code: 'offset-out-of-range',
+      severity: 'warning',
+      message: `The committed offset of ${partitionName(lag)} is ${offset}, but ${why}.`,
+      nextStep:
+        'A consumer resumes according to its reset policy. To choose the position, ' +
+        `stop the group and run ${reset}.`
+    }
+  ]
+}
+
+function unread({ members, rebalances }: GroupDescription, lag: GroupLag): Finding[] {
+  if (members.length === 0) {
+    return [
+      {
+        code: 'no-members',
+        severity: 'warning',
+        message: `The group is ${lagText(lag)} and has no members.`,
+        nextStep:
+          'Start its consumers. Those that assign partitions manually are not members, and may still be running.'
+      }
+    ]
+  }
+  // During a rebalance, partitions have no owner for a while.
+  if (rebalances.at(-1)?.durationMs === -1) return []
+  const isSubscribed = members.some(({ topics }) => topics.includes(lag.topic))
+  return [
+    {
+      code: 'partition-unassigned',
+      severity: 'warning',
+      message:
+        `The group is ${lagText(lag)}, because ` +
+        `${isSubscribed ? 'it is assigned to no member' : `no member subscribes to ${lag.topic}`}.`,
+      nextStep: 'Check the subscriptions of the consumers. If the group no longer reads the topic, ignore this lag.'
+    }
+  ]
+}
+
+function stuck({ nowMs, stableOffsets, watchedMs }: GroupObservation, lag: GroupLag, member: string): Finding {
+  const name = partitionName(lag)
+  const stable = stableOffsets.get(name)
+  // The lag is counted from the first unread record, which skips the transaction markers after the committed offset.
+  if (stable !== undefined && lag.highWatermark - lag.records >= stable.offset) {
+    const { nextStep, owner } = describeTransaction(name, stable.transaction, nowMs)
+    return {
+      code: 'consumer-blocked-by-transaction',
+      severity: 'error',
+      message:
+        `The group is ${lagText(lag)} because it has reached an open transaction at offset ${stable.offset}, ` +
+        `which a read_committed consumer cannot pass.${owner}`,
+      nextStep
+    }
+  }
+  const position = lag.offset < 0 ? 'has never committed an offset' : `is still at offset ${lag.offset}`
+  const offset = Math.max(lag.offset, lag.logStartOffset)
+  const consume = command('consume', lag.topic, `--partition ${lag.partition} --from ${offset} --max 1`)
+  return {
+    code: 'consumer-stuck',
+    severity: 'error',
+    message:
+      `The group is ${lagText(lag)} and stuck: ${member} committed no progress in ${durationText(watchedMs)} ` +
+      `and ${position}.`,
+    nextStep:
+      'Check the log of that consumer. It may be failing on one record, or be blocked, paused or not committing. ' +
+      `${consume} shows its next record.`
+  }
+}
+
+function moving({ first, firstCommit, lastCommit }: Progress, lag: GroupLag, member: string): Finding[] {
+  const [from, to] = [firstCommit === lastCommit ? first : firstCommit!, lastCommit!]
+  const perSecond = (records: number) => (records * 1000) / Math.max(to.atMs - from.atMs, 1)
+  const read = perSecond(to.offset - (from.offset < 0 ? lag.logStartOffset : from.offset))
+  const written = perSecond(to.highWatermark - from.highWatermark)
+  // The records can have old timestamps for another reason than lag, as they do during a backfill.
+  if (lag.records < (read * LAG_MS) / 1000) return []
+  const rounded = (rate: number) => (Math.abs(rate) < 10 ? Number(rate.toFixed(1)) : Math.round(rate))
+  const rates = `${member} commits ${rounded(read)} records/s while producers write ${rounded(written)} records/s`
+  if (read > written) {
+    const left = durationText((lag.records / (read - written)) * 1000)
+    const message = `The group is ${lagText(lag)} and catching up: ${rates}, which closes the gap in about ${left}.`
+    return [{ code: 'consumer-catching-up', severity: 'info', message }]
+  }
+  return [
+    {
+      code: 'consumer-slow',
+      severity: 'warning',
+      message: `The group is ${lagText(lag)}. It is not stuck but too slow: ${rates}.`,
+      nextStep:
+        'Speed up the processing, or add consumers. Each partition has one consumer, so you may need more partitions.'
+    }
+  ]
+}
+
+// ---- rebalances ---------------------------------------------------------------------------------------------
+
+function causeText(description: GroupDescription, { cause, memberId }: Rebalance): string {
+  if (cause === 'topics changed') return 'a subscribed topic changed'
+  if (memberId === '')
+    return cause === 'restarted' ? 'the coordinator restarted the rebalance' : `a member ${CAUSES[cause] ?? cause}`
+  return `${memberText(description, memberId)} ${CAUSES[cause] ?? cause}`
+}
+
+function assessRebalances(description: GroupDescription, nowMs: number): Finding[] {
+  const last = description.rebalances.at(-1)
+  if (last === undefined) return []
+  const age = durationText(nowMs - last.started)
+  const because = `because ${causeText(description, last)}`
+  const latest: Finding =
+    last.durationMs < 0 && nowMs - last.started >= LONG_REBALANCE_MS
+      ? {
+          code: 'rebalance-stuck',
+          severity: 'error',
+          message:
+            `A rebalance began ${age} ago ${because}, and it is still waiting for a member to ` +
+            `${description.type === 'classic' ? 'rejoin' : 'give up partitions'} (${description.state}).`,
+          nextStep:
+            'Look for a consumer that is busy with one batch or has died. The coordinator removes it after its ' +
+            'rebalance timeout, which is max.poll.interval.ms in Kafka clients.'
+        }
+      : {
+          code: 'last-rebalance',
+          severity: 'info',
+          message:
+            `The last rebalance began ${age} ago, at ${timeText(last.started)}, ${because}. It ` +
+            `${last.durationMs < 0 ? 'is still in progress' : `took ${durationText(last.durationMs)}`}.`
+        }
+  return [...repeatedRebalances(description.rebalances.filter(({ started }) => nowMs - started < RECENT_MS)), latest]
+}
+
+function repeatedRebalances(recent: readonly Rebalance[]): Finding[] {
+  const having = (cause: string) => recent.filter((rebalance) => rebalance.cause === cause).length
+  if (recent.length - having('joined') < REPEATED_MIN) return []
+  const causes = [...new Set(recent.map(({ cause }) => cause))].sort((a, b) => having(b) - having(a))
+  const message =
+    `The group rebalanced ${count(recent.length, 'time')} in the last ${durationText(RECENT_MS)}. The causes were ` +
+    `${list(causes.map((cause) => `"${cause}" (${having(cause)})`))}.`
+  if (having('timed out') >= REPEATED_MIN) {
+    const nextStep =
+      'Members miss heartbeats or take too long between polls. Look for pauses and crashes of the consumers, process ' +
+      'fewer records per poll, or raise their session timeout and max.poll.interval.ms.'
+    return [{ code: 'members-timing-out', severity: 'warning', message, nextStep }]
+  }
+  const nextStep =
+    having('subscription changed') + having('topics changed') >= REPEATED_MIN
+      ? 'Check why the subscriptions of the consumers, or the topics that they match, keep changing.'
+      : 'Unless this is a deployment, check why the consumers keep restarting. ' +
+        'Members with an instance id restart without a rebalance.'
+  return [{ code: 'frequent-rebalances', severity: 'warning', message, nextStep }]
+}
+
+function idleMembers({ members, protocolType, state }: GroupDescription): Finding[] {
+  const idle = members.filter(({ partitions, topics }) => partitions.length === 0 && topics.length > 0).length
+  if (idle === 0 || state !== 'Stable' || protocolType !== 'consumer') return []
+  const message =
+    `${idle} of ${count(members.length, 'member')} ${idle === 1 ? 'has' : 'have'} no partition, ` +
+    'because a partition has only one consumer.'
+  return [{ code: 'idle-members', severity: 'info', message }]
+}

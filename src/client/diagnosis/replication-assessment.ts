@@ -1,0 +1,301 @@
+// Tells why a partition takes no writes, why a replica is out of sync, and what holds back the high watermark. This
+// module performs no I/O.
+
+import { ErrorCode } from '../../base/error-code.ts'
+import type { LocalReplica } from '../../rpc/messages.ts'
+import { leaderReport } from '../admin/replica-description.ts'
+import type { ObservedPartition, ReplicaObservation } from '../admin/replica-observer.ts'
+import { failureReason } from '../errors.ts'
+import type { Finding, PartitionMove } from '../types.ts'
+import { hasQuorum } from './health-findings.ts'
+import type { TopicObservation } from './topic-observer.ts'
+import { command, count, durationText, list, named, sentence } from './wording.ts'
+
+/** The high watermark counts as held back after it has not advanced for this long. */
+const STALL_MS = 2_000
+
+interface PartitionContext extends ReplicaObservation {
+  readonly name: string
+  readonly observed: ObservedPartition
+  /** The leader's report. */
+  readonly led: LocalReplica | undefined
+  readonly move: PartitionMove | undefined
+  readonly hasController: boolean
+  isDraining(broker: number): boolean
+}
+
+/** The reason why a replica does not keep up. `reason` completes a sentence that ends in "because". */
+interface ReplicaCause {
+  readonly code: Finding['code']
+  readonly reason: string
+  readonly nextStep: string
+}
+
+export function assessReplication(
+  { health, moves }: TopicObservation,
+  replicas: ReplicaObservation,
+  observed: ObservedPartition
+): Finding[] {
+  const cluster = health?.observation.metadata?.cluster
+  const context: PartitionContext = {
+    ...replicas,
+    name: `${replicas.topic}:${observed.partition}`,
+    observed,
+    led: leaderReport(observed),
+    move: moves.get(observed.partition),
+    hasController: hasQuorum(health),
+    isDraining: (broker) => cluster?.brokers.find(({ id }) => id === broker)?.state === 'draining'
+  }
+  if (observed.leader < 0) return [noLeader(context), ...corruption(context)]
+  return [
+    ...rejectedWrites(context),
+    ...heldHighWatermark(context),
+    ...observed.replicas.filter((id) => !observed.isr.includes(id)).map((id) => outOfSync(context, id)),
+    ...stalledMove(context),
+    ...corruption(context)
+  ]
+}
+
+// ---- writes -------------------------------------------------------------------------------------------------
+
+function noLeader(context: PartitionContext): Finding {
+  const { name, observed } = context
+  const { isr, replicas, reported } = observed
+  const causes = isr.flatMap((id) => brokerCause(context, id) ?? [])
+  const why =
+    isr.length === 0
+      ? 'No replica is known to have every acknowledged record.'
+      : causes.length === 0
+        ? `The controller has not elected its in-sync replica on ${named('broker', isr)} yet.`
+        : `Only ${named('broker', isr)} can lead it without losing records, ` +
+          `but ${list(causes.map(({ reason }) => reason))}.`
+  const candidates = replicas.flatMap((id) => {
+    const replica = reported.get(id)
+    return isr.includes(id) || replica?.role !== 'follower' ? [] : [`broker ${id} (at offset ${replica.logEndOffset})`]
+  })
+  const unclean =
+    candidates.length === 0
+      ? ''
+      : ` As a last resort, ${command('partition elect', name, '--unclean')} elects one of the out-of-sync ` +
+        `replicas, ${list(candidates)}, and loses all later records.`
+  return {
+    code: 'no-leader',
+    severity: 'error',
+    ...(isr.length === 1 ? { broker: isr[0]! } : {}),
+    message: `${name} takes no writes and serves no reads because it has no leader. ${why}`,
+    nextStep: `${causes[0]?.nextStep ?? 'Start the brokers that host its replicas, and check the controller log.'}${unclean}`
+  }
+}
+
+function rejectedWrites(context: PartitionContext): Finding[] {
+  const { brokers, led, name, observed } = context
+  if (led === undefined) return silentLeader(context)
+  const broker = observed.leader
+  const findings: Finding[] = []
+  if (brokers.get(broker)?.response?.diskFull === true) {
+    findings.push({
+      code: 'disk-full',
+      severity: 'error',
+      broker,
+      message:
+        `${name} takes no writes because its leader, broker ${broker}, ` +
+        'has less free disk space than log.min.free.bytes.',
+      nextStep:
+        'Free up space on that volume or shorten a retention. ' +
+        `\`weir explain broker ${broker}\` shows the largest topics.`
+    })
+  }
+  if (led.underMinIsr) {
+    // The leader keeps a disconnected follower in the ISR, but does not count it.
+    const inSync = observed.isr.filter((id) => !led.followers.some((one) => one.brokerId === id && one.disconnected))
+    const missing = observed.replicas.filter((id) => !inSync.includes(id))
+    const minimum = brokers.get(broker)?.response?.settings.find(({ key }) => key === 'min.insync.replicas')?.value
+    findings.push({
+      code: 'under-min-isr',
+      severity: 'error',
+      message:
+        `${name} rejects writes with acks=all, and its high watermark stays at ${led.highWatermark}, because it has ` +
+        `only ${count(inSync.length, 'in-sync replica')} (${named('broker', inSync)}) and min.insync.replicas is ` +
+        `${minimum ?? 'higher'}.`,
+      nextStep:
+        `Bring ${named('broker', missing)} back in sync. To accept writes with fewer copies in the meantime, run ` +
+        `${command('topic alter', context.topic, `--set min.insync.replicas=${inSync.length}`)}.`
+    })
+  }
+  return findings
+}
+
+function silentLeader({ brokers, hasController, name, observed }: PartitionContext): Finding[] {
+  const broker = observed.leader
+  const { address = '', error } = brokers.get(broker) ?? {}
+  if (error?.code === ErrorCode.UNSUPPORTED_VERSION) return []
+  if (error === undefined || error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
+    const hasFailed = observed.reported.get(broker)?.role === 'failed'
+    const reason = hasFailed ? 'its log has had a disk error' : 'it has not finished opening the log'
+    return [
+      {
+        code: 'leader-not-ready',
+        severity: 'error',
+        broker,
+        message: `Broker ${broker} is the leader of ${name} but does not serve it, because ${reason}.`,
+        nextStep: `If this lasts for more than a few seconds, check the log and the disk of broker ${broker}.`
+      }
+    ]
+  }
+  return [
+    {
+      code: 'leader-unreachable',
+      severity: 'error',
+      broker,
+      message:
+        `This client cannot write to ${name} because its leader, broker ${broker} at ${address}, does not respond ` +
+        `(${failureReason(error)}).${hasController ? '' : ' No other leader can be elected without an active controller.'}`,
+      nextStep: hasController
+        ? 'If the broker is down, another replica takes over within seconds. ' +
+          'Otherwise run `weir doctor` to check the address.'
+        : `Restore the controller quorum, or start broker ${broker}.`
+    }
+  ]
+}
+
+// ---- replicas -----------------------------------------------------------------------------------------------
+
+/** Returns the state of the broker or its disk that keeps the replica from working, if there is one. */
+function brokerCause(context: PartitionContext, id: number): ReplicaCause | undefined {
+  const { brokers, hasController, led, observed } = context
+  const reply = brokers.get(id)
+  const isRunning = reply?.response !== undefined || reply?.error?.code === ErrorCode.UNSUPPORTED_VERSION
+  const isDisconnected = led?.followers.some(({ brokerId, disconnected }) => brokerId === id && disconnected) === true
+  const cause = (code: Finding['code'], reason: string, nextStep: string) => ({ code, reason, nextStep })
+  // Without a quorum, a broker that is down cannot be fenced.
+  if (!isRunning && (reply?.fenced !== false || (isDisconnected && !hasController))) {
+    return cause('replica-down', `broker ${id} is down`, `Start broker ${id}.`)
+  }
+  if (reply?.fenced === true) {
+    const reason = `broker ${id} is running but fenced, as it is still starting or cannot reach the controller`
+    return cause('replica-fenced', reason, `Run \`weir explain broker ${id}\`.`)
+  }
+  if (observed.reported.get(id)?.role === 'failed') {
+    const nextStep = `See the log of broker ${id} for the error. The replica recovers once its files are usable again.`
+    return cause('replica-failed', `the log on broker ${id} has had a disk error`, nextStep)
+  }
+  if (reply?.response?.diskFull === true) {
+    const nextStep = `Free up space on that volume. \`weir explain broker ${id}\` shows the largest topics.`
+    return cause('replica-disk-full', `the disk of broker ${id} is full`, nextStep)
+  }
+  if (isDisconnected) {
+    const reason = `the leader, broker ${observed.leader}, cannot reach broker ${id}`
+    const nextStep = `Check that broker ${id} is running, and the network between the gRPC ports of the two brokers.`
+    return cause('replica-disconnected', reason, nextStep)
+  }
+  if (context.isDraining(id) && !observed.isr.includes(id)) {
+    return cause('replica-draining', `broker ${id} is drained`, `Run \`weir node resume ${id}\`.`)
+  }
+  return undefined
+}
+
+function progressCause({ led, move, observed }: PartitionContext, id: number): ReplicaCause {
+  const etaMs = move?.progress?.etaMs
+  const wait = etaMs === undefined ? 'Wait for it to catch up' : `Wait about ${durationText(etaMs)} for it to catch up`
+  if (led?.followers.some(({ brokerId, throttled }) => brokerId === id && throttled) === true) {
+    return {
+      code: 'replica-throttled',
+      reason: `a replication throttle limits the rate at which broker ${id} receives records`,
+      nextStep: `${wait}, or raise move.max.bytes.per.second or the replication.throttled.rate settings of the brokers.`
+    }
+  }
+  const { ackableOffset = 0, logEndOffset = 0 } = observed.reported.get(id) ?? {}
+  const reason =
+    move?.adding.includes(id) === true
+      ? `broker ${id} is still copying the partition for a move`
+      : ackableOffset < logEndOffset
+        ? `broker ${id} has not flushed ${count(logEndOffset - ackableOffset, 'record')} that it has received`
+        : `broker ${id} has not caught up with the leader`
+  const nextStep = `${wait}. If the gap does not shrink, check the disk and the network of broker ${id}.`
+  return { code: 'replica-behind', reason, nextStep }
+}
+
+function outOfSync(context: PartitionContext, id: number): Finding {
+  const { hasController, led, name, observed } = context
+  const { code, nextStep, reason } = brokerCause(context, id) ?? progressCause(context, id)
+  const progress = led?.followers.find(({ brokerId }) => brokerId === id)
+  const offset = observed.reported.get(id)?.logEndOffset ?? progress?.acknowledgedOffset ?? -1
+  const sinceMs = progress?.sinceCaughtUpMs ?? -1
+  const gap =
+    led === undefined || offset < 0 || offset >= led.logEndOffset
+      ? ''
+      : ` It is at offset ${offset}, ${count(led.logEndOffset - offset, 'record')} behind the leader` +
+        `${sinceMs > 0 ? `, and last had all records ${durationText(sinceMs)} ago` : ''}.`
+  const rejoin = hasController ? '' : ' It cannot rejoin the ISR without an active controller.'
+  const message = `The replica of ${name} on broker ${id} is out of sync because ${reason}.${gap}${rejoin}`
+  return { code, severity: 'warning', broker: id, message, nextStep }
+}
+
+function heldHighWatermark(context: PartitionContext): Finding[] {
+  const { hasController, led, name, observed } = context
+  if (led === undefined || led.stalledMs < STALL_MS || led.underMinIsr) return []
+  const stall =
+    `The high watermark of ${name} has been at ${led.highWatermark} for ${durationText(led.stalledMs)}, so ` +
+    `${count(led.logEndOffset - led.highWatermark, 'record')} cannot be acknowledged or read.`
+  if (led.ackableOffset <= led.highWatermark) {
+    return [
+      {
+        code: 'disk-holds-high-watermark',
+        severity: 'error',
+        broker: observed.leader,
+        message: `${stall} The leader, broker ${observed.leader}, has not flushed them to its own disk.`,
+        nextStep:
+          `Check the disk of broker ${observed.leader}. ` +
+          `\`weir node drain ${observed.leader}\` moves leadership away from it.`
+      }
+    ]
+  }
+  return led.followers
+    .filter(
+      ({ acknowledgedOffset, brokerId }) => observed.isr.includes(brokerId) && acknowledgedOffset <= led.highWatermark
+    )
+    .map(({ brokerId }): Finding => {
+      const { nextStep, reason } = brokerCause(context, brokerId) ?? progressCause(context, brokerId)
+      const removal = hasController
+        ? 'The leader removes the replica from the ISR after replica.lag.time.max.ms.'
+        : 'The leader cannot remove the replica from the ISR without an active controller.'
+      return {
+        code: 'follower-holds-high-watermark',
+        severity: 'error',
+        broker: brokerId,
+        message:
+          `${stall} The in-sync replica on broker ${brokerId} has not acknowledged them, ` +
+          `because ${reason}. ${removal}`,
+        nextStep
+      }
+    })
+}
+
+function stalledMove({ move, name, topic }: PartitionContext): Finding[] {
+  if (move?.stall === undefined) return []
+  return [
+    {
+      code: 'move-stalled',
+      severity: 'warning',
+      message: sentence(`the move of ${name} cannot complete: ${move.stall.message}`),
+      nextStep: `Remove the cause, or cancel the move. \`weir partition moves --topic=${topic}\` shows its progress.`
+    }
+  ]
+}
+
+function corruption({ name, observed }: PartitionContext): Finding[] {
+  return [...observed.reported]
+    .filter(([, { corrupt }]) => corrupt.length > 0)
+    .map(([broker, { corrupt }]) => ({
+      code: 'records-corrupt',
+      severity: broker === observed.leader ? 'error' : 'warning',
+      broker,
+      message:
+        `The replica of ${name} on broker ${broker} has corrupt records at offsets ` +
+        `${list(corrupt.map(({ firstOffset, lastOffset }) => `${firstOffset} to ${lastOffset}`))}.`,
+      nextStep:
+        observed.replicas.length > 1
+          ? `Check the disk of broker ${broker}. The broker repairs the records if another replica has them intact.`
+          : `Check the disk of broker ${broker}. No other replica has these records, so consumers must skip them.`
+    }))
+}

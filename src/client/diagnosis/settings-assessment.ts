@@ -1,0 +1,143 @@
+// Finds the settings that put data or availability at risk. This module performs no I/O.
+
+import type { Finding, Severity } from '../types.ts'
+import type { Settings, SetupObservation } from './doctor-observer.ts'
+import type { Assessment } from './findings.ts'
+import { command, count, named } from './wording.ts'
+
+type Topic = SetupObservation['topics'][number]
+
+interface TopicRule {
+  readonly code: Finding['code']
+  readonly severity: Severity
+  applies(topic: Topic, brokers: number): boolean
+  /** Completes a sentence that begins with the affected topics. */
+  readonly risk: string
+  nextStep(topic: Topic, brokers: number): string
+}
+
+const valueOf = (settings: Settings, key: string) => settings.get(key)?.value
+const minIsrOf = ({ settings }: Topic) => Number(valueOf(settings, 'min.insync.replicas'))
+
+const TOPIC_RULES: readonly TopicRule[] = [
+  {
+    code: 'unclean-election-enabled',
+    severity: 'warning',
+    applies: ({ replicationFactor, settings }) =>
+      replicationFactor > 1 && valueOf(settings, 'unclean.leader.election.enable') === 'true',
+    risk: 'unclean.leader.election.enable is true, so a failover can lose acknowledged records',
+    nextStep: (topic) => change(topic, 'unclean.leader.election.enable', 'false')
+  },
+  {
+    code: 'single-replica',
+    severity: 'warning',
+    applies: ({ replicationFactor }, brokers) => replicationFactor === 1 && brokers > 1,
+    risk:
+      'the replication factor is 1, so a restart of one broker stops a partition, ' +
+      'and the loss of its disk loses the records',
+    nextStep: ({ name }, brokers) =>
+      `Run ${command('topic alter', name, `--replication-factor ${Math.min(brokers, 3)}`)}.`
+  },
+  {
+    code: 'min-isr-equals-replicas',
+    severity: 'warning',
+    applies: (topic) => topic.replicationFactor > 1 && minIsrOf(topic) >= topic.replicationFactor,
+    risk:
+      'min.insync.replicas is not below the replication factor, ' +
+      'so a restart of one broker stops writes with acks=all',
+    nextStep: (topic) =>
+      `${change(topic, 'min.insync.replicas', String(topic.replicationFactor - 1))} Or add a replica.`
+  },
+  {
+    code: 'unflushed-single-copy',
+    severity: 'warning',
+    applies: (topic) =>
+      valueOf(topic.settings, 'flush.mode') === 'replicated' &&
+      Math.min(minIsrOf(topic), topic.replicationFactor) === 1,
+    risk:
+      'flush.mode is replicated while one in-sync replica suffices, ' +
+      'so a power loss on one broker can lose acknowledged records',
+    nextStep: (topic) =>
+      topic.replicationFactor > 2 ? change(topic, 'min.insync.replicas', '2') : change(topic, 'flush.mode', 'sync')
+  }
+]
+
+/** Returns the change that overrides the value where it comes from. */
+function change({ name, settings }: Topic, key: string, value: string): string {
+  const source = settings.get(key)?.source
+  return source === 'topic' || source === 'default'
+    ? `Run ${command('topic alter', name, `--set ${key}=${value}`)}.`
+    : 'The value is inherited from the brokers. To change it for all topics, ' +
+        `run \`weir config alter broker --set ${key}=${value}\`.`
+}
+
+export function assessSettings(observation: SetupObservation): Assessment {
+  const { brokers, brokerSettings, topics } = observation
+  const findings = [
+    ...TOPIC_RULES.flatMap((rule): Finding[] => {
+      const affected = topics.filter((topic) => rule.applies(topic, brokers.length))
+      const [first] = affected
+      if (first === undefined) return []
+      const message = `In ${named(
+        'topic',
+        affected.map(({ name }) => name)
+      )}, ${rule.risk}.`
+      return [
+        {
+          code: rule.code,
+          severity: rule.severity,
+          topic: first.name,
+          message,
+          nextStep: rule.nextStep(first, brokers.length)
+        }
+      ]
+    }),
+    ...assessNodes(observation)
+  ]
+  const isPassed = brokerSettings.size + topics.length > 0 && findings.every(({ severity }) => severity === 'info')
+  const message =
+    `No risky setting was found in ${count(brokerSettings.size, 'broker')} and ` + `${count(topics.length, 'topic')}.`
+  return { findings, passed: isPassed ? [{ check: 'settings', message }] : [] }
+}
+
+function assessNodes({ brokers, brokerSettings, health }: SetupObservation): Finding[] {
+  const having = (key: string, value: string) =>
+    [...brokerSettings]
+      .flatMap(([id, settings]) => (valueOf(settings, key) === value ? [id] : []))
+      .sort((a, b) => a - b)
+  const findings: Finding[] = []
+  const unreserved = having('log.min.free.bytes', '0')
+  if (unreserved.length > 0) {
+    findings.push({
+      code: 'no-disk-reserve',
+      severity: 'warning',
+      message:
+        `On ${named('broker', unreserved)}, log.min.free.bytes is 0, ` +
+        'so producers can fill the disk until logs fail.',
+      nextStep:
+        `Remove \`log.min.free.bytes: 0\`. \`weir config describe broker ${unreserved[0]} --changed\` shows ` +
+        'where it is set.'
+    })
+  }
+  const permissive = having('allow.everyone.if.no.acl.found', 'true')
+  if (permissive.length > 0) {
+    findings.push({
+      code: 'allow-everyone',
+      severity: 'warning',
+      message:
+        `On ${named('broker', permissive)}, allow.everyone.if.no.acl.found is true, ` +
+        'so every user has full access to each resource that has no ACL.',
+      nextStep:
+        'Add the ACLs that the clients need, and then remove `allow.everyone.if.no.acl.found: true` from every node.'
+    })
+  }
+  if (health?.observation.metadata?.quorum.voters.length === 1 && brokers.length > 1) {
+    findings.push({
+      code: 'single-controller',
+      severity: 'info',
+      message: 'The cluster has one controller. While it is down, no partition can fail over.',
+      nextStep: 'For production, add two controllers with `weir quorum add`.'
+    })
+  }
+  return findings
+}

@@ -1,0 +1,117 @@
+// Tells what is wrong with a certificate, or with the TLS settings of this client. This module performs no I/O.
+
+import { bareHost, hostOf } from '../../base/address.ts'
+import type { Finding } from '../types.ts'
+import type { Endpoint, SetupObservation } from './doctor-observer.ts'
+import { durationText, list, timeText } from './wording.ts'
+
+/** A certificate that expires sooner is reported. Nodes log a warning from the same day on. */
+const EXPIRING_MS = 14 * 86_400_000
+const TIME_ERRORS: ReadonlySet<string | undefined> = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID'])
+
+function error(code: Finding['code'], message: string, nextStep: string): Finding {
+  return { code, severity: 'error', message, nextStep }
+}
+
+/** A client without TLS settings has no CA against which a certificate could be checked. */
+export function assessServerCertificate(
+  { client, nowMs }: SetupObservation,
+  { address, node, probe }: Endpoint
+): Finding[] {
+  if (client.tls === undefined || probe?.certificate === undefined) return []
+  const { chainError, hosts, issuer, matchesHost, validFromMs, validToMs } = probe.certificate
+  const name = `The certificate of ${node === undefined ? 'the node' : `${node.kind} ${node.id}`} at ${address}`
+  const reissue = `\`weir secure node DIR ${node === undefined ? 'NODE' : `${node.kind}-${node.id}`}\``
+  const renew =
+    `Renew it, for example with ${reissue}, and replace the file in the node's \`tls.cert.file\`. ` +
+    'No restart is needed.'
+  const findings: Finding[] = []
+  if (chainError !== undefined && !TIME_ERRORS.has(chainError)) {
+    const trusted = client.tls.ca === undefined ? 'the default CAs of Node.js' : `the CAs in ${client.tls.ca}`
+    const message =
+      `${name} was issued by ${JSON.stringify(issuer)}, ` + `and cannot be verified with ${trusted} (${chainError}).`
+    const nextStep =
+      "Set `tls.ca` in the client file to the cluster's CA, which is the file in the nodes' `tls.ca.file`."
+    findings.push(error('certificate-untrusted', message, nextStep))
+  } else if (chainError === 'CERT_NOT_YET_VALID') {
+    const message =
+      `${name}, or that of its CA, is not valid yet. It starts at ${timeText(validFromMs)}, ` +
+      `and this client's time is ${timeText(nowMs)}.`
+    findings.push(
+      error(
+        'certificate-not-yet-valid',
+        message,
+        'Check the clocks of this machine and of the one that issued the certificate.'
+      )
+    )
+  } else if (chainError !== undefined) {
+    findings.push(
+      validToMs <= nowMs
+        ? error(
+            'certificate-expired',
+            `${name} expired ${durationText(nowMs - validToMs)} ago, at ${timeText(validToMs)}.`,
+            renew
+          )
+        : error(
+            'certificate-expired',
+            `${name} was issued by ${JSON.stringify(issuer)}, whose own certificate has expired.`,
+            'Renew the certificate of the CA.'
+          )
+    )
+  } else if (validToMs - nowMs < EXPIRING_MS) {
+    const message = `${name} expires in ${durationText(validToMs - nowMs)}, at ${timeText(validToMs)}.`
+    findings.push({ code: 'certificate-expiring', severity: 'warning', message, nextStep: renew })
+  }
+  if (!matchesHost) {
+    const host = bareHost(hostOf(address))
+    const message = `${name} is valid for ${list(hosts) || 'no host'}, but not for ${host}.`
+    const nextStep = `Connect by a name in the certificate, or add ${host} to its hosts, for example with ${reissue}.`
+    findings.push(error('certificate-name-mismatch', message, nextStep))
+  }
+  return findings
+}
+
+/** Returns the reason why a gRPC request failed, if it is a disagreement about TLS or the client's certificate. */
+export function assessHandshake({ client }: SetupObservation, { address, probe }: Endpoint): Finding | undefined {
+  if (probe === undefined || (probe.protocol !== undefined && probe.protocol !== 'grpc')) return undefined
+  if (probe.certificate === undefined) {
+    if (probe.protocol === undefined || client.tls === undefined) return undefined
+    const nextStep = 'Remove `tls` from the client file, or set `tls.mode: required` and a certificate on the node.'
+    return error('tls-not-enabled', `This client uses TLS, but the node at ${address} does not.`, nextStep)
+  }
+  if (client.tls === undefined) {
+    const nextStep = 'Pass `--client FILE` with a client file from `weir secure`, or set the `tls` option of `connect`.'
+    return error('tls-required', `The node at ${address} requires TLS, but this client does not use it.`, nextStep)
+  }
+  if (probe.protocol !== undefined || probe.isClosed !== true) return undefined
+  const closes = `The node at ${address} closes the connection after the TLS handshake`
+  const issue = '`weir secure client DIR NAME` issues one'
+  return client.tls.cert === undefined
+    ? error(
+        'client-certificate-required',
+        `${closes}, because it requires a client certificate and this client has none.`,
+        `Set \`tls.cert\` in the client file (${issue}). To allow passwords and tokens instead, ` +
+          'set `tls.client.auth: none` and `sasl.enabled.mechanisms` on the nodes.'
+      )
+    : error(
+        'client-certificate-rejected',
+        `${closes}, so it does not accept the certificate in ${client.tls.cert}. ` +
+          'It may be from another CA, or revoked.',
+        `Set \`tls.cert\` in the client file to a certificate from the cluster's CA (${issue}). ` +
+          'The node logs the reason as "rejected connection".'
+      )
+}
+
+export function assessClientCertificate({ client: { expiresMs, tls }, nowMs }: SetupObservation): Finding[] {
+  if (expiresMs - nowMs >= EXPIRING_MS) return []
+  return [
+    {
+      code: 'certificate-expiring',
+      severity: 'warning',
+      message:
+        `The certificate of this client, ${tls?.cert}, expires in ${durationText(expiresMs - nowMs)}, ` +
+        `at ${timeText(expiresMs)}.`,
+      nextStep: 'Renew it, for example with `weir secure client DIR NAME`.'
+    }
+  ]
+}

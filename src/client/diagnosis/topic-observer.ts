@@ -1,0 +1,105 @@
+// Collects the input of `assessTopic`. Only the reports of the replicas are required, and they need nothing but the
+// DESCRIBE permission on the topic and one running broker.
+
+import { ErrorCode, WeirError } from '../../base/error-code.ts'
+import { leaderReport } from '../admin/replica-description.ts'
+import { observeReplicas, type ReplicaObservation } from '../admin/replica-observer.ts'
+import type { ClusterClient } from '../cluster/cluster-client.ts'
+import type { ActiveProducer, Admin, HealthReport, PartitionMove, SkippedCheck, TransactionListing } from '../types.ts'
+import { lastDeletion, lastLeaderChange, type PastChange } from './history-lookup.ts'
+import { OptionalChecks } from './optional-checks.ts'
+
+/** Open transactions are looked up in at most this many partitions, because each needs its own requests. */
+const BLOCKED_PARTITIONS_MAX = 10
+
+/** The transaction that starts at the last stable offset of a partition. */
+export interface BlockingTransaction {
+  readonly producer: ActiveProducer
+  /** Undefined if no coordinator lists an open transaction of the producer. */
+  readonly listing: TransactionListing | undefined
+}
+
+export interface TopicObservation {
+  readonly topic: string
+  readonly partition: number | undefined
+  readonly nowMs: number
+  /** An error if the topic or partition does not exist, or if the caller may not describe it. */
+  readonly replicas: ReplicaObservation | WeirError
+  readonly health: HealthReport | undefined
+  /** By partition. */
+  readonly moves: ReadonlyMap<number, PartitionMove>
+  /** By partition. A partition is missing if its transaction could not be determined. */
+  readonly transactions: ReadonlyMap<number, BlockingTransaction>
+  /** The last leader change or, if the topic does not exist, its deletion. */
+  readonly lastChange: PastChange | undefined
+  readonly skipped: readonly SkippedCheck[]
+}
+
+const SUBJECT_ERRORS: ReadonlySet<number> = new Set([
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED
+])
+
+export async function observeTopic(
+  client: ClusterClient,
+  admin: Admin,
+  topic: string,
+  partition: number | undefined
+): Promise<TopicObservation> {
+  const checks = new OptionalChecks(client)
+  const partitions = partition === undefined ? undefined : [partition]
+  const [replicas, health] = await Promise.all([
+    observeReplicas(client, { topic, partitions, includeStorage: true }).catch((error: unknown) => {
+      if (error instanceof WeirError && SUBJECT_ERRORS.has(error.code)) return error
+      throw error
+    }),
+    checks.health()
+  ])
+  const observed = { topic, partition, replicas, health, skipped: checks.skipped }
+  if (replicas instanceof WeirError) {
+    const isUnknown = replicas.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    const lastChange = isUnknown ? await lastDeletion(checks, admin, topic) : undefined
+    return { ...observed, nowMs: client.ports.clock.wallMs(), moves: new Map(), transactions: new Map(), lastChange }
+  }
+  const isInSync = replicas.partitions.every(({ isr, replicas: assigned }) => isr.length === assigned.length)
+  const [listed = [], transactions, lastChange] = await Promise.all([
+    isInSync ? [] : checks.askController('partition moves', () => admin.listMoves([topic])),
+    findBlockingTransactions(checks, admin, replicas),
+    lastLeaderChange(checks, admin, topic, partition)
+  ])
+  const moves = new Map(listed.map((move) => [move.partition, move]))
+  return { ...observed, nowMs: client.ports.clock.wallMs(), moves, transactions, lastChange }
+}
+
+/** Finds the transactions that hold back the last stable offset, in the partitions where they hide the most records. */
+export async function findBlockingTransactions(
+  checks: OptionalChecks,
+  admin: Admin,
+  { partitions, topic }: ReplicaObservation
+): Promise<ReadonlyMap<number, BlockingTransaction>> {
+  const blocked = partitions
+    .flatMap((observed) => {
+      const { highWatermark = 0, lastStableOffset = 0 } = leaderReport(observed) ?? {}
+      const hidden = highWatermark - lastStableOffset
+      return hidden > 0 ? [{ partition: observed.partition, lastStableOffset, hidden }] : []
+    })
+    .sort((a, b) => b.hidden - a.hidden)
+    .slice(0, BLOCKED_PARTITIONS_MAX)
+  const found = new Map<number, BlockingTransaction>()
+  if (blocked.length === 0) return found
+  // List the transactions first. One that is open in the partition both before and after the listing must be in it.
+  const listings = await checks.run('the transactional ids of open transactions', () => admin.listTransactions())
+  if (listings === undefined) return found
+  await Promise.all(
+    blocked.map(async ({ lastStableOffset, partition }) => {
+      const describe = () => admin.describeProducers({ topic, partition })
+      const producer = (await checks.run('the producers of open transactions', describe))?.find(
+        ({ transactionOffset }) => transactionOffset !== undefined && transactionOffset <= lastStableOffset
+      )
+      if (producer === undefined) return
+      const listing = listings.find(({ producerId, startTime }) => producerId === producer.producerId && startTime >= 0)
+      found.set(partition, { producer, listing })
+    })
+  )
+  return found
+}

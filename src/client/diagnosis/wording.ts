@@ -1,0 +1,51 @@
+// Formats the numbers, lists and command arguments in the sentences of findings.
+
+import { durationText as positiveDurationText } from '../../base/quantities.ts'
+import { shellWord } from '../../base/shell-word.ts'
+
+export { bytesText } from '../../base/quantities.ts'
+
+const LISTED_MAX = 5
+/** The latest time that JavaScript can format. */
+const TIME_MS_MAX = 8.64e15
+let timeFormat: Intl.DateTimeFormat | undefined
+
+/** Returns, for example, `1 record` or `12,000 records`. */
+export function count(number: number, noun: string): string {
+  return `${String(number).replaceAll(/\B(?=(\d{3})+$)/g, ',')} ${noun}${number === 1 ? '' : 's'}`
+}
+
+/** Returns, for example, `1, 2 and 3`. A long list ends with the number of omitted items. */
+export function list(items: readonly (string | number)[]): string {
+  const shown = items.length > LISTED_MAX ? [...items.slice(0, LISTED_MAX), `${items.length - LISTED_MAX} more`] : items
+  return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`
+}
+
+/** Returns, for example, `broker 2` or `brokers 2 and 3`. */
+export function named(noun: string, items: readonly (string | number)[]): string {
+  return `${noun}${items.length === 1 ? '' : 's'} ${list(items)}`
+}
+
+/** Turns the text of an error or a health problem into a sentence. */
+export function sentence(text: string): string {
+  const capitalized = text.replace(/^[a-z](?=[a-z]*[ ,:])/, (letter) => letter.toUpperCase())
+  return capitalized.endsWith('.') ? capitalized : `${capitalized}.`
+}
+
+/** Returns a `weir` command in backticks. `name` comes from a user, so it is quoted and cannot act as an option. */
+export function command(words: string, name: string, options = ''): string {
+  const parts = name.startsWith('-') ? [options, '--', shellWord(name)] : [shellWord(name), options]
+  return `\`${['weir', words, ...parts].filter((part) => part !== '').join(' ')}\``
+}
+
+/** The difference between times from two machines can be negative, which is shown as 0. */
+export function durationText(ms: number): string {
+  return positiveDurationText(Math.max(ms, 0))
+}
+
+/** Returns, for example, `2026-03-02 03:12:44 UTC`. The Swedish locale formats dates in ISO 8601 order. */
+export function timeText(ms: number): string {
+  if (!(Math.abs(ms) <= TIME_MS_MAX)) return `${ms} ms after 1970`
+  timeFormat ??= new Intl.DateTimeFormat('sv-SE', { dateStyle: 'short', timeStyle: 'medium', timeZone: 'UTC' })
+  return `${timeFormat.format(ms)} UTC`
+}

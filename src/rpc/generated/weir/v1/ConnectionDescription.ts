@@ -1,0 +1,15 @@
+// Original file: proto/data.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface ConnectionDescription {
+  'brokerId'?: (number);
+  'timeMs'?: (number | string | Long);
+  'principal'?: (string);
+}
+
+export interface ConnectionDescription__Output {
+  'brokerId': (number);
+  'timeMs': (number);
+  'principal': (string);
+}
