@@ -19,6 +19,7 @@ import { createOwnershipCheck } from './log/directory/identity.ts'
 import type { LogManager } from './log/log-manager.ts'
 import type { RecompressBatch } from './replica/batch-recompression.ts'
 import type { ReplicaManager } from './replica/replica-manager.ts'
+import { UsageMeter } from './replica/usage-meter.ts'
 import type { FindLocalHost } from './wiring/advertised-addresses.ts'
 import { closeInOrder, type Closeable, type Startable } from './wiring/components.ts'
 import { recompressInline } from './wiring/compression-thread.ts'
@@ -174,7 +175,7 @@ async function createComponents(
     const listeners = await openListeners(
       config,
       ports,
-      { membership, security, replicas, coordinators },
+      { membership, security, replicas, coordinators, usage: new UsageMeter(clock, logs) },
       {
         httpAddress: options.httpAddress ?? '',
         findLocalHost: options.findLocalHost ?? (() => Promise.resolve(undefined))

@@ -7,6 +7,7 @@ import {
   DiskError,
   type Clock,
   type Disk,
+  type DiskSpace,
   type DiskLock,
   type Logger,
   type Metrics,
@@ -222,6 +223,11 @@ export class LogManager {
   /** The topics that the data directory contained at startup. */
   get stored(): StoredTopics {
     return this.#opened.stored
+  }
+
+  /** The size and free space of the volume, as last measured. */
+  get diskSpace(): DiskSpace {
+    return this.#opened.space.measured
   }
 
   /** True while produce requests are rejected because of low disk space. */

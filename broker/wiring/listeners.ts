@@ -18,6 +18,7 @@ import type { KafkaListener } from '../listener/kafka/connections.ts'
 import { kafkaListener } from '../listener/kafka/handlers.ts'
 import { capConnections } from '../log/directory/file-budget.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
+import type { UsageMeter } from '../replica/usage-meter.ts'
 import { advertisedAddresses, type BrokerAddresses, type FindLocalHost } from './advertised-addresses.ts'
 import type { Coordinators } from './coordinators.ts'
 import { measureRequests } from './grpc-request-metrics.ts'
@@ -37,6 +38,7 @@ export interface RequestBackends {
   readonly security: Security
   readonly replicas: ReplicaManager
   readonly coordinators: Coordinators
+  readonly usage: UsageMeter
 }
 
 export interface BrokerListeners {
@@ -194,7 +196,17 @@ function createClientHandlers(config: BrokerConfig, ports: Ports, backends: Requ
       image
     }),
     ...adminService(adminCalls),
-    ...nodeService({ access, brokerId, metadata, peers, readiness, replicas, coordinators: runtimes, controllers }),
+    ...nodeService({
+      access,
+      brokerId,
+      metadata,
+      peers,
+      readiness,
+      replicas,
+      coordinators: runtimes,
+      controllers,
+      usage: backends.usage
+    }),
     ...transactionService({
       access,
       brokerId,

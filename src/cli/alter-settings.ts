@@ -1,13 +1,11 @@
 // Changes the configuration of a topic, a group or brokers. Shared by `weir topic alter` and `weir config alter`.
 
 import { WeirError } from '../base/error-code.ts'
+import { affectsRetention } from '../client/admin/retention-preview.ts'
 import type { Admin, ConfigChange, ConfigResource, RetentionPreview } from '../client/types.ts'
 import type { CommandRun } from './command-run.ts'
 import { retentionText } from './output/retention-text.ts'
 import { UsageError } from './parse.ts'
-
-/** Matches the topic and broker settings that determine what retention deletes. */
-const RETENTION_KEY = /^(log\.)?(retention\.\w+|cleanup\.(policy|paused))$/
 
 export interface SettingChanges {
   readonly set?: Readonly<Record<string, string>>
@@ -48,7 +46,7 @@ async function tryPreview(
   resource: ConfigResource,
   change: Required<Pick<ConfigChange, 'set' | 'unset'>>
 ): Promise<RetentionPreview | WeirError | undefined> {
-  if (![...Object.keys(change.set), ...change.unset].some((key) => RETENTION_KEY.test(key))) return undefined
+  if (![...Object.keys(change.set), ...change.unset].some(affectsRetention)) return undefined
   try {
     return await admin.previewRetention(resource, change)
   } catch (error) {

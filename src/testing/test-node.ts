@@ -193,7 +193,7 @@ export class TestNode {
           ...options.brokerConfig
         }
       })
-      return { config, start: (ports) => startBroker(config, ports, { findLocalHost }) }
+      return { config, start: (ports) => startBroker(config, ports, { findLocalHost, httpAddress: this.httpAddress }) }
     }
     const config = loadConfig(CONTROLLER_KEYS, 'controller', { flags: { ...flags, ...options.controllerConfig } })
     return { config, start: (ports) => startController(config, ports) }

@@ -11,6 +11,7 @@ import type { BrokerReadiness } from '../../cluster/broker-readiness.ts'
 import type { MetadataLoader } from '../../cluster/metadata-loader.ts'
 import type { PeerMonitor } from '../../cluster/peer-monitor.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import type { UsageMeter } from '../../replica/usage-meter.ts'
 
 /** Work that makes no progress for this long is reported as stalled. */
 const STALL_MS = 3_000
@@ -26,6 +27,7 @@ export interface NodeServiceDependencies {
   readonly peers: PeerMonitor
   readonly readiness: BrokerReadiness
   readonly replicas: ReplicaManager
+  readonly usage: UsageMeter
   readonly coordinators: readonly CoordinatorShardCounter[]
   readonly controllers: () => readonly NodeEndpoint[]
 }
@@ -69,6 +71,7 @@ function describeNode(deps: NodeServiceDependencies): DescribeNodeResponse {
     disconnectedBrokers: [...peers.disconnected],
     stalledPartitions,
     metadataStalled: metadata.publishingMs >= STALL_MS,
-    unavailableCoordinators
+    unavailableCoordinators,
+    usage: deps.usage.read(deps.replicas.partitions())
   }
 }

@@ -6,7 +6,7 @@
 // Another program can still fill the volume, so the broker keeps a small reserve file. When the disk is full, the
 // broker deletes that file to make room for persisting a record deletion or a new leader epoch.
 
-import { DiskError, type Disk, type Logger, type Metrics } from '../../../src/ports.ts'
+import { DiskError, type Disk, type DiskSpace, type Logger, type Metrics } from '../../../src/ports.ts'
 import { PREALLOCATION_BYTES_MAX } from '../../../src/records/preallocation.ts'
 import { RESERVE_FILE } from '../../../src/storage/file-names.ts'
 import { fault, type Fault } from '../../../src/base/error-code.ts'
@@ -30,6 +30,7 @@ export interface FreeSpaceDependencies {
 
 export class FreeSpace {
   readonly #deps: FreeSpaceDependencies
+  #measured: DiskSpace = { totalBytes: -1, usableBytes: -1 }
   #freeBytes = Infinity
   #limitBytes = 0
   /** The total bytes written since startup. It is used to account for writes that overlap a measurement. */
@@ -46,6 +47,11 @@ export class FreeSpace {
 
   constructor(deps: FreeSpaceDependencies) {
     this.#deps = deps
+  }
+
+  /** The result of the last measurement. Both sizes are -1 if they are unknown. */
+  get measured(): DiskSpace {
+    return this.#measured
   }
 
   /** True while leaders reject produce requests because of low disk space. */
@@ -122,6 +128,7 @@ export class FreeSpace {
       const before = this.#writtenBytes
       const { totalBytes, usableBytes } = await disk.space(dir)
       this.#isSizeKnown = totalBytes > 0
+      if (this.#isSizeKnown) this.#measured = { totalBytes, usableBytes }
       this.#limitBytes = totalBytes > 0 ? this.#limitOf(totalBytes) : 0
       this.#freeBytes = this.#isSizeKnown ? usableBytes - (this.#writtenBytes - before) : Infinity
       await this.#maintainReserve()

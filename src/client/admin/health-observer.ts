@@ -124,10 +124,8 @@ export class HealthObserver {
     if (node.kind !== kind || node.id !== id)
       return { ...probe, error: `the address belongs to ${node.kind} ${node.id}` }
     const { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled, unavailableCoordinators } = node
-    return {
-      ...probe,
-      node: { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled, unavailableCoordinators }
-    }
+    const status = { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled, unavailableCoordinators }
+    return { ...probe, node: node.usage ? { ...status, usage: node.usage } : status }
   }
 
   /** Reads the cluster and quorum state. Returns undefined if no node reaches an active controller in time. */

@@ -39,6 +39,26 @@ export interface NodeStatus {
    * 3 s.
    */
   readonly unavailableCoordinators: number
+  /** Absent for a controller, and for a broker of release 0.2. */
+  readonly usage?: BrokerUsage | undefined
+}
+
+/** A broker's disk usage and client traffic. To compute a rate, compare two results with the same `startTimeMs`. */
+export interface BrokerUsage {
+  /** The time at which the broker started, in milliseconds since the Unix epoch. */
+  readonly startTimeMs: number
+  /** The time since then, on a monotonic clock. */
+  readonly uptimeMs: number
+  /** The bytes that producers have written since then. The value never decreases. */
+  readonly producedBytes: number
+  /** The bytes that consumers have read since then. The value never decreases. */
+  readonly fetchedBytes: number
+  /** The total size of the log segments of all replicas. */
+  readonly logBytes: number
+  /** The capacity of the volume that holds `data.dir`, or -1 if unknown. */
+  readonly totalBytes: number
+  /** The free space on that volume, or -1 if unknown. */
+  readonly usableBytes: number
 }
 
 /** The data collected from a cluster, from which `assessHealth` derives a `HealthReport`. */

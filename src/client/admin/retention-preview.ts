@@ -17,6 +17,11 @@ const REQUEST_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED
 ])
 
+/** Returns true for the topic and broker settings that determine what retention deletes. */
+export function affectsRetention(key: string): boolean {
+  return /^(log\.)?(retention\.\w+|cleanup\.(policy|paused))$/.test(key)
+}
+
 export async function previewRetention(
   cluster: ClusterClient,
   brokers: readonly { readonly id: number; readonly address: string; readonly fenced: boolean }[],

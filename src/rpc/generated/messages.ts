@@ -31,6 +31,7 @@ export type BrokerAddress = Message<import('./weir/v1/BrokerAddress.ts').BrokerA
 export type BrokerDescription = Message<import('./weir/v1/BrokerDescription.ts').BrokerDescription__Output>
 export type BrokerFile = Message<import('./weir/v1/BrokerFile.ts').BrokerFile__Output>
 export type BrokerShare = Message<import('./weir/v1/BrokerShare.ts').BrokerShare__Output>
+export type BrokerUsage = Message<import('./weir/v1/BrokerUsage.ts').BrokerUsage__Output>
 export type ClusterHealth = Message<import('./weir/v1/ClusterHealth.ts').ClusterHealth__Output>
 export type CommitOffsetsRequest = Message<import('./weir/v1/CommitOffsetsRequest.ts').CommitOffsetsRequest__Output>
 export type CommitOffsetsResponse = Message<import('./weir/v1/CommitOffsetsResponse.ts').CommitOffsetsResponse__Output>

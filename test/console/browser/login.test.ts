@@ -1,4 +1,4 @@
-// Tests logging in and out in the browser.
+// Tests logging in and out in the browser, and what a user with few permissions sees in a read-only console.
 
 import { expect } from 'chai'
 
@@ -9,7 +9,10 @@ describe('console in a browser: login', () => {
   const browser = useBrowser()
   let fixture: SecureConsoleCluster
   before(async () => {
-    fixture = await secureConsoleCluster({ topics: [{ name: 'orders' }, { name: 'salaries' }] })
+    fixture = await secureConsoleCluster({
+      topics: [{ name: 'orders' }, { name: 'salaries' }],
+      brokerConfig: { 'console.mode': 'read-only' }
+    })
     await fixture.addUser('alice', passwordOf('alice'))
   })
   after(() => fixture.close())
@@ -28,6 +31,40 @@ describe('console in a browser: login', () => {
     expect(page.url()).to.equal(`${fixture.url}nowhere?q=kept`)
     await audit(page, 'not-found')
     await page.getByRole('button', { name: 'Log out' }).click()
+    await page.getByRole('heading', { name: 'Log in' }).waitFor()
+  })
+
+  it('shows a user only what the ACLs allow, and says what is missing', async () => {
+    browser.allowErrors(/status of 403/)
+    const page = await browser.open(fixture.url)
+    await logIn(page, 'alice', passwordOf('alice'))
+    await page.getByText('You do not have permission').waitFor()
+    await audit(page, 'no-permission')
+    await page.getByRole('link', { name: 'Show your topics' }).click()
+    await page.getByText('No topics that you may see').waitFor()
+    await audit(page, 'topics-empty')
+
+    await fixture.weir.admin.addAcls([
+      { principal: 'User:alice', resourceType: 'TOPIC', resourceName: 'orders', operation: 'DESCRIBE' }
+    ])
+    await page.getByRole('link', { name: 'orders' }).waitFor()
+    expect(await page.getByText('salaries').count()).to.equal(0)
+    await page.getByRole('link', { name: 'orders' }).click()
+    await page.getByRole('row', { name: /Broker 1 Leader/ }).waitFor()
+    const remove = page.getByRole('button', { name: 'Delete' })
+    expect(await remove.isDisabled()).to.equal(true)
+    expect(await remove.getAttribute('title')).to.include('read-only')
+    await page.getByRole('link', { name: 'Settings' }).click()
+    await page.getByText('You do not have permission').waitFor()
+    await page.goto(`${fixture.url}topics/salaries`)
+    await page.getByText('You do not have permission').waitFor()
+  })
+
+  it('returns to the login form when the session ends', async () => {
+    browser.allowErrors(/status of 401/)
+    const page = await browser.open(`${fixture.url}topics`)
+    await logIn(page, 'alice', passwordOf('alice'))
+    await fixture.weir.admin.removeUser('alice')
     await page.getByRole('heading', { name: 'Log in' }).waitFor()
   })
 })

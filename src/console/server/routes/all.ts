@@ -3,6 +3,18 @@
 import type { Hono } from 'hono'
 
 import type { ConsoleEnv } from '../context.ts'
+import { clusterRoutes } from './cluster.ts'
+import { diagnosisRoutes } from './diagnosis.ts'
+import { historyRoutes } from './history.ts'
 import { recordRoutes } from './records.ts'
+import { settingRoutes } from './settings.ts'
+import { topicRoutes } from './topics.ts'
 
-export const AREAS: readonly Hono<ConsoleEnv>[] = [recordRoutes]
+export const AREAS: readonly Hono<ConsoleEnv>[] = [
+  clusterRoutes,
+  diagnosisRoutes,
+  historyRoutes,
+  recordRoutes,
+  settingRoutes,
+  topicRoutes
+]

@@ -24,9 +24,9 @@ export interface QueryState<T> {
   readonly refresh: () => void
 }
 
-export interface QueryOptions {
-  /** The pause between two polls, or 0 to load once. Default: 5 s. */
-  readonly intervalMs?: number | undefined
+export interface QueryOptions<T = unknown> {
+  /** The pause between two polls, or 0 to load once. A function gets the latest response. Default: 5 s. */
+  readonly intervalMs?: number | ((data: T) => number) | undefined
 }
 
 interface Result<T> {
@@ -72,8 +72,9 @@ function startPolling(load: (signal: AbortSignal) => Promise<number>) {
 }
 
 /** Polls `GET /console/api{path}?{query}`. Nothing is loaded while `path` is undefined or the tab is hidden. */
-export function useQuery<T>(path: string | undefined, query: Query = {}, options: QueryOptions = {}): QueryState<T> {
-  const { intervalMs = DEFAULT_INTERVAL_MS } = options
+export function useQuery<T>(path: string | undefined, query: Query = {}, options: QueryOptions<NoInfer<T>> = {}): QueryState<T> {
+  const { intervalMs: interval = DEFAULT_INTERVAL_MS } = options
+  const intervalMs = typeof interval === 'number' ? interval : DEFAULT_INTERVAL_MS
   const url = path === undefined ? undefined : withQuery(path, query)
   const [result, setResult] = useState<Result<T>>({ updatedMs: 0 })
   const pollNow = useRef<() => void>(undefined)
@@ -86,7 +87,8 @@ export function useQuery<T>(path: string | undefined, query: Query = {}, options
         const data = await api.get<T>(path, query, { signal })
         if (!signal.aborted) setResult({ path, url, data, updatedMs: Date.now() })
         const backoffMs = Math.min(BACKOFF_FACTOR * (performance.now() - startedMs), MAX_BACKOFF_MS)
-        return intervalMs === 0 ? 0 : Math.max(intervalMs, backoffMs)
+        const pauseMs = typeof interval === 'number' ? interval : interval(data)
+        return pauseMs === 0 ? 0 : Math.max(pauseMs, backoffMs)
       } catch (thrown) {
         if (signal.aborted) return 0
         const error = asApiError(thrown)

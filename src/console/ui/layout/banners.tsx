@@ -2,18 +2,24 @@
 
 import { useLocation } from 'preact-iso/router'
 
+import type { Consoles } from '../../api/cluster.ts'
 import { Icon } from '../components/icon.tsx'
 import { Notice } from '../components/states.tsx'
 import { unreachableSince } from '../data/api.ts'
 import { useSession } from '../data/session.ts'
 import { useStore } from '../data/store.ts'
+import { useQuery } from '../data/use-query.ts'
 import { formatTime } from '../format.ts'
+
+/** The other brokers' addresses must be known before this broker fails. They rarely change. */
+const CONSOLES_POLL_MS = 300_000
 
 export function Banners() {
   const { brokerId, readOnly, readOnlyReason } = useSession()
   const { url } = useLocation()
   const sinceMs = useStore(unreachableSince)
-  const others: { id: number; origin: string }[] = []
+  const consoles = useQuery<Consoles>('/consoles', {}, { intervalMs: CONSOLES_POLL_MS }).data ?? []
+  const others = consoles.filter(({ id }) => id !== brokerId)
   return (
     <>
       {sinceMs !== undefined && (
@@ -21,10 +27,10 @@ export function Banners() {
           <Notice tone="warn" title={`Broker ${brokerId}, which serves this console, is unreachable.`}>
             The data below is from before {formatTime(sinceMs).slice(11)}. Reconnecting…
             {others.length > 0 && ' Or open this page on '}
-            {others.map(({ id, origin }, index) => (
+            {others.map(({ id, httpAddress }, index) => (
               <span key={id}>
                 {index > 0 && ', '}
-                <a href={origin + url}>broker {id}</a>
+                <a href={`${location.protocol}//${httpAddress}${url}`}>broker {id}</a>
               </span>
             ))}
           </Notice>

@@ -4,7 +4,11 @@ import type { ComponentChildren } from 'preact'
 
 import type { IconName } from '../components/icon.tsx'
 import { paths } from '../paths.ts'
+import { BrokerPage } from './broker/broker-page.tsx'
+import { HistoryPage } from './history/history-page.tsx'
+import { OverviewPage } from './overview/overview-page.tsx'
 import { TopicPage } from './topic/topic-page.tsx'
+import { TopicsPage } from './topics/topics-page.tsx'
 
 export interface PageRoute {
   /** A pattern such as `/console/groups/:id/:tab?`. The component gets each decoded parameter as a string prop. */
@@ -14,6 +18,10 @@ export interface PageRoute {
 
 export const PAGES: readonly PageRoute[] = [
   // The cluster and its topics.
+  { path: '/console', component: OverviewPage },
+  { path: '/console/brokers/:id/:tab?', component: BrokerPage },
+  { path: '/console/history', component: HistoryPage },
+  { path: '/console/topics', component: TopicsPage },
   { path: '/console/topics/:name/:tab?', component: TopicPage }
   // Clients and administration.
 ]

@@ -2,6 +2,8 @@
 
 import type { ComponentChildren } from 'preact'
 
+import { HistoryTab, SettingsTab } from './other-tabs.tsx'
+import { PartitionsTab } from './partitions-tab.tsx'
 import { RecordsTab } from './records/records-tab.tsx'
 
 export interface TopicTab {
@@ -12,9 +14,9 @@ export interface TopicTab {
 }
 
 export const TOPIC_TABS: readonly TopicTab[] = [
-  // The partitions.
-  // The records.
-  { id: 'records', label: 'Records', component: RecordsTab }
+  { id: '', label: 'Partitions', component: PartitionsTab },
+  { id: 'records', label: 'Records', component: RecordsTab },
   // The groups.
-  // The settings and the history.
+  { id: 'settings', label: 'Settings', component: SettingsTab },
+  { id: 'history', label: 'History', component: HistoryTab }
 ]

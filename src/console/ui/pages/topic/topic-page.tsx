@@ -1,16 +1,87 @@
-// The page of one topic: its header and tabs.
+// The page of one topic: its header, actions and tabs.
 
-import { Page, Tabs } from '../../components/page.tsx'
+import { useState } from 'preact/hooks'
+
+import type { TopicSummary } from '../../../api/topics.ts'
+import { Badge } from '../../components/badge.tsx'
+import { Button, LinkButton } from '../../components/button.tsx'
+import { Card, Page, Tabs } from '../../components/page.tsx'
+import { Empty, Failure } from '../../components/states.tsx'
+import { useQuery } from '../../data/use-query.ts'
+import { formatBytes, formatCount } from '../../format.ts'
 import { paths } from '../../paths.ts'
+import { AddPartitionsDialog, DeleteTopicDialog, topicApiPath } from '../topics/topic-dialogs.tsx'
+import { topicStatus } from '../topics/topics-page.tsx'
 import { TOPIC_TABS } from './tabs.ts'
 
+function describe({ partitions, replicationFactor, sizeBytes }: TopicSummary): string {
+  const size = sizeBytes === undefined ? [] : [formatBytes(sizeBytes)]
+  return [formatCount(partitions, 'partition'), `replication factor ${replicationFactor}`, ...size].join(' · ')
+}
+
 export function TopicPage({ name, tab = '' }: { readonly name: string; readonly tab?: string }) {
+  const { data: topic, error } = useQuery<TopicSummary>(
+    topicApiPath(name),
+    {},
+    { intervalMs: tab === '' ? 3000 : 10_000 }
+  )
+  const [dialog, setDialog] = useState<'add' | 'delete'>()
   const current = TOPIC_TABS.find(({ id }) => id === tab)
-  const tabs = TOPIC_TABS.map(({ id, label }) => ({ id, label, href: paths.topic(name, id) }))
+  const close = () => setDialog(undefined)
+  // The history of a deleted topic says who deleted it.
+  const isGone = error?.status === 404 && tab !== 'history'
+  const history = <LinkButton href={paths.topic(name, 'history')}>Show its history</LinkButton>
+  const content = () => {
+    if (isGone)
+      return (
+        <Card>
+          <Empty icon="search" title="This topic does not exist" action={history}>
+            It may have been deleted.
+          </Empty>
+        </Card>
+      )
+    if (error?.status === 403 || error?.status === 400)
+      return (
+        <Card>
+          <Failure error={error} />
+        </Card>
+      )
+    return current ? <current.component topic={name} /> : <Empty icon="search" title="There is no such tab" />
+  }
   return (
-    <Page title={name} parent={{ label: 'Topics', href: paths.topics }}>
-      <Tabs label="Topic" tabs={tabs} current={tab} />
-      {current && <current.component topic={name} />}
+    <Page
+      title={name}
+      parent={{ label: 'Topics', href: paths.topics }}
+      description={topic ? describe(topic) : '\u00A0'}
+      badges={
+        topic && (
+          <>
+            <Badge {...topicStatus(topic)} />
+            {topic.internal && <Badge>Internal</Badge>}
+          </>
+        )
+      }
+      actions={
+        topic?.internal === false && (
+          <>
+            <Button icon="plus" writes onClick={() => setDialog('add')}>
+              Add partitions
+            </Button>
+            <Button icon="trash" writes onClick={() => setDialog('delete')}>
+              Delete
+            </Button>
+          </>
+        )
+      }
+    >
+      <Tabs
+        label="Topic"
+        current={tab}
+        tabs={TOPIC_TABS.map(({ id, label }) => ({ id, label, href: paths.topic(name, id) }))}
+      />
+      {content()}
+      {topic && dialog === 'add' && <AddPartitionsDialog name={name} topic={topic} onClose={close} />}
+      {topic && dialog === 'delete' && <DeleteTopicDialog name={name} topic={topic} onClose={close} />}
     </Page>
   )
 }

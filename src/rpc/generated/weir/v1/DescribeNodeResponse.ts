@@ -2,6 +2,7 @@
 
 import type { NodeEndpoint as _weir_v1_NodeEndpoint, NodeEndpoint__Output as _weir_v1_NodeEndpoint__Output } from '../../weir/v1/NodeEndpoint.ts';
 import type { JoinStatus as _weir_v1_JoinStatus, JoinStatus__Output as _weir_v1_JoinStatus__Output } from '../../weir/v1/JoinStatus.ts';
+import type { BrokerUsage as _weir_v1_BrokerUsage, BrokerUsage__Output as _weir_v1_BrokerUsage__Output } from '../../weir/v1/BrokerUsage.ts';
 
 export interface DescribeNodeResponse {
   'kind'?: (string);
@@ -17,9 +18,11 @@ export interface DescribeNodeResponse {
   'version'?: (string);
   'maxFeatureLevel'?: (number);
   'join'?: (_weir_v1_JoinStatus | null);
+  'usage'?: (_weir_v1_BrokerUsage | null);
   '_version'?: "version";
   '_maxFeatureLevel'?: "maxFeatureLevel";
   '_join'?: "join";
+  '_usage'?: "usage";
 }
 
 export interface DescribeNodeResponse__Output {
@@ -36,7 +39,9 @@ export interface DescribeNodeResponse__Output {
   'version'?: (string);
   'maxFeatureLevel'?: (number);
   'join'?: (_weir_v1_JoinStatus__Output | null);
+  'usage'?: (_weir_v1_BrokerUsage__Output | null);
   '_version'?: "version";
   '_maxFeatureLevel'?: "maxFeatureLevel";
   '_join'?: "join";
+  '_usage'?: "usage";
 }

@@ -1,0 +1,39 @@
+// The JSON types of the routes for topics and partitions.
+
+import type { PartitionReplicas, ReplicaDescription, TopicListing } from '../../client/types.ts'
+import type { Page } from './responses.ts'
+
+export interface TopicCondition {
+  readonly leaderless: number
+  /** The number of partitions that have a leader, but also a replica that is not in sync. */
+  readonly underReplicated: number
+  /** The sum of the largest replica of each partition. Absent if it is not known yet, or the user may not see it. */
+  readonly sizeBytes?: number | undefined
+}
+
+export type TopicRow = TopicListing & TopicCondition
+
+/** `GET /topics?show=`. */
+export interface TopicList extends Page<TopicRow> {
+  readonly counts: Readonly<Record<TopicFilter, number>>
+}
+
+/** `user` selects the topics that are not internal. */
+export type TopicFilter = 'user' | 'unhealthy' | 'internal'
+
+/** `GET /topics/:name`. */
+export interface TopicSummary extends TopicCondition {
+  readonly topicId: string
+  readonly internal: boolean
+  readonly partitions: number
+  readonly replicationFactor: number
+}
+
+export interface ReplicaRow extends Omit<ReplicaDescription, 'error'> {
+  readonly error?: string | undefined
+}
+
+/** An item of `GET /topics/:name/partitions?show=`. */
+export interface PartitionRow extends Omit<PartitionReplicas, 'replicas'> {
+  readonly replicas: readonly ReplicaRow[]
+}

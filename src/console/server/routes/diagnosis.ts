@@ -1,0 +1,31 @@
+// The routes that explain a topic, partition, group or broker, and that check the cluster.
+
+import { Hono } from 'hono'
+
+import type { ExplainSubject } from '../../api/diagnosis.ts'
+import type { ConsoleContext, ConsoleEnv } from '../context.ts'
+import { badRequest } from '../errors.ts'
+import { integer, optional, queryOf, text } from '../parameters.ts'
+
+const ID = optional(integer(0, 2 ** 31 - 1))
+const GROUP_ID_CHARS_MAX = 32_767
+
+export const diagnosisRoutes = new Hono<ConsoleEnv>()
+  .get('/explain', async (c) => c.json(await c.var.weir.admin.explain(subjectOf(c))))
+  .get('/doctor', async (c) => c.json(await c.var.weir.admin.doctor()))
+
+function subjectOf(c: ConsoleContext): ExplainSubject {
+  const { broker, group, partition, topic } = queryOf(c, {
+    topic: optional(text(249, 1)),
+    partition: ID,
+    group: optional(text(GROUP_ID_CHARS_MAX)),
+    broker: ID
+  })
+  const subjects = [
+    ...(topic === undefined ? [] : [{ topic, partition }]),
+    ...(group === undefined ? [] : [{ group }]),
+    ...(broker === undefined ? [] : [{ broker }])
+  ]
+  if (subjects.length !== 1) throw badRequest('expected exactly one of topic, group and broker')
+  return subjects[0]!
+}

@@ -1,0 +1,123 @@
+// The routes that list, describe, create, extend and delete topics.
+
+import { Hono } from 'hono'
+
+import type { PartitionDescription } from '../../../client/types.ts'
+import type { Page } from '../../api/responses.ts'
+import type { PartitionRow, TopicCondition, TopicList, TopicRow, TopicSummary } from '../../api/topics.ts'
+import type { ConsoleContext, ConsoleEnv } from '../context.ts'
+import { recentTopicSizes } from '../disk-usage.ts'
+import { pageOf } from '../paging.ts'
+import { bodyOf, dictionaryOf, integer, oneOf, optional, queryOf, text } from '../parameters.ts'
+
+const TOPIC_NAME = text(249, 1)
+const COUNT = integer(1, 2 ** 31 - 1)
+
+const nameOf = (c: ConsoleContext) => TOPIC_NAME(c.req.param('name'), 'the topic name', true)
+
+export const topicRoutes = new Hono<ConsoleEnv>()
+  .get('/topics', async (c) => {
+    const { show } = queryOf(c, { show: optional(oneOf('user', 'unhealthy', 'internal'), 'user') })
+    const rows = await listTopics(c)
+    const filtered = {
+      user: rows.filter(({ internal }) => !internal),
+      unhealthy: rows.filter(({ leaderless, underReplicated }) => leaderless + underReplicated > 0),
+      internal: rows.filter(({ internal }) => internal)
+    }
+    const page = pageOf(c, filtered[show], {
+      text: ({ name }) => name,
+      sorts: {
+        name: ({ name }) => name,
+        status: ({ leaderless, underReplicated }) => (leaderless > 0 ? 0 : underReplicated > 0 ? 1 : 2),
+        partitions: ({ partitions }) => partitions,
+        replicas: ({ replicationFactor }) => replicationFactor,
+        size: ({ sizeBytes }) => sizeBytes
+      }
+    })
+    const counts = {
+      user: filtered.user.length,
+      unhealthy: filtered.unhealthy.length,
+      internal: filtered.internal.length
+    }
+    return c.json({ ...page, counts } satisfies TopicList)
+  })
+  .post('/topics', async (c) => {
+    const { name, partitions, replicationFactor, configs } = await bodyOf(c, {
+      name: TOPIC_NAME,
+      partitions: optional(COUNT),
+      replicationFactor: optional(COUNT),
+      configs: optional(dictionaryOf(text(), 100), {})
+    })
+    const created = await c.var.weir.admin.createTopic({
+      name,
+      configs,
+      ...(partitions !== undefined && { partitions }),
+      ...(replicationFactor !== undefined && { replicationFactor })
+    })
+    return c.json(created, 201)
+  })
+  .get('/topics/:name', async (c) => {
+    const name = nameOf(c)
+    const [topic, sizes] = await Promise.all([c.var.weir.admin.describeTopic(name), recentTopicSizes(c)])
+    const { internal, partitions, topicId } = topic
+    return c.json({
+      topicId,
+      internal,
+      partitions: partitions.length,
+      replicationFactor: partitions.reduce((min, { replicas }) => Math.min(min, replicas.length), Infinity),
+      ...conditionOf(partitions),
+      sizeBytes: sizes?.get(name)
+    } satisfies TopicSummary)
+  })
+  .delete('/topics/:name', async (c) => {
+    await c.var.weir.admin.deleteTopic(nameOf(c))
+    return c.json({})
+  })
+  .put('/topics/:name/partitions', async (c) => {
+    const { total } = await bodyOf(c, { total: COUNT })
+    await c.var.weir.admin.addPartitions(nameOf(c), total)
+    return c.json({})
+  })
+  .get('/topics/:name/partitions', async (c) => c.json(await listPartitions(c)))
+
+function conditionOf(partitions: readonly PartitionDescription[]): TopicCondition {
+  return {
+    leaderless: partitions.filter(({ leader }) => leader < 0).length,
+    underReplicated: partitions.filter(({ isr, leader, replicas }) => leader >= 0 && isr.length < replicas.length)
+      .length
+  }
+}
+
+async function listTopics(c: ConsoleContext): Promise<TopicRow[]> {
+  const { admin } = c.var.weir
+  const [topics, unhealthy, sizes] = await Promise.all([
+    admin.listTopics(),
+    admin.listPartitions([], true),
+    recentTopicSizes(c)
+  ])
+  const byTopic = new Map<string, PartitionDescription[]>()
+  for (const partition of unhealthy) {
+    if (!byTopic.has(partition.topic)) byTopic.set(partition.topic, [])
+    byTopic.get(partition.topic)!.push(partition)
+  }
+  return topics.map((topic) => ({
+    ...topic,
+    ...conditionOf(byTopic.get(topic.name) ?? []),
+    sizeBytes: sizes?.get(topic.name)
+  }))
+}
+
+/** Asks the brokers only for the replicas on the requested page. `q` selects one partition by its number. */
+async function listPartitions(c: ConsoleContext): Promise<Page<PartitionRow>> {
+  const { admin } = c.var.weir
+  const name = nameOf(c)
+  const { q, show } = queryOf(c, { q: optional(text(), ''), show: optional(oneOf('all', 'unhealthy'), 'all') })
+  const all = (await admin.listPartitions([name], show === 'unhealthy')).map(({ partition }) => partition)
+  const { items, total } = pageOf(c, q.trim() === '' ? all : all.filter((partition) => partition === Number(q)))
+  const described = items.length === 0 ? [] : await admin.describeReplicas(name, items)
+  const rows = described.map((partition) => ({
+    ...partition,
+    replicas: partition.replicas.map((replica) => ({ ...replica, error: replica.error?.message }))
+  }))
+  return { items: rows, total }
+}

@@ -1,0 +1,190 @@
+// The settings of a topic, broker or group, with the source of each value and a dialog that changes one.
+
+import { useState } from 'preact/hooks'
+
+import type { Page } from '../../api/responses.ts'
+import type { Setting, SettingChange, SettingPreview } from '../../api/settings.ts'
+import { api } from '../data/api.ts'
+import { useList } from '../data/use-list.ts'
+import { useUrlState } from '../data/use-url-state.ts'
+import { formatBytes, formatCount, formatDuration, formatSentence } from '../format.ts'
+import { Badge } from './badge.tsx'
+import { Button } from './button.tsx'
+import { FormDialog } from './dialog.tsx'
+import { Checkbox, Segmented, Select, TextField } from './form.tsx'
+import { Card, Facts } from './page.tsx'
+import { Empty, Notice } from './states.tsx'
+import { ListTable, type Column } from './table.tsx'
+import { Prose } from './text.tsx'
+import { showToast } from './toast.tsx'
+
+type Resource = Pick<SettingChange, 'scope' | 'name'>
+type Retention = SettingPreview['retention']
+
+const SOURCES: Readonly<Record<string, string>> = {
+  topic: 'This topic',
+  group: 'This group',
+  broker: 'This broker',
+  cluster: 'Cluster default',
+  static: 'Configuration file',
+  default: 'Default'
+}
+const BOOLEANS = ['true', 'false'].map((value) => ({ value, label: value }))
+
+/** Returns a number of milliseconds or bytes in a larger unit, or undefined if that does not help. */
+function inLargerUnit(value: string, unit: string): string | undefined {
+  const amount = Number(value)
+  if (unit !== 'ms' && unit !== 'bytes') return undefined
+  if (amount >= Number.MAX_SAFE_INTEGER) return 'unlimited'
+  if (unit === 'ms') return amount >= 1000 ? formatDuration(amount) : undefined
+  return amount >= 1024 ? formatBytes(amount) : undefined
+}
+
+function Value({ value, unit }: { readonly value: string; readonly unit: string }) {
+  if (value === '') return <span class="muted">empty</span>
+  return (
+    <>
+      <code class="wrap">{value}</code> <span class="muted nowrap">{inLargerUnit(value, unit)}</span>
+    </>
+  )
+}
+
+function RetentionNotice({ retention: { topics, missingBrokers } }: { readonly retention: Retention }) {
+  const sum = (key: 'records' | 'sizeBytes' | 'partitions') => topics.reduce((total, topic) => total + topic[key], 0)
+  const missing =
+    missingBrokers.length > 0 && ` Brokers that did not respond are not counted: ${missingBrokers.join(', ')}.`
+  if (sum('records') === 0) {
+    return <Notice tone={missing ? 'warn' : 'ok'}>This change deletes no records that are stored now.{missing}</Notice>
+  }
+  return (
+    <Notice tone="danger" title={`This change deletes ${formatCount(sum('records'), 'record')}.`}>
+      They take up {formatBytes(sum('sizeBytes'))} in {formatCount(sum('partitions'), 'partition')}, and cannot be
+      restored.{missing}
+    </Notice>
+  )
+}
+
+function EditDialog(props: { readonly resource: Resource; readonly setting: Setting; readonly onClose: () => void }) {
+  const { resource, setting, onClose } = props
+  const { key, unit, synonyms = [] } = setting
+  const [text, setText] = useState(setting.value)
+  const [isReset, setReset] = useState(false)
+  const [previewed, setPreviewed] = useState<SettingPreview & { value: string | null }>()
+  const change: SettingChange = { ...resource, key, value: isReset ? null : text.trim() }
+  const retention = previewed?.value === change.value ? previewed.retention : undefined
+  const needsPreview = setting.affectsRetention && retention === undefined
+  const deletes = retention?.topics.some(({ records }) => records > 0)
+  const submit = async () => {
+    if (needsPreview) {
+      setPreviewed({ ...(await api.post<SettingPreview>('/settings/preview', change)), value: change.value })
+      return false
+    }
+    await api.put('/settings', change)
+    showToast(`${isReset ? 'Reset' : 'Changed'} ${key}`)
+    return true
+  }
+  const field = { label: unit === '' ? 'Value' : `Value (${unit})`, value: text, onChange: setText, disabled: isReset }
+  return (
+    <FormDialog
+      title={key}
+      submitLabel={needsPreview ? 'Preview' : deletes ? 'Save and delete records' : 'Save'}
+      writes={!needsPreview}
+      danger={deletes}
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      <p class="muted">
+        <Prose text={formatSentence(setting.doc)} />
+      </p>
+      <Facts
+        facts={synonyms.map((synonym) => [
+          (SOURCES[synonym.source] ?? synonym.source) + (synonym.key === key ? '' : ` (${synonym.key})`),
+          <Value key="value" value={synonym.value} unit={synonym.key === key ? unit : ''} />
+        ])}
+      />
+      {setting.type === 'bool' ? (
+        <Select {...field} options={BOOLEANS} />
+      ) : (
+        <TextField {...field} mono hint={inLargerUnit(text, unit)} />
+      )}
+      {setting.source === resource.scope && (
+        <Checkbox label="Remove this value and use the inherited one" value={isReset} onChange={setReset} />
+      )}
+      {retention && <RetentionNotice retention={retention} />}
+    </FormDialog>
+  )
+}
+
+export function Settings(resource: Resource) {
+  const [{ show }] = useUrlState()
+  const shown = show === 'changed' ? show : 'all'
+  const list = useList<Page<Setting>>('/settings', { ...resource, show: shown }, { sort: 'source', intervalMs: 15_000 })
+  const [editing, setEditing] = useState<Setting>()
+  const columns: Column<Setting>[] = [
+    {
+      header: 'Setting',
+      sort: 'key',
+      cell: ({ key, doc }) => (
+        <div class="setting">
+          <code>{key}</code>
+          <p class="muted">
+            <Prose text={formatSentence(doc)} />
+          </p>
+        </div>
+      )
+    },
+    { header: 'Value', cell: (setting) => <Value {...setting} /> },
+    {
+      header: 'Source',
+      sort: 'source',
+      secondary: true,
+      cell: ({ source }) =>
+        source === 'default' ? (
+          <span class="muted">Default</span>
+        ) : (
+          <Badge tone={source === resource.scope ? 'info' : 'neutral'}>{SOURCES[source] ?? source}</Badge>
+        )
+    },
+    {
+      header: 'Actions',
+      actions: true,
+      cell: (setting) =>
+        !setting.readOnly && (
+          // A read-only console can still preview a retention change.
+          <Button
+            variant="ghost"
+            small
+            icon="edit"
+            label={`Edit ${setting.key}`}
+            writes={!setting.affectsRetention}
+            onClick={() => setEditing(setting)}
+          />
+        )
+    }
+  ]
+  const options = [
+    { value: 'all', label: 'All' },
+    { value: 'changed', label: 'Not default' }
+  ]
+  return (
+    <Card flush>
+      <ListTable
+        label="Settings"
+        list={list}
+        columns={columns}
+        rowKey={({ key }) => key}
+        search="Filter settings"
+        toolbar={
+          <Segmented
+            label="Show"
+            value={shown}
+            options={options}
+            onChange={(to) => list.setFilter({ show: to === 'all' ? undefined : to })}
+          />
+        }
+        empty={<Empty title="Every setting has its default value" />}
+      />
+      {editing && <EditDialog resource={resource} setting={editing} onClose={() => setEditing(undefined)} />}
+    </Card>
+  )
+}
