@@ -25,7 +25,7 @@ import {
 import { changesNothing } from '../../src/console/server/read-only.ts'
 import { AREAS } from '../../src/console/server/routes/all.ts'
 import { Sessions } from '../../src/console/server/sessions.ts'
-import { streamDownload, streamJson, STREAMS_MAX } from '../../src/console/server/streaming.ts'
+import { STREAM_MS_MAX, streamDownload } from '../../src/console/server/streaming.ts'
 import { systemRandom } from '../../src/os/system.ts'
 import { failureOf } from '../support/failures.ts'
 import { FakeTime } from '../support/fake-time.ts'
@@ -68,21 +68,15 @@ const samples = new Hono<ConsoleEnv>()
   .get('/error/:name', (c) => Promise.reject(weirError(c.req.param('name') as ErrorName, 'message', 'hint')))
   .get('/bug', () => Promise.reject(new TypeError('secret')))
   .get('/hang', () => FOREVER)
-  .get('/silent', (c) => streamJson(c, () => FOREVER))
+  .get('/silent', (c) => streamDownload(c, 'file', () => FOREVER))
   .get('/endless', (c) =>
-    streamJson(c, async (send) => {
+    streamDownload(c, 'file', async (send) => {
       isProducing = true
       try {
         for (produced = 0; ; produced++) await send('x'.repeat(1_000))
       } finally {
         isProducing = false
       }
-    })
-  )
-  .get('/failing', (c) =>
-    streamJson(c, async (send) => {
-      await send(1)
-      throw weirError('TOPIC_AUTHORIZATION_FAILED', 'denied')
     })
   )
   .get('/download', (c) =>
@@ -118,7 +112,6 @@ function fixture(overrides: Partial<ConsoleSettings> = {}, app = createApp([samp
     settings,
     sessions,
     connections: new ClusterConnections({ timers: time }, () => Promise.resolve({ close: noop } as unknown as Weir)),
-    streams: new Set<AbortSignal>(),
     reportInternalError: (error: unknown) => void internalErrors.push(error)
   }
   const call = async (path: string, options: CallOptions = {}) => {
@@ -183,7 +176,7 @@ describe('console app', () => {
     })
 
     it('sets the security headers on results, streams and errors', async () => {
-      for (const path of ['session', 'user', 'failing', 'none', 'error/INVALID_CONFIG']) {
+      for (const path of ['session', 'user', 'download', 'none', 'error/INVALID_CONFIG']) {
         const { headers } = await fixture().call(path)
         expect(headers.get('content-security-policy'), path).to.match(/^default-src 'none'; /)
         expect(headers.get('content-security-policy')).to.include("frame-ancestors 'none'").and.not.include('unsafe')
@@ -322,36 +315,21 @@ describe('console app', () => {
       expect([isProducing, internalErrors]).to.deep.equal([false, []])
     })
 
-    it('ends with an error line if the producer fails', async () => {
-      const error = { code: 'TOPIC_AUTHORIZATION_FAILED', message: 'denied' }
-      expect(await (await fixture().call('failing')).text()).to.equal(`1\n${JSON.stringify({ error })}\n`)
-    })
-
-    it('sends heartbeats, and ends after an hour', async () => {
+    it('ends after an hour', async () => {
       const { call, time } = fixture()
-      const body = (await call('silent')).text()
-      await time.advance(3_600_000)
-      expect(await body).to.match(/^\n{239,240}\{"error":\{"code":"REQUEST_TIMED_OUT"/)
+      const failure = failureOf((await call('silent')).text())
+      await time.advance(STREAM_MS_MAX)
+      expect(await failure).to.have.property('code', 'REQUEST_TIMED_OUT')
     })
 
     it('ends when the session ends', async () => {
       const { call, outcome, sessions } = fixture({ isSecure: true })
       const login = await call('session', { body: '{"user":"alice","password":""}' })
       const headers = { cookie: login.headers.get('set-cookie')!.split(';')[0]! }
-      const body = (await call('silent', { headers })).text()
+      const failure = failureOf((await call('silent', { headers })).text())
       sessions.revoke(1)
-      expect(await body).to.include('"LOGIN_REQUIRED"')
+      expect(await failure).to.have.property('code', 'LOGIN_REQUIRED')
       expect(await outcome('user', { headers })).to.equal('401 LOGIN_REQUIRED')
-    })
-
-    it('limits the number of streams', async () => {
-      const { outcome } = fixture()
-      const first = new AbortController()
-      await outcome('silent', { finished: first.signal })
-      for (let count = 1; count < STREAMS_MAX; count++) expect(await outcome('silent')).to.equal('200')
-      expect([await outcome('silent'), await outcome('user')]).to.deep.equal(['429 CONSOLE_BUSY', '200'])
-      first.abort()
-      expect(await outcome('silent')).to.equal('200')
     })
 
     it('gives a download a safe name, and breaks it off after a failure', async () => {

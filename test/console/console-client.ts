@@ -3,7 +3,6 @@
 import { readFileSync } from 'node:fs'
 import { request as plainRequest, type IncomingHttpHeaders, type IncomingMessage } from 'node:http'
 import { request as secureRequest } from 'node:https'
-import { createInterface } from 'node:readline'
 import { buffer } from 'node:stream/consumers'
 
 import type { ErrorBody } from '../../src/console/api/responses.ts'
@@ -30,13 +29,6 @@ export interface Reply<T> {
   /** The parsed body if it is JSON. */
   readonly body: T
   readonly error: ErrorBody['error'] | undefined
-}
-
-export interface LineStream<T> {
-  readonly status: number
-  readonly lines: AsyncGenerator<T, void>
-  /** Disconnects. */
-  cancel(): void
 }
 
 /** Paths are relative to /console/api/, unless they start with a slash. */
@@ -77,15 +69,6 @@ export class ConsoleClient {
     const body: unknown = isJson ? JSON.parse(bytes.toString()) : undefined
     const { error } = (body ?? {}) as Partial<ErrorBody>
     return { status: response.statusCode ?? 0, headers: response.headers, bytes, body: body as T, error }
-  }
-
-  /** Reads a response of `streamJson`. */
-  async stream<T>(method: string, path: string, body?: unknown): Promise<LineStream<T>> {
-    const response = await this.open(method, path, { body })
-    async function* lines() {
-      for await (const line of createInterface({ input: response })) if (line !== '') yield JSON.parse(line) as T
-    }
-    return { status: response.statusCode ?? 0, lines: lines(), cancel: () => response.destroy() }
   }
 
   /** Resolves when the response's headers have arrived. */

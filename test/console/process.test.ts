@@ -19,7 +19,8 @@ function logOf({ logFile }: LocalNode): Record<string, unknown>[] {
 }
 
 function untilLogged(node: LocalNode, fields: Readonly<Record<string, string>>): Promise<void> {
-  const matches = (line: Record<string, unknown>) => Object.entries(fields).every(([name, value]) => line[name] === value)
+  const matches = (line: Record<string, unknown>) =>
+    Object.entries(fields).every(([name, value]) => line[name] === value)
   return until(() => Promise.resolve(logOf(node).some(matches) ? undefined : `no line has ${JSON.stringify(fields)}`))
 }
 
@@ -42,7 +43,13 @@ describe('console of a broker process', () => {
   })
 
   it("audits the user and the browser's address, and does not outlive a killed broker", async () => {
-    const cluster = await LocalCluster.start({ controllers: 1, brokers: 1, port: 'free', secure: true, logLevel: 'info' })
+    const cluster = await LocalCluster.start({
+      controllers: 1,
+      brokers: 1,
+      port: 'free',
+      secure: true,
+      logLevel: 'info'
+    })
     try {
       const [broker, controller] = [cluster.brokers[0]!, cluster.controllers[0]!]
       await using weir = await connect(readClientFile(cluster.clientFile!))

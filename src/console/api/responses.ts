@@ -1,6 +1,6 @@
 // The JSON types that the routes of all areas have in common.
 
-/** The body of every error response, and the last line of a streamed response that failed. */
+/** The body of every error response. */
 export interface ErrorBody {
   readonly error: {
     /** The name of a Kafka error code, such as `TOPIC_AUTHORIZATION_FAILED`, or a code of the console itself. */

@@ -20,7 +20,7 @@ export const BODY_BYTES_MAX = 3 * 1024 * 1024
 /** The limit for all request bodies that the broker holds at one time. */
 const BUFFERED_BYTES_MAX = 8 * BODY_BYTES_MAX
 export const REQUESTS_MAX = 128
-/** A connection is closed after this long without traffic. The console process responds or sends a heartbeat sooner. */
+/** A connection is closed after this long without traffic. The console process starts its response sooner. */
 const SILENCE_MS = 60_000
 const RESTART_DELAY_MS = 2_000
 const CRASHED = "the console process is not running: retry in a few seconds, and see the broker's log for the reason"

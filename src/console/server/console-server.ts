@@ -34,7 +34,6 @@ export class ConsoleServer {
       settings,
       sessions: new Sessions({ ...ports, idleMs: settings.sessionIdleMs, send }),
       connections: new ClusterConnections(ports, userConnector(settings, ports)),
-      streams: new Set(),
       reportInternalError: (error, route) => {
         this.reportInternalError(error, route)
       }

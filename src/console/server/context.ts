@@ -14,8 +14,6 @@ export interface ConsoleServices {
   readonly settings: ConsoleSettings
   readonly sessions: Sessions
   readonly connections: ClusterConnections
-  /** The streamed responses in progress, each identified by its request's signal. */
-  readonly streams: Set<AbortSignal>
   reportInternalError(error: unknown, route: string): void
 }
 

@@ -28,7 +28,7 @@ interface StoredSession extends UserSession {
   readonly expiresMs: number
   usedMs: number
   timer: Timer | undefined
-  /** The number of requests in progress. A session with a live tail is not idle. */
+  /** The number of requests in progress. A session with a running download is not idle. */
   requests: number
 }
 

@@ -63,17 +63,19 @@ class ConsoleSession implements Session {
     if (route.body === undefined || step.isFrameCorrupted) {
       return this.#exchange(
         framed(step, this.#encode(route, request, []), (message) => message),
-        step.delivery
+        step.delivery,
+        step.corruptions.length === 0
       )
     }
     return this.#exchange(this.#encode(route, request, step.corruptions), step.delivery)
   }
 
-  async #exchange(bytes: Buffer, delivery: FuzzStep['delivery']): Promise<FuzzReply> {
+  async #exchange(bytes: Buffer, delivery: FuzzStep['delivery'], isComplete = true): Promise<FuzzReply> {
     const socket = dial(this.#endpoint).resume()
     this.#sockets.push(socket)
     // The fuzzer does not see the CPU time of the console process, so it would otherwise give up on the response.
-    outgoing.pending++
+    const pending = Number(isComplete)
+    outgoing.pending += pending
     const reply = new Promise<FuzzReply>((resolve) => {
       socket.on('data', (received: Buffer) => {
         const head = received.toString('latin1')
@@ -82,7 +84,7 @@ class ConsoleSession implements Session {
         if (status !== undefined) resolve({ outcome: status.startsWith('2') ? 'accepted' : 'rejected' })
       })
       socket.on('close', () => resolve({ outcome: 'closed' }))
-    }).finally(() => outgoing.pending--)
+    }).finally(() => (outgoing.pending -= pending))
     await deliver(socket, bytes, delivery)
     if (delivery === 'last') socket.end()
     return reply
