@@ -4,11 +4,13 @@ import type { Command } from 'commander'
 
 import { WeirError, weirError } from '../../base/error-code.ts'
 import type { TopicPartition } from '../../base/topic-partition.ts'
+import { cancelMoves } from '../../client/admin/move-cancellation.ts'
+import { summarizeMoves } from '../../client/admin/move-summary.ts'
 import type { Admin, PartitionMove } from '../../client/types.ts'
 import { checkFeatureLevel, OLDEST_FEATURE_LEVEL } from '../../metadata/feature-level.ts'
 import { MOVE_QUEUE_LEVEL } from '../../metadata/move-queue.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
-import { moveProgressText, movesSummaryText, movesText, stallLines, summarizeMoves } from '../output/move-text.ts'
+import { moveProgressText, movesSummaryText, movesText, stallLines } from '../output/move-text.ts'
 import { startProgress } from '../output/progress-bar.ts'
 import { collectText, parseIds, parseTopicPartition, UsageError } from '../parse.ts'
 
@@ -18,8 +20,6 @@ const POLL_ALL_MS = 1_000
 const PROGRESS_LINE_MS = 2_000
 /** The minimum time without progress before a wait fails. It covers the restart of a broker. */
 const STALL_TIMEOUT_MS_MIN = 60_000
-/** The maximum number of partitions in one MovePartitions request. */
-const CANCELS_PER_REQUEST = 10_000
 
 interface MoveOptions {
   readonly to?: readonly number[]
@@ -122,7 +122,7 @@ async function moves(run: CommandRun, { topic, wait, cancel, yes }: MovesOptions
   const { admin } = await run.connect()
   if (wait === true) await waitForMoves(run, admin, topic ?? [])
   const listed = wait === true ? [] : await admin.listMoves(topic)
-  if (cancel === true) return cancelMoves(run, admin, listed, yes)
+  if (cancel === true) return confirmAndCancel(run, admin, listed, yes)
   await run.print({ moves: listed, summary: summarizeMoves(listed) }, () => movesText(listed))
 }
 
@@ -171,7 +171,7 @@ export async function waitForMoves(run: CommandRun, admin: Admin, topics: readon
   }
 }
 
-async function cancelMoves(
+async function confirmAndCancel(
   run: CommandRun,
   admin: Admin,
   listed: readonly PartitionMove[],
@@ -179,18 +179,7 @@ async function cancelMoves(
 ): Promise<void> {
   const warning = `this cancels ${movesCountText(listed.length)} and discards the data copied so far`
   if (listed.length > 0 && !(await run.confirm(warning, yes))) return
-  // Cancel the queued moves first. Otherwise they would start in the slots of the canceled ones.
-  const ordered = listed.toSorted((a, b) => Number(b.queued === true) - Number(a.queued === true))
-  const outcomes = []
-  for (let start = 0; start < ordered.length; start += CANCELS_PER_REQUEST) {
-    const part = ordered.slice(start, start + CANCELS_PER_REQUEST)
-    outcomes.push(
-      ...(await admin.movePartitions(part.map(({ topic, partition }) => ({ topic, partition, replicas: [] }))))
-    )
-  }
-  const canceled = outcomes.flatMap(({ topic, partition, error }) => (error === undefined ? { topic, partition } : []))
-  // A move that has completed in the meantime is not a failure.
-  const failed = outcomes.filter(({ error }) => error !== undefined && error.name !== 'NO_REASSIGNMENT_IN_PROGRESS')
+  const { canceled, failed } = await cancelMoves(admin, listed)
   for (const { topic, partition } of failed) run.note(`failed to cancel the move of ${topic}:${partition}`)
   await run.print({ canceled }, () => `canceled ${movesCountText(canceled.length)}\n`)
   if (failed[0]?.error !== undefined) throw failed[0].error

@@ -35,6 +35,7 @@ export const paths = {
   group: (id: string, tab?: string, query?: Query) =>
     withQuery(tabPath(`/console/groups/${toSegment(id)}`, tab), query),
   transactions: '/console/transactions',
+  transaction: (id: string) => `/console/transactions/${toSegment(id)}`,
   moves: '/console/moves',
   access: '/console/access',
   history: '/console/history'

@@ -3,18 +3,26 @@
 import type { Hono } from 'hono'
 
 import type { ConsoleEnv } from '../context.ts'
+import { accessRoutes } from './access.ts'
 import { clusterRoutes } from './cluster.ts'
 import { diagnosisRoutes } from './diagnosis.ts'
+import { groupRoutes } from './groups.ts'
 import { historyRoutes } from './history.ts'
+import { moveRoutes } from './moves.ts'
 import { recordRoutes } from './records.ts'
 import { settingRoutes } from './settings.ts'
 import { topicRoutes } from './topics.ts'
+import { transactionRoutes } from './transactions.ts'
 
 export const AREAS: readonly Hono<ConsoleEnv>[] = [
+  accessRoutes,
   clusterRoutes,
   diagnosisRoutes,
+  groupRoutes,
   historyRoutes,
+  moveRoutes,
   recordRoutes,
   settingRoutes,
-  topicRoutes
+  topicRoutes,
+  transactionRoutes
 ]

@@ -4,11 +4,17 @@ import type { ComponentChildren } from 'preact'
 
 import type { IconName } from '../components/icon.tsx'
 import { paths } from '../paths.ts'
+import { AccessPage } from './access/access-page.tsx'
 import { BrokerPage } from './broker/broker-page.tsx'
+import { GroupsPage } from './groups/group-list.tsx'
+import { GroupPage } from './groups/group-page.tsx'
 import { HistoryPage } from './history/history-page.tsx'
+import { MovesPage } from './moves/moves-page.tsx'
 import { OverviewPage } from './overview/overview-page.tsx'
 import { TopicPage } from './topic/topic-page.tsx'
 import { TopicsPage } from './topics/topics-page.tsx'
+import { TransactionsPage } from './transactions/transaction-list.tsx'
+import { TransactionPage } from './transactions/transaction-page.tsx'
 
 export interface PageRoute {
   /** A pattern such as `/console/groups/:id/:tab?`. The component gets each decoded parameter as a string prop. */
@@ -22,8 +28,14 @@ export const PAGES: readonly PageRoute[] = [
   { path: '/console/brokers/:id/:tab?', component: BrokerPage },
   { path: '/console/history', component: HistoryPage },
   { path: '/console/topics', component: TopicsPage },
-  { path: '/console/topics/:name/:tab?', component: TopicPage }
+  { path: '/console/topics/:name/:tab?', component: TopicPage },
   // Clients and administration.
+  { path: '/console/groups', component: GroupsPage },
+  { path: '/console/groups/:id/:tab?', component: GroupPage },
+  { path: '/console/transactions', component: TransactionsPage },
+  { path: '/console/transactions/:id', component: TransactionPage },
+  { path: '/console/moves/:tab?', component: MovesPage },
+  { path: '/console/access/:tab?', component: AccessPage }
 ]
 
 export const NAVIGATION: readonly { readonly label: string; readonly href: string; readonly icon: IconName }[] = [
