@@ -62,6 +62,7 @@ describe('weir produce --csv', () => {
     ['Report\nMay\n\na;b\nx;y\n', /line 4 has 2 fields, but the header on line 1 has 1.*--header-line 4/s],
     ['Report,\nMay,\na,b\nx,y\n', /line 3 has a value in column 2, which has no name.*--header-line 3/s],
     ['Report\na,b\nx,y\n', /--header-line 2/, '--skip-lines', '2'],
+    ['Who,,Where\nid,name,zip\n', /line 2 has a value in column 2.*--header-line 2/s, '--key-field', 'id'],
     ['a,b\nx,y,\n', /line 2 has 3 fields, but the header on line 1 has 2/],
     ['a,b\nx\n', /line 2 has 1 field, but/],
     ['a,b,a\nx,y,z\n', /line 1: columns 1 and 3 are both named "a"/],
@@ -96,6 +97,16 @@ describe('weir produce --csv', () => {
     expect((await produce('name;price, net\nx;1,5\ny;2\n', '--csv')).values[0]).to.equal(
       '{"name":"x","price, net":"1,5"}'
     )
+  })
+
+  it('warns about padded fields and a total, and trims on request', async () => {
+    const padded = await produce('ID, b\nx, y\nTotal, 1\n', '--csv', '--key-field', 'id')
+    expect(padded.values[0]).to.equal('{"ID":"x","b":" y"}')
+    expect(padded.err).to.contain('--trim').and.contain('line 3 looks like a total')
+    for (const delimiter of [',', '\t']) {
+      const trimmed = await produce('a, b, c\n x ,, " y "\n'.replaceAll(',', delimiter), '--csv', '--trim')
+      expect(trimmed).to.deep.include({ err: '', values: ['{"a":"x","b":"","c":" y "}'] })
+    }
   })
 
   it('supports null fields, a default key and unquoted input', async () => {

@@ -44,6 +44,7 @@ interface ProduceOptions {
   readonly csv?: boolean
   readonly delimiter?: string
   readonly quote?: string
+  readonly trim?: boolean
   readonly headerLine?: number
   readonly columns?: readonly string[]
   readonly keyField?: string
@@ -90,6 +91,7 @@ export function addProduce(program: Command, cli: CommandLine): void {
       expandEscapes
     )
     .option('--quote <char>', `with --csv, the quote character, or '' if fields are never quoted (default: ")`)
+    .option('--trim', 'with --csv, remove the spaces around each field')
     .option(
       '--header-line <n>',
       'with --csv, the line that has the column names; earlier lines, such as a title, are ignored',
@@ -205,6 +207,7 @@ function validateFieldOptions(options: ProduceOptions): void {
   const forCsv = firstGiven({
     '--delimiter': delimiter,
     '--quote': options.quote,
+    '--trim': options.trim,
     '--header-line': headerLine,
     '--columns': columns
   })
@@ -247,10 +250,10 @@ function additionsOf({ header = [], key, partition }: ProduceOptions): RecordAdd
 
 function inputOptions(run: CommandRun, options: ProduceOptions): InputOptions {
   const { encoding, jsonl, keySeparator, nullMarker, recordSeparator, skipLines, wholeFile } = options
-  const { columns, csv, delimiter, headerLine, key, keyField, quote } = options
+  const { columns, csv, delimiter, headerLine, key, keyField, quote, trim } = options
   return {
     form: wholeFile === true ? 'whole' : jsonl === true ? 'jsonl' : csv === true ? 'csv' : 'lines',
-    csv: { columns, delimiter, headerLine, quote },
+    csv: { columns, delimiter, headerLine, quote, trim },
     ...(keyField === undefined ? {} : { keyField: { name: keyField, hasDefault: key !== undefined } }),
     skipLines,
     warn: (text) => {

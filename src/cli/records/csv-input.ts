@@ -12,11 +12,14 @@ const COLUMNS_MAX = 16_384
 const COLUMNS_SHOWN = 12
 /** Matches numbers, dates and times, which are unusual as column names. */
 const DATA = /^[-+]?\d[\d.,:/ TZ+-]*$/
+const TOTAL = /^\s*(grand total|totals?|sum)\s*:?\s*$/i
 
 export interface CsvOptions {
   readonly delimiter?: string | undefined
   /** Default: a double quote. An empty string disables quoting. */
   readonly quote?: string | undefined
+  /** Removes the spaces around each field, except inside quotes. */
+  readonly trim?: boolean | undefined
   /** The line that contains the column names. Default: the first row that is not empty. */
   readonly headerLine?: number | undefined
   /** The column names, if the input has no header. */
@@ -52,14 +55,15 @@ export class CsvInput {
   readonly #options: CsvInputOptions
   readonly #splitter: CsvRowSplitter
   #header: Header | undefined
-  #records = 0
   #emptyRows = 0
   #repeatedHeaders = 0
+  #hasPaddedHeader = false
+  #lastRow: CsvRow | undefined
 
   constructor(options: CsvInputOptions) {
-    const { columns, delimiter, headerLine = 1, quote = '"' } = options
+    const { columns, delimiter, headerLine = 1, quote = '"', trim = false } = options
     this.#options = options
-    this.#splitter = new CsvRowSplitter({ delimiter, quote, firstLine: headerLine })
+    this.#splitter = new CsvRowSplitter({ delimiter, quote, trim, firstLine: headerLine })
     if (columns !== undefined) this.#header = this.#headerOf(columns, undefined)
   }
 
@@ -77,7 +81,13 @@ export class CsvInput {
       ...(this.#emptyRows === 0 ? [] : [`${this.#emptyRows} empty rows`]),
       ...(this.#repeatedHeaders === 0 ? [] : [`${this.#repeatedHeaders} rows that repeat the header`])
     ]
-    if (skipped.length > 0) warn(`skipped ${skipped.join(' and ')}`)
+    const last = this.#lastRow
+    const notes = [
+      skipped.length > 0 && `skipped ${skipped.join(' and ')}`,
+      this.#hasPaddedHeader && 'the input has spaces after its delimiters, which become part of the values; --trim removes them',
+      last !== undefined && TOTAL.test(last.fields[0]!) && `line ${last.line} looks like a total, but is sent like any other row`
+    ].filter((note) => note !== false)
+    if (notes.length > 0) warn(notes.join('; '))
   }
 
   *#convert({ error, rows }: CsvBlock): Iterable<CsvRecord> {
@@ -95,8 +105,9 @@ export class CsvInput {
     const { headerLine, skipLines } = this.#options
     checkEncoding(row)
     const names = row.fields.map((name) => name.trim())
-    // A title looks like a header with a single name. Check ahead, so that a subtitle is not sent as a record.
-    if (names.filter((name) => name !== '').length === 1) {
+    this.#hasPaddedHeader = names.length > 1 && row.fields.slice(1).every((name) => name.startsWith(' '))
+    // A title looks like a header with too few names. Check ahead, so that a subtitle is not sent as a record.
+    if (names.length === 1 || names.includes('')) {
       const wider = following.find(({ fields }) => fields.some((field, at) => field !== '' && !names[at]))
       if (wider !== undefined && (wider.line > skipLines || headerLine === undefined))
         checkShape(wider, { names, line: row.line }, true)
@@ -127,9 +138,9 @@ export class CsvInput {
       seen.set(name, index)
     }
     const keyName = this.#options.keyField?.name
-    const keyIndex = keyName === undefined ? -1 : names.indexOf(keyName)
+    const keyIndex = keyName === undefined ? -1 : indexOfName(names, keyName)
     if (keyName !== undefined && keyIndex < 0) {
-      const near = nearest(names, keyName)
+      const near = nearest(names.filter((name) => name !== ''), keyName)
       const shown = names.slice(0, COLUMNS_SHOWN).map(quoted).join(', ') + (names.length > COLUMNS_SHOWN ? ', …' : '')
       throw new UsageError(
         `${where}: no column is named ${quoted(keyName)} (--key-field)`,
@@ -142,8 +153,8 @@ export class CsvInput {
   #recordOf(row: CsvRow, header: Header): RecordLine {
     const { nullMarker } = this.#options
     checkEncoding(row)
-    checkShape(row, header, this.#records === 0)
-    this.#records++
+    checkShape(row, header, this.#lastRow === undefined)
+    this.#lastRow = row
     // The JSON is built as text, which preserves the column order and treats `__proto__` like any other name.
     let json = ''
     for (const [index, name] of header.names.entries()) {
@@ -165,6 +176,12 @@ export class CsvInput {
       "set a default key with --key, or send empty fields as null with --null-marker ''"
     )
   }
+}
+
+/** Ignores case, unless that makes the name ambiguous. */
+function indexOfName(names: readonly string[], wanted: string): number {
+  const similar = names.filter((name) => name.toLowerCase() === wanted.toLowerCase())
+  return names.indexOf(similar.length === 1 ? similar[0]! : wanted)
 }
 
 function isEmpty({ fields }: CsvRow): boolean {

@@ -23,6 +23,7 @@ export interface CsvDialect {
   readonly delimiter?: string | undefined
   /** An ASCII character, or an empty string if fields are never quoted. */
   readonly quote: string
+  readonly trim: boolean
   /** The number of the first line to parse. Earlier lines may contain anything. */
   readonly firstLine: number
 }
@@ -172,7 +173,7 @@ export class CsvRowSplitter {
 
   #options(delimiter: string): Options {
     const quote = this.#dialect.quote === '' ? null : this.#dialect.quote
-    return { delimiter, quote, escape: quote, record_delimiter: ['\r\n', '\n', '\r'] }
+    return { delimiter, quote, escape: quote, trim: this.#dialect.trim, record_delimiter: ['\r\n', '\n', '\r'] }
   }
 }
 
@@ -183,6 +184,7 @@ const QUOTING_HINT =
 const SYNTAX_ERRORS: Readonly<Record<string, string>> = {
   INVALID_OPENING_QUOTE: 'contains a quote, but does not start with one',
   CSV_INVALID_CLOSING_QUOTE: 'continues after its closing quote',
+  CSV_NON_TRIMABLE_CHAR_AFTER_CLOSING_QUOTE: 'continues after its closing quote',
   CSV_QUOTE_NOT_CLOSED: 'has no closing quote'
 }
 
@@ -192,7 +194,7 @@ function syntaxError(error: CsvError, line: number, row: Buffer): UsageError {
     `line ${line}: field ${Number(error['index']) + 1} ${problem}`,
     /^[\s[]*\{\s*"/.test(row.toString('latin1', 0, 64))
       ? 'the input looks like JSON; remove --csv'
-      : `${QUOTING_HINT}; if the fields are split in the wrong place, use --delimiter or --header-line`
+      : `${QUOTING_HINT}; if the fields are split wrongly, use --delimiter, --header-line or --trim`
   )
 }
 
