@@ -84,8 +84,11 @@ export class CsvInput {
     const last = this.#lastRow
     const notes = [
       skipped.length > 0 && `skipped ${skipped.join(' and ')}`,
-      this.#hasPaddedHeader && 'the input has spaces after its delimiters, which become part of the values; --trim removes them',
-      last !== undefined && TOTAL.test(last.fields[0]!) && `line ${last.line} looks like a total, but is sent like any other row`
+      this.#hasPaddedHeader &&
+        'the input has spaces after its delimiters, which become part of the values; --trim removes them',
+      last !== undefined &&
+        TOTAL.test(last.fields[0]!) &&
+        `line ${last.line} looks like a total, but is sent like any other row`
     ].filter((note) => note !== false)
     if (notes.length > 0) warn(notes.join('; '))
   }
@@ -140,7 +143,10 @@ export class CsvInput {
     const keyName = this.#options.keyField?.name
     const keyIndex = keyName === undefined ? -1 : indexOfName(names, keyName)
     if (keyName !== undefined && keyIndex < 0) {
-      const near = nearest(names.filter((name) => name !== ''), keyName)
+      const near = nearest(
+        names.filter((name) => name !== ''),
+        keyName
+      )
       const shown = names.slice(0, COLUMNS_SHOWN).map(quoted).join(', ') + (names.length > COLUMNS_SHOWN ? ', …' : '')
       throw new UsageError(
         `${where}: no column is named ${quoted(keyName)} (--key-field)`,

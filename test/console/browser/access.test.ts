@@ -5,11 +5,24 @@ import { expect } from 'chai'
 import type { Page } from 'playwright-core'
 
 import { until } from '../../support/ledger.ts'
-import { consoleCluster, passwordOf, secureConsoleCluster, type ConsoleCluster, type SecureConsoleCluster } from '../console-cluster.ts'
+import {
+  consoleCluster,
+  passwordOf,
+  secureConsoleCluster,
+  type ConsoleCluster,
+  type SecureConsoleCluster
+} from '../console-cluster.ts'
 import { audit, logIn, useBrowser } from './harness.ts'
 import { cellsOf, expectNoMarkup, MARKUP, rowOf } from './page-content.ts'
 
-const RULE = { principal: 'User:x', permission: 'ALLOW', resourceType: 'TOPIC', resourceName: 't', patternType: 'LITERAL', host: '*' }
+const RULE = {
+  principal: 'User:x',
+  permission: 'ALLOW',
+  resourceType: 'TOPIC',
+  resourceName: 't',
+  patternType: 'LITERAL',
+  host: '*'
+}
 const CHANGES = [
   ['POST', 'group/reset', { id: 'payroll', to: 'end' }],
   ['DELETE', 'group', { id: 'payroll' }],
@@ -44,7 +57,9 @@ describe('console in a browser: access', () => {
     const { admin } = fixture.weir
     const partitions = [{ topic: 'orders' }, { topic: 'salaries' }]
     for (const group of ['billing', 'payroll']) await admin.resetGroup(group, 'start', { partitions, execute: true })
-    await fixture.weir.producer({ transactionalId: 'pay' }).transaction((one) => one.send({ topic: 'salaries', value: 'x' }))
+    await fixture.weir
+      .producer({ transactionalId: 'pay' })
+      .transaction((one) => one.send({ topic: 'salaries', value: 'x' }))
     await admin.addAcls([
       { principal: 'User:alice', operation: 'DESCRIBE', resourceType: 'GROUP', resourceName: 'billing' },
       { principal: 'User:alice', operation: 'DESCRIBE', resourceType: 'TOPIC', resourceName: 'orders' },
@@ -84,7 +99,13 @@ describe('console in a browser: access', () => {
     for (const name of ['Read', 'Write']) await page.getByRole('checkbox', { name }).check()
     await audit(page, 'acl-dialog')
     await submit(page, 'Add')
-    expect(await cellsOf(rowOf(page, 'Write'))).to.deep.equal([MARKUP, 'Allow Write', 'Topic prefix ord', 'Any host', ''])
+    expect(await cellsOf(rowOf(page, 'Write'))).to.deep.equal([
+      MARKUP,
+      'Allow Write',
+      'Topic prefix ord',
+      'Any host',
+      ''
+    ])
     await audit(page, 'acls')
     await rowOf(page, 'Write').getByRole('button').click()
     await submit(page, 'Delete ACL')
@@ -123,7 +144,9 @@ describe('console in a browser: access', () => {
     await textbox(page, 'Produce').fill('')
     await textbox(page, 'Consume').fill('2048')
     await submit(page, 'Save')
-    expect(await admin.listQuotas()).to.deep.equal([{ entity: { user: null, clientId: MARKUP }, limits: { consumer_byte_rate: 2048 } }])
+    expect(await admin.listQuotas()).to.deep.equal([
+      { entity: { user: null, clientId: MARKUP }, limits: { consumer_byte_rate: 2048 } }
+    ])
     await rowOf(page, '2 KiB/s').waitFor()
     await click(page, 'Delete this quota')
     await submit(page, 'Delete quota')
@@ -133,7 +156,15 @@ describe('console in a browser: access', () => {
   it('shows a user only what the ACLs allow, and rejects every change', async () => {
     browser.allowErrors(/status of 403/)
     const page = await open('alice', 'groups')
-    expect(await cellsOf(page.locator('tbody tr'))).to.deep.equal(['billing', 'Empty', 'classic', 'orders', '0', '1', '0'])
+    expect(await cellsOf(page.locator('tbody tr'))).to.deep.equal([
+      'billing',
+      'Empty',
+      'classic',
+      'orders',
+      '0',
+      '1',
+      '0'
+    ])
     await page.getByRole('link', { name: 'billing' }).click()
     await rowOf(page, 'orders:0').waitFor()
     //EX await page.getByRole('region', { name: 'Explanation' }).getByText('billing').first().waitFor()
@@ -160,7 +191,10 @@ describe('console in a browser: read-only mode', () => {
   const browser = useBrowser()
   let fixture: ConsoleCluster
   before(async () => {
-    fixture = await consoleCluster({ topics: [{ name: 'orders', partitions: 1 }], brokerConfig: { 'console.mode': 'read-only' } })
+    fixture = await consoleCluster({
+      topics: [{ name: 'orders', partitions: 1 }],
+      brokerConfig: { 'console.mode': 'read-only' }
+    })
     await fixture.weir.admin.resetGroup('payroll', 'start', { partitions: [{ topic: 'orders' }], execute: true })
   })
   after(() => fixture.close())
@@ -183,6 +217,8 @@ describe('console in a browser: read-only mode', () => {
     await page.getByRole('link', { name: 'ACLs' }).click()
     await page.getByText('Authorization is disabled').waitFor()
     for (const [method, path, body] of CHANGES)
-      expect((await fixture.client().request(method, path, { body })).error?.code, `${method} ${path}`).to.equal('READ_ONLY')
+      expect((await fixture.client().request(method, path, { body })).error?.code, `${method} ${path}`).to.equal(
+        'READ_ONLY'
+      )
   })
 })

@@ -40,7 +40,12 @@ describe('console in a browser: groups', () => {
     for (const id of ODD_IDS) await commit(id, 0, 'payments')
     for (let at = 0; at < 50; at++) await commit(`report-${at}`, 0, 'payments')
 
-    const member = weir.consumer({ group: 'billing', topics: ['orders', 'payments'], clientId: MARKUP, autoCommit: false })
+    const member = weir.consumer({
+      group: 'billing',
+      topics: ['orders', 'payments'],
+      clientId: MARKUP,
+      autoCommit: false
+    })
     stops.push(() => member.close())
     await member[Symbol.asyncIterator]().next()
     const kafka = new Kafka({ brokers: [...cluster.kafkaBootstrap], clientId: 'scorer', logLevel: logLevel.NOTHING })
@@ -60,8 +65,24 @@ describe('console in a browser: groups', () => {
 
   it('lists groups with their state and lag, and sorts, filters and pages them', async () => {
     const page = await browser.open(`${fixture.url}groups`)
-    expect(await cellsOf(rowOf(page, 'billing'))).to.deep.equal(['billing', 'Stable', 'consumer', 'orders payments', '1', '5', '1,800'])
-    expect(await cellsOf(rowOf(page, 'fraud'))).to.deep.equal(['fraud-detection', 'Stable', 'classic', 'orders', '1', '3', '30'])
+    expect(await cellsOf(rowOf(page, 'billing'))).to.deep.equal([
+      'billing',
+      'Stable',
+      'consumer',
+      'orders payments',
+      '1',
+      '5',
+      '1,800'
+    ])
+    expect(await cellsOf(rowOf(page, 'fraud'))).to.deep.equal([
+      'fraud-detection',
+      'Stable',
+      'classic',
+      'orders',
+      '1',
+      '3',
+      '30'
+    ])
     await click(page, 'Next page')
     await rowOf(page, 'report-49').waitFor()
     await click(page, 'Lag')
@@ -75,7 +96,11 @@ describe('console in a browser: groups', () => {
   it('lists the groups of a topic', async () => {
     const page = await browser.open(`${fixture.url}topics/orders/groups`)
     expect(await cellsOf(rowOf(page, 'billing'))).to.deep.equal(['billing', 'Stable', 'consumer', '1', '3', '1,800'])
-    expect(await page.locator('tbody td:first-child').allInnerTexts()).to.deep.equal(['archiver', 'billing', 'fraud-detection'])
+    expect(await page.locator('tbody td:first-child').allInnerTexts()).to.deep.equal([
+      'archiver',
+      'billing',
+      'fraud-detection'
+    ])
     await audit(page, 'topic-groups')
     await page.goto(`${fixture.url}topics/unread/groups`)
     await page.getByText('No group reads this topic').waitFor()
@@ -123,6 +148,7 @@ describe('console in a browser: groups', () => {
     await page.getByRole('spinbutton', { name: 'Records' }).fill('-40')
     await page.getByRole('combobox', { name: 'Topic' }).selectOption('orders')
     await page.getByRole('spinbutton', { name: 'Partition' }).fill('1')
+    expect(await page.getByRole('button', { name: 'Reset', exact: true }).isDisabled()).to.equal(true)
     await click(page, 'Preview')
     expect(await cellsOf(rowOf(page.getByRole('dialog'), 'orders:1'))).to.deep.equal(['orders:1', '100', '60', '-40'])
     expect(await offsetsOf('archiver')).to.deep.equal([100, 100, 100])

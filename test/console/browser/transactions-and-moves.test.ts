@@ -18,7 +18,8 @@ describe('console in a browser: transactions and moves', () => {
     // The throttle keeps every move that copies data in progress until the test cancels it.
     fixture = await consoleCluster({ brokers: 3, topics, brokerConfig: { 'move.max.bytes.per.second': '1024' } })
     const producer = fixture.weir.producer()
-    for (let at = 0; at < 9 * 8; at++) await producer.send({ topic: 'orders', partition: at % 9, value: randomBytes(500_000) })
+    for (let at = 0; at < 9 * 8; at++)
+      await producer.send({ topic: 'orders', partition: at % 9, value: randomBytes(500_000) })
   })
   after(() => fixture.close())
 
@@ -51,7 +52,10 @@ describe('console in a browser: transactions and moves', () => {
     const page = await browser.open(`${fixture.url}moves`)
     await admin.movePartitions([{ topic: 'orders', partition: 0, replicas: [3] }])
     await fixture.cluster.broker(3).kill()
-    await page.getByRole('status').filter({ hasText: /1 move is stalled.*broker 3/is }).waitFor()
+    await page
+      .getByRole('status')
+      .filter({ hasText: /1 move is stalled.*broker 3/is })
+      .waitFor()
     await audit(page, 'moves-stalled')
     await admin.movePartitions([{ topic: 'orders', partition: 0, replicas: [] }])
     await fixture.cluster.broker(3).start()

@@ -6,7 +6,18 @@ import type { Acl, QuotaEntity } from '../../../client/types.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { ApiError, badRequest, notFound } from '../errors.ts'
 import { pageOf } from '../paging.ts'
-import { bodyOf, dictionaryOf, listOf, nullable, number, object, oneOf, optional, queryOf, text } from '../parameters.ts'
+import {
+  bodyOf,
+  dictionaryOf,
+  listOf,
+  nullable,
+  number,
+  object,
+  oneOf,
+  optional,
+  queryOf,
+  text
+} from '../parameters.ts'
 
 /** An empty field of an ACL filter would match every value, and so delete more than one ACL. */
 const NAME = text(1_024, 1)
@@ -60,7 +71,13 @@ export const accessRoutes = new Hono<ConsoleEnv>()
     return c.json({})
   })
   .get('/acls/explanation', async (c) => {
-    const fields = { principal: NAME, operation: NAME, resourceType: NAME, resourceName: NAME, host: optional(NAME, '') }
+    const fields = {
+      principal: NAME,
+      operation: NAME,
+      resourceType: NAME,
+      resourceName: NAME,
+      host: optional(NAME, '')
+    }
     return c.json(await c.var.weir.admin.explainAccess(queryOf(c, fields)))
   })
   .get('/quotas', async (c) =>

@@ -20,7 +20,8 @@ export const groupRoutes = new Hono<ConsoleEnv>()
   .get('/group/partitions', async (c) =>
     c.json(
       pageOf(c, partitionRows(await describe(c)), {
-        text: ({ member, partition, topic }) => `${topic}:${partition} ${member?.clientId ?? ''} ${member?.memberId ?? ''}`,
+        text: ({ member, partition, topic }) =>
+          `${topic}:${partition} ${member?.clientId ?? ''} ${member?.memberId ?? ''}`,
         sorts: {
           // The description is already sorted by topic and partition.
           partition: ({ index }) => index,
@@ -125,7 +126,10 @@ async function reset(c: ConsoleContext, execute: boolean): Promise<ResetResult> 
   const changes = rows.map(changeOf)
   const weightOf = (row: ResetRow) => (row.error === undefined ? Math.abs(changeOf(row)) : Number.MAX_SAFE_INTEGER)
   return {
-    ...pageOf(c, rows.toSorted((a, b) => weightOf(b) - weightOf(a))),
+    ...pageOf(
+      c,
+      rows.toSorted((a, b) => weightOf(b) - weightOf(a))
+    ),
     rewound: changes.reduce((sum, change) => sum + Math.max(-change, 0), 0),
     skipped: changes.reduce((sum, change) => sum + Math.max(change, 0), 0),
     failed: rows.filter(({ error }) => error !== undefined).length,

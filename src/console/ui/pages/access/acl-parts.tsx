@@ -35,7 +35,8 @@ function resourceCell({ patternType, resourceName, resourceType }: Acl) {
   if (patternType === 'LITERAL' && resourceName === '*') return `Every ${type.toLowerCase()}`
   return (
     <span class="wrap">
-      <span class="muted">{patternType === 'PREFIXED' ? `${type} prefix` : type}</span> <span class="mono">{resourceName}</span>
+      <span class="muted">{patternType === 'PREFIXED' ? `${type} prefix` : type}</span>{' '}
+      <span class="mono">{resourceName}</span>
     </span>
   )
 }
@@ -44,7 +45,9 @@ export const ACL_COLUMNS: readonly Column<Acl>[] = [
   {
     header: 'User',
     sort: 'principal',
-    cell: ({ principal }) => <strong class="wrap">{principal === 'User:*' ? 'Everyone' : principal.replace(/^User:/, '')}</strong>
+    cell: ({ principal }) => (
+      <strong class="wrap">{principal === 'User:*' ? 'Everyone' : principal.replace(/^User:/, '')}</strong>
+    )
   },
   {
     header: 'Permission',
@@ -56,7 +59,10 @@ export const ACL_COLUMNS: readonly Column<Acl>[] = [
     )
   },
   { header: 'Resource', sort: 'resource', cell: resourceCell },
-  { header: 'From', cell: ({ host }) => (host === '*' ? <span class="muted">Any host</span> : <span class="mono">{host}</span>) }
+  {
+    header: 'From',
+    cell: ({ host }) => (host === '*' ? <span class="muted">Any host</span> : <span class="mono">{host}</span>)
+  }
 ]
 
 export function aclKey(acl: Acl): string {

@@ -13,7 +13,16 @@ import { showToast } from '../../components/toast.tsx'
 import { api } from '../../data/api.ts'
 import { useList, type ListPage } from '../../data/use-list.ts'
 import { formatCount } from '../../format.ts'
-import { ACL_COLUMNS, aclKey, AuthorizationDisabled, CLUSTER_NAME, labelOf, OPERATIONS, optionsOf, principalOf } from './acl-parts.tsx'
+import {
+  ACL_COLUMNS,
+  aclKey,
+  AuthorizationDisabled,
+  CLUSTER_NAME,
+  labelOf,
+  OPERATIONS,
+  optionsOf,
+  principalOf
+} from './acl-parts.tsx'
 
 const MATCHES = [
   { value: 'exact', label: 'Exact name' },
@@ -28,7 +37,9 @@ export function AclsTab() {
   const deleteColumn: Column<Acl> = {
     header: 'Actions',
     actions: true,
-    cell: (acl) => <Button variant="ghost" small writes icon="trash" label="Delete this ACL" onClick={() => setDeleting(acl)} />
+    cell: (acl) => (
+      <Button variant="ghost" small writes icon="trash" label="Delete this ACL" onClick={() => setDeleting(acl)} />
+    )
   }
   return (
     <Card flush>
@@ -63,10 +74,20 @@ export function AclsTab() {
 }
 
 function AddDialog({ onClose }: { readonly onClose: () => void }) {
-  const [draft, setDraft] = useState({ user: '', permission: 'ALLOW', type: 'TOPIC', match: 'exact', name: '', host: '' })
+  const [draft, setDraft] = useState({
+    user: '',
+    permission: 'ALLOW',
+    type: 'TOPIC',
+    match: 'exact',
+    name: '',
+    host: ''
+  })
   const [operations, setOperations] = useState<readonly string[]>([])
   const { host, match, name, permission, type, user } = draft
-  const field = (key: keyof typeof draft) => ({ value: draft[key], onChange: (value: string) => setDraft({ ...draft, [key]: value }) })
+  const field = (key: keyof typeof draft) => ({
+    value: draft[key],
+    onChange: (value: string) => setDraft({ ...draft, [key]: value })
+  })
   const offered = [...OPERATIONS[type]!, 'ALL']
   const chosen = offered.filter((operation) => operations.includes(operation))
   const isCluster = type === 'CLUSTER'
@@ -82,18 +103,34 @@ function AddDialog({ onClose }: { readonly onClose: () => void }) {
     } satisfies AclRequest)
     showToast(`Added ${formatCount(chosen.length, 'ACL')}`)
   }
-  const nameHint = name.length > 1 && name.endsWith('*') ? 'The * is part of the name. For a prefix, remove it and match by prefix.' : undefined
+  const nameHint =
+    name.length > 1 && name.endsWith('*')
+      ? 'The * is part of the name. For a prefix, remove it and match by prefix.'
+      : undefined
   return (
     <FormDialog wide title="Add ACLs" submitLabel="Add" disabled={chosen.length === 0} onSubmit={add} onClose={onClose}>
       <div class="columns fields">
         <TextField {...field('user')} label="User" required hint="Use * for everyone." />
-        <Select {...field('permission')} label="Permission" options={optionsOf(['ALLOW', 'DENY'])} hint="Deny overrides allow." />
+        <Select
+          {...field('permission')}
+          label="Permission"
+          options={optionsOf(['ALLOW', 'DENY'])}
+          hint="Deny overrides allow."
+        />
         <TextField {...field('host')} label="Client address" mono placeholder="Any" />
       </div>
       <div class="columns fields">
         <Select {...field('type')} label="Resource type" options={optionsOf(Object.keys(OPERATIONS))} />
         {!isCluster && <Select {...field('match')} label="Match" options={MATCHES} />}
-        {!isCluster && match !== 'all' && <TextField {...field('name')} label={match === 'prefix' ? 'Name prefix' : 'Name'} required mono hint={nameHint} />}
+        {!isCluster && match !== 'all' && (
+          <TextField
+            {...field('name')}
+            label={match === 'prefix' ? 'Name prefix' : 'Name'}
+            required
+            mono
+            hint={nameHint}
+          />
+        )}
       </div>
       <fieldset class="choices">
         <legend>Operations</legend>
@@ -102,7 +139,9 @@ function AddDialog({ onClose }: { readonly onClose: () => void }) {
             key={operation}
             label={labelOf(operation)}
             value={chosen.includes(operation)}
-            onChange={(isOn) => setOperations(isOn ? [...chosen, operation] : chosen.filter((other) => other !== operation))}
+            onChange={(isOn) =>
+              setOperations(isOn ? [...chosen, operation] : chosen.filter((other) => other !== operation))
+            }
           />
         ))}
       </fieldset>

@@ -12,7 +12,16 @@ import { Table } from '../../components/table.tsx'
 import { useQuery } from '../../data/use-query.ts'
 import { useUrlState, type UrlState } from '../../data/use-url-state.ts'
 import { formatSentence } from '../../format.ts'
-import { ACL_COLUMNS, aclKey, AuthorizationDisabled, CLUSTER_NAME, labelOf, OPERATIONS, optionsOf, principalOf } from './acl-parts.tsx'
+import {
+  ACL_COLUMNS,
+  aclKey,
+  AuthorizationDisabled,
+  CLUSTER_NAME,
+  labelOf,
+  OPERATIONS,
+  optionsOf,
+  principalOf
+} from './acl-parts.tsx'
 
 function questionOf({ host = '', name = '', operation = '', type = '', user = '' }: UrlState) {
   const knownType = Object.hasOwn(OPERATIONS, type) ? type : 'TOPIC'
@@ -27,7 +36,13 @@ export function ExplainTab() {
   const { host, name, operation, type, user } = asked
   const query = useQuery<AccessAnswer>(
     user === '' ? undefined : '/acls/explanation',
-    { principal: principalOf(user), operation, resourceType: type, resourceName: type === 'CLUSTER' ? CLUSTER_NAME : name, host },
+    {
+      principal: principalOf(user),
+      operation,
+      resourceType: type,
+      resourceName: type === 'CLUSTER' ? CLUSTER_NAME : name,
+      host
+    },
     { intervalMs: 0 }
   )
   const field = (key: keyof typeof draft) => ({
@@ -69,9 +84,14 @@ export function ExplainTab() {
             <Loaded query={query.loading ? { ...query, data: undefined } : query}>
               {({ acl, allowed, reason }) => (
                 <>
-                  <Empty icon={allowed ? 'ok' : 'danger'} tone={allowed ? 'ok' : 'danger'} title={allowed ? 'Allowed' : 'Denied'}>
+                  <Empty
+                    icon={allowed ? 'ok' : 'danger'}
+                    tone={allowed ? 'ok' : 'danger'}
+                    title={allowed ? 'Allowed' : 'Denied'}
+                  >
                     <p>
-                      {user} {allowed ? 'has' : 'does not have'} the {labelOf(operation).toLowerCase()} permission on {resource}.
+                      {user} {allowed ? 'has' : 'does not have'} the {labelOf(operation).toLowerCase()} permission on{' '}
+                      {resource}.
                     </p>
                     <p>{acl ? 'The following ACL decides this.' : `Reason: ${formatSentence(reason)}`}</p>
                   </Empty>

@@ -28,9 +28,25 @@ const perSecond = (value: number) => `${value}/s`
 const LIMITS = [
   { key: 'producer_byte_rate', label: 'Produce', unit: 'Bytes per second', format: byteRate },
   { key: 'consumer_byte_rate', label: 'Consume', unit: 'Bytes per second', format: byteRate },
-  { key: 'request_percentage', label: 'Request time', unit: 'Percent, for Kafka clients', format: (value: number) => `${value} %` },
-  { key: 'controller_mutation_rate', label: 'Partition changes', unit: 'Created or deleted per second', format: perSecond },
-  { key: 'connection_creation_rate', label: 'Connections', unit: 'New Kafka connections per second', format: perSecond, isForIp: true }
+  {
+    key: 'request_percentage',
+    label: 'Request time',
+    unit: 'Percent, for Kafka clients',
+    format: (value: number) => `${value} %`
+  },
+  {
+    key: 'controller_mutation_rate',
+    label: 'Partition changes',
+    unit: 'Created or deleted per second',
+    format: perSecond
+  },
+  {
+    key: 'connection_creation_rate',
+    label: 'Connections',
+    unit: 'New Kafka connections per second',
+    format: perSecond,
+    isForIp: true
+  }
 ]
 
 function entityText(entity: QuotaEntity): string {
@@ -66,8 +82,22 @@ export function QuotasTab() {
     actions: true,
     cell: (quota) => (
       <>
-        <Button variant="ghost" small writes icon="edit" label="Edit this quota" onClick={() => setDialog({ kind: 'set', quota })} />
-        <Button variant="ghost" small writes icon="trash" label="Delete this quota" onClick={() => setDialog({ kind: 'delete', quota })} />
+        <Button
+          variant="ghost"
+          small
+          writes
+          icon="edit"
+          label="Edit this quota"
+          onClick={() => setDialog({ kind: 'set', quota })}
+        />
+        <Button
+          variant="ghost"
+          small
+          writes
+          icon="trash"
+          label="Delete this quota"
+          onClick={() => setDialog({ kind: 'delete', quota })}
+        />
       </>
     )
   }
@@ -105,11 +135,17 @@ function SetDialog({ onClose, quota }: { readonly quota: Quota | undefined; read
   const [texts, setTexts] = useState<Readonly<Record<string, string>>>(
     Object.fromEntries(Object.entries(quota?.limits ?? {}).map(([key, value]) => [key, String(value)]))
   )
-  const field = (key: string) => ({ value: texts[key] ?? '', onChange: (value: string) => setTexts({ ...texts, [key]: value }) })
+  const field = (key: string) => ({
+    value: texts[key] ?? '',
+    onChange: (value: string) => setTexts({ ...texts, [key]: value })
+  })
   const parts = scope.split(',') as Part[]
-  const entity = quota?.entity ?? Object.fromEntries(parts.map((part) => [part, texts[part] === '*' ? null : (texts[part] ?? '')]))
+  const entity =
+    quota?.entity ?? Object.fromEntries(parts.map((part) => [part, texts[part] === '*' ? null : (texts[part] ?? '')]))
   const offered = LIMITS.filter(({ isForIp = false }) => isForIp === 'ip' in entity)
-  const values = new Map(offered.flatMap(({ key }) => (texts[key]?.trim() ? [[key, parseLimit(texts[key])] as const] : [])))
+  const values = new Map(
+    offered.flatMap(({ key }) => (texts[key]?.trim() ? [[key, parseLimit(texts[key])] as const] : []))
+  )
   const submit = async () => {
     // An empty field removes only a limit that the dialog has shown.
     const removed = Object.fromEntries(Object.keys(quota?.limits ?? {}).map((key) => [key, null]))

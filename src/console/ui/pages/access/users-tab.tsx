@@ -37,14 +37,32 @@ export function UsersTab() {
         </>
       )
     },
-    { header: 'Mechanisms', secondary: true, cell: ({ mechanisms }) => <span class="muted">{mechanisms.join(', ')}</span> },
+    {
+      header: 'Mechanisms',
+      secondary: true,
+      cell: ({ mechanisms }) => <span class="muted">{mechanisms.join(', ')}</span>
+    },
     {
       header: 'Actions',
       actions: true,
       cell: ({ name }) => (
         <>
-          <Button variant="ghost" small writes icon="edit" label={`Change the password of ${name}`} onClick={() => setDialog({ kind: 'set', name })} />
-          <Button variant="ghost" small writes icon="trash" label={`Delete ${name}`} onClick={() => setDialog({ kind: 'delete', name })} />
+          <Button
+            variant="ghost"
+            small
+            writes
+            icon="edit"
+            label={`Change the password of ${name}`}
+            onClick={() => setDialog({ kind: 'set', name })}
+          />
+          <Button
+            variant="ghost"
+            small
+            writes
+            icon="trash"
+            label={`Delete ${name}`}
+            onClick={() => setDialog({ kind: 'delete', name })}
+          />
         </>
       )
     }
@@ -85,7 +103,11 @@ function PasswordDialog({ onClose, user }: { readonly user: string | undefined; 
   const { loginRequired } = useSession()
   const generate = () => {
     const bytes = crypto.getRandomValues(new Uint8Array(PASSWORD_BYTES))
-    setPassword(btoa(String.fromCodePoint(...bytes)).replaceAll('+', '-').replaceAll('/', '_'))
+    setPassword(
+      btoa(String.fromCodePoint(...bytes))
+        .replaceAll('+', '-')
+        .replaceAll('/', '_')
+    )
     setVisible(true)
   }
   const submit = async () => {
@@ -133,8 +155,8 @@ function DeleteDialog({ name, onClose }: { readonly name: string; readonly onClo
   return (
     <ConfirmDialog title="Delete this user?" submitLabel="Delete user" onSubmit={remove} onClose={onClose}>
       <p>
-        <strong>{name}</strong> can no longer log in with a password, and the user’s connections are closed. The user’s ACLs
-        and quotas remain.
+        <strong>{name}</strong> can no longer log in with a password, and the user’s connections are closed. The user’s
+        ACLs and quotas remain.
       </p>
       {name === user && <Notice tone="warn">You are logged in as this user.</Notice>}
     </ConfirmDialog>

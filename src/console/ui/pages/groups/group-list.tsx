@@ -42,7 +42,9 @@ function GroupTable({ topic }: { readonly topic?: string }) {
   const empty =
     state === '' ? (
       <Empty icon="group" title={topic === undefined ? 'No consumer groups' : 'No group reads this topic'}>
-        <p>A group appears when its first member joins or commits an offset. You see only groups that you may describe.</p>
+        <p>
+          A group appears when its first member joins or commits an offset. You see only groups that you may describe.
+        </p>
         <Command text={`weir consume ${topic === undefined ? 'TOPIC' : shellQuote(topic)} --group readers`} />
       </Empty>
     ) : (
@@ -54,8 +56,13 @@ function GroupTable({ topic }: { readonly topic?: string }) {
         list={list}
         label="Groups"
         search="Filter groups"
-        toolbar={<Segmented label="State" value={state} options={states} onChange={(to) => list.setFilter({ state: to })} />}
-        columns={columnsOf(topic, largest(list.data?.items, ({ summary }) => summary?.lag))}
+        toolbar={
+          <Segmented label="State" value={state} options={states} onChange={(to) => list.setFilter({ state: to })} />
+        }
+        columns={columnsOf(
+          topic,
+          largest(list.data?.items, ({ summary }) => summary?.lag)
+        )}
         rowKey={({ group }) => group}
         empty={empty}
       />
@@ -77,7 +84,13 @@ function columnsOf(topic: string | undefined, maxLag: number): readonly Column<G
     },
     { header: 'Protocol', secondary: true, cell: ({ type }) => <span class="muted">{type}</span> },
     ...(topic === undefined ? [{ header: 'Topics', secondary: true, cell: topicsCell }] : []),
-    { header: 'Members', sort: 'members', numeric: true, secondary: true, cell: (row) => formatNumber(row.summary?.members) },
+    {
+      header: 'Members',
+      sort: 'members',
+      numeric: true,
+      secondary: true,
+      cell: (row) => formatNumber(row.summary?.members)
+    },
     { header: 'Partitions', numeric: true, secondary: true, cell: (row) => formatNumber(row.summary?.partitions) },
     {
       header: topic === undefined ? 'Lag' : 'Lag in this topic',
@@ -86,7 +99,10 @@ function columnsOf(topic: string | undefined, maxLag: number): readonly Column<G
       cell: ({ summary }) => (
         <>
           {summary !== undefined && summary.unavailablePartitions > 0 && (
-            <Badge tone="warn" title={`The lag of ${formatCount(summary.unavailablePartitions, 'partition')} is unknown`}>
+            <Badge
+              tone="warn"
+              title={`The lag of ${formatCount(summary.unavailablePartitions, 'partition')} is unknown`}
+            >
               incomplete
             </Badge>
           )}{' '}

@@ -89,7 +89,9 @@ function Figures({ group }: { readonly group: GroupOverview }) {
         label="Lag"
         value={formatNumber(lag)}
         tone={unavailablePartitions > 0 ? 'warn' : undefined}
-        detail={unavailablePartitions > 0 ? `unknown for ${formatCount(unavailablePartitions, 'partition')}` : 'records'}
+        detail={
+          unavailablePartitions > 0 ? `unknown for ${formatCount(unavailablePartitions, 'partition')}` : 'records'
+        }
       />
       <Stat label="Time lag" value={behindMs > 0 ? formatDuration(behindMs) : NO_VALUE} detail="oldest unread record" />
       <Stat label="Members" value={formatNumber(members)} detail={`${type} protocol${assignor && `, ${assignor}`}`} />
@@ -137,10 +139,12 @@ function DeleteDialog({ group, onClose }: { readonly group: GroupOverview; reado
       onClose={onClose}
     >
       <p>
-        This permanently deletes <strong>{id}</strong> and its offsets in {formatCount(partitions, 'partition')}. Consumers
-        that use this id later will not resume where the group stopped.
+        This permanently deletes <strong>{id}</strong> and its offsets in {formatCount(partitions, 'partition')}.
+        Consumers that use this id later will not resume where the group stopped.
       </p>
-      {members > 0 && <Notice tone="warn">The group has {formatCount(members, 'active member')}. Stop its consumers first.</Notice>}
+      {members > 0 && (
+        <Notice tone="warn">The group has {formatCount(members, 'active member')}. Stop its consumers first.</Notice>
+      )}
     </ConfirmDialog>
   )
 }

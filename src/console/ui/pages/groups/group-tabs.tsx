@@ -42,7 +42,13 @@ export function PartitionsTab({ id }: { readonly id: string }) {
     },
     { header: 'Committed', numeric: true, cell: ({ offset }) => formatNumber(offset) },
     { header: 'End', numeric: true, secondary: true, cell: ({ highWatermark }) => formatNumber(highWatermark) },
-    { header: 'Time lag', sort: 'behind', numeric: true, secondary: true, cell: ({ behindMs }) => formatDuration(behindMs) },
+    {
+      header: 'Time lag',
+      sort: 'behind',
+      numeric: true,
+      secondary: true,
+      cell: ({ behindMs }) => formatDuration(behindMs)
+    },
     { header: 'Lag', sort: 'lag', numeric: true, cell: ({ lag }) => <Lag lag={lag} max={maxLag} /> }
   ]
   return (
@@ -63,7 +69,12 @@ export function PartitionsTab({ id }: { readonly id: string }) {
 
 function PartitionProblem({ row }: { readonly row: GroupPartitionRow }) {
   const { error, highWatermark = Infinity, logStartOffset = 0, offset } = row
-  if (error !== undefined) return <Badge tone="danger" title={error}>unavailable</Badge>
+  if (error !== undefined)
+    return (
+      <Badge tone="danger" title={error}>
+        unavailable
+      </Badge>
+    )
   if (offset === undefined) return <Badge>no commit</Badge>
   if (offset < logStartOffset) return <Badge tone="warn">{formatNumber(logStartOffset - offset)} deleted unread</Badge>
   return offset > highWatermark ? <Badge tone="warn">beyond the end</Badge> : null
@@ -85,7 +96,13 @@ export function MembersTab({ id }: { readonly id: string }) {
     },
     { header: 'Host', sort: 'host', secondary: true, cell: ({ host }) => <span class="mono">{host}</span> },
     { header: 'Assignment', cell: assignmentCell },
-    { header: 'Partitions', sort: 'partitions', numeric: true, secondary: true, cell: (row) => formatNumber(row.partitions) },
+    {
+      header: 'Partitions',
+      sort: 'partitions',
+      numeric: true,
+      secondary: true,
+      cell: (row) => formatNumber(row.partitions)
+    },
     { header: 'Lag', sort: 'lag', numeric: true, cell: ({ lag }) => <Lag lag={lag} max={maxLag} /> }
   ]
   return (
@@ -116,7 +133,9 @@ function assignmentCell({ assignment, topicCount }: GroupMemberRow) {
           {partitions}
         </div>
       ))}
-      {topicCount > assignment.length && <span class="muted">and {formatCount(topicCount - assignment.length, 'more topic')}</span>}
+      {topicCount > assignment.length && (
+        <span class="muted">and {formatCount(topicCount - assignment.length, 'more topic')}</span>
+      )}
     </>
   )
 }
@@ -134,7 +153,11 @@ const CAUSES: Readonly<Record<string, string>> = {
 const REBALANCE_COLUMNS: readonly Column<Rebalance>[] = [
   { header: 'Started', cell: ({ started }) => <Ago timeMs={started} /> },
   { header: 'Cause', cell: ({ cause }) => CAUSES[cause] ?? cause },
-  { header: 'Member', secondary: true, cell: ({ memberId }) => <span class="mono muted wrap">{memberId || NO_VALUE}</span> },
+  {
+    header: 'Member',
+    secondary: true,
+    cell: ({ memberId }) => <span class="mono muted wrap">{memberId || NO_VALUE}</span>
+  },
   { header: 'Members after', numeric: true, secondary: true, cell: ({ members }) => formatNumber(members) },
   {
     header: 'Duration',

@@ -3,13 +3,15 @@
 import { useState } from 'preact/hooks'
 
 import type { GroupOverview, ResetRequest, ResetResult, ResetRow } from '../../../api/groups.ts'
+import { Button } from '../../components/button.tsx'
 import { FormDialog } from '../../components/dialog.tsx'
 import { Select, TextField } from '../../components/form.tsx'
 import { Stat, Stats } from '../../components/page.tsx'
-import { Notice } from '../../components/states.tsx'
+import { ErrorNotice, Notice } from '../../components/states.tsx'
 import { Table, type Column } from '../../components/table.tsx'
 import { showToast } from '../../components/toast.tsx'
 import { api } from '../../data/api.ts'
+import { useAction } from '../../data/use-action.ts'
 import { formatCount, formatNumber, formatTime, NO_VALUE } from '../../format.ts'
 
 interface Draft {
@@ -33,26 +35,40 @@ export function ResetDialog({ group, onClose }: { readonly group: GroupOverview;
   const [response, setResponse] = useState<{ draft: Draft; result: ResetResult; isApplied: boolean }>()
   const shown = response?.draft === draft ? response : undefined
   const canApply = shown !== undefined && !shown.isApplied
-  const submit = async () => {
-    const request = requestOf(group.group, draft)
-    const result = await api.post<ResetResult>(canApply ? '/group/reset' : '/group/reset/preview', request)
-    setResponse({ draft, result, isApplied: canApply })
-    if (!canApply || result.failed > 0) return false
-    showToast(`Reset the offsets of ${formatCount(result.total, 'partition')}`)
-    return true
+  // The preview has its own button, so that a double click cannot apply a reset unseen.
+  const preview = useAction(async () => {
+    const result = await api.post<ResetResult>('/group/reset/preview', requestOf(group.group, draft))
+    setResponse({ draft, result, isApplied: false })
+  })
+  const apply = async () => {
+    const result = await api.post<ResetResult>('/group/reset', requestOf(group.group, draft))
+    setResponse({ draft, result, isApplied: true })
+    if (result.failed === 0) showToast(`Reset the offsets of ${formatCount(result.total, 'partition')}`)
+    return result.failed === 0
   }
+  const count = canApply ? shown.result.total - shown.result.failed : 0
   return (
     <FormDialog
       wide
       title="Reset offsets"
-      submitLabel={canApply ? `Reset ${formatCount(shown.result.total - shown.result.failed, 'partition')}` : 'Preview'}
-      danger={canApply}
-      writes={canApply}
-      disabled={canApply && (group.members > 0 || shown.result.total === shown.result.failed)}
-      onSubmit={submit}
+      submitLabel={canApply ? `Reset ${formatCount(count, 'partition')}` : 'Reset'}
+      danger
+      disabled={count === 0 || group.members > 0}
+      onSubmit={apply}
       onClose={onClose}
     >
-      <Fields draft={draft} topics={group.topics.map(({ topic }) => topic)} onChange={(change) => setDraft({ ...draft, ...change })} />
+      <Fields
+        draft={draft}
+        topics={group.topics.map(({ topic }) => topic)}
+        onChange={(change) => setDraft({ ...draft, ...change })}
+      />
+      <div class="row">
+        <Button icon="eye" variant={canApply ? 'default' : 'primary'} pending={preview.pending} onClick={preview.run}>
+          Preview
+        </Button>
+        <span class="muted">A preview changes nothing.</span>
+      </div>
+      <ErrorNotice error={preview.error} />
       {group.members > 0 && (
         <Notice tone="warn">
           The group has {formatCount(group.members, 'active member')}. You can preview a reset, but must stop the
@@ -86,7 +102,9 @@ function Fields(props: {
 }) {
   const { draft, onChange, topics } = props
   const value = { required: true, value: draft.value, onChange: (to: string) => onChange({ value: to }) }
-  const anHourAgo = formatTime(Date.now() - HOUR_MS).slice(0, 16).replace(' ', 'T')
+  const anHourAgo = formatTime(Date.now() - HOUR_MS)
+    .slice(0, 16)
+    .replace(' ', 'T')
   return (
     <div class="columns fields">
       <Select
@@ -105,7 +123,14 @@ function Fields(props: {
         onChange={(topic) => onChange({ topic })}
       />
       {draft.topic !== '' && (
-        <TextField label="Partition" type="number" min={0} placeholder="All" value={draft.partition} onChange={(partition) => onChange({ partition })} />
+        <TextField
+          label="Partition"
+          type="number"
+          min={0}
+          placeholder="All"
+          value={draft.partition}
+          onChange={(partition) => onChange({ partition })}
+        />
       )}
     </div>
   )

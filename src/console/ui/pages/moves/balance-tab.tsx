@@ -16,7 +16,11 @@ import { formatBytes, formatCount, formatDuration, formatNumber, formatSentence,
 import { paths } from '../../paths.ts'
 import { PartitionLink, ReplicaChange } from './replica-change.tsx'
 
-function shareColumn(header: string, field: keyof BrokerShare, format: (value: number) => string): Column<PlannedBroker> {
+function shareColumn(
+  header: string,
+  field: keyof BrokerShare,
+  format: (value: number) => string
+): Column<PlannedBroker> {
   return {
     header,
     numeric: true,
@@ -84,7 +88,13 @@ export function BalanceTab() {
           </Card>
           {plan.moveCount > 0 && (
             <Card flush title="Planned moves">
-              <ListTable list={list} label="Planned moves" search="Filter by topic" columns={MOVE_COLUMNS} rowKey={({ partition, topic }) => `${topic}:${partition}`} />
+              <ListTable
+                list={list}
+                label="Planned moves"
+                search="Filter by topic"
+                columns={MOVE_COLUMNS}
+                rowKey={({ partition, topic }) => `${topic}:${partition}`}
+              />
             </Card>
           )}
           {isConfirming && <ExecuteDialog plan={plan} onClose={() => setConfirming(false)} />}
@@ -100,7 +110,9 @@ function Verdict({ plan }: { readonly plan: BalancePlan }) {
     <>
       {moveCount === 0 ? (
         <Notice tone={skippedPartitions > 0 ? 'info' : 'ok'} title="No moves are needed.">
-          {skippedPartitions > 0 ? `The plan leaves out ${formatCount(skippedPartitions, 'partition')}.` : 'The cluster is balanced.'}
+          {skippedPartitions > 0
+            ? `The plan leaves out ${formatCount(skippedPartitions, 'partition')}.`
+            : 'The cluster is balanced.'}
         </Notice>
       ) : (
         <>
@@ -114,7 +126,9 @@ function Verdict({ plan }: { readonly plan: BalancePlan }) {
           </Stats>
         </>
       )}
-      {pendingMoves > 0 && <Notice>The plan counts {formatCount(pendingMoves, 'move')} in progress as finished.</Notice>}
+      {pendingMoves > 0 && (
+        <Notice>The plan counts {formatCount(pendingMoves, 'move')} in progress as finished.</Notice>
+      )}
       {warnings.map((warning) => (
         <Notice key={warning} tone="warn">
           {formatSentence(warning)}
@@ -134,8 +148,8 @@ function ExecuteDialog({ onClose, plan }: { readonly plan: BalancePlan; readonly
   return (
     <FormDialog title="Balance the cluster?" submitLabel="Start the moves" onSubmit={execute} onClose={onClose}>
       <p>
-        This queues about {formatCount(plan.moveCount, 'move')} with {formatBytes(plan.copyBytes)} to copy. Partitions stay
-        available, and you can cancel the moves at any time.
+        This queues about {formatCount(plan.moveCount, 'move')} with {formatBytes(plan.copyBytes)} to copy. Partitions
+        stay available, and you can cancel the moves at any time.
       </p>
       <p class="muted">The cluster plans again from its current state, so the moves may differ from this preview.</p>
     </FormDialog>

@@ -37,7 +37,10 @@ const COLUMNS: readonly Column<PartitionMove>[] = [
     header: 'Replicas',
     secondary: true,
     cell: ({ adding, removing, replicas }) => (
-      <ReplicaChange before={replicas.filter((id) => !adding.includes(id))} after={replicas.filter((id) => !removing.includes(id))} />
+      <ReplicaChange
+        before={replicas.filter((id) => !adding.includes(id))}
+        after={replicas.filter((id) => !removing.includes(id))}
+      />
     )
   },
   {
@@ -79,7 +82,14 @@ function ProgressTab() {
     header: 'Actions',
     actions: true,
     cell: ({ partition, topic }) => (
-      <Button variant="ghost" small writes icon="close" label={`Cancel the move of ${topic}:${partition}`} onClick={() => setCanceling({ topic, partition })} />
+      <Button
+        variant="ghost"
+        small
+        writes
+        icon="close"
+        label={`Cancel the move of ${topic}:${partition}`}
+        onClick={() => setCanceling({ topic, partition })}
+      />
     )
   }
   const toolbar = (
@@ -94,10 +104,22 @@ function ProgressTab() {
     <>
       {summary && count > 0 && (
         <Stats>
-          <Stat label="Running" value={formatNumber(summary.running)} detail={`${formatNumber(summary.queued)} queued`} />
+          <Stat
+            label="Running"
+            value={formatNumber(summary.running)}
+            detail={`${formatNumber(summary.queued)} queued`}
+          />
           <Stat label="Stalled" value={formatNumber(summary.stalled)} tone={summary.stalled > 0 ? 'warn' : undefined} />
-          <Stat label="Left to copy" value={formatBytes(summary.remainingBytes)} detail={`of ${formatBytes(summary.totalBytes)}`} />
-          <Stat label="Rate" value={`${formatBytes(summary.bytesPerSecond)}/s`} detail={`producers add ${formatBytes(summary.inflowBytesPerSecond)}/s`} />
+          <Stat
+            label="Left to copy"
+            value={formatBytes(summary.remainingBytes)}
+            detail={`of ${formatBytes(summary.totalBytes)}`}
+          />
+          <Stat
+            label="Rate"
+            value={`${formatBytes(summary.bytesPerSecond)}/s`}
+            detail={`producers add ${formatBytes(summary.inflowBytesPerSecond)}/s`}
+          />
           <Stat label="Time left" value={formatDuration(summary.etaMs)} />
         </Stats>
       )}
@@ -114,7 +136,11 @@ function ProgressTab() {
           columns={[...COLUMNS, cancelColumn]}
           rowKey={({ partition, topic }) => `${topic}:${partition}`}
           empty={
-            <Empty icon="move" title="No partition is being moved" action={<LinkButton href={`${paths.moves}/balance`}>Check the balance</LinkButton>}>
+            <Empty
+              icon="move"
+              title="No partition is being moved"
+              action={<LinkButton href={`${paths.moves}/balance`}>Check the balance</LinkButton>}
+            >
               Moves appear here when you balance the cluster, decommission a broker or change a replication factor.
             </Empty>
           }
@@ -125,7 +151,11 @@ function ProgressTab() {
   )
 }
 
-function CancelDialog(props: { readonly request: CancelRequest; readonly count: number; readonly onClose: () => void }) {
+function CancelDialog(props: {
+  readonly request: CancelRequest
+  readonly count: number
+  readonly onClose: () => void
+}) {
   const { count, onClose, request } = props
   const cancel = async () => {
     const { canceled } = await api.post<CancelResult>('/moves/cancel', request)

@@ -12,7 +12,13 @@ export function PartitionLink({ partition, topic }: TopicPartition) {
   )
 }
 
-export function ReplicaChange({ after, before }: { readonly before: readonly number[]; readonly after: readonly number[] }) {
+export function ReplicaChange({
+  after,
+  before
+}: {
+  readonly before: readonly number[]
+  readonly after: readonly number[]
+}) {
   const chips = (ids: readonly number[], others: readonly number[], tone: string) =>
     ids.map((id) => (
       <span key={id} class={`badge tone-${others.includes(id) ? 'neutral' : tone}`}>

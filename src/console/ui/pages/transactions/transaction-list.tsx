@@ -52,13 +52,18 @@ export function TransactionsPage() {
     { value: 'true', label: data ? `Open ${formatNumber(data.open)}` : 'Open' }
   ]
   return (
-    <Page title="Transactions" description="An open transaction holds back the read_committed consumers of its partitions.">
+    <Page
+      title="Transactions"
+      description="An open transaction holds back the read_committed consumers of its partitions."
+    >
       <Card flush>
         <ListTable
           list={list}
           label="Transactions"
           search="Filter by id"
-          toolbar={<Segmented label="State" value={open} options={options} onChange={(to) => list.setFilter({ open: to })} />}
+          toolbar={
+            <Segmented label="State" value={open} options={options} onChange={(to) => list.setFilter({ open: to })} />
+          }
           columns={COLUMNS}
           rowKey={({ transactionalId }) => transactionalId}
           empty={

@@ -48,7 +48,11 @@ export function TransactionPage({ id }: { readonly id: string }) {
         {({ items, openMs, partitions, producerEpoch, producerId, startTime, timeoutMs }) => (
           <>
             <Stats>
-              <Stat label="Open for" value={formatDuration(openMs)} detail={startTime >= 0 && `since ${formatTime(startTime)}`} />
+              <Stat
+                label="Open for"
+                value={formatDuration(openMs)}
+                detail={startTime >= 0 && `since ${formatTime(startTime)}`}
+              />
               <Stat
                 label="Timeout"
                 value={formatDuration(timeoutMs)}
@@ -63,7 +67,12 @@ export function TransactionPage({ id }: { readonly id: string }) {
                 columns={COLUMNS}
                 rows={items}
                 rowKey={({ partition, topic }) => `${topic}:${partition}`}
-                empty={<Empty icon="transaction" title={openMs === undefined ? 'No transaction is open' : 'No partitions that you may describe'} />}
+                empty={
+                  <Empty
+                    icon="transaction"
+                    title={openMs === undefined ? 'No transaction is open' : 'No partitions that you may describe'}
+                  />
+                }
               />
               <Pager list={list} label="Partitions" />
             </Card>
@@ -75,7 +84,13 @@ export function TransactionPage({ id }: { readonly id: string }) {
   )
 }
 
-function AbortDialog({ onClose, transaction }: { readonly transaction: TransactionDetail; readonly onClose: () => void }) {
+function AbortDialog({
+  onClose,
+  transaction
+}: {
+  readonly transaction: TransactionDetail
+  readonly onClose: () => void
+}) {
   const { partitions, startTime, transactionalId: id } = transaction
   const abort = async () => {
     await api.post('/transaction/abort', { id, startTime } satisfies AbortRequest)
@@ -84,8 +99,8 @@ function AbortDialog({ onClose, transaction }: { readonly transaction: Transacti
   return (
     <ConfirmDialog title="Abort this transaction?" submitLabel="Abort transaction" onSubmit={abort} onClose={onClose}>
       <p>
-        This discards what <strong>{id}</strong> has written to {formatCount(partitions, 'partition')} in this transaction.
-        Its producer is fenced, and may have to be restarted.
+        This discards what <strong>{id}</strong> has written to {formatCount(partitions, 'partition')} in this
+        transaction. Its producer is fenced, and may have to be restarted.
       </p>
     </ConfirmDialog>
   )
