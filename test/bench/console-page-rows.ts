@@ -79,7 +79,10 @@ async function populate(weir: Weir, report: (text: string) => void): Promise<voi
   const small = Array.from({ length: SMALL_TOPICS }, (_, at) => ({ name: `small-${at}`, partitions: SMALL_PARTITIONS }))
   // The large topic avoids broker 3, so that there is something to balance and to move.
   const assignment = Array.from({ length: LARGE_PARTITIONS }, (_, at) => (at % 2 === 0 ? [1, 2] : [2, 1]))
-  const created = await admin.createTopics([...small.map((topic) => ({ ...topic, replicationFactor: 3 })), { name: LARGE, assignment }])
+  const created = await admin.createTopics([
+    ...small.map((topic) => ({ ...topic, replicationFactor: 3 })),
+    { name: LARGE, assignment }
+  ])
   const failure = created.find(({ error }) => error !== undefined)?.error
   if (failure !== undefined) throw failure
   const topics = [...small, { name: LARGE, partitions: LARGE_PARTITIONS }]
@@ -88,7 +91,8 @@ async function populate(weir: Weir, report: (text: string) => void): Promise<voi
   const producer = weir.producer({ deliveryTimeoutMs: TIMEOUT_MS })
   await forEach(topics.length, (at) => {
     const { name: topic, partitions } = topics[at]!
-    const send = (_: unknown, index: number) => producer.send({ topic, partition: index % partitions, value: `{"n":${index}}` })
+    const send = (_: unknown, index: number) =>
+      producer.send({ topic, partition: index % partitions, value: `{"n":${index}}` })
     return Promise.all(Array.from({ length: partitions * RECORDS_PER_PARTITION }, send))
   })
   report('produced the records')
@@ -100,11 +104,19 @@ async function populate(weir: Weir, report: (text: string) => void): Promise<voi
     await using transactional = weir.producer({ transactionalId: `id-${at}` })
     await transactional.transaction((transaction) => transaction.send({ topic: 'small-0', value: 'x' }))
   })
-  const acl = (at: number) => ({ principal: `User:user-${at}`, operation: 'READ', resourceType: 'TOPIC', resourceName: `small-${at}` })
+  const acl = (at: number) => ({
+    principal: `User:user-${at}`,
+    operation: 'READ',
+    resourceType: 'TOPIC',
+    resourceName: `small-${at}`
+  })
   await admin.addAcls(Array.from({ length: ACLS }, (_, at) => acl(at)))
   await forEach(QUOTAS, (at) => admin.setQuota({ user: `user-${at}` }, { producer_byte_rate: 1e6 }))
   await admin.setUser('admin', PASSWORD)
-  await until(async () => ((await admin.listPartitions([], true)).length === 0 ? undefined : 'replicas are out of sync'), TIMEOUT_MS)
+  await until(
+    async () => ((await admin.listPartitions([], true)).length === 0 ? undefined : 'replicas are out of sync'),
+    TIMEOUT_MS
+  )
   report('created the groups')
 }
 
@@ -122,11 +134,21 @@ async function measurePages(url: string, { admin }: Weir, report: (text: string)
       const loads: number[] = []
       while (loads.length < LOADS) loads.push(await loadMs(page, url + path, selector))
       const note = `median ${Math.round(median(loads))} ms`
-      lines.push({ figure: `/${path}, slowest of ${LOADS}`, value: Math.max(...loads), unit: 'ms', aim: { most: AIM_MS }, note })
+      lines.push({
+        figure: `/${path}, slowest of ${LOADS}`,
+        value: Math.max(...loads),
+        unit: 'ms',
+        aim: { most: AIM_MS },
+        note
+      })
       report(`/${path}: ${loads.map(Math.round).join(', ')} ms`)
     }
     for (const [path, selector] of PAGES) await measure(path, selector)
-    const moves = Array.from({ length: LARGE_PARTITIONS }, (_, partition) => ({ topic: LARGE, partition, replicas: [1, 3] }))
+    const moves = Array.from({ length: LARGE_PARTITIONS }, (_, partition) => ({
+      topic: LARGE,
+      partition,
+      replicas: [1, 3]
+    }))
     await admin.movePartitions(moves, { queue: true })
     await measure('moves', ROW)
     return lines

@@ -27,7 +27,7 @@ export interface BrowserFixture {
   allowErrors(pattern: RegExp): void
 }
 
-function findChromium(): string {
+export function findChromium(): string {
   const directories = (process.env['PATH'] ?? '').split(delimiter)
   const candidates = PROGRAMS.flatMap((name) => directories.map((directory) => join(directory, name)))
   const path = process.env['CHROMIUM'] ?? candidates.find((candidate) => existsSync(candidate))

@@ -129,11 +129,13 @@ function Verdict({ plan }: { readonly plan: BalancePlan }) {
       {pendingMoves > 0 && (
         <Notice>The plan counts {formatCount(pendingMoves, 'move')} in progress as finished.</Notice>
       )}
-      {warnings.map((warning) => (
-        <Notice key={warning} tone="warn">
-          {formatSentence(warning)}
+      {warnings.length > 0 && (
+        <Notice tone="warn">
+          {warnings.map((warning) => (
+            <p key={warning}>{formatSentence(warning)}</p>
+          ))}
         </Notice>
-      ))}
+      )}
     </>
   )
 }
