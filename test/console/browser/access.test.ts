@@ -167,7 +167,11 @@ describe('console in a browser: access', () => {
     ])
     await page.getByRole('link', { name: 'billing' }).click()
     await rowOf(page, 'orders:0').waitFor()
-    //EX await page.getByRole('region', { name: 'Explanation' }).getByText('billing').first().waitFor()
+    await page
+      .getByRole('region', { name: 'Explanation' })
+      .getByText('0 records behind in 1 partition')
+      .first()
+      .waitFor()
     expect(await page.content()).not.to.contain('salaries')
     await click(page, 'Delete')
     await page.getByRole('textbox').fill('billing')

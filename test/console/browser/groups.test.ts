@@ -110,7 +110,7 @@ describe('console in a browser: groups', () => {
     const page = await browser.open(`${fixture.url}groups/billing`)
     const [, member, committed, end, , lag] = await cellsOf(rowOf(page, 'orders:1'))
     expect([member, committed, end, lag]).to.deep.equal([MARKUP, '400', '1,000', '600'])
-    //EX await page.getByRole('region', { name: 'Explanation' }).getByText('1,800').first().waitFor()
+    await page.getByRole('region', { name: 'Explanation' }).getByText('1,800').first().waitFor()
     await audit(page, 'group')
     await rowOf(page, 'orders:1').getByRole('link', { name: MARKUP }).click()
     await rowOf(page, '0–2').waitFor()

@@ -94,6 +94,6 @@ describe('console in a browser: transactions and moves', () => {
     await page.getByRole('button', { name: 'Abort transaction' }).click()
     await page.getByText('Aborted', { exact: true }).waitFor()
     finish.resolve()
-    expect(await outcome).to.have.property('name', 'PRODUCER_FENCED')
+    expect(await outcome).to.have.property('name', 'INVALID_TXN_STATE')
   })
 })

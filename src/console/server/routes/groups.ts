@@ -53,7 +53,7 @@ export const groupRoutes = new Hono<ConsoleEnv>()
   })
 
 function describe(c: ConsoleContext) {
-  return c.var.weir.admin.describeGroup(queryOf(c, { id: ID }).id)
+  return c.var.weir.admin.describeGroup(queryOf(c, { id: optional(ID, '') }).id)
 }
 
 /** Summarizes only the groups on the page, unless the order depends on the summaries or a topic is selected. */

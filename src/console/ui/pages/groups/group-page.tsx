@@ -7,6 +7,7 @@ import type { GroupOverview } from '../../../api/groups.ts'
 import { Badge } from '../../components/badge.tsx'
 import { Button } from '../../components/button.tsx'
 import { ConfirmDialog } from '../../components/dialog.tsx'
+import { Explanation } from '../../components/explanation.tsx'
 import { Card, Page, Stat, Stats, Tabs } from '../../components/page.tsx'
 import { Loaded, Notice } from '../../components/states.tsx'
 import { TimeChart } from '../../components/time-chart.tsx'
@@ -51,9 +52,8 @@ export function GroupPage({ id, tab = '' }: { readonly id: string; readonly tab?
         {(group) => (
           <>
             <Figures group={group} />
-            <div class="columns">
-              <LagChart id={id} query={query} />
-            </div>
+            <Explanation subject={{ group: id }} revision={`${group.state} ${group.members} ${group.lag === 0}`} />
+            <LagChart id={id} query={query} />
             <Tabs
               label="Group"
               current={tab}
@@ -116,7 +116,7 @@ function LagChart({ id, query }: { readonly id: string; readonly query: QuerySta
       : [{ label: 'Records', values: samples.map(({ value }) => value?.lag ?? null) }]
   return (
     <Card title="Lag over time" description="Sampled while this page is open.">
-      <TimeChart label="Lag over time" timesMs={samples.map(({ timeMs }) => timeMs)} series={series} />
+      <TimeChart label="Lag over time" timesMs={samples.map(({ timeMs }) => timeMs)} series={series} height={120} />
     </Card>
   )
 }
