@@ -1,12 +1,14 @@
-// Runs a Node.js program as a child process with a low CPU priority, and exchanges messages with it.
+// Runs a Node.js program as a child process, and exchanges messages with it.
 
 import { fork } from 'node:child_process'
+import { existsSync, readdirSync } from 'node:fs'
 import { constants, getPriority, setPriority } from 'node:os'
 
 import { noop } from '../base/async.ts'
 
 /** How much of the child's stderr is kept to explain its exit. */
 const OUTPUT_CHARS_MAX = 2_000
+const THREADS = '/proc/self/task'
 
 export interface ChildProgram<Out> {
   readonly pid: number | undefined
@@ -53,7 +55,6 @@ export function startChildProgram<Out extends object, In>(
   child.on('close', (code, signal) => {
     exit(signal ?? `exit code ${code}`)
   })
-  if (child.pid !== undefined) lowerPriority(child.pid)
   return {
     pid: child.pid,
     send: (message) => {
@@ -65,12 +66,20 @@ export function startChildProgram<Out extends object, In>(
   }
 }
 
-/** On Linux, priority is per thread. It is therefore set before the child starts its threads, which inherit it. */
-function lowerPriority(pid: number): void {
-  try {
-    setPriority(pid, Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL))
-  } catch (error) {
-    // The child has already exited, or a sandbox forbids the call.
-    if ((error as NodeJS.ErrnoException).code !== 'ERR_SYSTEM_ERROR') throw error
+/**
+ * Lowers the CPU priority of this process. A child calls this once it has loaded its code, which would otherwise take
+ * many seconds on a busy machine.
+ */
+export function lowerProcessPriority(): void {
+  const niceness = Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL)
+  // On Linux, each thread has its own priority, which new threads inherit.
+  const threads = existsSync(THREADS) ? readdirSync(THREADS).map(Number) : []
+  for (const id of [0, ...threads]) {
+    try {
+      setPriority(id, niceness)
+    } catch (error) {
+      // The thread has exited, or a sandbox forbids the call.
+      if ((error as NodeJS.ErrnoException).code !== 'ERR_SYSTEM_ERROR') throw error
+    }
   }
 }

@@ -1,5 +1,6 @@
 // The entry point of the console process, which a broker starts at the first request for /console/.
 
+import { lowerProcessPriority } from '../../os/child-program.ts'
 import type { GatewayMessage, ServerMessage } from '../messages.ts'
 import { createApp } from './app.ts'
 import { ConsoleServer } from './console-server.ts'
@@ -9,6 +10,7 @@ function send(message: ServerMessage): void {
 }
 
 let server: ConsoleServer | undefined
+lowerProcessPriority()
 process.title = 'weir console'
 process.on('message', (message: GatewayMessage) => {
   if (message.kind === 'start') server = new ConsoleServer(createApp(), message.settings, send)
