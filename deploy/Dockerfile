@@ -2,7 +2,6 @@
 #
 #   docker build -f deploy/Dockerfile -t weir:0.3.0 .
 
-# The native modules need glibc, so the base cannot be an Alpine image.
 ARG BASE=node:24-slim
 
 FROM ${BASE} AS build
