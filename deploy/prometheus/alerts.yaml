@@ -125,7 +125,8 @@ groups:
         annotations:
           summary: Partitions have no leader.
           description: '{{ $value }} partitions of {{ $labels.job }} cannot be read or written.'
-          next_step: Run `weir partition list --unhealthy`, and start a broker that has an in-sync replica.
+          next_step: >-
+            Find them with `weir partition list --unhealthy`. `weir explain TOPIC` names the broker to start.
           runbook: docs/troubleshooting.md#offline-partitions
 
       - alert: WeirPartitionsUnderMinIsr
@@ -135,7 +136,8 @@ groups:
         annotations:
           summary: Partitions have fewer in-sync replicas than `min.insync.replicas`.
           description: '{{ $value }} partitions of {{ $labels.job }} reject writes with acks=all.'
-          next_step: Run `weir partition list --unhealthy`, and restore the brokers that are missing from the ISR.
+          next_step: >-
+            Find them with `weir partition list --unhealthy`. `weir explain TOPIC` says why replicas are out of sync.
           runbook: docs/troubleshooting.md#under-replicated-partitions
 
       - alert: WeirPartitionsUnderReplicated
@@ -165,7 +167,7 @@ groups:
         annotations:
           summary: A registered broker is fenced.
           description: Broker {{ $labels.broker }} of {{ $labels.job }} leads no partition and is in no ISR.
-          next_step: Start the broker, or decommission it if it will not return.
+          next_step: Run `weir explain broker ID`. Start the broker, or decommission it if it will not return.
           runbook: docs/recovery.md#permanently-lost-broker
 
       - alert: WeirBrokersFlapping
@@ -232,7 +234,7 @@ groups:
         annotations:
           summary: A consumer group is more than 5 minutes behind.
           description: Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind on {{ $labels.topic }}.
-          next_step: Run `weir group describe GROUP` to see whether the group is stuck, slow or abandoned.
+          next_step: Run `weir explain group GROUP` to see whether the group is stuck or slow.
           runbook: docs/troubleshooting.md#consumers-are-stuck-or-lagging
 
       - alert: WeirCoordinatorsUnavailable
