@@ -98,6 +98,15 @@ describe('doctor names the cause of a fault in addresses or settings', () => {
     expect(finding(await examined(['broker-down']), 'broker-down').broker).to.equal(2)
   })
 
+  it('the node at the bootstrap address accepts connections, but serves no requests @slow', async () => {
+    cluster.broker(2).isolate()
+    try {
+      await examined(['node-not-serving'], { bootstrap: [cluster.broker(2).address] })
+    } finally {
+      cluster.broker(2).heal()
+    }
+  })
+
   it('the quorum is lost', async () => {
     await cluster.controller(1).kill()
     const { passed } = await examined(['no-quorum', 'controller-down'], { timeoutMs: 2_000 })

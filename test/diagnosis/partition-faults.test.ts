@@ -11,7 +11,7 @@ import { diagnosed, finding, write } from './verdicts.ts'
 
 const HOUR_MS = 3_600_000
 
-describe('explain names the cause of a fault in a partition or broker', () => {
+describe('explain names the cause of a fault in a partition or broker @slow', () => {
   const fixture = useCluster({
     controllers: 1,
     brokerConfig: { 'log.min.free.bytes': '1000000', 'log.tail.cache.bytes': '0' }

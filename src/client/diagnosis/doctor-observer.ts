@@ -14,6 +14,8 @@ import type { Admin, BrokerDescription, ClientTls, HealthReport, SkippedCheck, T
 import { OptionalChecks } from './optional-checks.ts'
 
 const ADDRESS_TIMEOUT_MS = 3_000
+/** The timeout of a second attempt, for a node that speaks gRPC but was too busy to respond to the first. */
+const SLOW_NODE_TIMEOUT_MS = 8_000
 const TOPICS_MAX = 1_000
 const TOPICS_PER_REQUEST = 50
 const TOPIC_SCOPE = 0
@@ -145,13 +147,18 @@ export class SetupObserver {
   #examineGrpc(address: string): Promise<Endpoint> {
     let examined = this.#grpc.get(address)
     if (examined === undefined) {
-      examined = Promise.all([
-        this.#examine({ address, protocol: 'grpc' }),
-        this.#checks.settle(this.#ask(address))
-      ]).then(([endpoint, reply]) => ({ ...endpoint, reply }))
+      examined = this.#probeAndAsk(address)
       this.#grpc.set(address, examined)
     }
     return examined
+  }
+
+  async #probeAndAsk(address: string): Promise<Endpoint> {
+    const ask = (timeoutMs: number) => this.#checks.settle(this.#ask(address, timeoutMs), 2 * timeoutMs)
+    const [endpoint, reply] = await Promise.all([this.#examine({ address, protocol: 'grpc' }), ask(ADDRESS_TIMEOUT_MS)])
+    const isSlow =
+      endpoint.probe?.protocol === 'grpc' && reply instanceof WeirError && reply.code === ErrorCode.REQUEST_TIMED_OUT
+    return { ...endpoint, reply: isSlow ? await ask(SLOW_NODE_TIMEOUT_MS) : reply }
   }
 
   #examineListeners({ address: grpc, httpAddress, id, kafkaAddress }: BrokerDescription): Promise<Endpoint>[] {
@@ -167,10 +174,10 @@ export class SetupObserver {
     ]
   }
 
-  async #ask(address: string): Promise<NodeReply> {
+  async #ask(address: string, timeoutMs: number): Promise<NodeReply> {
     const client = this.#client
     const request = { topics: [NO_TOPIC], describeConnection: true }
-    const ask = () => client.callAt(address, methods.data.getMetadata, request, ADDRESS_TIMEOUT_MS)
+    const ask = () => client.callAt(address, methods.data.getMetadata, request, timeoutMs)
     try {
       // The first request opens the connection and authenticates, so only the second is fast enough to compare clocks.
       await ask()

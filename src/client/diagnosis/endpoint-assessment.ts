@@ -102,6 +102,7 @@ function assessGrpc(observation: SetupObservation, endpoint: Endpoint): Finding[
   const responded = !(reply instanceof WeirError) || reply.cause === undefined
   const handshake = responded ? undefined : assessHandshake(observation, endpoint)
   if (handshake !== undefined) return [handshake]
+  const isSilent = !responded && endpoint.probe?.protocol === 'grpc'
   if (reply instanceof WeirError && reply.code === ErrorCode.SASL_AUTHENTICATION_FAILED)
     return [failedLogin(observation, endpoint, reply)]
   if (node !== undefined) {
@@ -111,7 +112,7 @@ function assessGrpc(observation: SetupObservation, endpoint: Endpoint): Finding[
     const error = responded || workingAddress(observation, node.id) !== undefined ? undefined : reasonOf(endpoint)
     const inactive = inactiveBrokerFindings({ id: node.id, address, state, error }, observation.health)
     if (inactive.length > 0) return inactive
-    if (!responded) return [unreachableBroker(observation, endpoint, node.id)]
+    if (!responded && !isSilent) return [unreachableBroker(observation, endpoint, node.id)]
     const found = replyOf(endpoint)
     if (found?.id !== undefined && (found.kind !== 'broker' || found.id !== node.id)) {
       const message = `Broker ${node.id} advertises ${address}, but that address leads to ${found.kind} ${found.id}.`
@@ -124,8 +125,14 @@ function assessGrpc(observation: SetupObservation, endpoint: Endpoint): Finding[
         }
       ]
     }
-  } else if (!responded) return [unreachableBootstrap(observation, endpoint)]
+  } else if (!responded && !isSilent) return [unreachableBootstrap(observation, endpoint)]
   if (!(reply instanceof WeirError)) return []
+  if (isSilent) {
+    const message = `The address ${address} is reachable and speaks gRPC, but a request failed (${failureReason(reply)}).`
+    const nextStep =
+      'Check the load and the log of the node, and that the address does not lead to another gRPC service.'
+    return [{ code: 'node-not-serving', severity: 'error', message, nextStep }]
+  }
   const isDenied = reply.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED
   return [
     {

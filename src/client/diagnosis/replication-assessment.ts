@@ -83,7 +83,7 @@ function noLeader(context: PartitionContext): Finding {
     severity: 'error',
     ...(isr.length === 1 ? { broker: isr[0]! } : {}),
     message: `${name} takes no writes and serves no reads because it has no leader. ${why}`,
-    nextStep: `${causes[0]?.nextStep ?? 'Start the brokers that host its replicas, and check the controller log.'}${unclean}`
+    nextStep: (causes[0]?.nextStep ?? 'Start the brokers of its replicas, and check the controller log.') + unclean
   }
 }
 
@@ -149,7 +149,8 @@ function silentLeader({ brokers, hasController, name, observed }: PartitionConte
       broker,
       message:
         `This client cannot write to ${name} because its leader, broker ${broker} at ${address}, does not respond ` +
-        `(${failureReason(error)}).${hasController ? '' : ' No other leader can be elected without an active controller.'}`,
+        `(${failureReason(error)}).` +
+        (hasController ? '' : ' No other leader can be elected without an active controller.'),
       nextStep: hasController
         ? 'If the broker is down, another replica takes over within seconds. ' +
           'Otherwise run `weir doctor` to check the address.'

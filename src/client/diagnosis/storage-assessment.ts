@@ -132,7 +132,8 @@ function wholeSegments(log: Log, segment: string, isExpired: (timestamp: number)
     'retention-whole-segments',
     `The first record in ${segment} is ${durationText(nowMs - oldest.firstTimestamp)} old although retention.ms is ` +
       `${durationText(retentionMs)}. Only whole segments are deleted, and the newest record in this one expires ` +
-      `${expiry}.${storage.segments === 1 ? ` It is the active segment, so each write postpones that. ${rollText(log)}` : ''}`,
+      `${expiry}.` +
+      (storage.segments === 1 ? ` It is the active segment, so each write postpones that. ${rollText(log)}` : ''),
     `For shorter segments, run ${log.alter('segment.ms')}. \`weir topic trim\` deletes the records now.`
   )
 }
