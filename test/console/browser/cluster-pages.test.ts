@@ -150,10 +150,7 @@ describe('console in a browser: cluster pages', () => {
     await page.goto(`${fixture.url}topics/typed`)
     await page.getByRole('link', { name: 'Show its history' }).click()
     const changes = page.getByRole('list', { name: 'Changes' }).getByRole('listitem')
-    await changes
-      .first()
-      .filter({ hasText: /deleted.*from 127\.0\.0\.1/is })
-      .waitFor()
+    await changes.first().filter({ hasText: 'was deleted by User:ANONYMOUS' }).waitFor()
   })
 
   it('previews what a shorter retention deletes before it changes the setting', async () => {
@@ -171,7 +168,7 @@ describe('console in a browser: cluster pages', () => {
     await audit(page, 'retention-preview')
     expect(await retention()).to.equal('-1')
     await page.getByRole('button', { name: 'Save and delete records' }).click()
-    await page.getByRole('row', { name: /^retention\.ms .* 3600000 1 h/ }).waitFor()
+    await page.getByRole('row', { name: /^retention\.ms .* 3600000 \(1 h\)/ }).waitFor()
     expect(await retention()).to.equal('3600000')
   })
 

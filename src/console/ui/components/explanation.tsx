@@ -11,9 +11,15 @@ import { Prose } from './text.tsx'
 
 /** An explanation queries every broker involved, so it is polled less often than a page. */
 const POLL_MS = 15_000
+const POLL_WITH_ERROR_MS = 5000
 /** A check is usually skipped for lack of a permission, and every denied request is audited. */
 const POLL_WITH_SKIPPED_MS = 120_000
 const TONES = { error: 'danger', warning: 'warn', info: 'info' } as const
+
+function pauseAfter({ findings, skipped }: Diagnosis): number {
+  if (skipped.length > 0) return POLL_WITH_SKIPPED_MS
+  return findings.some(({ severity }) => severity === 'error') ? POLL_WITH_ERROR_MS : POLL_MS
+}
 
 export function Findings({ findings }: { readonly findings: readonly Finding[] }) {
   if (findings.length === 0) return null
@@ -61,7 +67,7 @@ interface Props {
 
 /** An explanation without a frame. Findings that describe normal behavior are folded, unless `showNotes` is set. */
 export function ExplanationBody({ subject, revision, showNotes = false }: Props & { readonly showNotes?: boolean }) {
-  const query = useQuery<Diagnosis>('/explain', subject, { intervalMs: ({ skipped }) => (skipped.length > 0 ? POLL_WITH_SKIPPED_MS : POLL_MS) })
+  const query = useQuery<Diagnosis>('/explain', subject, { intervalMs: pauseAfter })
   const explained = useRef(revision)
   useEffect(() => {
     if (revision === undefined) return

@@ -42,10 +42,36 @@ function inLargerUnit(value: string, unit: string): string | undefined {
 
 function Value({ value, unit }: { readonly value: string; readonly unit: string }) {
   if (value === '') return <span class="muted">empty</span>
+  if (Number(value) >= Number.MAX_SAFE_INTEGER) return <span title={value}>unlimited</span>
+  const larger = inLargerUnit(value, unit)
   return (
-    <>
-      <code class="wrap">{value}</code> <span class="muted nowrap">{inLargerUnit(value, unit)}</span>
-    </>
+    <span class="setting-value">
+      <code>{value}</code> {larger && <span class="muted nowrap">({larger})</span>}
+    </span>
+  )
+}
+
+function Source({ setting: { source }, scope }: { readonly setting: Setting; readonly scope: string }) {
+  if (source === 'default') return <span class="muted">Default</span>
+  return <Badge tone={source === scope ? 'info' : 'neutral'}>{SOURCES[source] ?? source}</Badge>
+}
+
+/** On a narrow screen, the source replaces the description, and the key wraps at its periods. */
+function Name({ setting, scope }: { readonly setting: Setting; readonly scope: string }) {
+  return (
+    <div class="setting">
+      <span class="setting-key">
+        {setting.key.split(/(?<=\.)/).flatMap((part, index) => (index === 0 ? [part] : [<wbr key={index} />, part]))}
+      </span>
+      <p class="muted">
+        <Prose text={formatSentence(setting.doc)} />
+      </p>
+      {setting.source !== 'default' && (
+        <div class="setting-source">
+          <Source setting={setting} scope={scope} />
+        </div>
+      )}
+    </div>
   )
 }
 
@@ -99,7 +125,11 @@ function EditDialog(props: { readonly resource: Resource; readonly setting: Sett
       <Facts
         facts={synonyms.map((synonym) => [
           (SOURCES[synonym.source] ?? synonym.source) + (synonym.key === key ? '' : ` (${synonym.key})`),
-          <Value key="value" value={synonym.value} unit={synonym.key === key ? unit : ''} />
+          <Value
+            key="value"
+            value={synonym.value}
+            unit={synonym.key === key || synonym.key.endsWith(`.${unit}`) ? unit : ''}
+          />
         ])}
       />
       {setting.type === 'bool' ? (
@@ -124,26 +154,14 @@ export function Settings(resource: Resource) {
     {
       header: 'Setting',
       sort: 'key',
-      cell: ({ key, doc }) => (
-        <div class="setting">
-          <code>{key}</code>
-          <p class="muted">
-            <Prose text={formatSentence(doc)} />
-          </p>
-        </div>
-      )
+      cell: (setting) => <Name setting={setting} scope={resource.scope} />
     },
     { header: 'Value', cell: (setting) => <Value {...setting} /> },
     {
       header: 'Source',
       sort: 'source',
       secondary: true,
-      cell: ({ source }) =>
-        source === 'default' ? (
-          <span class="muted">Default</span>
-        ) : (
-          <Badge tone={source === resource.scope ? 'info' : 'neutral'}>{SOURCES[source] ?? source}</Badge>
-        )
+      cell: (setting) => <Source setting={setting} scope={resource.scope} />
     },
     {
       header: 'Actions',

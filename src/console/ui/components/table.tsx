@@ -16,6 +16,8 @@ export interface Column<Row> {
   readonly sort?: string
   /** Aligns the column to the right, and sorts it in descending order first. */
   readonly numeric?: boolean
+  /** Gives the column, usually one of names, the space that the others do not need. */
+  readonly wide?: boolean
   /** Hides the column on narrow screens. */
   readonly secondary?: boolean
   /** Marks a column of buttons. It is as narrow as possible, and only screen readers announce its header. */
@@ -39,7 +41,7 @@ interface Sorting {
 }
 
 function classOf<Row>(column: Column<Row>): string | undefined {
-  return (['numeric', 'secondary', 'actions'] as const).filter((name) => column[name]).join(' ') || undefined
+  return (['numeric', 'wide', 'secondary', 'actions'] as const).filter((name) => column[name]).join(' ') || undefined
 }
 
 function Header<Row>({ column, sort, onSort }: Sorting & { readonly column: Column<Row> }) {

@@ -4,7 +4,10 @@ import type { ErrorBody } from '../../api/responses.ts'
 import { withQuery, type Query } from '../paths.ts'
 import { Store } from './store.ts'
 
-const TIMEOUT_MS = 30_000
+/** Longer than the broker's own limit, so that its more specific error arrives first. */
+const TIMEOUT_MS = 50_000
+/** After this time without a response, a probe tells a slow request from a broker that hangs. */
+const PROBE_MS = 5000
 
 /** An error response. `status` is 0 if the broker did not respond. */
 export class ApiError extends Error {
@@ -29,7 +32,7 @@ export interface RequestOptions {
   readonly query?: Query | undefined
   readonly body?: unknown
   readonly signal?: AbortSignal | undefined
-  /** Covers the response body too. Default: 30 s. */
+  /** Covers the response body too. Default: 50 s. */
   readonly timeoutMs?: number | undefined
 }
 
@@ -50,16 +53,27 @@ function unreachable(method: Method): ApiError {
   return new ApiError(0, 'UNREACHABLE', 'the broker that serves this console did not respond', hint)
 }
 
+let probing: Promise<unknown> | undefined
+
+function probe(): void {
+  probing ??= fetch(apiUrl('/session'), { signal: AbortSignal.timeout(PROBE_MS) })
+    .catch(() => unreachableSince.set(unreachableSince.value ?? Date.now() - 2 * PROBE_MS))
+    .finally(() => (probing = undefined))
+}
+
 /** Sends a request, and resolves with a successful response whose body is unread. Rejects with an `ApiError`. */
 export async function send(method: Method, path: string, options: RequestOptions = {}): Promise<Response> {
   const { query, body = {}, signal, timeoutMs = TIMEOUT_MS } = options
+  const probeTimer = window.setTimeout(probe, PROBE_MS)
   const response = await fetch(apiUrl(path, query), {
     method,
     signal: AbortSignal.any([AbortSignal.timeout(timeoutMs), ...(signal === undefined ? [] : [signal])]),
     ...(method === 'GET' ? {} : { headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) })
-  }).catch((error: unknown) => {
-    throw signal?.aborted === true ? error : unreachable(method)
   })
+    .catch((error: unknown) => {
+      throw signal?.aborted === true ? error : unreachable(method)
+    })
+    .finally(() => window.clearTimeout(probeTimer))
   if (response.ok) {
     unreachableSince.set(undefined)
     return response

@@ -72,7 +72,11 @@ function startPolling(load: (signal: AbortSignal) => Promise<number>) {
 }
 
 /** Polls `GET /console/api{path}?{query}`. Nothing is loaded while `path` is undefined or the tab is hidden. */
-export function useQuery<T>(path: string | undefined, query: Query = {}, options: QueryOptions<NoInfer<T>> = {}): QueryState<T> {
+export function useQuery<T>(
+  path: string | undefined,
+  query: Query = {},
+  options: QueryOptions<NoInfer<T>> = {}
+): QueryState<T> {
   const { intervalMs: interval = DEFAULT_INTERVAL_MS } = options
   const intervalMs = typeof interval === 'number' ? interval : DEFAULT_INTERVAL_MS
   const url = path === undefined ? undefined : withQuery(path, query)

@@ -101,7 +101,7 @@ function PartitionChanges({ entry: { partitions, partitionCount, type } }: { rea
 }
 
 function Entry({ entry }: { readonly entry: HistoryEntry }) {
-  const { broker, cause, host, message, principal, timeMs, topic, type } = entry
+  const { broker, cause, host, message, timeMs, topic, type } = entry
   return (
     <li>
       <Marker type={type} />
@@ -110,7 +110,7 @@ function Entry({ entry }: { readonly entry: HistoryEntry }) {
         <div class="timeline-meta">
           <time>{formatTime(timeMs)}</time>
           <span>{cause.replaceAll('-', ' ')}</span>
-          {principal && <span>{host ? `${principal} from ${host}` : principal}</span>}
+          {host && <span>from {host}</span>}
           {topic !== undefined && type !== 'topic-deleted' && <a href={paths.topic(topic)}>{topic}</a>}
           {broker !== undefined && <a href={paths.broker(broker)}>Broker {broker}</a>}
         </div>

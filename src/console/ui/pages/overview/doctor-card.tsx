@@ -11,7 +11,7 @@ import { useSession } from '../../data/session.ts'
 import { useQuery } from '../../data/use-query.ts'
 import { formatCount, formatTime } from '../../format.ts'
 
-/** The checks connect to every listener, so they run only when the page opens and on request. */
+/** The checks connect to every listener, so they are not polled. They run when the card is mounted, and on request. */
 export function DoctorCard() {
   const { brokerId } = useSession()
   const doctor = useQuery<DoctorReport>('/doctor', {}, { intervalMs: 0 })

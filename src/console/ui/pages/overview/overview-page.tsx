@@ -121,7 +121,7 @@ export function OverviewPage() {
               </div>
               <div class="stack">
                 <RecentHistory />
-                <DoctorCard />
+                <DoctorCard key={data.problems.map(({ code }) => code).join()} />
               </div>
             </div>
           </>

@@ -30,7 +30,7 @@ export function topicStatus({ leaderless, underReplicated }: TopicCondition): { 
 }
 
 const COLUMNS: readonly Column<TopicRow>[] = [
-  { header: 'Name', sort: 'name', cell: ({ name }) => <a href={paths.topic(name)}>{name}</a> },
+  { header: 'Name', sort: 'name', wide: true, cell: ({ name }) => <a href={paths.topic(name)}>{name}</a> },
   { header: 'Status', sort: 'status', cell: (topic) => <Status {...topicStatus(topic)} /> },
   {
     header: 'Partitions',
