@@ -112,7 +112,10 @@ async function listPartitions(c: ConsoleContext): Promise<Page<PartitionRow>> {
   const { admin } = c.var.weir
   const name = nameOf(c)
   const { q, show } = queryOf(c, { q: optional(text(), ''), show: optional(oneOf('all', 'unhealthy'), 'all') })
-  const all = (await admin.listPartitions([name], show === 'unhealthy')).map(({ partition }) => partition)
+  const { partitions } = await admin.describeTopic(name)
+  const all = partitions
+    .filter(({ isr, leader, replicas }) => show === 'all' || leader < 0 || isr.length < replicas.length)
+    .map(({ partition }) => partition)
   const { items, total } = pageOf(c, q.trim() === '' ? all : all.filter((partition) => partition === Number(q)))
   const described = items.length === 0 ? [] : await admin.describeReplicas(name, items)
   const rows = described.map((partition) => ({

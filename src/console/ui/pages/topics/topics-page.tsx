@@ -1,4 +1,4 @@
-// The list of topics.
+// The page that lists the topics with their status and size.
 
 import { useState } from 'preact/hooks'
 
