@@ -192,7 +192,10 @@ describe('console in a browser: cluster pages', () => {
   })
 
   it('refuses a foreign Host, and a change that a page of another origin requests', async () => {
-    browser.allowErrors(/status of 403|ERR_BLOCKED_BY_RESPONSE/)
+    // The browser shows each refusal as a bare JSON document, for which it also requests an icon.
+    browser.allowErrors(
+      /status of 403|status of 404 .*favicon\.ico$|Cross-Origin-Opener-Policy header has been ignored/
+    )
     const page = await browser.open('about:blank')
     const rebound = await page.goto(`${fixture.url.replace('127.0.0.1', FOREIGN_HOST)}api/topics`)
     expect(await rebound?.json()).to.have.nested.property('error.code', 'HOST_NOT_ALLOWED')

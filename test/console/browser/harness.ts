@@ -3,7 +3,7 @@
 
 import axe from 'axe-core'
 import { expect } from 'chai'
-import { after, afterEach, before } from 'mocha'
+import { after, afterEach, before, type Hook } from 'mocha'
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { chromium, type Browser, type Page } from 'playwright-core'
@@ -52,7 +52,8 @@ export function useBrowser(args: readonly string[] = []): BrowserFixture {
       await context.close()
     }
     errors.length = 0
-    expect(unexpected, 'errors in the browser').to.deep.equal([])
+    // Unlike throwing, this fails only the current test, and the remaining ones still run.
+    if (unexpected.length > 0) (this.test as Hook).error(new Error(`errors in the browser:\n${unexpected.join('\n')}`))
   })
   after(() => browser?.close())
   return {
