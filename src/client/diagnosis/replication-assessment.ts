@@ -172,7 +172,7 @@ function brokerCause(context: PartitionContext, id: number): ReplicaCause | unde
   if (!isRunning && (reply?.fenced !== false || (isDisconnected && !hasController))) {
     return cause('replica-down', `broker ${id} is down`, `Start broker ${id}.`)
   }
-  if (reply?.fenced === true) {
+  if (reply.fenced) {
     const reason = `broker ${id} is running but fenced, as it is still starting or cannot reach the controller`
     return cause('replica-fenced', reason, `Run \`weir explain broker ${id}\`.`)
   }

@@ -95,8 +95,7 @@ export function assessSettings(observation: SetupObservation): Assessment {
     ...assessNodes(observation)
   ]
   const isPassed = brokerSettings.size + topics.length > 0 && findings.every(({ severity }) => severity === 'info')
-  const message =
-    `No risky setting was found in ${count(brokerSettings.size, 'broker')} and ` + `${count(topics.length, 'topic')}.`
+  const message = `No risky setting was found in ${count(brokerSettings.size, 'broker')} and ${count(topics.length, 'topic')}.`
   return { findings, passed: isPassed ? [{ check: 'settings', message }] : [] }
 }
 

@@ -190,17 +190,14 @@ function compaction(log: Log): Finding[] {
   }
   if (storage.cleanableOffset >= active.baseOffset) {
     if (active.sizeBytes === 0) return []
-    const message =
-      `${kept}, because those records are in the active segment, which is never compacted. ` + `${rollText(log)}`
+    const message = `${kept}, because those records are in the active segment, which is never compacted. ${rollText(log)}`
     return [info('compaction-active-segment', message, `To set a deadline, run ${log.alter('max.compaction.lag.ms')}.`)]
   }
   const minLagMs = log.setting('min.compaction.lag.ms')
   if (replica.lastStableOffset < active.baseOffset || minLagMs === 0) {
-    const message =
-      `${kept}, because compaction cannot pass the last stable offset, ` + `which is ${replica.lastStableOffset}.`
+    const message = `${kept}, because compaction cannot pass the last stable offset, which is ${replica.lastStableOffset}.`
     return [info('compaction-blocked', message)]
   }
-  const message =
-    `${kept}, because their segment has records younger than min.compaction.lag.ms ` + `(${durationText(minLagMs)}).`
+  const message = `${kept}, because their segment has records younger than min.compaction.lag.ms (${durationText(minLagMs)}).`
   return [info('compaction-min-lag', message)]
 }

@@ -28,8 +28,7 @@ export function assessServerCertificate(
   const findings: Finding[] = []
   if (chainError !== undefined && !TIME_ERRORS.has(chainError)) {
     const trusted = client.tls.ca === undefined ? 'the default CAs of Node.js' : `the CAs in ${client.tls.ca}`
-    const message =
-      `${name} was issued by ${JSON.stringify(issuer)}, ` + `and cannot be verified with ${trusted} (${chainError}).`
+    const message = `${name} was issued by ${JSON.stringify(issuer)}, and cannot be verified with ${trusted} (${chainError}).`
     const nextStep =
       "Set `tls.ca` in the client file to the cluster's CA, which is the file in the nodes' `tls.ca.file`."
     findings.push(error('certificate-untrusted', message, nextStep))
