@@ -1,7 +1,5 @@
 // Measures how long each page of the console takes to show its data in Chromium, on a secure cluster with 10,000
-// partitions and 1,000 groups.
-
-import { setTimeout as sleep } from 'node:timers/promises'
+// partitions and 1,000 groups. REPLICAS=n sets the replication factor of the small topics (default 1).
 
 import { chromium, type Page } from 'playwright-core'
 
@@ -9,13 +7,17 @@ import { connect, readClientFile, type Weir } from '../../src/client/index.ts'
 import { findChromium } from '../console/browser/harness.ts'
 import { until } from '../support/ledger.ts'
 import { median } from '../support/numbers.ts'
-import type { Harness } from './harness.ts'
+import { countFromEnvironment, setPriority } from './environment.ts'
+import { pidsOf, type Harness } from './harness.ts'
 import type { Measurement } from './measurement.ts'
+import { idleCpuPercent } from './process-usage.ts'
 
 const TIMEOUT_MS = 300_000
 const LOADS = 3
 const AIM_MS = 1_000
-const REST_MS = 5_000
+/** The pages are measured once the nodes use less than this share of a core, or after SETTLE_MS. */
+const IDLE_PERCENT = 25
+const SETTLE_MS = 60_000
 const PASSWORD = 'password of the benchmark'
 /** One large topic and 900 small ones. Each small topic has one group, and the large topic has ten. */
 const [LARGE, LARGE_PARTITIONS, LARGE_GROUPS] = ['large', 1_000, 10]
@@ -58,8 +60,12 @@ export async function consolePagesRow(harness: Harness): Promise<Measurement[]> 
   try {
     await using weir = await connect({ ...readClientFile(cluster.clientFile!), timeoutMs: TIMEOUT_MS })
     await populate(weir, harness.options.report)
-    await sleep(REST_MS)
-    return await measurePages(`https://${cluster.brokers[0]!.http}/console/`, weir, harness.options.report)
+    // The brokers are still writing the checkpoints of thousands of new logs.
+    const deadlineMs = performance.now() + SETTLE_MS
+    let busy = Infinity
+    while (busy > IDLE_PERCENT && performance.now() < deadlineMs) busy = (await idleCpuPercent(pidsOf(cluster))) ?? 0
+    const pages = await measurePages(`https://${cluster.brokers[0]!.http}/console/`, weir, harness.options.report)
+    return [{ figure: 'CPU of all nodes before the first page', value: busy, unit: '% of a core' }, ...pages]
   } finally {
     cluster.killAll()
     await cluster.close()
@@ -80,7 +86,7 @@ async function populate(weir: Weir, report: (text: string) => void): Promise<voi
   // The large topic avoids broker 3, so that there is something to balance and to move.
   const assignment = Array.from({ length: LARGE_PARTITIONS }, (_, at) => (at % 2 === 0 ? [1, 2] : [2, 1]))
   const created = await admin.createTopics([
-    ...small.map((topic) => ({ ...topic, replicationFactor: 3 })),
+    ...small.map((topic) => ({ ...topic, replicationFactor: countFromEnvironment('REPLICAS', 1) })),
     { name: LARGE, assignment }
   ])
   const failure = created.find(({ error }) => error !== undefined)?.error
@@ -123,6 +129,8 @@ async function populate(weir: Weir, report: (text: string) => void): Promise<voi
 async function measurePages(url: string, { admin }: Weir, report: (text: string) => void): Promise<Measurement[]> {
   const browser = await chromium.launch({ executablePath: findChromium(), args: ['--disable-gpu'] })
   try {
+    const { processInfo } = await (await browser.newBrowserCDPSession()).send('SystemInfo.getProcessInfo')
+    setPriority(processInfo.map(({ id }) => id))
     const context = await browser.newContext({ viewport: { width: 1360, height: 860 }, ignoreHTTPSErrors: true })
     const page = await context.newPage()
     const lines: Measurement[] = [
