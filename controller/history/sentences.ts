@@ -67,8 +67,10 @@ const ACTIVE_VOICE: ReadonlySet<HistoryType> = new Set([
 const REASONS: Readonly<Record<HistoryCause, Phrase>> = {
   'admin-request': () => '',
   'auto-creation': () => 'a client used it before it existed (auto.create.topics.enable)',
-  'internal-topic': ({ type }) =>
-    type === 'topic-created' ? 'a coordinator needed it' : 'an internal topic had too few replicas',
+  'internal-topic': ({ type }) => {
+    if (type === 'topic-deleted') return 'an internal topic of the same name replaced it'
+    return type === 'topic-created' ? 'a coordinator needed it' : 'an internal topic had too few replicas'
+  },
   bootstrap: () => '',
   'config-file': (event) => `${subject(event)} reported the settings in its configuration file`,
   'broker-started': () => '',
@@ -106,7 +108,7 @@ export function sentenceOf(event: HistoryEvent): string {
   const reason = REASONS[event.cause](event)
   const change = `${CHANGES[event.type](event)}${reason === '' ? '' : ` because ${reason}`}`
   const requester = requesterOf(event)
-  const isPassive = reason === '' && !ACTIVE_VOICE.has(event.type)
+  const isPassive = reason === '' ? !ACTIVE_VOICE.has(event.type) : reason.endsWith(' was requested')
   const request = requester === '' ? '' : `${isPassive ? ' by' : ', at the request of'} ${requester}`
   return `${change}${request}.${uncleanWarning(event.transitions ?? [])}`
 }

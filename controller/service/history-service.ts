@@ -1,7 +1,7 @@
 // The Admin RPC that lists the metadata history, one page at a time.
 
 import type { Access } from '../../src/access/authorizer.ts'
-import { yieldToEventLoop } from '../../src/base/async.ts'
+import { SerialQueue, yieldToEventLoop } from '../../src/base/async.ts'
 import { WeirError, weirError } from '../../src/base/error-code.ts'
 import {
   HISTORY_PAGE_DEFAULT,
@@ -13,7 +13,7 @@ import { getOrCreate } from '../../src/base/maps.ts'
 import { principalText, type Principal } from '../../src/base/principal.ts'
 import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
 import type { HistoryRecord } from '../../src/metadata/records.ts'
-import type { Handler, Timers } from '../../src/ports.ts'
+import type { Caller, Handler, Timers } from '../../src/ports.ts'
 import type { HistoryEntry, HistoryPartition, ListHistoryRequest, ListHistoryResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
@@ -27,8 +27,9 @@ const LISTED_PARTITIONS_MAX = 100
 const TOPIC_CHARS_MAX = 249
 /** A page ends once its entries have about this size. */
 const PAGE_BYTES = 512 * 1024
-/** The amount of stored JSON that is parsed per event loop iteration, so that a search does not delay heartbeats. */
+/** The amount of stored JSON that one slice of a search parses. */
 const CHARS_PER_TICK = 128 * 1024
+const SEARCHES_MAX = 100
 
 export interface HistoryServiceDependencies {
   readonly access: Access
@@ -37,42 +38,71 @@ export interface HistoryServiceDependencies {
 }
 
 export function historyService(deps: HistoryServiceDependencies, forwarder: Forwarder): readonly Handler[] {
-  return [
-    forwarder.active(methods.admin.listHistory, (request, { principal }) => listHistory(deps, request, principal))
-  ]
+  const searches = new HistorySearches(deps)
+  return [forwarder.active(methods.admin.listHistory, (request, caller) => searches.list(request, caller))]
 }
 
-export async function listHistory(
-  { access, controller, timers }: HistoryServiceDependencies,
-  request: ListHistoryRequest,
-  principal: Principal
-): Promise<ListHistoryResponse> {
-  const { topic, limit = HISTORY_PAGE_DEFAULT } = request
-  const denial = topic === undefined ? undefined : access.authorize(principal, 'describeTopic', topic)
-  if (denial !== undefined) throw new WeirError(denial)
-  checkRequest(request)
-  const tooOld = checkFeatureLevel(await controller.read(), HISTORY_LEVEL, 'the metadata history')
-  if (tooOld !== undefined) throw new WeirError(tooOld)
-  const types = request.types.length === 0 ? HISTORY_TYPES : (request.types as readonly HistoryType[])
-  const completeSinceMs = controller.history.completeSinceMs(types)
-  const page = { entries: [] as HistoryEntry[], ...(completeSinceMs !== undefined && { completeSinceMs }) }
-  const viewer = viewerOf(access, principal)
-  let [parsedChars, pageBytes] = [0, 0]
-  for (const record of controller.history.records().toReversed()) {
-    if (!mayMatch(record, request)) continue
-    if (parsedChars >= CHARS_PER_TICK) {
-      await yieldToEventLoop(timers)
-      parsedChars = 0
-    }
-    parsedChars += record.json.length
-    const event = select(eventOf(record), request, viewer)
-    if (event === undefined) continue
-    if (page.entries.length === limit || pageBytes >= PAGE_BYTES) return { ...page, next: page.entries.at(-1)!.id }
-    const entry = toEntry(record, event)
-    page.entries.push(entry)
-    pageBytes += JSON.stringify(entry).length
+type Searcher = Pick<Caller, 'principal' | 'signal'>
+
+/** Runs one slice of one search per event loop iteration, so that even many searches do not delay Raft heartbeats. */
+export class HistorySearches {
+  readonly #deps: HistoryServiceDependencies
+  readonly #turns = new SerialQueue()
+  #running = 0
+
+  constructor(deps: HistoryServiceDependencies) {
+    this.#deps = deps
   }
-  return page
+
+  async list(request: ListHistoryRequest, caller: Searcher): Promise<ListHistoryResponse> {
+    const { access, controller } = this.#deps
+    const { topic } = request
+    const denial = topic === undefined ? undefined : access.authorize(caller.principal, 'describeTopic', topic)
+    if (denial !== undefined) throw new WeirError(denial)
+    checkRequest(request)
+    const tooOld = checkFeatureLevel(await controller.read(), HISTORY_LEVEL, 'the metadata history')
+    if (tooOld !== undefined) throw new WeirError(tooOld)
+    if (this.#running >= SEARCHES_MAX) {
+      throw weirError('THROTTLING_QUOTA_EXCEEDED', `${SEARCHES_MAX} history queries are already running`, 'retry later')
+    }
+    this.#running++
+    try {
+      return await this.#search(request, caller)
+    } finally {
+      this.#running--
+    }
+  }
+
+  async #search(request: ListHistoryRequest, caller: Searcher): Promise<ListHistoryResponse> {
+    const { access, controller } = this.#deps
+    await this.#takeTurn(caller)
+    const { limit = HISTORY_PAGE_DEFAULT } = request
+    const types = request.types.length === 0 ? HISTORY_TYPES : (request.types as readonly HistoryType[])
+    const completeSinceMs = controller.history.completeSinceMs(types)
+    const page = { entries: [] as HistoryEntry[], ...(completeSinceMs !== undefined && { completeSinceMs }) }
+    const viewer = viewerOf(access, caller.principal)
+    let [parsedChars, pageBytes] = [0, 0]
+    for (const record of controller.history.records().toReversed()) {
+      if (!mayMatch(record, request)) continue
+      if (parsedChars >= CHARS_PER_TICK) {
+        await this.#takeTurn(caller)
+        parsedChars = 0
+      }
+      parsedChars += record.json.length
+      const event = select(eventOf(record), request, viewer)
+      if (event === undefined) continue
+      if (page.entries.length === limit || pageBytes >= PAGE_BYTES) return { ...page, next: page.entries.at(-1)!.id }
+      const entry = toEntry(record, event)
+      page.entries.push(entry)
+      pageBytes += JSON.stringify(entry).length
+    }
+    return page
+  }
+
+  async #takeTurn({ signal }: Searcher): Promise<void> {
+    await this.#turns.run(() => yieldToEventLoop(this.#deps.timers))
+    if (signal.aborted) throw weirError('REQUEST_TIMED_OUT', 'the history query was canceled or timed out')
+  }
 }
 
 function checkRequest({ topic, partition, types, limit }: ListHistoryRequest): void {

@@ -15,7 +15,8 @@ export function viaOf({ node, forwarded }: Caller): ForwardedCaller['via'] {
 export function requestedBy(caller: Caller): Partial<Origin> {
   const { principal } = caller
   const via = viaOf(caller)
-  if (principal.type === 'Node') return via === 'auto-creation' ? { cause: 'internal-topic' } : {}
+  // This is the only change that a node requests by itself. Any other comes from a client with a node's certificate.
+  if (principal.type === 'Node' && via === 'auto-creation') return { cause: 'internal-topic' }
   return {
     ...(via === 'auto-creation' && { cause: via }),
     principal: principalText(principal).slice(0, PRINCIPAL_CHARS_MAX),

@@ -5,20 +5,24 @@ import { expect } from 'chai'
 import { ActiveController, type CommittedEntry } from '../../controller/active-controller.ts'
 import type { Origin } from '../../controller/history/events.ts'
 import { MetadataHistory, RETENTION } from '../../controller/history/metadata-history.ts'
+import { sentenceOf } from '../../controller/history/sentences.ts'
 import { MetadataFeed } from '../../controller/metadata-feed.ts'
 import { recoverQuorum } from '../../controller/quorum-recovery.ts'
 import { decodeBackup, planRestore, restoreQuorum } from '../../controller/quorum-restore.ts'
 import { QuorumBackups } from '../../controller/service/backup-service.ts'
 import { CancellableDelays } from '../../controller/service/cancellable-delays.ts'
-import { listHistory } from '../../controller/service/history-service.ts'
+import { HistorySearches } from '../../controller/service/history-service.ts'
+import { requestedBy } from '../../controller/service/request-origin.ts'
 import type { Command } from '../../controller/state/commands.ts'
 import { OPEN_ACCESS, type Access } from '../../src/access/authorizer.ts'
 import { fault } from '../../src/base/error-code.ts'
+import { NODE } from '../../src/base/principal.ts'
 import { downloadBackup } from '../../src/client/admin/backup-download.ts'
 import { decodeRecord, splitRecords } from '../../src/metadata/codec.ts'
 import { EMPTY_IMAGE, topicByName } from '../../src/metadata/image.ts'
 import { decodeSnapshotWithHistory } from '../../src/metadata/snapshot.ts'
 import { systemRandom, systemTimers } from '../../src/os/system.ts'
+import type { Caller } from '../../src/ports.ts'
 import type { ListHistoryRequest } from '../../src/rpc/messages.ts'
 import { change, hard, memoryStoreFixture, optionsIn } from '../store/store-fixture.ts'
 import { failOnInternalError, FakeLogger, FakeMetrics } from '../support/fake-ports.ts'
@@ -83,7 +87,8 @@ class Node {
 
   list(request: Partial<ListHistoryRequest> = {}, access = OPEN_ACCESS, name = 'bob') {
     const deps = { access, controller: this.controller, timers: systemTimers() }
-    return listHistory(deps, { types: [], ...request }, { type: 'User', name })
+    const caller = { principal: { type: 'User', name }, signal: new AbortController().signal }
+    return new HistorySearches(deps).list({ types: [], ...request }, caller)
   }
 
   broker(brokerId: number) {
@@ -183,8 +188,8 @@ describe('the metadata history', () => {
         'Broker 1 stopped leading t:0 with no replica able to take over because'
       )
       expect((await node.told({ kind: 'electLeaders', partitions: [], unclean: true }, ALICE)).at(-1)).to.equal(
-        'unclean-election: Broker 2 took over t:0 (leaderless until then) because an unclean election was requested, ' +
-          `at the request of ${BY_ALICE}. The election was unclean, so acknowledged records may have been lost.`
+        'unclean-election: Broker 2 took over t:0 (leaderless until then) because an unclean election was requested ' +
+          `by ${BY_ALICE}. The election was unclean, so acknowledged records may have been lost.`
       )
     })
 
@@ -218,6 +223,22 @@ describe('the metadata history', () => {
       expect(stored)
         .to.contain('ssl.key.password')
         .and.not.match(/SALT|STOR|SERV|PASS/)
+    })
+
+    it("does not present a request with a node's certificate as automatic", async () => {
+      const node = await started()
+      await node.told(move([2, 1, 3]))
+      const origin = requestedBy({ principal: NODE, node: 'broker-1' } as Caller)
+      expect(await node.told({ kind: 'electLeaders', partitions: [], unclean: false }, origin)).to.deep.equal([
+        'preferred-election: Leadership of t:0 moved from broker 1 to broker 2 because a preferred leader election ' +
+          'was requested by Node:weir through gRPC.'
+      ])
+    })
+
+    it('says that an internal topic replaced an ordinary topic of the same name', () => {
+      expect(sentenceOf({ type: 'topic-deleted', cause: 'internal-topic', topic: '__t', partitionCount: 1 })).to.equal(
+        'Topic __t (1 partition) was deleted because an internal topic of the same name replaced it.'
+      )
     })
 
     it('records nothing for a command without effect or for producer ids', async () => {
@@ -364,6 +385,32 @@ describe('the metadata history', () => {
       expect(await node.list({ topic: 'theirs' }, access).catch((error: Error) => error.name)).to.equal(
         'TOPIC_AUTHORIZATION_FAILED'
       )
+    })
+
+    it('runs one query per event loop iteration, limits their number, and skips a canceled one', async () => {
+      const { controller } = await started()
+      const nextIteration = () => new Promise((resolve) => setImmediate(resolve))
+      const searches = new HistorySearches({ access: OPEN_ACCESS, controller, timers: systemTimers() })
+      const outcomes: string[] = []
+      const list = (signal = new AbortController().signal) =>
+        searches.list({ types: [] }, { principal: NODE, signal }).then(
+          () => outcomes.push('listed'),
+          (error: Error) => outcomes.push(error.name)
+        )
+      void list(AbortSignal.abort())
+      for (let count = 0; count < 100; count++) void list()
+      await nextIteration()
+      while (outcomes.length < 101) {
+        const { length } = outcomes
+        await nextIteration()
+        expect(outcomes.length - length).to.be.at.most(1)
+      }
+      await list()
+      expect(outcomes).to.deep.equal([
+        'THROTTLING_QUOTA_EXCEEDED',
+        'REQUEST_TIMED_OUT',
+        ...Array.from({ length: 100 }, () => 'listed')
+      ])
     })
 
     it('rejects invalid filters', async () => {
