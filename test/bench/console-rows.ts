@@ -119,7 +119,7 @@ async function keepOpen(client: ConsoleClient, topic: string, signal: AbortSigna
   let cursor: string | undefined
   await Promise.all([
     poll(3_000, () => client.get('overview')),
-    poll(5_000, () => client.get('history?limit=8')),
+    poll(5_000, () => client.get('history?limit=6')),
     poll(1_000, async () => {
       const request: SearchRequest = { topic, order: 'newest', cursor }
       cursor = (await client.post<SearchResponse>('records/search', request)).tailCursor

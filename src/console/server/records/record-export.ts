@@ -71,7 +71,10 @@ function* linesOf(records: readonly ConsumedRecord[]): Generator<string> {
 }
 
 function* jsonOf(bytes: Uint8Array | null): Generator<string> {
-  if (bytes === null) return yield 'null'
+  if (bytes === null) {
+    yield 'null'
+    return
+  }
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const isText = isUtf8(buffer)
   yield isText ? '"' : '{"base64":"'

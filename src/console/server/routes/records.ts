@@ -125,6 +125,8 @@ recordRoutes.post('/records', async (c) => {
     headers: optional(listOf(object({ key: content, value: nullable(content) }), 100), [])
   })
   const producer = c.var.weir.producer({
+    // If the user may not write to any topic, an idempotent producer would time out instead of reporting that.
+    idempotent: false,
     lingerMs: 0,
     maxBlockMs: PRODUCE_TIMEOUT_MS,
     requestTimeoutMs: PRODUCE_TIMEOUT_MS,

@@ -111,7 +111,7 @@ export function FilterControls({ view, onRepeat }: { readonly view: RecordView; 
   const isApplied = (['text', 'key', 'where'] as const).every((name) => filter[name] === (selection[name] ?? ''))
   return (
     <Form class="toolbar record-filter" onSubmit={() => (isApplied ? onRepeat() : setUrl(filter, { push: true }))}>
-      <TextField label="Contains" placeholder="Key, value or header text" {...text} />
+      <TextField label="Contains" placeholder="Key, value or header" {...text} />
       <TextField label="Key is" placeholder="Exact key" {...key} />
       <TextField label="JSON field" mono placeholder="user.id=42 && total>9.99" {...where} />
       <div class="row">
@@ -120,14 +120,14 @@ export function FilterControls({ view, onRepeat }: { readonly view: RecordView; 
           value={selection.ignoreCase === true}
           onChange={(ignores) => setUrl({ ...filter, case: ignores ? 'ignore' : undefined })}
         />
-        <Button type="submit" icon="search">
-          Search
-        </Button>
         {view.hasFilter && (
           <Button variant="ghost" onClick={() => setUrl({ text: '', key: '', where: '' }, { push: true })}>
             Clear
           </Button>
         )}
+        <Button type="submit" icon="search">
+          Search
+        </Button>
       </div>
     </Form>
   )
