@@ -16,6 +16,8 @@ const FORM_BATCHES = 1
 const FETCH_TIMEOUT_MS = 15_000
 /** The search yields to the event loop after working for this long. */
 const STEP_MS = 1
+/** The most work that a fetch counts as. The rest of its duration is network and scheduling latency. */
+const FETCH_WORK_MS = 1
 
 export interface FetchRange {
   readonly partition: number
@@ -101,7 +103,9 @@ export class SearchSession {
       const address = this.leaderOf(ranges[0]!.partition)
       if (address === '') return []
       try {
-        return await this.#lifetime.within(this.#fetchAt(address, ranges, isolation))
+        const results = await this.#lifetime.within(this.#fetchAt(address, ranges, isolation))
+        this.#stepStartMs = Math.max(this.#stepStartMs, cluster.nowMs - FETCH_WORK_MS)
+        return results
       } catch (error) {
         this.#lifetime.throwIfEnded()
         const isUnknown = (error as { readonly code?: unknown }).code === ErrorCode.UNKNOWN_TOPIC_ID

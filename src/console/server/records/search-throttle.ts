@@ -5,14 +5,11 @@ import { ApiError } from '../errors.ts'
 
 export const SEARCHES_MAX = 4
 export const DOWNLOADS_MAX = 2
-/**
- * The share of the time in which any search is fetching or filtering. The wait for a fetch counts as work, so searches
- * slow down when the brokers do.
- */
+/** The share of the time in which any search is working. A search also has only one fetch in flight. */
 const DUTY_CYCLE = 0.25
 /** After an idle period, this much work is done without pauses, which is enough for a page of records. */
 const BURST_MS = 100
-/** A slow step, such as a fetch from a failed broker, delays the other searches by no more than this. */
+/** A slow step, such as decompressing a huge batch, delays the other searches by no more than this. */
 const PAUSE_MS_MAX = 1_000
 
 /** Paces all searches of this process together. */
