@@ -72,8 +72,8 @@ describe('console in a browser: cluster pages', () => {
       .waitFor()
     await audit(page, 'broker')
     await page.getByRole('link', { name: 'Replicas' }).click()
-    await page.getByRole('row', { name: /orders-0 Leader/ }).waitFor()
-    await page.getByRole('row', { name: /orders-1 Follower/ }).waitFor()
+    await page.getByRole('row', { name: /orders:0 Leader/ }).waitFor()
+    await page.getByRole('row', { name: /orders:1 Follower/ }).waitFor()
     await audit(page, 'broker-replicas')
   })
 
@@ -218,6 +218,8 @@ describe('console in a browser: cluster pages', () => {
   })
 
   it('shows a failover while the page is open, and then its cause', async () => {
+    // A poll may time out while a broker fails or returns. The page keeps its data and retries.
+    browser.allowErrors(/status of 50[34]/)
     const page = await browser.open(`${fixture.url}topics/orders`)
     const [{ offset } = { offset: 0 }] = await fixture.weir.admin.offsets('orders', 'end', [0])
     await replicaOf(page, 0, 2).getByText('Leader').waitFor()
@@ -236,6 +238,7 @@ describe('console in a browser: cluster pages', () => {
       .getByRole('cell', { name: String(offset + 30) })
       .nth(1)
       .waitFor()
+    expect(await replicaOf(page, 0, 2).locator('td.numeric').last().innerText()).to.equal(String(offset))
     await page.getByRole('button', { name: 'Explain partition 0' }).click()
     await partitionOf(page, 0).getByText('Next step:').first().waitFor()
     await audit(page, 'topic-failover')
@@ -254,11 +257,11 @@ describe('console in a browser: cluster pages', () => {
       .locator('[aria-busy=false] summary', { hasText: /^1 partition$/ })
       .first()
       .click()
-    await page.getByRole('row', { name: `orders-0 2 ${leader}` }).waitFor()
+    await page.getByRole('row', { name: `orders:0 2 ${leader}` }).waitFor()
     await audit(page, 'history')
 
     await restoreAll(fixture.cluster)
-    await page.getByRole('link', { name: 'orders-0' }).first().click()
+    await page.getByRole('link', { name: 'orders:0' }).first().click()
     await replicaOf(page, 0, 2)
       .getByText(/In sync|Leader/)
       .waitFor()

@@ -40,7 +40,7 @@ export const clusterRoutes = new Hono<ConsoleEnv>()
     const id = BROKER_ID(c.req.param('id'), 'the broker id', true)
     const { path, replicas } = await recentLogDir(c, id)
     const { items, total } = pageOf(c, replicas, {
-      text: ({ topic, partition }) => `${topic}-${partition}`,
+      text: ({ topic, partition }) => `${topic}:${partition}`,
       sorts: {
         name: ({ topic, partition }) => `${topic} ${partition}`,
         size: ({ sizeBytes }) => sizeBytes,
@@ -95,9 +95,13 @@ function controllersOf({ metadata, probes }: ClusterObservation): ControllerView
   }))
 }
 
-function brokerOf({ id, address, error, node }: NodeProbe, { metadata }: ClusterObservation): BrokerView {
+function brokerOf({ id, address, error, node }: NodeProbe, { metadata, probes }: ClusterObservation): BrokerView {
   const ownState = error === undefined ? node?.state : 'unreachable'
-  const probed = { id, address, disconnectedBrokers: node?.disconnectedBrokers ?? [], usage: node?.usage }
+  // Every broker reports the loss of one that is down, which says nothing about the network between them.
+  const disconnectedBrokers = (node?.disconnectedBrokers ?? []).filter((other) =>
+    probes.some((probe) => probe.kind === 'broker' && probe.id === other && probe.error === undefined)
+  )
+  const probed = { id, address, disconnectedBrokers, usage: node?.usage }
   const registered = metadata?.cluster.brokers.find((broker) => broker.id === id)
   if (registered === undefined) return { ...probed, state: ownState ?? 'disconnected' }
   const { failedReplicas, full, httpAddress, kafkaAddress, leads, rack, replicas, version } = registered

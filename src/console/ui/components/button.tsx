@@ -44,7 +44,7 @@ export function Button(props: ButtonProps) {
       aria-disabled={isDisabled || undefined}
       aria-pressed={props.pressed}
       aria-expanded={props.expanded}
-      title={isReadOnly ? session.readOnlyReason : label}
+      title={isReadOnly ? `The console is read-only: ${session.readOnlyReason}` : label}
       onClick={(event) => (isDisabled ? event.preventDefault() : onClick?.())}
     >
       {pending ? <span class="spinner" /> : icon && <Icon name={icon} />}

@@ -107,7 +107,7 @@ export function Loaded<T>(props: {
       {/* An unreachable broker affects every query, so the layout reports it once. */}
       {error !== undefined && error.status !== 0 && (
         <Notice tone="warn" title={`Showing data from ${formatTime(updatedMs).slice(11)}.`}>
-          {formatSentence(error.message)}
+          {error.code === 'REQUEST_TIMED_OUT' ? 'The cluster is not responding.' : formatSentence(error.message)}
         </Notice>
       )}
       {props.children(data)}

@@ -39,7 +39,9 @@ export function Banners() {
       {readOnly && (
         <p class="read-only">
           <Icon name="eye" />
-          <span>{readOnlyReason}</span>
+          <span>
+            <strong>The console is read-only:</strong> {readOnlyReason}.
+          </span>
         </p>
       )}
     </>

@@ -26,7 +26,7 @@ const COLUMNS: readonly Column<BrokerReplica>[] = [
     header: 'Partition',
     sort: 'name',
     wide: true,
-    cell: ({ topic, partition }) => <a href={paths.topic(topic, '', { q: partition })}>{`${topic}-${partition}`}</a>
+    cell: ({ topic, partition }) => <a href={paths.topic(topic, '', { q: partition })}>{`${topic}:${partition}`}</a>
   },
   { header: 'Role', cell: ({ role }) => <Status tone={ROLES[role][1]}>{ROLES[role][0]}</Status> },
   {

@@ -82,7 +82,7 @@ function PartitionChanges({ entry: { partitions, partitionCount, type } }: { rea
           {
             header: 'Partition',
             cell: ({ topic, partition }) => (
-              <a href={paths.topic(topic, '', { q: partition })}>{`${topic}-${partition}`}</a>
+              <a href={paths.topic(topic, '', { q: partition })}>{`${topic}:${partition}`}</a>
             )
           },
           { header: `${subject} before`, cell: ({ before }) => before.join(', ') || 'none' },

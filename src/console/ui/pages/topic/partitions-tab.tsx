@@ -2,6 +2,8 @@
 
 import './partitions.css'
 
+import { useRef } from 'preact/hooks'
+
 import type { Page } from '../../../api/responses.ts'
 import type { PartitionRow, ReplicaRow } from '../../../api/topics.ts'
 import { Badge, Status, type Tone } from '../../components/badge.tsx'
@@ -49,7 +51,22 @@ function PartitionProblem({ partition }: { readonly partition: PartitionRow }) {
   return partition.replicas.every(({ inSync }) => inSync) ? null : <Badge tone="warn">Under-replicated</Badge>
 }
 
-function Partition({ topic, partition }: { readonly topic: string; readonly partition: PartitionRow }) {
+/**
+ * Fills in the offsets that this page last saw for each replica that no longer responds. Nobody else knows those of a
+ * failed leader, and without them it could not be seen falling behind.
+ */
+function useLastSeenOffsets(partition: PartitionRow): PartitionRow {
+  const lastSeen = useRef(new Map<number, ReplicaRow>()).current
+  const replicas = partition.replicas.map((replica) => {
+    if (replica.state !== 'unknown') lastSeen.set(replica.broker, replica)
+    const { logStartOffset, highWatermark, logEndOffset } = lastSeen.get(replica.broker) ?? replica
+    return { ...replica, logStartOffset, highWatermark, logEndOffset: Math.max(logEndOffset, replica.logEndOffset) }
+  })
+  return { ...partition, replicas }
+}
+
+function Partition({ topic, reported }: { readonly topic: string; readonly reported: PartitionRow }) {
+  const partition = useLastSeenOffsets(reported)
   const { partition: index, leader, leaderEpoch, replicas } = partition
   const [{ explain }, setUrl] = useUrlState()
   const isExplained = explain === String(index)
@@ -59,7 +76,7 @@ function Partition({ topic, partition }: { readonly topic: string; readonly part
       {replicas.map((replica, position) => {
         const [label, tone] = replicaStatus(replica, leader)
         return (
-          <tr key={replica.broker} class={`tone-${tone}`}>
+          <tr key={replica.broker} class={`tone-${tone} ${replica.state}`}>
             {position === 0 && (
               <th scope="rowgroup" rowSpan={replicas.length}>
                 <div class="partition-name">
@@ -135,7 +152,7 @@ function PartitionTable({ topic, rows }: { readonly topic: string; readonly rows
           </tr>
         </thead>
         {rows.map((partition) => (
-          <Partition key={partition.partition} topic={topic} partition={partition} />
+          <Partition key={partition.partition} topic={topic} reported={partition} />
         ))}
       </table>
     </div>

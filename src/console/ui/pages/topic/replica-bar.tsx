@@ -69,7 +69,10 @@ export function ReplicaLegend() {
           </span>
         </p>
       ))}
-      <p class="log-note">The bars are not to scale: short ranges are enlarged so that they stay visible.</p>
+      <p class="log-note">
+        The bars are not to scale: short ranges are enlarged so that they stay visible. For a replica that does not
+        respond, the last known offsets are in italics.
+      </p>
     </div>
   )
 }
