@@ -1,6 +1,8 @@
 // Measures how long each page of the console takes to show its data in Chromium, on a secure cluster with 10,000
 // partitions and 1,000 groups. REPLICAS=n sets the replication factor of the small topics (default 1).
 
+import { setTimeout as sleep } from 'node:timers/promises'
+
 import { chromium, type Page } from 'playwright-core'
 
 import { connect, readClientFile, type Weir } from '../../src/client/index.ts'
@@ -17,7 +19,9 @@ const LOADS = 3
 const AIM_MS = 1_000
 /** The pages are measured once the nodes use less than this share of a core, or after SETTLE_MS. */
 const IDLE_PERCENT = 25
-const SETTLE_MS = 60_000
+const SETTLE_MS = 15_000
+/** Lets the work that a page has started in the background finish before the next load. */
+const PAUSE_MS = 300
 const PASSWORD = 'password of the benchmark'
 /** One large topic and 900 small ones. Each small topic has one group, and the large topic has ten. */
 const [LARGE, LARGE_PARTITIONS, LARGE_GROUPS] = ['large', 1_000, 10]
@@ -25,6 +29,9 @@ const [SMALL_TOPICS, SMALL_PARTITIONS, GROUPS] = [900, 10, 1_000]
 const RECORDS_PER_PARTITION = 10
 const [TRANSACTIONAL_IDS, ACLS, QUOTAS] = [100, 1_000, 100]
 const CONCURRENCY = 50
+
+const SLOWEST_REQUEST = `Math.max(0, ...performance.getEntriesByType('resource')
+  .filter(({ name }) => name.includes('/api/')).map(({ duration }) => duration))`
 
 const ROW = 'tbody tr'
 /** Each page, with an element that appears only once its data has loaded. */
@@ -63,7 +70,7 @@ export async function consolePagesRow(harness: Harness): Promise<Measurement[]> 
     // The brokers are still writing the checkpoints of thousands of new logs.
     const deadlineMs = performance.now() + SETTLE_MS
     let busy = Infinity
-    while (busy > IDLE_PERCENT && performance.now() < deadlineMs) busy = (await idleCpuPercent(pidsOf(cluster))) ?? 0
+    while (busy > IDLE_PERCENT && performance.now() < deadlineMs) busy = await idleCpuPercent(pidsOf(cluster), 5_000)
     const pages = await measurePages(`https://${cluster.brokers[0]!.http}/console/`, weir, harness.options.report)
     return [{ figure: 'CPU of all nodes before the first page', value: busy, unit: '% of a core' }, ...pages]
   } finally {
@@ -140,8 +147,14 @@ async function measurePages(url: string, { admin }: Weir, report: (text: string)
     if (!login.ok()) throw new Error(`the login failed: ${await login.text()}`)
     const measure = async (path: string, selector: string) => {
       const loads: number[] = []
-      while (loads.length < LOADS) loads.push(await loadMs(page, url + path, selector))
-      const note = `median ${Math.round(median(loads))} ms`
+      let apiMs = 0
+      while (loads.length < LOADS) {
+        loads.push(await loadMs(page, url + path, selector))
+        apiMs = Math.max(apiMs, await page.evaluate<number>(SLOWEST_REQUEST))
+        await page.goto('about:blank')
+        await sleep(PAUSE_MS)
+      }
+      const note = `median ${Math.round(median(loads))} ms, slowest API request ${Math.round(apiMs)} ms`
       lines.push({
         figure: `/${path}, slowest of ${LOADS}`,
         value: Math.max(...loads),
@@ -149,7 +162,7 @@ async function measurePages(url: string, { admin }: Weir, report: (text: string)
         aim: { most: AIM_MS },
         note
       })
-      report(`/${path}: ${loads.map(Math.round).join(', ')} ms`)
+      report(`/${path}: ${loads.map(Math.round).join(', ')} ms; ${note}`)
     }
     for (const [path, selector] of PAGES) await measure(path, selector)
     const moves = Array.from({ length: LARGE_PARTITIONS }, (_, partition) => ({

@@ -1,7 +1,7 @@
 // Tests `weir produce --csv` and `--key-field`: input is either read exactly, or rejected with its cause and line.
 
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 import { addProduce } from '../../src/cli/commands/produce.ts'
 import { CsvInput } from '../../src/cli/records/csv-input.ts'
