@@ -142,7 +142,7 @@ const STRINGS: readonly SampleRule[] = [
   [/(protocols\.name|protocolName|serverAssignor)$/, ['range', 'uniform']],
   [/compression$/, ['', 'gzip', 'snappy', 'lz4', 'zstd']],
   [/(states?|types)Filters?$/, ['Stable', 'Empty', 'Ongoing', 'consumer']],
-  [/CreateTopics:topics\.name$/, ({ fresh }) => [fresh]],
+  [/CreateTopics:topics\.name$|^POST .*\/topics:body\.name$/, ({ fresh }) => [fresh]],
   [/DeleteTopics:/, ({ fresh, topic }) => [fresh, fresh, topic]],
   [/featureUpdates\.feature$/, ['weir.version', 'transaction.version']],
   [/DescribeQuorum:/, ['__cluster_metadata']],

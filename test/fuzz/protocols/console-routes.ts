@@ -24,7 +24,7 @@ export interface ConsoleRoute {
 export const ENTRIES = '*configs'
 const PAGING: readonly FuzzField[] = [
   text('q', '', 't'),
-  text('sort', '', 'name', '-name'),
+  text('sort', '', '', '-name'),
   { name: 'offset', kind: 'integer', bits: 64, samples: [0, 1] },
   { name: 'limit', kind: 'integer', bits: 64, samples: [50, 1] }
 ]
@@ -42,7 +42,9 @@ export function consoleRoutes(): readonly ConsoleRoute[] {
     const context = { env: { onInput, settings: {} }, var: { weir: {} } } as ConsoleContext
     new Promise((resolve) => resolve(handler(context, () => Promise.resolve()))).catch(noop)
     const own = inputs.query ?? []
-    const paging = method === 'GET' ? PAGING.filter(({ name }) => own.every((field) => field.name !== name)) : []
+    const paging = (method === 'GET' ? PAGING : [])
+      .filter(({ name }) => own.every((field) => field.name !== name))
+      .map((field) => ({ ...field, optional: true }))
     const body = `${method} ${path}` === 'POST /session' ? LOGIN : inputs.body
     routes.set(`${method} ${path}`, { method, path: `/console/api${path}`, query: [...own, ...paging], body })
   }

@@ -41,8 +41,15 @@ function fieldsOf({ body, path, query }: ConsoleRoute): FuzzField[] {
   ]
 }
 
+/** Optional fields often exclude each other, so each route also has a version without them. */
+function requiredOf(fields: readonly FuzzField[]): FuzzField[] {
+  return fields
+    .filter(({ optional }) => optional !== true)
+    .map((field) => (field.fields === undefined ? field : { ...field, fields: requiredOf(field.fields) }))
+}
+
 export const CONSOLE: Protocol = {
-  messages: [...ROUTES].map(([name, route]) => ({ name, versions: [fieldsOf(route)] })),
+  messages: [...ROUTES].map(([name, route]) => ({ name, versions: [requiredOf(fieldsOf(route)), fieldsOf(route)] })),
   openings: [],
   elementsMax: 1_000,
   connect: (endpoint) => new ConsoleSession(endpoint)
@@ -133,7 +140,7 @@ function toJson(value: Value, field: FuzzField): unknown {
   if (Buffer.isBuffer(value)) return value.toString()
   if (typeof value !== 'object') return field.kind === 'bool' && value >= 0 && value <= 1 ? value > 0 : Number(value)
   const members = (field.fields ?? []).flatMap((member) =>
-    value[member.name] === null ? [] : [[member.name, toJson(value[member.name]!, member)] as const]
+    (value[member.name] ?? null) === null ? [] : [[member.name, toJson(value[member.name]!, member)] as const]
   )
   const entries = field.fields?.[0]?.name === ENTRIES ? members[0]?.[1] : undefined
   return Object.fromEntries(
