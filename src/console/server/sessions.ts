@@ -6,7 +6,6 @@ import { WeirError } from '../../base/error-code.ts'
 import type { Ports, Timer } from '../../ports.ts'
 import type { Credentials, LoginMethod } from '../api/session.ts'
 import type { LoginResult, ServerMessage } from '../messages.ts'
-import { ApiError } from './errors.ts'
 
 export const SESSIONS_MAX = 1_000
 export const SESSIONS_PER_USER_MAX = 20
@@ -48,7 +47,7 @@ export class Sessions {
     this.#deps = deps
   }
 
-  /** Rejects with a 401 ApiError if the credentials are wrong, or with a WeirError if they cannot be checked now. */
+  /** Rejects with a WeirError, which is SASL_AUTHENTICATION_FAILED if the credentials are wrong. */
   logIn(credentials: Credentials, peer: string): Promise<UserSession> {
     const loginId = ++this.#lastLoginId
     const done = deferred<UserSession>()
@@ -67,12 +66,7 @@ export class Sessions {
     const login = this.#logins.get(loginId)
     this.#logins.delete(loginId)
     if (login === undefined) return
-    if ('fault' in result) {
-      const error = new WeirError(result.fault)
-      return login.done.reject(
-        error.name === 'SASL_AUTHENTICATION_FAILED' ? new ApiError(401, error.name, error.message) : error
-      )
-    }
+    if ('fault' in result) return login.done.reject(new WeirError(result.fault))
     this.#makeRoom(result.user)
     const controller = new AbortController()
     const session: StoredSession = {

@@ -2,6 +2,7 @@
 
 import { Hono } from 'hono'
 
+import { WeirError } from '../../../base/error-code.ts'
 import { RELEASE_VERSION } from '../../../base/release.ts'
 import type { Credentials, Session } from '../../api/session.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
@@ -23,7 +24,10 @@ export const sessionRoutes = new Hono<ConsoleEnv>()
     if (certificate !== undefined) {
       throw badRequest(`the client certificate already identifies user ${JSON.stringify(certificate)}`)
     }
-    const session = await sessions.logIn(await credentialsOf(c), peer)
+    const session = await sessions.logIn(await credentialsOf(c), peer).catch((error: unknown) => {
+      const isWrong = error instanceof WeirError && error.name === 'SASL_AUTHENTICATION_FAILED'
+      throw isWrong ? new ApiError(401, error.name, error.message) : error
+    })
     sessions.end(sessionCookie(c))
     setSessionCookie(c, session.secret)
     return c.json(describe(c, session))
