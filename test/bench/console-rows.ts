@@ -17,7 +17,8 @@ const SEARCHED_BYTES = 1e9
 const RECORDS_PER_FLUSH = 10_000
 const RATE = 1_000
 const LATENCY_MS = 6_000
-const SEARCH_MS_MAX = 180_000
+/** The page also stops a search after a minute. */
+const SEARCH_MS_MAX = 60_000
 const ROUNDS = 7
 const RUN_MS = 3_000
 
@@ -57,6 +58,7 @@ async function fill({ weir }: BenchContext, topic: string): Promise<number> {
 
 /** Resolves with the number of bytes read. Every value is parsed to its end, because each contains the field's name. */
 async function searchAll(client: ConsoleClient, topic: string, id: number): Promise<number> {
+  const endMs = performance.now() + SEARCH_MS_MAX
   let [bytes, matches] = [0, 0]
   let cursor: string | undefined
   do {
@@ -65,8 +67,8 @@ async function searchAll(client: ConsoleClient, topic: string, id: number): Prom
     bytes += response.scannedBytes
     matches += response.records.length
     cursor = response.cursor
-  } while (cursor !== undefined)
-  if (matches !== 1) throw new Error(`the search found ${matches} records instead of 1`)
+  } while (cursor !== undefined && performance.now() < endMs)
+  if (cursor === undefined && matches !== 1) throw new Error(`the search found ${matches} records instead of 1`)
   return bytes
 }
 
@@ -102,6 +104,7 @@ export async function consoleSearchRow(harness: Harness): Promise<readonly Measu
         figure: '  duration of the search',
         value: seconds,
         unit: 's',
+        aim: { most: SEARCH_MS_MAX / 1000 },
         note: `${Math.round(bytes / 1e6)} MB read; the console and other programs used ${Math.round(others)} % CPU`
       }
     ]
