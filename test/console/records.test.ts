@@ -144,13 +144,13 @@ describe('the limits of searches in the console', () => {
     const start = async (count: number) => {
       while (running.length < count) {
         const before = running.length
-        void app.request('/records/search', init)
+        void app.request('/records/search', init, {})
         await until(() => Promise.resolve(running.length > before ? undefined : 'the search has not started'))
       }
     }
     await start(SEARCHES_MAX)
     expect(running[0]).to.include({ maxBytes: 64 * 1024 * 1024, maxDurationMs: 1_000 })
-    expect((await app.request('/records/search', init)).status).to.equal(429)
+    expect((await app.request('/records/search', init, {})).status).to.equal(429)
     requests[0]!.abort()
     expect(running.map(({ signal }) => signal!.aborted)).to.deep.equal([true, false, false, false])
     await start(SEARCHES_MAX + 1)

@@ -39,7 +39,8 @@ export function decode({ base64, size }: Bytes): Content {
       isUtf8: true,
       format: isJson(text, stream) ? 'json' : BINARY.test(text) ? 'hex' : 'text'
     }
-  } catch {
+  } catch (error) {
+    if (!(error instanceof TypeError)) throw error
     return { bytes, size, text: toText(false), isUtf8: false, format: 'hex' }
   }
 }
@@ -49,7 +50,8 @@ function isJson(text: string, isTruncated: boolean): boolean {
   try {
     JSON.parse(text)
     return /^\s*[{[]/.test(text)
-  } catch {
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error
     return false
   }
 }
