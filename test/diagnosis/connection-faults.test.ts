@@ -130,6 +130,25 @@ describe('doctor names the cause of a fault in addresses or settings', () => {
     }
   })
 
+  it('a risk in one topic is not remedied by weakening the default of all topics', async () => {
+    const { admin } = await cluster.connect()
+    const everyBroker = { scope: 'broker', name: '' } as const
+    await admin.createTopics([
+      { name: 'pair', replicationFactor: 2 },
+      { name: 'single', replicationFactor: 1 }
+    ])
+    await admin.alterConfigs(everyBroker, { set: { 'min.insync.replicas': '2', 'log.flush.mode': 'replicated' } })
+    const report = await examined(['single-replica', 'min-isr-equals-replicas', 'unflushed-single-copy'])
+    await admin.alterConfigs(everyBroker, { unset: ['min.insync.replicas', 'log.flush.mode'] })
+    for (const { name } of await admin.listTopics()) await admin.deleteTopic(name)
+    expect(finding(report, 'min-isr-equals-replicas').nextStep)
+      .to.contain('With 3 brokers, you can run `weir topic alter pair --replication-factor 3`')
+      .and.not.contain('--set')
+    expect(finding(report, 'unflushed-single-copy').nextStep).to.equal(
+      'Run `weir topic alter single --set flush.mode=sync`.'
+    )
+  })
+
   it('topics have settings that risk records or writes', async () => {
     const { admin } = await cluster.connect()
     const unclean = { 'unclean.leader.election.enable': 'true' }

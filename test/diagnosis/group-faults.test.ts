@@ -7,12 +7,12 @@ import { Kafka, logLevel } from 'kafkajs'
 
 import { deferred, noop } from '../../src/base/async.ts'
 import type { FindingCode, GroupConsumer } from '../../src/client/types.ts'
-import { joinGroup, syncGroup } from '../../src/kafka/messages/group-messages.ts'
+import { joinGroup, offsetCommit, syncGroup } from '../../src/kafka/messages/group-messages.ts'
 import { writeTxnMarkers } from '../../src/kafka/messages/transaction-messages.ts'
 import { useCluster } from '../support/cluster-fixture.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 import { until } from '../support/ledger.ts'
-import { diagnosed, finding, write } from './verdicts.ts'
+import { causesOf, diagnosed, finding, write } from './verdicts.ts'
 
 /** Records of this age count as lag as soon as they are written. */
 const OLD = { ageMs: 60_000 }
@@ -74,13 +74,13 @@ describe('explain names the cause of a fault in a group or transaction', () => {
   }
 
   /** Joins with the classic protocol, and then sends nothing. */
-  async function joinSilently(client: KafkaClient, timeoutMs: number): Promise<void> {
-    const protocols = [{ name: 'range', metadata: new Uint8Array() }]
+  async function joinSilently(client: KafkaClient, timeoutMs: number, subscription?: Uint8Array): Promise<void> {
+    const protocols = [{ name: 'range', metadata: subscription ?? new Uint8Array() }]
     const timeouts = { sessionTimeoutMs: timeoutMs, rebalanceTimeoutMs: 300_000 }
     const joined = await client.send(joinGroup, 2, {
       groupId: group,
       memberId: '',
-      protocolType: 'test',
+      protocolType: subscription === undefined ? 'test' : 'consumer',
       protocols,
       ...timeouts
     })
@@ -136,14 +136,14 @@ describe('explain names the cause of a fault in a group or transaction', () => {
     expect(nextStep).to.contain(`\`weir consume ${topic} --partition 0 --from 3 --max 1\``)
   })
 
-  it('a consumer is slower than the producers', async () => {
+  it('a consumer is slower than the producers @slow', async () => {
     await create(100)
     crawl(() => write(fixture.weir, topic, 5, OLD))
     await exists()
     expect(finding(await explained(['consumer-slow']), 'consumer-slow').message).to.contain('not stuck but too slow')
   })
 
-  it('no fault: a consumer keeps up with a backfill of records with old timestamps', async () => {
+  it('no fault: a consumer keeps up with a backfill of records with old timestamps @slow', async () => {
     await create(3)
     crawl(() => write(fixture.weir, topic, 1, OLD))
     await exists()
@@ -151,7 +151,7 @@ describe('explain names the cause of a fault in a group or transaction', () => {
     expect(findings.map(({ code }) => code)).to.deep.equal(['last-rebalance'])
   })
 
-  it('a consumer has a backlog, but is catching up', async () => {
+  it('a consumer has a backlog, but is catching up @slow', async () => {
     await create(20_000)
     crawl(() => new Promise((resolve) => setTimeout(resolve, 20)))
     await exists()
@@ -214,6 +214,12 @@ describe('explain names the cause of a fault in a group or transaction', () => {
     expect(finding(diagnosis, 'untracked-transaction').nextStep).to.contain(
       `abort ${producerId} --partition=${topic}:0`
     )
+    // The producer's next transaction, in another topic, is not the one to abort.
+    await admin.createTopic({ name: `${topic}-other`, assignment: [[1]] })
+    await producer.transaction(async (open) => {
+      await open.send({ topic: `${topic}-other`, value: 'v' })
+      expect(causesOf(await admin.explain({ topic }))).to.deep.equal(['untracked-transaction'])
+    })
     await admin.abortHangingTransaction({ topic, partition: 0 }, producerId)
     await diagnosed(() => admin.explain({ topic }), [])
   })
@@ -229,7 +235,7 @@ describe('explain names the cause of a fault in a group or transaction', () => {
     await explained(['members-timing-out'])
   })
 
-  it('a rebalance waits for a Kafka consumer that does not rejoin', async () => {
+  it('a rebalance waits for a Kafka consumer that does not rejoin @slow', async () => {
     await create(0)
     const address = await coordinatorAddress()
     const [first, second] = [await KafkaClient.connect(address), await KafkaClient.connect(address)]
@@ -250,29 +256,59 @@ describe('explain names the cause of a fault in a group or transaction', () => {
     expect(finding(await explained(['frequent-rebalances']), 'frequent-rebalances').message).to.contain('"left" (3)')
   })
 
-  it('a Kafka consumer is stuck on a record', async () => {
-    await create(3)
+  /** Runs a kafkajs consumer that commits each record, and hangs on the one at offset 1. */
+  async function runKafkaConsumer(fromBeginning: boolean): Promise<void> {
     const kafka = new Kafka({
       clientId: 'billing',
       brokers: [...fixture.cluster.kafkaBootstrap],
       logLevel: logLevel.NOTHING
     })
     const consumer = kafka.consumer({ groupId: group, sessionTimeout: 300_000, maxWaitTimeInMs: 100 })
-    const [received, released] = [deferred<void>(), deferred<void>()]
+    const released = deferred<void>()
     cleanups.push(() => {
       released.resolve()
       return consumer.disconnect()
     })
-    await consumer.subscribe({ topic, fromBeginning: true })
+    await consumer.subscribe({ topic, fromBeginning })
     await consumer.run({
-      eachMessage: () => {
-        received.resolve()
-        return released.promise
-      }
+      autoCommitThreshold: 1,
+      eachMessage: ({ message }) => (message.offset === '1' ? released.promise : Promise.resolve())
     })
-    await received.promise
+  }
+
+  it('a Kafka consumer is stuck on a record', async () => {
+    await create(3)
+    await runKafkaConsumer(true)
     const { message } = finding(await explained(['consumer-stuck']), 'consumer-stuck')
+    expect(message).to.contain('member "billing"').and.contain('still at offset 1')
+  })
+
+  it('a Kafka consumer that started at the end has nothing to commit, and is not called stuck', async () => {
+    await create(3)
+    await runKafkaConsumer(false)
+    const { message } = finding(await explained(['no-committed-offset']), 'no-committed-offset')
     expect(message).to.contain('member "billing"').and.contain('has never committed')
+  })
+
+  it('a Kafka consumer subscribes to a misspelled topic', async () => {
+    await create(0)
+    const client = await KafkaClient.connect(await coordinatorAddress())
+    cleanups.push(() => Promise.resolve(client.close()))
+    // A subscription in version 0: the topic "typo", and no user data.
+    await joinSilently(client, 300_000, Buffer.from('00000000000100047479706fffffffff', 'hex'))
+    const diagnosis = await explained(['topic-unassigned'])
+    expect(finding(diagnosis, 'topic-unassigned').topic).to.equal('typo')
+    expect(diagnosis.findings.map(({ code }) => code)).to.not.include('idle-members')
+  })
+
+  it('the committed offset is beyond the end of the log', async () => {
+    await create(3)
+    const client = await KafkaClient.connect(await coordinatorAddress())
+    cleanups.push(() => Promise.resolve(client.close()))
+    const partitions = [{ partitionIndex: 0, committedOffset: 9 }]
+    await client.send(offsetCommit, 2, { groupId: group, memberId: '', topics: [{ name: topic, partitions }] })
+    const { nextStep } = finding(await explained(['offset-out-of-range']), 'offset-out-of-range')
+    expect(nextStep).to.contain(`--topic=${topic}:0 --to 3`)
   })
 
   it('the group does not exist', async () => {

@@ -7,6 +7,7 @@ import { deferred, noop } from '../../src/base/async.ts'
 import type { FindingCode } from '../../src/client/types.ts'
 import type { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { useCluster } from '../support/cluster-fixture.ts'
+import { until } from '../support/ledger.ts'
 import { diagnosed, finding, write } from './verdicts.ts'
 
 const HOUR_MS = 3_600_000
@@ -64,6 +65,29 @@ describe('explain names the cause of a fault in a partition or broker @slow', ()
     expect(finding(broker, 'last-broker-change').message).to.match(/fenced/)
   })
 
+  it('all in-sync replicas are down, and starting one of them may not be enough', async () => {
+    await create([1, 2], 1)
+    await fixture.cluster.controller(1).kill()
+    await Promise.all([1, 2].map((id) => fixture.cluster.broker(id).kill()))
+    await fixture.cluster.controller(1).start()
+    expect(finding(await explained(['no-leader']), 'no-leader').nextStep).to.match(/^Start brokers 1 and 2\./)
+  })
+
+  it('only an out-of-sync replica is left', async () => {
+    await create([1, 2], 3)
+    await fixture.cluster.broker(2).stop()
+    await explained(['replica-down'])
+    await write(fixture.weir, topic, 2)
+    await fixture.cluster.broker(1).kill()
+    await explained(['no-leader'])
+    await fixture.cluster.broker(2).start()
+    await fixture.cluster.ready()
+    await until(async () => {
+      const { nextStep = '' } = finding(await explained(['no-leader']), 'no-leader')
+      return /^Start broker 1\. Only if .*--unclean.*at offset 3 on broker 2\.$/.test(nextStep) ? undefined : nextStep
+    })
+  })
+
   it('the leader crashed, and a follower took over', async () => {
     await create([1, 2, 3], 1)
     await fixture.cluster.broker(1).kill()
@@ -77,7 +101,7 @@ describe('explain names the cause of a fault in a partition or broker @slow', ()
     await fixture.cluster.broker(2).kill()
     const { message, nextStep } = finding(await explained(['under-min-isr', 'replica-down']), 'under-min-isr')
     expect(message).to.contain('only 1 in-sync replica (broker 1) and min.insync.replicas is 2')
-    expect(nextStep).to.contain('Bring broker 2 back in sync')
+    expect(nextStep).to.contain('Bring broker 2 back in sync').and.contain('they are lost if broker 1 fails')
   })
 
   it("the leader's disk is full", async () => {
@@ -197,6 +221,16 @@ describe('explain names the cause of a fault in a partition or broker @slow', ()
     expect(message).to.contain('is 5 h old although retention.ms is 60 min').and.contain('the active segment')
   })
 
+  it('no fault: the old records of a segment were trimmed', async () => {
+    await create([1], 0, { 'retention.ms': String(HOUR_MS) })
+    await write(fixture.weir, topic, 1, { ageMs: 5 * HOUR_MS })
+    await write(fixture.weir, topic, 1)
+    await fixture.weir.admin.trimPartition({ topic, partition: 0 }, 1)
+    const { findings } = await explained([])
+    expect(findings.map(({ code }) => code)).to.deep.equal(['retention-not-reached'])
+    expect(findings[0]!.message).to.contain('offsets 1 to 1')
+  })
+
   it('old records stay because one has a timestamp in the future', async () => {
     await create([1], 0, { 'retention.ms': String(HOUR_MS), 'message.timestamp.after.max.ms': String(1000 * HOUR_MS) })
     await write(fixture.weir, topic, 1, { ageMs: -240 * HOUR_MS })
@@ -215,6 +249,7 @@ describe('explain names the cause of a fault in a partition or broker @slow', ()
     await create([1], 3, { 'cleanup.policy': 'compact' })
     const { findings } = await explained([])
     expect(findings.map(({ code }) => code)).to.deep.equal(['retention-unlimited', 'compaction-active-segment'])
+    expect(findings[0]).to.not.have.property('nextStep')
   })
 
   it('the topic was deleted', async () => {

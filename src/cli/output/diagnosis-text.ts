@@ -1,13 +1,14 @@
 // Formats the text output of `weir explain` and `weir doctor`: one labeled, wrapped paragraph per finding.
 
 import { printable } from '../../base/printable.ts'
+import { noProblemText } from '../../client/diagnosis/findings.ts'
 import type { Diagnosis, DoctorReport, Finding } from '../../client/types.ts'
 
 const LINE_WIDTH = 100
 const LABEL_WIDTH = 9
 
 export function diagnosisText(diagnosis: Diagnosis): string {
-  const verdict = diagnosis.healthy ? ' No problem was found.' : ''
+  const verdict = diagnosis.healthy ? ` ${noProblemText(diagnosis.skipped)}` : ''
   return [paragraph('', diagnosis.summary + verdict, 0), ...details(diagnosis)].join('\n')
 }
 

@@ -6,7 +6,7 @@ import { nodeVersions } from '../admin/upgrade-status.ts'
 import type { DoctorReport } from '../types.ts'
 import type { SetupObservation } from './doctor-observer.ts'
 import { assessEndpoints, replyOf } from './endpoint-assessment.ts'
-import { conclude, groupBy, type Assessment } from './findings.ts'
+import { conclude, groupBy, noProblemText, type Assessment } from './findings.ts'
 import { problemFinding, warningFinding } from './health-findings.ts'
 import { assessSettings } from './settings-assessment.ts'
 import { count, durationText, list, named } from './wording.ts'
@@ -33,7 +33,7 @@ export function assessSetup(observation: SetupObservation): DoctorReport {
   const summary = !isConnected
     ? 'This client cannot connect to the cluster.'
     : having('error') + having('warning') === 0
-      ? 'No problem was found.'
+      ? noProblemText(observation.skipped)
       : `Found ${count(having('error'), 'error')} and ${count(having('warning'), 'warning')}.`
   return {
     ...conclude('cluster', summary, findings, observation.skipped),

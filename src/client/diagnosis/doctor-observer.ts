@@ -207,7 +207,7 @@ export class SetupObserver {
     await Promise.all(
       brokers.map(async ({ id }) => {
         const describe = () => this.#admin.describeConfigs({ scope: 'broker', name: String(id) })
-        const values = await this.#checks.run(`the settings of broker ${id}`, describe, ADDRESS_TIMEOUT_MS)
+        const values = await this.#checks.run(`the settings of broker ${id}`, describe)
         if (values !== undefined) found.set(id, settingsOf(values))
       })
     )

@@ -11,6 +11,11 @@ export interface Assessment {
   readonly passed: readonly PassedCheck[]
 }
 
+/** The verdict if nothing is wrong. It must not suggest that the skipped checks have passed. */
+export function noProblemText(skipped: readonly SkippedCheck[]): string {
+  return skipped.length === 0 ? 'No problem was found.' : 'No problem was found, but some checks were skipped.'
+}
+
 export function conclude(
   subject: string,
   summary: string,

@@ -7,7 +7,7 @@ import { conclude, mergePartitions } from './findings.ts'
 import { isLagging, LAG_MS, partitionName, type GroupObservation, type Progress } from './group-observer.ts'
 import { problemFinding } from './health-findings.ts'
 import { describeTransaction } from './topic-assessment.ts'
-import { command, count, durationText, list, sentence, timeText } from './wording.ts'
+import { command, count, durationText, list, named, sentence, timeText } from './wording.ts'
 
 const RECENT_MS = 10 * 60_000
 /** This many recent rebalances are reported as a pattern. Joins do not count, because each new member causes one. */
@@ -50,7 +50,7 @@ export function assessGroup(observation: GroupObservation): Diagnosis {
   const findings = [
     ...mergePartitions(lags),
     ...assessRebalances(description, observation.nowMs),
-    ...idleMembers(description)
+    ...unusedSubscriptions(description)
   ]
   return conclude(subject, summaryOf(description), findings, skipped)
 }
@@ -130,7 +130,12 @@ function outOfRange({ group }: GroupDescription, lag: GroupLag): Finding[] {
     ? `the log starts at ${logStartOffset}, so the group lost ${count(logStartOffset - offset, 'record')} to ` +
       'retention or a trim before reading them'
     : `the high watermark is only ${highWatermark}: the offset was set too high, or the log lost records`
-  const reset = command('group reset', group, `--topic=${partitionName(lag)} --to ${isBefore ? 'start' : 'end'}`)
+  // `--to end` would skip the records that are written until the command is run.
+  const reset = command(
+    'group reset',
+    group,
+    `--topic=${partitionName(lag)} --to ${isBefore ? 'start' : highWatermark}`
+  )
   return [
     {
       code: 'offset-out-of-range',
@@ -185,7 +190,17 @@ function stuck({ nowMs, stableOffsets, watchedMs }: GroupObservation, lag: Group
       nextStep
     }
   }
-  const position = lag.offset < 0 ? 'has never committed an offset' : `is still at offset ${lag.offset}`
+  // Kafka clients start at the end by default, and many commit nothing until they have received a record.
+  if (lag.offset < 0) {
+    return {
+      code: 'no-committed-offset',
+      severity: 'warning',
+      message:
+        `The group has never committed an offset in ${name}, so all ${count(lag.records, 'record')} count as lag. ` +
+        `Either ${member} started at the end and has received nothing yet, or it is stuck or does not commit.`,
+      nextStep: 'Check the log of that consumer, and its reset policy (auto.offset.reset in Kafka clients).'
+    }
+  }
   const offset = Math.max(lag.offset, lag.logStartOffset)
   const consume = command('consume', lag.topic, `--partition ${lag.partition} --from ${offset} --max 1`)
   return {
@@ -193,7 +208,7 @@ function stuck({ nowMs, stableOffsets, watchedMs }: GroupObservation, lag: Group
     severity: 'error',
     message:
       `The group is ${lagText(lag)} and stuck: ${member} committed no progress in ${durationText(watchedMs)} ` +
-      `and ${position}.`,
+      `and is still at offset ${lag.offset}.`,
     nextStep:
       'Check the log of that consumer. It may be failing on one record, or be blocked, paused or not committing. ' +
       `${consume} shows its next record.`
@@ -282,11 +297,37 @@ function repeatedRebalances(recent: readonly Rebalance[]): Finding[] {
   return [{ code: 'frequent-rebalances', severity: 'warning', message, nextStep }]
 }
 
-function idleMembers({ members, protocolType, state }: GroupDescription): Finding[] {
-  const idle = members.filter(({ partitions, topics }) => partitions.length === 0 && topics.length > 0).length
-  if (idle === 0 || state !== 'Stable' || protocolType !== 'consumer') return []
+// ---- assignments --------------------------------------------------------------------------------------------
+
+function unusedSubscriptions({ members, partitions, protocolType, state }: GroupDescription): Finding[] {
+  if (state !== 'Stable' || protocolType !== 'consumer') return []
+  // `partitions` has every partition that is assigned or has a committed offset.
+  const known = new Set(partitions.map(({ topic }) => topic))
+  const unassigned = [...new Set(members.flatMap(({ topics }) => topics))].filter((topic) => !known.has(topic))
+  const idle = members.filter((one) => one.partitions.length === 0 && one.topics.some((topic) => known.has(topic)))
+  return [...unassignedTopics(unassigned), ...idleMembers(idle.length, members.length)]
+}
+
+function unassignedTopics(topics: readonly string[]): Finding[] {
+  if (topics.length === 0) return []
+  const names = topics.map((topic) => JSON.stringify(topic))
+  return [
+    {
+      code: 'topic-unassigned',
+      severity: 'warning',
+      topic: topics[0]!,
+      message:
+        `The group subscribes to ${named('topic', names)}, of which no partition is assigned. Such a topic does not ` +
+        'exist, was created after the last rebalance, or is hidden from the consumers by ACLs.',
+      nextStep: `Run ${command('explain topic', topics[0]!)}, and check the subscriptions of the consumers.`
+    }
+  ]
+}
+
+function idleMembers(idle: number, members: number): Finding[] {
+  if (idle === 0) return []
   const message =
-    `${idle} of ${count(members.length, 'member')} ${idle === 1 ? 'has' : 'have'} no partition, ` +
+    `${idle} of ${count(members, 'member')} ${idle === 1 ? 'has' : 'have'} no partition, ` +
     'because a partition has only one consumer.'
   return [{ code: 'idle-members', severity: 'info', message }]
 }

@@ -60,7 +60,7 @@ export function assessReplication(
 
 function noLeader(context: PartitionContext): Finding {
   const { name, observed } = context
-  const { isr, replicas, reported } = observed
+  const { isr } = observed
   const causes = isr.flatMap((id) => brokerCause(context, id) ?? [])
   const why =
     isr.length === 0
@@ -69,22 +69,38 @@ function noLeader(context: PartitionContext): Finding {
         ? `The controller has not elected its in-sync replica on ${named('broker', isr)} yet.`
         : `Only ${named('broker', isr)} can lead it without losing records, ` +
           `but ${list(causes.map(({ reason }) => reason))}.`
-  const candidates = replicas.flatMap((id) => {
-    const replica = reported.get(id)
-    return isr.includes(id) || replica?.role !== 'follower' ? [] : [`broker ${id} (at offset ${replica.logEndOffset})`]
-  })
-  const unclean =
-    candidates.length === 0
-      ? ''
-      : ` As a last resort, ${command('partition elect', name, '--unclean')} elects one of the out-of-sync ` +
-        `replicas, ${list(candidates)}, and loses all later records.`
+  const down = isr.filter((id) => brokerCause(context, id)?.code === 'replica-down')
+  const start =
+    `Start ${named('broker', down)}.` +
+    (down.length > 1 ? ' One may not be enough, because a broker that restarts can lose its place in the ISR.' : '')
+  const steps = [
+    ...(down.length === 0 ? [] : [start]),
+    ...causes.filter(({ code }) => code !== 'replica-down').map(({ nextStep }) => nextStep)
+  ]
   return {
     code: 'no-leader',
     severity: 'error',
     ...(isr.length === 1 ? { broker: isr[0]! } : {}),
     message: `${name} takes no writes and serves no reads because it has no leader. ${why}`,
-    nextStep: (causes[0]?.nextStep ?? 'Start the brokers of its replicas, and check the controller log.') + unclean
+    nextStep:
+      (steps.join(' ') || 'Start the brokers of its replicas, and check the controller log.') + uncleanElection(context)
   }
+}
+
+/** Offers an unclean election, unless an in-sync replica is running and could still take over without a loss. */
+function uncleanElection(context: PartitionContext): string {
+  const { brokers, hasController, name, observed } = context
+  const { isr, replicas, reported } = observed
+  const isLost = (id: number) => ['replica-down', 'replica-failed'].includes(brokerCause(context, id)?.code ?? '')
+  const candidates = replicas.filter(
+    (id) => reported.get(id)?.role === 'follower' && brokers.get(id)?.fenced === false && !context.isDraining(id)
+  )
+  if (!hasController || !isr.every(isLost) || candidates.length === 0) return ''
+  const ends = candidates.map((id) => `at offset ${reported.get(id)!.logEndOffset} on broker ${id}`)
+  return (
+    ` Only if no in-sync replica can be recovered, run ${command('partition elect', name, '--unclean')}. It elects ` +
+    `the first available replica, however short its log, and loses all later records. The log ends ${list(ends)}.`
+  )
 }
 
 function rejectedWrites(context: PartitionContext): Finding[] {
@@ -105,24 +121,39 @@ function rejectedWrites(context: PartitionContext): Finding[] {
         `\`weir explain broker ${broker}\` shows the largest topics.`
     })
   }
-  if (led.underMinIsr) {
-    // The leader keeps a disconnected follower in the ISR, but does not count it.
-    const inSync = observed.isr.filter((id) => !led.followers.some((one) => one.brokerId === id && one.disconnected))
-    const missing = observed.replicas.filter((id) => !inSync.includes(id))
-    const minimum = brokers.get(broker)?.response?.settings.find(({ key }) => key === 'min.insync.replicas')?.value
-    findings.push({
-      code: 'under-min-isr',
-      severity: 'error',
-      message:
-        `${name} rejects writes with acks=all, and its high watermark stays at ${led.highWatermark}, because it has ` +
-        `only ${count(inSync.length, 'in-sync replica')} (${named('broker', inSync)}) and min.insync.replicas is ` +
-        `${minimum ?? 'higher'}.`,
-      nextStep:
-        `Bring ${named('broker', missing)} back in sync. To accept writes with fewer copies in the meantime, run ` +
-        `${command('topic alter', context.topic, `--set min.insync.replicas=${inSync.length}`)}.`
-    })
-  }
+  if (led.underMinIsr) findings.push(underMinIsr(context, led))
   return findings
+}
+
+function underMinIsr(context: PartitionContext, led: LocalReplica): Finding {
+  const { brokers, hasController, name, observed, topic } = context
+  // The leader keeps a disconnected follower in the ISR, but does not count it.
+  const cutOff = observed.isr.filter((id) => led.followers.some((one) => one.brokerId === id && one.disconnected))
+  const inSync = observed.isr.filter((id) => !cutOff.includes(id))
+  const missing = observed.replicas.filter((id) => !inSync.includes(id))
+  const { settings = [] } = brokers.get(observed.leader)?.response ?? {}
+  const minimum = settings.find(({ key }) => key === 'min.insync.replicas')?.value
+  const steps = [
+    `Bring ${named('broker', missing)} back in sync.`,
+    ...cutOff.flatMap((id) => brokerCause(context, id)?.nextStep ?? [])
+  ]
+  // The leader itself may be the one that is cut off. A lower minimum would then make it the only in-sync replica.
+  if (hasController && cutOff.length === 0) {
+    steps.push(
+      `If writes cannot wait, ${command('topic alter', topic, `--set min.insync.replicas=${inSync.length}`)} allows ` +
+        `them, but they are lost if ${named('broker', inSync)} ${inSync.length === 1 ? 'fails' : 'fail'} too. ` +
+        'Restore the setting afterward.'
+    )
+  }
+  return {
+    code: 'under-min-isr',
+    severity: 'error',
+    message:
+      `${name} rejects writes with acks=all, and its high watermark stays at ${led.highWatermark}, because it has ` +
+      `only ${count(inSync.length, 'in-sync replica')} (${named('broker', inSync)}) and min.insync.replicas is ` +
+      `${minimum ?? 'higher'}.${cutOff.length === 0 ? '' : ` The leader cannot reach ${named('broker', cutOff)}.`}`,
+    nextStep: steps.join(' ')
+  }
 }
 
 function silentLeader({ brokers, hasController, name, observed }: PartitionContext): Finding[] {
@@ -190,7 +221,11 @@ function brokerCause(context: PartitionContext, id: number): ReplicaCause | unde
     return cause('replica-disconnected', reason, nextStep)
   }
   if (context.isDraining(id) && !observed.isr.includes(id)) {
-    return cause('replica-draining', `broker ${id} is drained`, `Run \`weir node resume ${id}\`.`)
+    return cause(
+      'replica-draining',
+      `broker ${id} is drained`,
+      `When the maintenance is over, run \`weir node resume ${id}\`.`
+    )
   }
   return undefined
 }

@@ -26,7 +26,11 @@ const TOPIC_RULES: readonly TopicRule[] = [
     applies: ({ replicationFactor, settings }) =>
       replicationFactor > 1 && valueOf(settings, 'unclean.leader.election.enable') === 'true',
     risk: 'unclean.leader.election.enable is true, so a failover can lose acknowledged records',
-    nextStep: (topic) => change(topic, 'unclean.leader.election.enable', 'false')
+    nextStep: (topic) =>
+      isInherited(topic, 'unclean.leader.election.enable')
+        ? 'The value is inherited from the brokers. To change it for all topics, ' +
+          'run `weir config alter broker --set unclean.leader.election.enable=false`.'
+        : `Run ${change(topic, 'unclean.leader.election.enable', 'false')}.`
   },
   {
     code: 'single-replica',
@@ -45,8 +49,14 @@ const TOPIC_RULES: readonly TopicRule[] = [
     risk:
       'min.insync.replicas is not below the replication factor, ' +
       'so a restart of one broker stops writes with acks=all',
-    nextStep: (topic) =>
-      `${change(topic, 'min.insync.replicas', String(topic.replicationFactor - 1))} Or add a replica.`
+    nextStep: (topic, brokers) => {
+      const wanted = minIsrOf(topic) + 1
+      const grow = command('topic alter', topic.name, `--replication-factor ${wanted}`)
+      return (
+        `${wanted <= brokers ? 'Run' : `With ${wanted} brokers, you can run`} ${grow}. ` +
+        'Lowering min.insync.replicas instead would acknowledge writes with fewer copies.'
+      )
+    }
   },
   {
     code: 'unflushed-single-copy',
@@ -58,17 +68,18 @@ const TOPIC_RULES: readonly TopicRule[] = [
       'flush.mode is replicated while one in-sync replica suffices, ' +
       'so a power loss on one broker can lose acknowledged records',
     nextStep: (topic) =>
-      topic.replicationFactor > 2 ? change(topic, 'min.insync.replicas', '2') : change(topic, 'flush.mode', 'sync')
+      `Run ${topic.replicationFactor > 2 ? change(topic, 'min.insync.replicas', '2') : change(topic, 'flush.mode', 'sync')}.`
   }
 ]
 
-/** Returns the change that overrides the value where it comes from. */
-function change({ name, settings }: Topic, key: string, value: string): string {
+function isInherited({ settings }: Topic, key: string): boolean {
   const source = settings.get(key)?.source
-  return source === 'topic' || source === 'default'
-    ? `Run ${command('topic alter', name, `--set ${key}=${value}`)}.`
-    : 'The value is inherited from the brokers. To change it for all topics, ' +
-        `run \`weir config alter broker --set ${key}=${value}\`.`
+  return source !== 'topic' && source !== 'default'
+}
+
+/** Returns a command that changes only this topic, because the value that suits it may not suit the others. */
+function change({ name }: Topic, key: string, value: string): string {
+  return command('topic alter', name, `--set ${key}=${value}`)
 }
 
 export function assessSettings(observation: SetupObservation): Assessment {

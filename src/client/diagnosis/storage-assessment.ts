@@ -10,6 +10,7 @@ import { bytesText, command, count, durationText, timeText } from './wording.ts'
 
 /** A timestamp that is ahead by less than this is put down to ordinary clock skew. */
 const FUTURE_MS = 60_000
+const UNLIMITED = 'retention.ms and retention.bytes are both -1'
 
 interface Log {
   readonly name: string
@@ -35,7 +36,11 @@ export function assessStorage({ brokers, topic }: ReplicaObservation, observed: 
     nowMs: response.timeMs,
     replica,
     storage: replica.storage,
-    oldest,
+    // A trim can remove the first records of a segment. The age of the first remaining one is not reported.
+    oldest:
+      replica.logStartOffset > oldest.baseOffset
+        ? { ...oldest, baseOffset: replica.logStartOffset, firstTimestamp: -1 }
+        : oldest,
     active,
     setting: (key) => Number(text(key)),
     alter: (key) => command('topic alter', topic, `--set ${key}=VALUE`)
@@ -64,18 +69,16 @@ function info(code: Finding['code'], message: string, nextStep?: string): Findin
 // ---- retention ----------------------------------------------------------------------------------------------
 
 function unlimited(log: Log, policy: string): Finding {
+  const kept = `${log.name} holds ${bytesText(log.storage.sizeBytes)}, and no record is deleted for its age or for size`
+  // A compacted topic holds the current value of every key, so adding retention is not a step to suggest.
+  if (policy.includes('compact')) {
+    const reason = policy.includes('delete') ? UNLIMITED : `cleanup.policy is ${JSON.stringify(policy)}`
+    return info('retention-unlimited', `${kept}: ${reason}.`)
+  }
   const [reason, key] = policy.includes('delete')
-    ? ['retention.ms and retention.bytes are both -1', 'retention.ms']
-    : [
-        `cleanup.policy is ${JSON.stringify(policy)}, so retention.ms and retention.bytes do not apply`,
-        'cleanup.policy'
-      ]
-  return info(
-    'retention-unlimited',
-    `${log.name} holds ${bytesText(log.storage.sizeBytes)}, ` +
-      `and no record is deleted for its age or for size: ${reason}.`,
-    `To delete old records, run ${log.alter(key)}.`
-  )
+    ? [UNLIMITED, 'retention.ms']
+    : ['cleanup.policy is empty', 'cleanup.policy']
+  return info('retention-unlimited', `${kept}: ${reason}.`, `To delete old records, run ${log.alter(key)}.`)
 }
 
 function retention(log: Log): Finding {

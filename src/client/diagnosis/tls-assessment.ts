@@ -21,7 +21,8 @@ export function assessServerCertificate(
   if (client.tls === undefined || probe?.certificate === undefined) return []
   const { chainError, hosts, issuer, matchesHost, validFromMs, validToMs } = probe.certificate
   const name = `The certificate of ${node === undefined ? 'the node' : `${node.kind} ${node.id}`} at ${address}`
-  const reissue = `\`weir secure node DIR ${node === undefined ? 'NODE' : `${node.kind}-${node.id}`}\``
+  const owner = node === undefined ? 'NODE' : `${node.kind}-${node.id}`
+  const reissue = `\`weir secure node DIR ${owner} --cluster-id ID --hosts HOSTS\``
   const renew =
     `Renew it, for example with ${reissue}, and replace the file in the node's \`tls.cert.file\`. ` +
     'No restart is needed.'

@@ -115,7 +115,7 @@ export function describeTransaction(
         'transaction is hanging, or this user may not describe its transactional id.',
       nextStep:
         `Run \`weir transaction abort ${producer.producerId} --partition=${partition}\`, which aborts it only if ` +
-        'it is hanging.'
+        'it is hanging. read_committed consumers then never see its records.'
     }
   }
   const { startTime, state, transactionalId } = listing
@@ -129,7 +129,10 @@ export function describeTransaction(
     }
   }
   const abort = command('transaction abort', transactionalId)
-  return { owner, nextStep: `Wait for its producer to finish or for its timeout, or run ${abort}.` }
+  return {
+    owner,
+    nextStep: `Wait for its producer to finish or for its timeout. To discard its records instead, run ${abort}.`
+  }
 }
 
 // ---- summary ------------------------------------------------------------------------------------------------

@@ -5,7 +5,15 @@ import { ErrorCode, WeirError } from '../../base/error-code.ts'
 import { leaderReport } from '../admin/replica-description.ts'
 import { observeReplicas, type ReplicaObservation } from '../admin/replica-observer.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
-import type { ActiveProducer, Admin, HealthReport, PartitionMove, SkippedCheck, TransactionListing } from '../types.ts'
+import type {
+  ActiveProducer,
+  Admin,
+  HealthReport,
+  PartitionMove,
+  SkippedCheck,
+  TopicPartition,
+  TransactionListing
+} from '../types.ts'
 import { lastDeletion, lastLeaderChange, type PastChange } from './history-lookup.ts'
 import { OptionalChecks } from './optional-checks.ts'
 
@@ -93,13 +101,32 @@ export async function findBlockingTransactions(
   await Promise.all(
     blocked.map(async ({ lastStableOffset, partition }) => {
       const describe = () => admin.describeProducers({ topic, partition })
-      const producer = (await checks.run('the producers of open transactions', describe))?.find(
-        ({ transactionOffset }) => transactionOffset !== undefined && transactionOffset <= lastStableOffset
-      )
+      const findProducer = async () =>
+        (await checks.run('the producers of open transactions', describe))?.find(
+          ({ transactionOffset }) => transactionOffset !== undefined && transactionOffset <= lastStableOffset
+        )
+      const producer = await findProducer()
       if (producer === undefined) return
       const listing = listings.find(({ producerId, startTime }) => producerId === producer.producerId && startTime >= 0)
-      found.set(partition, { producer, listing })
+      if (listing === undefined || !(await isElsewhere(checks, admin, listing, { topic, partition }))) {
+        found.set(partition, { producer, listing })
+      } else if ((await findProducer()) !== undefined) {
+        // The producer has moved on to another transaction, and the one in this partition is still open.
+        found.set(partition, { producer, listing: undefined })
+      }
     })
   )
   return found
+}
+
+/** Returns true if the transactional id has an open transaction that does not include the partition. */
+async function isElsewhere(
+  checks: OptionalChecks,
+  admin: Admin,
+  { transactionalId }: TransactionListing,
+  { partition, topic }: TopicPartition
+): Promise<boolean> {
+  const describe = () => admin.describeTransaction(transactionalId)
+  const { partitions = [], state } = (await checks.run('the partitions of open transactions', describe)) ?? {}
+  return state === 'Ongoing' && !partitions.some((one) => one.topic === topic && one.partition === partition)
 }
