@@ -190,7 +190,7 @@ describe('explain names the cause of a fault in a group or transaction', () => {
     expect(message).to.contain(`${topic}:0 at 3`).and.contain('the last 3 records').and.contain("it's $(open)")
   })
 
-  it('a transaction hangs in a partition after its coordinator has completed it', async () => {
+  it('a transaction hangs in a partition after its coordinator has completed it @slow', async () => {
     await create(0)
     const { admin } = fixture.weir
     await using producer = fixture.weir.producer({ transactionalId: 'hanging' })
