@@ -47,6 +47,36 @@ describe('the Helm chart', () => {
     expect(waiting.terminationGracePeriodSeconds - immediate.terminationGracePeriodSeconds).to.equal(100)
   })
 
+  it('delays the stop of a controller, but not the restart of a node that has hung', async () => {
+    const [controller, broker] = ofKind(await render(), 'StatefulSet').map(({ spec }) => spec.template.spec)
+    expect(controller!.containers[0].lifecycle?.preStop.exec.command).to.deep.equal(['sleep', '30'])
+    expect(controller!.terminationGracePeriodSeconds).to.equal(60)
+    for (const { startupProbe, livenessProbe } of [controller!.containers[0], broker!.containers[0]]) {
+      for (const probe of [startupProbe, livenessProbe]) expect(probe.terminationGracePeriodSeconds).to.be.below(10)
+    }
+  })
+
+  it('has each pod scraped under the name in its certificate', async () => {
+    const resources = await render(...TLS, 'podMonitor.enabled=true', 'podMonitor.endpoint.relabelings[0].regex=own')
+    const [rule, own] = ofKind(resources, 'PodMonitor')[0]!.spec.podMetricsEndpoints[0]!.relabelings!
+    expect([rule!.targetLabel, own?.regex]).to.deep.equal(['__address__', 'own'])
+    for (const { container, hosts } of podsOf(resources, String)) {
+      const discovered: Record<string, string | undefined> = {
+        __meta_kubernetes_pod_name: hosts[0]!.split('.')[0],
+        __meta_kubernetes_pod_label_app_kubernetes_io_component: container.args[0]
+      }
+      const source = rule!.sourceLabels.map((label) => discovered[label]).join(';')
+      const replacement = rule!.replacement.replaceAll(/[{}]/g, '')
+      expect(source.replace(new RegExp(`^${rule!.regex}$`), replacement)).to.equal(`${hosts[0]}:7301`)
+    }
+  })
+
+  it('lets the settings for all nodes override its default for min.insync.replicas', async () => {
+    const minIsr = async (...values: string[]) =>
+      podsOf(await render(...values), String).at(-1)!.env['WEIR_MIN_INSYNC_REPLICAS']
+    expect([await minIsr(), await minIsr(String.raw`config.min\.insync\.replicas=3`)]).to.deep.equal(['2', '3'])
+  })
+
   it('restarts no pod when brokers are added', async () => {
     const templates = async (...values: string[]) =>
       ofKind(await render(...TLS, ...values), 'StatefulSet').map(({ spec }) => spec.template)

@@ -11,6 +11,7 @@ export const NAMESPACE = 'streams'
 
 interface Probe {
   readonly httpGet: { readonly path: string; readonly port: string; readonly scheme: string }
+  readonly terminationGracePeriodSeconds?: number
 }
 
 export interface PodContainer extends Readonly<Record<'startupProbe' | 'livenessProbe' | 'readinessProbe', Probe>> {
@@ -23,6 +24,13 @@ export interface PodContainer extends Readonly<Record<'startupProbe' | 'liveness
 
 type Labels = Readonly<Record<string, string>>
 
+interface Relabeling {
+  readonly sourceLabels: readonly string[]
+  readonly regex: string
+  readonly targetLabel: string
+  readonly replacement: string
+}
+
 /** The fields that the tests read, of all kinds of resources. */
 export interface Resource {
   readonly kind: string
@@ -34,6 +42,7 @@ export interface Resource {
     readonly podManagementPolicy: string
     readonly ordinals: { readonly start: number }
     readonly publishNotReadyAddresses?: boolean
+    readonly podMetricsEndpoints: readonly { readonly relabelings?: readonly Relabeling[] }[]
     readonly selector: Labels & { readonly matchLabels?: Labels }
     readonly template: {
       readonly metadata: { readonly labels: Labels }

@@ -7,7 +7,7 @@ import { promisify } from 'node:util'
 
 import { skip } from '../interop/external-program.ts'
 
-const TIMEOUT_MS = 60_000
+const TIMEOUT_MS = 120_000
 
 export function pathOf(program: string): string | undefined {
   return (process.env['PATH'] ?? '')

@@ -38,8 +38,9 @@ controller:
     requests: { cpu: 250m, memory: 256Mi }
   # `required` never puts two controllers on one Kubernetes node. `preferred` does so if there is no other node.
   antiAffinity: required
-  # How long a restarted pod must be ready before the next one is restarted.
-  minReadySeconds: 10
+  # Before a controller stops, it keeps running for this long, so that the others can reconnect to the controller that
+  # was restarted before it. It should cover the time for which the cluster's DNS caches an address.
+  stopDelaySeconds: 30
   # The time between SIGTERM and SIGKILL.
   shutdownSeconds: 30
   nodeSelector: {}
@@ -52,16 +53,14 @@ controller:
 broker:
   # Decommission the brokers with the highest ids before you lower this number.
   replicas: 3
-  # Settings for the brokers only.
-  config:
-    min.insync.replicas: 2
+  # Settings for the brokers only. The chart sets min.insync.replicas to 2, unless it is set here or in `config`.
+  config: {}
   storage:
     size: 100Gi
     className: ''
   resources:
     requests: { cpu: '1', memory: 1Gi }
   antiAffinity: required
-  minReadySeconds: 10
   # Before a broker stops, it waits up to this long for the cluster to be healthy, so that the broker that was restarted
   # before it is in sync again. It then stops in any case. 0 disables the wait.
   healthWaitSeconds: 300
@@ -86,5 +85,6 @@ podSecurityContext:
 podMonitor:
   enabled: false
   labels: {}
-  # Further fields of the endpoint. With TLS, it needs a tlsConfig with the CA and a client certificate.
+  # Further fields of the endpoint. With TLS, it needs a tlsConfig with the CA and the certificate of a client that may
+  # describe the cluster.
   endpoint: {}

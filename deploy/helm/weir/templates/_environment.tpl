@@ -21,6 +21,7 @@
 {{- if eq .role "broker" -}}
   {{- $_ := set $settings "kafka.listen" "0.0.0.0:9092" -}}
   {{- $_ := set $settings "kafka.advertised" (printf "%s:9092" $host) -}}
+  {{- $_ := set $settings "min.insync.replicas" 2 -}}
 {{- end -}}
 {{- if $values.tls.enabled -}}
   {{- $_ := set $fixed "tls.mode" "required" -}}

@@ -4,7 +4,7 @@
 {{- $node := get $.Values $role }}
 {{- $tls := $.Values.tls }}
 {{- $scheme := ternary "HTTPS" "HTTP" $tls.enabled }}
-{{- $healthWait := int ($node.healthWaitSeconds | default 0) }}
+{{- $stopWait := get $node (ternary "healthWaitSeconds" "stopDelaySeconds" (eq $role "broker")) | int }}
 {{- if eq $role "controller" }}
 {{- $installed := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" $.Release.Namespace $name) | int }}
 {{- if and $installed (ne $installed (int $node.replicas)) }}
@@ -26,7 +26,6 @@ spec:
     start: 1
   # No controller is ready until the others run, so starting the pods one by one would never finish.
   podManagementPolicy: Parallel
-  minReadySeconds: {{ $node.minReadySeconds }}
   selector:
     matchLabels: {{- include "weir.selector" $of | nindent 6 }}
   template:
@@ -41,7 +40,7 @@ spec:
       automountServiceAccountToken: false
       # The variables of a Service could be mistaken for settings, because both can start with WEIR_.
       enableServiceLinks: false
-      terminationGracePeriodSeconds: {{ add $healthWait $node.shutdownSeconds }}
+      terminationGracePeriodSeconds: {{ add $stopWait $node.shutdownSeconds }}
       securityContext: {{- toYaml $.Values.podSecurityContext | nindent 8 }}
       {{- with $.Values.image.pullSecrets }}
       imagePullSecrets:
@@ -82,29 +81,36 @@ spec:
             {{- if eq $role "broker" }}
             - { name: kafka, containerPort: 9092 }
             {{- end }}
-          # /live passes during log recovery and without a quorum, so neither causes a restart.
+          # /live passes during log recovery and without a quorum, so neither causes a restart. A node that fails it
+          # has hung, so these probes have a short grace period, which cuts the preStop command short.
           startupProbe:
             httpGet: { path: /live, port: http, scheme: {{ $scheme }} }
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 60
+            terminationGracePeriodSeconds: 5
           livenessProbe:
             httpGet: { path: /live, port: http, scheme: {{ $scheme }} }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 5
           readinessProbe:
             httpGet: { path: /health, port: http, scheme: {{ $scheme }} }
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 3
-          {{- if $healthWait }}
-          # A broker is ready before its replicas are in sync, so readiness alone cannot pace a rolling restart. If the
-          # wait times out, the broker is stopped anyway.
+          {{- if $stopWait }}
+          # A node is ready before it is in sync and connected to all others, so readiness cannot pace a rolling restart.
+          # Neither can minReadySeconds: evictions ignore it, and so do older Kubernetes releases if pods start in parallel.
           lifecycle:
             preStop:
               exec:
-                command: [weir, cluster, health, --wait, {{ $healthWait }}s]
+                {{- if eq $role "broker" }}
+                command: [weir, cluster, health, --wait, {{ $stopWait }}s]
+                {{- else }}
+                command: [sleep, '{{ $stopWait }}']
+                {{- end }}
           {{- end }}
           resources: {{- toYaml $node.resources | nindent 12 }}
           securityContext:
