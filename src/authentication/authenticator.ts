@@ -149,18 +149,27 @@ export class Authenticator {
   async authenticateHeader(authorization: string, peer: string): Promise<AuthenticatedSession> {
     const [, scheme, value = ''] = /^(Basic|Bearer) +([A-Za-z0-9+/=._~-]+)$/i.exec(authorization) ?? []
     if (scheme === undefined) throw authenticationRequired()
-    if (scheme.toLowerCase() === 'bearer') {
-      const session = await this.authenticateToken(value)
+    if (scheme.toLowerCase() === 'bearer') return await this.authenticateCredentials({ token: value }, peer)
+    const text = Buffer.from(value, 'base64').toString()
+    const colon = text.indexOf(':')
+    return await this.authenticateCredentials({ user: text.slice(0, colon), password: text.slice(colon + 1) }, peer)
+  }
+
+  /** Like `authenticateHeader`, but also works for a user name that contains a colon. */
+  async authenticateCredentials(
+    credentials: { readonly user: string; readonly password: string } | { readonly token: string },
+    peer: string
+  ): Promise<AuthenticatedSession> {
+    if ('token' in credentials) {
+      const session = await this.authenticateToken(credentials.token)
       if (session.ok) return session.value
       this.reportFailure('', peer, session.fault.message)
       throw weirError('SASL_AUTHENTICATION_FAILED', session.fault.message)
     }
-    const text = Buffer.from(value, 'base64').toString()
-    const colon = text.indexOf(':')
-    const user = text.slice(0, colon)
+    const { password, user } = credentials
     const { acceptsPasswords } = this.#deps
     if (acceptsPasswords && this.#deps.image().offset < 0) throw new WeirError(NO_METADATA)
-    const session = acceptsPasswords ? await this.authenticatePassword(user, text.slice(colon + 1)) : undefined
+    const session = acceptsPasswords ? await this.authenticatePassword(user, password) : undefined
     if (session !== undefined) return session
     const reason = acceptsPasswords
       ? 'invalid user name or password'

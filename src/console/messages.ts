@@ -2,7 +2,7 @@
 
 import type { Fault } from '../base/error-code.ts'
 import type { CertificateFiles } from '../os/certificates.ts'
-import type { LoginMethod } from './api/session.ts'
+import type { Credentials, LoginMethod } from './api/session.ts'
 
 export interface ConsoleSettings {
   readonly brokerId: number
@@ -48,7 +48,7 @@ export type ServerMessage =
   | { readonly kind: 'head'; readonly id: number; readonly status: number; readonly headers: readonly string[] }
   | { readonly kind: 'chunk'; readonly id: number; readonly bytes: Uint8Array }
   | { readonly kind: 'end'; readonly id: number; readonly isComplete: boolean }
-  /** `authorization` has the format of the HTTP header. After a successful login, the broker reports a revocation. */
-  | { readonly kind: 'login'; readonly loginId: number; readonly authorization: string; readonly peer: string }
+  /** After a successful login, the broker reports a revocation. */
+  | { readonly kind: 'login'; readonly loginId: number; readonly credentials: Credentials; readonly peer: string }
   | { readonly kind: 'logout'; readonly loginId: number }
   | { readonly kind: 'internal error'; readonly stack: string; readonly route: string }

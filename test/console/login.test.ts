@@ -77,6 +77,13 @@ describe('console of a secure cluster', () => {
       expect(attributes).to.have.members(['Path=/', 'HttpOnly', 'Secure', 'SameSite=Strict'])
     })
 
+    it('treats a colon as part of the user name', async () => {
+      await secure.addUser('team', 'carol:secret')
+      const body = { user: 'team:carol', password: 'secret' }
+      expect((await secure.client().request('POST', 'session', { body })).status).to.equal(401)
+      expect(await userOf(await secure.logIn('team:bob'))).to.equal('team:bob')
+    })
+
     it('invalidates the cookie at logout and at the next login', async () => {
       const [client, thief] = [await secure.logIn('alice'), secure.client()]
       for (const end of [

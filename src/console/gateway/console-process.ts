@@ -135,14 +135,14 @@ export class ConsoleProcess {
     }
   }
 
-  async #logIn({ authorization, loginId, peer }: ServerMessage & { readonly kind: 'login' }): Promise<void> {
+  async #logIn({ credentials, loginId, peer }: ServerMessage & { readonly kind: 'login' }): Promise<void> {
     const { authenticator, logger } = this.#deps
     const reply = (result: LoginResult) => {
       this.#child.send({ kind: 'login result', loginId, result })
     }
     if (authenticator === undefined) return reply({ fault: SECURITY_DISABLED })
     try {
-      const session = await authenticator.authenticateHeader(authorization, peer)
+      const session = await authenticator.authenticateCredentials(credentials, peer)
       if (this.#isStopped) return
       if (!authenticator.isValid(session)) {
         return reply({ fault: fault('SASL_AUTHENTICATION_FAILED', 'the credentials expired or were revoked') })

@@ -52,11 +52,7 @@ export class Sessions {
     const loginId = ++this.#lastLoginId
     const done = deferred<UserSession>()
     this.#logins.set(loginId, { method: 'token' in credentials ? 'token' : 'password', done })
-    const authorization =
-      'token' in credentials
-        ? `Bearer ${credentials.token}`
-        : `Basic ${Buffer.from(`${credentials.user}:${credentials.password}`).toString('base64')}`
-    this.#deps.send({ kind: 'login', loginId, authorization, peer })
+    this.#deps.send({ kind: 'login', loginId, credentials, peer })
     return done.promise
   }
 
