@@ -7,6 +7,7 @@ import { noop } from '../../src/base/async.ts'
 import { weirError, type ErrorName } from '../../src/base/error-code.ts'
 import type { Weir } from '../../src/client/types.ts'
 import type { ErrorBody, Page } from '../../src/console/api/responses.ts'
+import { CANCEL_MS } from '../../src/console/gateway/console-process.ts'
 import type { ConsoleSettings } from '../../src/console/messages.ts'
 import { API, createApp } from '../../src/console/server/app.ts'
 import { ClusterConnections } from '../../src/console/server/cluster-connections.ts'
@@ -297,6 +298,20 @@ describe('console app', () => {
     it('responds if a handler hangs', async () => {
       const { outcome, time } = fixture()
       expect(await time.result(outcome('hang'))).to.equal('504 REQUEST_TIMED_OUT')
+    })
+
+    it('does not end a canceled request while its handler is still working, but ends it in time', async () => {
+      const { outcome, time } = fixture()
+      const finished = new AbortController()
+      const outcomes: string[] = []
+      void outcome('hang', { finished: finished.signal }).then((result) => outcomes.push(result))
+      await time.settle()
+      finished.abort()
+      await time.advance(1_000)
+      expect(outcomes).to.deep.equal([])
+      await time.advance(CANCEL_MS - 2_000)
+      await time.settle()
+      expect(outcomes).to.deep.equal(['400 CANCELED'])
     })
   })
 

@@ -3,6 +3,7 @@
 import type { MiddlewareHandler } from 'hono'
 import { deleteCookie, getCookie, setCookie } from 'hono/cookie'
 
+import { deferred } from '../../base/async.ts'
 import { canonicalHost } from '../../base/principal.ts'
 import type { LoginMethod } from '../api/session.ts'
 import type { ConsoleContext, ConsoleEnv } from './context.ts'
@@ -67,16 +68,21 @@ export const runAsUser: MiddlewareHandler<ConsoleEnv> = async (c, next) => {
   c.set('abort', abort)
   c.set('user', identity?.user ?? null)
   c.set('weir', await connections.use(identity && { name: identity.user, host: canonicalHost(peer) }, signal))
+  signal.throwIfAborted()
+  const handled = deferred<void>()
   const deadline = timers.after(RESPONSE_MS, () => {
     const message = `the request did not complete within ${RESPONSE_MS} ms`
     abort(new ApiError(504, 'REQUEST_TIMED_OUT', message, 'a change may still take effect'))
+    handled.reject(signal.reason)
+  })
+  // Most SDK calls cannot be interrupted. A canceled request therefore ends only with its handler, so that its work
+  // still counts toward the limit of concurrent requests.
+  signal.addEventListener('abort', () => {
+    if (!finished.aborted) handled.reject(signal.reason)
   })
   try {
-    await new Promise<void>((resolve, reject) => {
-      signal.throwIfAborted()
-      signal.addEventListener('abort', () => reject(signal.reason), { once: true })
-      next().then(resolve, reject)
-    })
+    next().then(handled.resolve, handled.reject)
+    await handled.promise
   } finally {
     timers.cancel(deadline)
   }
