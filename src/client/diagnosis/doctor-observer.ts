@@ -90,7 +90,10 @@ export class SetupObserver {
   async observe(): Promise<SetupObservation> {
     const { bootstrap, tls, usesSystemNetwork } = this.#setup
     if (!usesSystemNetwork)
-      this.#checks.skip('TLS, and the Kafka and HTTP addresses', 'this connection has its own network')
+      this.#checks.skip(
+        'TLS, and the Kafka and HTTP addresses',
+        'this connection cannot probe them, but `weir doctor` can'
+      )
     const first = await Promise.all([...new Set(bootstrap)].map((address) => this.#examineGrpc(address)))
     const replies = first.flatMap(({ reply }) => (reply === undefined || reply instanceof WeirError ? [] : [reply]))
     const brokers = (replies.find(({ kind }) => kind === 'broker') ?? replies[0])?.brokers ?? []

@@ -46,7 +46,8 @@ export const checkHost: MiddlewareHandler<ConsoleEnv> = (c, next) => {
 
 /**
  * Prevents cross-site request forgery. SameSite cookies are not enough: they do not distinguish ports, and a browser
- * also presents a client certificate on behalf of other sites. A client that sends neither header is not a browser.
+ * also presents a client certificate on behalf of other sites. A browser omits both headers only from a GET request over
+ * plain HTTP, which changes nothing, and whose response it does not show to another site.
  */
 export const checkOrigin: MiddlewareHandler<ConsoleEnv> = (c, next) => {
   const { host = '', origin, 'sec-fetch-site': site = 'none' } = c.req.header()
