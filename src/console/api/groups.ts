@@ -67,6 +67,8 @@ export interface ResetRequest {
   /** Default: every partition that has a committed offset. */
   readonly topic?: string | undefined
   readonly partition?: number | undefined
+  /** The `revision` of a preview. If it is no longer current, the reset fails with status 409. */
+  readonly revision?: string | undefined
 }
 
 export interface ResetRow {
@@ -83,6 +85,8 @@ export interface ResetResult extends Page<ResetRow> {
   readonly rewound: number
   readonly skipped: number
   readonly failed: number
+  /** Identifies the partitions that can be reset, and their committed offsets. */
+  readonly revision: string
   /** The number of active members, which prevent a reset. */
   readonly members: number
 }

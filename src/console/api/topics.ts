@@ -5,9 +5,9 @@ import type { Page } from './responses.ts'
 
 export interface TopicCondition {
   readonly leaderless: number
-  /** The number of partitions that have a leader, but also a replica that is not in sync. */
+  /** The number of partitions that have a leader, but fewer in-sync replicas than their replication factor. */
   readonly underReplicated: number
-  /** The sum of the largest replica of each partition. Absent if it is not known yet, or the user may not see it. */
+  /** The sum of the largest replica of each partition. Absent if it is not fully known, or the user may not see it. */
   readonly sizeBytes?: number | undefined
 }
 
@@ -36,4 +36,6 @@ export interface ReplicaRow extends Omit<ReplicaDescription, 'error'> {
 /** An item of `GET /topics/:name/partitions?show=`. */
 export interface PartitionRow extends Omit<PartitionReplicas, 'replicas'> {
   readonly replicas: readonly ReplicaRow[]
+  /** True if only the new replicas of a move are out of sync. */
+  readonly moving: boolean
 }

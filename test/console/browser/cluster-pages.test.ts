@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { Page } from 'playwright-core'
 
+import { deferred } from '../../../src/base/async.ts'
 import { PortReservations } from '../../../src/os/port-reservations.ts'
 import { restoreAll } from '../../support/cluster-fixture.ts'
 import { until } from '../../support/ledger.ts'
@@ -165,11 +166,73 @@ describe('console in a browser: cluster pages', () => {
     await page.getByRole('textbox', { name: 'Value (ms)' }).fill('3600000')
     await page.getByRole('button', { name: 'Preview' }).click()
     await page.getByText('This change deletes 7 records.').waitFor()
+    // Pressing the same button again, as in a double click, must not save.
+    expect(await focused(page)).to.equal('Preview')
     await audit(page, 'retention-preview')
     expect(await retention()).to.equal('-1')
     await page.getByRole('button', { name: 'Save and delete records' }).click()
     await page.getByRole('row', { name: /^retention\.ms .* 3600000 \(1 h\)/ }).waitFor()
     expect(await retention()).to.equal('3600000')
+  })
+
+  it('warns that compaction deletes records, which the preview cannot count', async () => {
+    const page = await browser.open(`${fixture.url}topics/orders/settings`)
+    await page.getByRole('button', { name: 'Edit cleanup.policy' }).click()
+    await page.getByRole('textbox', { name: 'Value' }).fill('compact')
+    await page.getByRole('button', { name: 'Preview' }).click()
+    await page.getByRole('button', { name: /^Save/, disabled: false }).waitFor()
+    const text = await page.getByRole('dialog').innerText()
+    expect(text).to.include('turns on compaction').and.not.to.include('deletes no records')
+  })
+
+  it('does not delete a topic that was re-created while the dialog was open', async () => {
+    browser.allowErrors(/status of (404|409) .*\/api\/(topics\/|explain\?topic=)reborn/)
+    const { admin } = fixture.weir
+    await admin.createTopic({ name: 'reborn', partitions: 1 })
+    const page = await browser.open(`${fixture.url}topics/reborn/history`)
+    await page.getByRole('button', { name: 'Delete' }).click()
+    await admin.deleteTopic('reborn')
+    await admin.createTopic({ name: 'reborn', partitions: 2 })
+    await page.getByText(/^2 partitions · /).waitFor()
+    await page.getByRole('dialog').getByRole('textbox').fill('reborn')
+    await Promise.all([
+      page.waitForResponse((one) => one.request().method() === 'DELETE'),
+      page.keyboard.press('Enter')
+    ])
+    expect(await topicNames()).to.include('reborn')
+    await page.getByRole('alert').getByText('created again').waitFor()
+    await admin.deleteTopic('reborn')
+  })
+
+  it('offers no way to cancel a change that has already been sent', async () => {
+    const page = await browser.open(`${fixture.url}topics`)
+    const [arrived, released] = [deferred<void>(), deferred<void>()]
+    await page.route('**/api/topics', async (route) => {
+      arrived.resolve()
+      await released.promise
+      await route.continue()
+    })
+    await page.getByRole('button', { name: 'Create topic' }).click()
+    await page.getByRole('textbox', { name: 'Name' }).fill('slow')
+    await page.keyboard.press('Enter')
+    await arrived.promise
+    expect(await page.getByRole('button', { name: 'Cancel' }).isDisabled()).to.equal(true)
+    await page.keyboard.press('Escape')
+    expect(await page.getByRole('dialog').count()).to.equal(1)
+    released.resolve()
+    await page.waitForURL(`${fixture.url}topics/slow`)
+    await partitionOf(page, 0).waitFor()
+  })
+
+  it('says what to do when the cluster times out', async () => {
+    browser.allowErrors(/status of 504/)
+    const page = await browser.open('about:blank')
+    const error = { code: 'REQUEST_TIMED_OUT', message: '/weir.v1.Admin/ListMoves', hint: 'increase timeoutMs' }
+    await page.route('**/api/moves?*', (route) => route.fulfill({ status: 504, json: { error } }))
+    await page.goto(`${fixture.url}moves`)
+    expect(await page.getByRole('alert').innerText())
+      .to.include('Overview')
+      .and.not.to.include('timeoutMs')
   })
 
   it('stops polling while the tab is hidden', async () => {
@@ -239,6 +302,8 @@ describe('console in a browser: cluster pages', () => {
       .nth(1)
       .waitFor()
     expect(await replicaOf(page, 0, 2).locator('td.numeric').last().innerText()).to.equal(String(offset))
+    // The size of the partitions that only broker 2 hosts is unknown.
+    expect(await fixture.client().get('topics/wide')).not.to.have.property('sizeBytes')
     await page.getByRole('button', { name: 'Explain partition 0' }).click()
     await partitionOf(page, 0).getByText('Next step:').first().waitFor()
     await audit(page, 'topic-failover')

@@ -157,6 +157,26 @@ describe('console in a browser: groups', () => {
     expect(await offsetsOf('archiver')).to.deep.equal([100, 60, 100])
   })
 
+  it('does not apply a preview after the committed offsets have changed', async () => {
+    browser.allowErrors(/status of 409 .*\/reset$/)
+    await commit('shifted', 500)
+    const page = await browser.open(`${fixture.url}groups/shifted`)
+    await click(page, 'Reset offsets')
+    await page.getByLabel('Reset to').selectOption('shift')
+    await page.getByRole('spinbutton', { name: 'Records' }).fill('100')
+    await click(page, 'Preview')
+    await page.getByRole('button', { name: 'Reset 3 partitions' }).waitFor()
+    // The offsets are also in this state after an attempt whose response was lost.
+    await commit('shifted', 600)
+    await Promise.all([page.waitForResponse(/\/reset$/), click(page, 'Reset 3 partitions')])
+    expect(await offsetsOf('shifted')).to.deep.equal([600, 600, 600])
+    await page.getByRole('alert').getByText('changed since the preview').waitFor()
+    await click(page, 'Preview')
+    await click(page, 'Reset 3 partitions')
+    await page.getByRole('dialog').waitFor({ state: 'detached' })
+    expect(await offsetsOf('shifted')).to.deep.equal([700, 700, 700])
+  })
+
   it('neither resets nor deletes a group that has members', async () => {
     const page = await browser.open(`${fixture.url}groups/billing`)
     await click(page, 'Reset offsets')

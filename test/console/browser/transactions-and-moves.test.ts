@@ -47,6 +47,34 @@ describe('console in a browser: transactions and moves', () => {
     expect((await admin.listPartitions(['orders'])).flatMap(({ replicas }) => replicas)).to.deep.equal(Array(9).fill(1))
   })
 
+  it('confirms the current balance plan, and not the one from when the page was opened', async () => {
+    const { admin } = fixture.weir
+    const page = await browser.open(`${fixture.url}moves/balance`)
+    await rowOf(page, '9 → 3').waitFor()
+    await admin.createTopic({ name: 'late', assignment: Array.from({ length: 30 }, () => [1]) })
+    await page.getByRole('button', { name: 'Execute' }).click()
+    await page.getByRole('button', { name: 'Start the moves', disabled: false }).waitFor()
+    const [, count] = /about (\d+) moves/.exec(await page.getByRole('dialog').innerText()) ?? []
+    await admin.deleteTopic('late')
+    expect(Number(count)).to.be.greaterThan(9)
+  })
+
+  it('does not report a partition that is being moved as under-replicated', async () => {
+    const { admin } = fixture.weir
+    const move = (replicas: readonly number[]) =>
+      admin.movePartitions(Array.from({ length: 9 }, (_, partition) => ({ topic: 'orders', partition, replicas })))
+    await move([2])
+    try {
+      const client = fixture.client()
+      expect(await client.get('topics/orders')).to.include({ underReplicated: 0, replicationFactor: 1 })
+      expect(await client.get('topics/orders/partitions?show=unhealthy')).to.include({ total: 0 })
+      const page = await browser.open(`${fixture.url}topics/orders`)
+      await page.getByRole('table', { name: 'Partitions' }).getByText('Moving').first().waitFor()
+    } finally {
+      await move([])
+    }
+  })
+
   it('says why a move is stalled', async () => {
     const { admin } = fixture.weir
     const page = await browser.open(`${fixture.url}moves`)

@@ -1,11 +1,12 @@
 // The routes for consumer groups: the list, one group with its partitions and members, offset resets and deletion.
 
 import { Hono } from 'hono'
+import { createHash } from 'node:crypto'
 
-import type { GroupListing, GroupSummary, ResetTarget } from '../../../client/types.ts'
+import type { GroupListing, GroupReset, GroupSummary, ResetTarget } from '../../../client/types.ts'
 import type { GroupFilter, GroupList, GroupRow, ResetRequest, ResetResult, ResetRow } from '../../api/groups.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
-import { badRequest } from '../errors.ts'
+import { ApiError, badRequest } from '../errors.ts'
 import { pageOf } from '../paging.ts'
 import { bodyOf, integer, oneOf, optional, queryOf, text } from '../parameters.ts'
 import { changesNothing } from '../read-only.ts'
@@ -107,14 +108,22 @@ async function reset(c: ConsoleContext, execute: boolean): Promise<ResetResult> 
     to: oneOf('start', 'end', 'timestamp', 'offset', 'shift'),
     value: optional(integer(Number.MIN_SAFE_INTEGER)),
     topic: optional(TOPIC),
-    partition: optional(integer(0, 2 ** 31 - 1))
+    partition: optional(integer(0, 2 ** 31 - 1)),
+    revision: optional(text())
   })
-  const { id, partition, topic } = request
+  const { id, partition, revision, topic } = request
   if (topic === undefined && partition !== undefined) throw badRequest('partition requires topic')
-  const { members, partitions } = await c.var.weir.admin.resetGroup(id, targetOf(request), {
-    execute,
+  const { admin } = c.var.weir
+  const target = targetOf(request)
+  const selection = {
     partitions: topic === undefined ? [] : [partition === undefined ? { topic } : { topic, partition }]
-  })
+  }
+  if (execute && revision !== undefined && revision !== revisionOf(await admin.resetGroup(id, target, selection))) {
+    const message = 'the partitions or their committed offsets have changed since the preview, so nothing was reset'
+    throw new ApiError(409, 'STALE_PREVIEW', message, 'preview the reset again')
+  }
+  const result = await admin.resetGroup(id, target, { ...selection, execute })
+  const { members, partitions } = result
   const rows = partitions.map(
     ({ error, newOffset, oldOffset, ...place }): ResetRow => ({
       ...place,
@@ -133,8 +142,16 @@ async function reset(c: ConsoleContext, execute: boolean): Promise<ResetResult> 
     rewound: changes.reduce((sum, change) => sum + Math.max(-change, 0), 0),
     skipped: changes.reduce((sum, change) => sum + Math.max(change, 0), 0),
     failed: rows.filter(({ error }) => error !== undefined).length,
-    members: members.length
+    members: members.length,
+    revision: revisionOf(result)
   }
+}
+
+/** Leaves out the new offsets, because the start and the end of a log keep moving. */
+function revisionOf({ partitions }: GroupReset): string {
+  const ready = partitions.filter(({ error }) => error === undefined)
+  const names = ready.map(({ oldOffset, partition, topic }) => `${topic}:${partition}@${oldOffset}`)
+  return createHash('sha256').update(names.sort().join()).digest('hex')
 }
 
 function changeOf({ newOffset, oldOffset }: ResetRow): number {

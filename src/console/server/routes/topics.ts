@@ -2,11 +2,12 @@
 
 import { Hono } from 'hono'
 
-import type { PartitionDescription } from '../../../client/types.ts'
+import type { PartitionDescription, TopicDescription } from '../../../client/types.ts'
 import type { Page } from '../../api/responses.ts'
 import type { PartitionRow, TopicCondition, TopicList, TopicRow, TopicSummary } from '../../api/topics.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { recentTopicSizes } from '../disk-usage.ts'
+import { ApiError } from '../errors.ts'
 import { pageOf } from '../paging.ts'
 import { bodyOf, dictionaryOf, integer, oneOf, optional, queryOf, text } from '../parameters.ts'
 
@@ -57,20 +58,31 @@ export const topicRoutes = new Hono<ConsoleEnv>()
     return c.json(created, 201)
   })
   .get('/topics/:name', async (c) => {
+    const { admin } = c.var.weir
     const name = nameOf(c)
-    const [topic, sizes] = await Promise.all([c.var.weir.admin.describeTopic(name), recentTopicSizes(c)])
+    const [topic, sizes] = await Promise.all([admin.describeTopic(name), recentTopicSizes(c)])
     const { internal, partitions, topicId } = topic
+    // During a move, the replicas include the new ones, which do not count toward the replication factor.
+    const listed = partitions.every(isFullyInSync) ? [] : await admin.listTopics()
     return c.json({
       topicId,
       internal,
       partitions: partitions.length,
-      replicationFactor: partitions.reduce((min, { replicas }) => Math.min(min, replicas.length), Infinity),
-      ...conditionOf(partitions),
-      sizeBytes: sizes?.get(name)
+      replicationFactor:
+        listed.find((one) => one.topicId === topicId)?.replicationFactor ??
+        partitions.reduce((min, { replicas }) => Math.min(min, replicas.length), Infinity),
+      ...conditionOf(await unhealthyPartitions(c, topic), sizes?.get(name))
     } satisfies TopicSummary)
   })
   .delete('/topics/:name', async (c) => {
-    await c.var.weir.admin.deleteTopic(nameOf(c))
+    const { admin } = c.var.weir
+    const { topicId } = queryOf(c, { topicId: optional(text()) })
+    const name = nameOf(c)
+    if (topicId !== undefined && (await admin.describeTopic(name)).topicId !== topicId) {
+      const message = `topic ${name} has been deleted and created again in the meantime, so the new one was kept`
+      throw new ApiError(409, 'INCONSISTENT_TOPIC_ID', message)
+    }
+    await admin.deleteTopic(name)
     return c.json({})
   })
   .put('/topics/:name/partitions', async (c) => {
@@ -80,11 +92,22 @@ export const topicRoutes = new Hono<ConsoleEnv>()
   })
   .get('/topics/:name/partitions', async (c) => c.json(await listPartitions(c)))
 
-function conditionOf(partitions: readonly PartitionDescription[]): TopicCondition {
+function isFullyInSync({ isr, leader, replicas }: PartitionDescription): boolean {
+  return leader >= 0 && isr.length === replicas.length
+}
+
+/** Only the controller can tell a replica that has fallen behind from one that a move is still copying. */
+async function unhealthyPartitions(c: ConsoleContext, { name, partitions }: TopicDescription) {
+  return partitions.every(isFullyInSync) ? [] : await c.var.weir.admin.listPartitions([name], true)
+}
+
+function conditionOf(unhealthy: readonly PartitionDescription[], sizeBytes: number | undefined): TopicCondition {
+  const leaderless = unhealthy.filter(({ leader }) => leader < 0).length
+  // The size would leave out the partitions whose brokers are all down.
   return {
-    leaderless: partitions.filter(({ leader }) => leader < 0).length,
-    underReplicated: partitions.filter(({ isr, leader, replicas }) => leader >= 0 && isr.length < replicas.length)
-      .length
+    leaderless,
+    underReplicated: unhealthy.length - leaderless,
+    sizeBytes: leaderless > 0 ? undefined : sizeBytes
   }
 }
 
@@ -102,8 +125,7 @@ async function listTopics(c: ConsoleContext): Promise<TopicRow[]> {
   }
   return topics.map((topic) => ({
     ...topic,
-    ...conditionOf(byTopic.get(topic.name) ?? []),
-    sizeBytes: sizes?.get(topic.name)
+    ...conditionOf(byTopic.get(topic.name) ?? [], sizes?.get(topic.name))
   }))
 }
 
@@ -112,14 +134,14 @@ async function listPartitions(c: ConsoleContext): Promise<Page<PartitionRow>> {
   const { admin } = c.var.weir
   const name = nameOf(c)
   const { q, show } = queryOf(c, { q: optional(text(), ''), show: optional(oneOf('all', 'unhealthy'), 'all') })
-  const { partitions } = await admin.describeTopic(name)
-  const all = partitions
-    .filter(({ isr, leader, replicas }) => show === 'all' || leader < 0 || isr.length < replicas.length)
-    .map(({ partition }) => partition)
+  const topic = await admin.describeTopic(name)
+  const unhealthy = (await unhealthyPartitions(c, topic)).map(({ partition }) => partition)
+  const all = show === 'all' ? topic.partitions.map(({ partition }) => partition) : unhealthy
   const { items, total } = pageOf(c, q.trim() === '' ? all : all.filter((partition) => partition === Number(q)))
   const described = items.length === 0 ? [] : await admin.describeReplicas(name, items)
   const rows = described.map((partition) => ({
     ...partition,
+    moving: !isFullyInSync(topic.partitions[partition.partition]!) && !unhealthy.includes(partition.partition),
     replicas: partition.replicas.map((replica) => ({ ...replica, error: replica.error?.message }))
   }))
   return { items: rows, total }

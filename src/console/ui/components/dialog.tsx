@@ -12,11 +12,13 @@ export interface DialogProps {
   readonly title: string
   readonly onClose: () => void
   readonly wide?: boolean | undefined
+  /** Keeps the dialog open. Browsers still close it if Escape is pressed twice. */
+  readonly locked?: boolean | undefined
   readonly children?: ComponentChildren
 }
 
 /** A dialog with any content. Wrap the content in `dialog-body` and the buttons in `dialog-footer` elements. */
-export function Dialog({ title, onClose, wide, children }: DialogProps) {
+export function Dialog({ title, onClose, wide, locked, children }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null)
   const id = useId()
   useLayoutEffect(() => {
@@ -30,10 +32,15 @@ export function Dialog({ title, onClose, wide, children }: DialogProps) {
     }
   }, [])
   return (
-    <dialog ref={element} class={wide ? 'dialog wide' : 'dialog'} aria-labelledby={id} onCancel={onClose}>
+    <dialog
+      ref={element}
+      class={wide ? 'dialog wide' : 'dialog'}
+      aria-labelledby={id}
+      onCancel={(event) => (locked && event.cancelable ? event.preventDefault() : onClose())}
+    >
       <div class="dialog-header">
         <h2 id={id}>{title}</h2>
-        <Button variant="ghost" small icon="close" label="Close" onClick={onClose} />
+        <Button variant="ghost" small icon="close" label="Close" disabled={locked} onClick={onClose} />
       </div>
       {children}
     </dialog>
@@ -56,8 +63,10 @@ export function FormDialog(props: FormDialogProps) {
   const action = useAction(async () => {
     if ((await onSubmit()) !== false) onClose()
   })
+  // A change that has been sent cannot be withdrawn, and closing the dialog would hide its error.
+  const locked = writes && action.pending
   return (
-    <Dialog {...props}>
+    <Dialog {...props} locked={locked}>
       <form
         onSubmit={(event) => {
           event.preventDefault()
@@ -69,7 +78,9 @@ export function FormDialog(props: FormDialogProps) {
           <ErrorNotice error={action.error} />
         </div>
         <div class="dialog-footer">
-          <Button onClick={onClose}>Cancel</Button>
+          <Button disabled={locked} onClick={onClose}>
+            Cancel
+          </Button>
           <Button
             type="submit"
             variant={danger ? 'danger' : 'primary'}

@@ -5,6 +5,7 @@ import { useState } from 'preact/hooks'
 import type { Page } from '../../api/responses.ts'
 import type { Setting, SettingChange, SettingPreview } from '../../api/settings.ts'
 import { api } from '../data/api.ts'
+import { useAction } from '../data/use-action.ts'
 import { useList } from '../data/use-list.ts'
 import { useUrlState } from '../data/use-url-state.ts'
 import { formatBytes, formatCount, formatDuration, formatSentence } from '../format.ts'
@@ -13,7 +14,7 @@ import { Button } from './button.tsx'
 import { FormDialog } from './dialog.tsx'
 import { Checkbox, Segmented, Select, TextField } from './form.tsx'
 import { Card, Facts } from './page.tsx'
-import { Empty, Notice } from './states.tsx'
+import { Empty, ErrorNotice, Notice } from './states.tsx'
 import { ListTable, type Column } from './table.tsx'
 import { Prose } from './text.tsx'
 import { showToast } from './toast.tsx'
@@ -75,12 +76,24 @@ function Name({ setting, scope }: { readonly setting: Setting; readonly scope: s
   )
 }
 
-function RetentionNotice({ retention: { topics, missingBrokers } }: { readonly retention: Retention }) {
+/** `value` is null if the setting is reset to the value that it inherits. */
+function startsCompaction({ key, synonyms = [], value: current }: Setting, value: string | null): boolean {
+  const next = value ?? synonyms[1]?.value ?? ''
+  return key.endsWith('cleanup.policy') && /compact/i.test(next) && !/compact/i.test(current)
+}
+
+function RetentionNotice(props: { readonly retention: Retention; readonly compacts: boolean }) {
+  const { topics, missingBrokers } = props.retention
   const sum = (key: 'records' | 'sizeBytes' | 'partitions') => topics.reduce((total, topic) => total + topic[key], 0)
   const missing =
     missingBrokers.length > 0 && ` Brokers that did not respond are not counted: ${missingBrokers.join(', ')}.`
   if (sum('records') === 0) {
-    return <Notice tone={missing ? 'warn' : 'ok'}>This change deletes no records that are stored now.{missing}</Notice>
+    if (props.compacts && !missing) return null
+    return (
+      <Notice tone={missing ? 'warn' : 'ok'}>
+        With this change, retention deletes no records that are stored now.{missing}
+      </Notice>
+    )
   }
   return (
     <Notice tone="danger" title={`This change deletes ${formatCount(sum('records'), 'record')}.`}>
@@ -99,22 +112,22 @@ function EditDialog(props: { readonly resource: Resource; readonly setting: Sett
   const change: SettingChange = { ...resource, key, value: isReset ? null : text.trim() }
   const retention = previewed?.value === change.value ? previewed.retention : undefined
   const needsPreview = setting.affectsRetention && retention === undefined
-  const deletes = retention?.topics.some(({ records }) => records > 0)
+  const compacts = startsCompaction(setting, change.value)
+  const deletes = compacts || retention?.topics.some(({ records }) => records > 0)
+  // The preview has its own button, so that a double click cannot delete records unseen.
+  const preview = useAction(async () => {
+    setPreviewed({ ...(await api.post<SettingPreview>('/settings/preview', change)), value: change.value })
+  })
   const submit = async () => {
-    if (needsPreview) {
-      setPreviewed({ ...(await api.post<SettingPreview>('/settings/preview', change)), value: change.value })
-      return false
-    }
     await api.put('/settings', change)
     showToast(`${isReset ? 'Reset' : 'Changed'} ${key}`)
-    return true
   }
   const field = { label: unit === '' ? 'Value' : `Value (${unit})`, value: text, onChange: setText, disabled: isReset }
   return (
     <FormDialog
       title={key}
-      submitLabel={needsPreview ? 'Preview' : deletes ? 'Save and delete records' : 'Save'}
-      writes={!needsPreview}
+      submitLabel={deletes ? 'Save and delete records' : 'Save'}
+      disabled={needsPreview}
       danger={deletes}
       onSubmit={submit}
       onClose={onClose}
@@ -140,7 +153,26 @@ function EditDialog(props: { readonly resource: Resource; readonly setting: Sett
       {setting.source === resource.scope && (
         <Checkbox label="Remove this value and use the inherited one" value={isReset} onChange={setReset} />
       )}
-      {retention && <RetentionNotice retention={retention} />}
+      {setting.affectsRetention && (
+        <div class="row">
+          <Button
+            icon="eye"
+            variant={needsPreview ? 'primary' : 'default'}
+            pending={preview.pending}
+            onClick={preview.run}
+          >
+            Preview
+          </Button>
+          <span class="muted">See what this change deletes before you save it.</span>
+        </div>
+      )}
+      <ErrorNotice error={preview.error} />
+      {compacts && (
+        <Notice tone="danger" title="This change turns on compaction.">
+          It permanently deletes all but the latest record of each key. The preview does not count these records.
+        </Notice>
+      )}
+      {retention && <RetentionNotice retention={retention} compacts={compacts} />}
     </FormDialog>
   )
 }

@@ -47,9 +47,11 @@ export function asApiError(error: unknown): ApiError {
   return new ApiError(400, 'INVALID_INPUT', error instanceof Error ? error.message : String(error))
 }
 
+const UNKNOWN_OUTCOME = 'the change may have been applied, so check before you retry'
+
 function unreachable(method: Method): ApiError {
   unreachableSince.set(unreachableSince.value ?? Date.now())
-  const hint = method === 'GET' ? undefined : 'the change may have been applied, so check before you retry'
+  const hint = method === 'GET' ? undefined : UNKNOWN_OUTCOME
   return new ApiError(0, 'UNREACHABLE', 'the broker that serves this console did not respond', hint)
 }
 
@@ -84,6 +86,11 @@ export async function send(method: Method, path: string, options: RequestOptions
   if (error === undefined && status >= 502 && status <= 504) throw unreachable(method)
   unreachableSince.set(undefined)
   if (status === 401 && path !== '/session') rejectedRequests.set(rejectedRequests.value + 1)
+  if (error?.code === 'REQUEST_TIMED_OUT') {
+    // The SDK's message names an RPC, and its hint an option that the console does not have.
+    const hint = method === 'GET' ? 'the Overview page shows whether a node or the quorum is down' : UNKNOWN_OUTCOME
+    throw new ApiError(status, error.code, 'the cluster did not respond in time', hint)
+  }
   throw new ApiError(status, error?.code ?? 'UNKNOWN', error?.message ?? `HTTP status ${status}`, error?.hint)
 }
 

@@ -15,10 +15,16 @@ import { NAVIGATION } from '../pages/all.ts'
 import { paths } from '../paths.ts'
 import { selectNextTheme, theme } from './theme.ts'
 
+/** Reloads the page, which discards the user's data. It never resolves, so that no query is repeated without a session. */
+async function logOut(): Promise<void> {
+  await api.delete('/session')
+  await new Promise(() => location.reload())
+}
+
 function Account() {
   const { user, brokerId, version, authenticatedBy } = useSession()
   const themeName = useStore(theme)
-  const logout = useAction(() => api.delete('/session'))
+  const logout = useAction(logOut)
   useEffect(() => {
     if (logout.error) showToast(`Could not log out: ${logout.error.message}`, 'danger')
   }, [logout.error])

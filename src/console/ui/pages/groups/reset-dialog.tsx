@@ -41,7 +41,12 @@ export function ResetDialog({ group, onClose }: { readonly group: GroupOverview;
     setResponse({ draft, result, isApplied: false })
   })
   const apply = async () => {
-    const result = await api.post<ResetResult>('/group/reset', requestOf(group.group, draft))
+    const request: ResetRequest = { ...requestOf(group.group, draft), revision: shown?.result.revision }
+    const result = await api.post<ResetResult>('/group/reset', request).catch((error: unknown) => {
+      // The offsets may have changed, so another attempt needs a new preview.
+      setResponse(undefined)
+      throw error
+    })
     setResponse({ draft, result, isApplied: true })
     if (result.failed === 0) showToast(`Reset the offsets of ${formatCount(result.total, 'partition')}`)
     return result.failed === 0
@@ -167,7 +172,7 @@ function Preview({ result }: { readonly result: ResetResult }) {
       </div>
       <p class="muted">
         {total > items.length && `These are the ${items.length} largest changes of ${formatNumber(total)}. `}
-        The offsets are looked up again when you apply the reset.
+        The new offsets are looked up again when you apply the reset, so they include records written until then.
       </p>
     </>
   )

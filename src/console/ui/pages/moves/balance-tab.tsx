@@ -12,6 +12,7 @@ import { ListTable, Table, type Column } from '../../components/table.tsx'
 import { showToast } from '../../components/toast.tsx'
 import { api } from '../../data/api.ts'
 import { useList } from '../../data/use-list.ts'
+import { useQuery } from '../../data/use-query.ts'
 import { formatBytes, formatCount, formatDuration, formatNumber, formatSentence, NO_VALUE } from '../../format.ts'
 import { paths } from '../../paths.ts'
 import { PartitionLink, ReplicaChange } from './replica-change.tsx'
@@ -97,7 +98,7 @@ export function BalanceTab() {
               />
             </Card>
           )}
-          {isConfirming && <ExecuteDialog plan={plan} onClose={() => setConfirming(false)} />}
+          {isConfirming && <ExecuteDialog shown={plan} onClose={() => setConfirming(false)} />}
         </>
       )}
     </Loaded>
@@ -140,19 +141,38 @@ function Verdict({ plan }: { readonly plan: BalancePlan }) {
   )
 }
 
-function ExecuteDialog({ onClose, plan }: { readonly plan: BalancePlan; readonly onClose: () => void }) {
+function ExecuteDialog({ onClose, shown }: { readonly shown: BalancePlan; readonly onClose: () => void }) {
   const { route } = useLocation()
+  // The plan on the page is as old as the page.
+  const current = useQuery<BalancePlan>('/balance', { limit: 1 }, { intervalMs: 0 })
   const execute = async () => {
     const { moveCount } = await api.post<BalancePlan>('/balance')
     showToast(`Queued ${formatCount(moveCount, 'move')}`)
     route(paths.moves)
   }
   return (
-    <FormDialog title="Balance the cluster?" submitLabel="Start the moves" onSubmit={execute} onClose={onClose}>
-      <p>
-        This queues about {formatCount(plan.moveCount, 'move')} with {formatBytes(plan.copyBytes)} to copy. Partitions
-        stay available, and you can cancel the moves at any time.
-      </p>
+    <FormDialog
+      title="Balance the cluster?"
+      submitLabel="Start the moves"
+      disabled={!current.data?.moveCount}
+      onSubmit={execute}
+      onClose={onClose}
+    >
+      <Loaded query={current} rows={2}>
+        {({ copyBytes, moveCount }) => (
+          <>
+            {moveCount !== shown.moveCount && (
+              <Notice tone="warn" title="The plan has changed.">
+                The one on the page has {formatCount(shown.moveCount, 'move')}.
+              </Notice>
+            )}
+            <p>
+              This queues about {formatCount(moveCount, 'move')} with {formatBytes(copyBytes)} to copy. Partitions stay
+              available, and you can cancel the moves at any time.
+            </p>
+          </>
+        )}
+      </Loaded>
       <p class="muted">The cluster plans again from its current state, so the moves may differ from this preview.</p>
     </FormDialog>
   )

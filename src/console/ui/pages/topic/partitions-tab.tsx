@@ -48,7 +48,8 @@ function revisionOf(partitions: readonly PartitionRow[]): string {
 function PartitionProblem({ partition }: { readonly partition: PartitionRow }) {
   if (partition.leader < 0) return <Badge tone="danger">No leader</Badge>
   if (partition.underMinIsr) return <Badge tone="danger">Below min. ISR</Badge>
-  return partition.replicas.every(({ inSync }) => inSync) ? null : <Badge tone="warn">Under-replicated</Badge>
+  if (partition.replicas.every(({ inSync }) => inSync)) return null
+  return partition.moving ? <Badge tone="info">Moving</Badge> : <Badge tone="warn">Under-replicated</Badge>
 }
 
 /**

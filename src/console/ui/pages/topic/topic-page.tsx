@@ -25,7 +25,8 @@ export function TopicPage({ name, tab = '' }: { readonly name: string; readonly 
     {},
     { intervalMs: tab === '' ? 3000 : 10_000 }
   )
-  const [dialog, setDialog] = useState<'add' | 'delete'>()
+  // A dialog keeps the topic for which it was opened. Polling must not replace it with a new one of the same name.
+  const [dialog, setDialog] = useState<{ kind: 'add' | 'delete'; topic: TopicSummary }>()
   const current = TOPIC_TABS.find(({ id }) => id === tab)
   const close = () => setDialog(undefined)
   // The history of a deleted topic says who deleted it.
@@ -64,10 +65,10 @@ export function TopicPage({ name, tab = '' }: { readonly name: string; readonly 
       actions={
         topic?.internal === false && (
           <>
-            <Button icon="plus" writes onClick={() => setDialog('add')}>
+            <Button icon="plus" writes onClick={() => setDialog({ kind: 'add', topic })}>
               Add partitions
             </Button>
-            <Button icon="trash" writes onClick={() => setDialog('delete')}>
+            <Button icon="trash" writes onClick={() => setDialog({ kind: 'delete', topic })}>
               Delete
             </Button>
           </>
@@ -80,8 +81,8 @@ export function TopicPage({ name, tab = '' }: { readonly name: string; readonly 
         tabs={TOPIC_TABS.map(({ id, label }) => ({ id, label, href: paths.topic(name, id) }))}
       />
       {content()}
-      {topic && dialog === 'add' && <AddPartitionsDialog name={name} topic={topic} onClose={close} />}
-      {topic && dialog === 'delete' && <DeleteTopicDialog name={name} topic={topic} onClose={close} />}
+      {dialog?.kind === 'add' && <AddPartitionsDialog name={name} topic={dialog.topic} onClose={close} />}
+      {dialog?.kind === 'delete' && <DeleteTopicDialog name={name} topic={dialog.topic} onClose={close} />}
     </Page>
   )
 }

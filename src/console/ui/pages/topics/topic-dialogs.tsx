@@ -113,7 +113,7 @@ export function AddPartitionsDialog({ name, topic, onClose }: Props) {
 export function DeleteTopicDialog({ name, topic, onClose }: Props) {
   const { route } = useLocation()
   const remove = async () => {
-    await api.delete(topicApiPath(name))
+    await api.delete(topicApiPath(name), {}, { query: { topicId: topic.topicId } })
     showToast(`Deleted topic ${name}`)
     route(paths.topics)
   }
