@@ -63,6 +63,10 @@ describe('weir produce --csv', () => {
     ['Report,\nMay,\na,b\nx,y\n', /line 3 has a value in column 2, which has no name.*--header-line 3/s],
     ['Report\na,b\nx,y\n', /--header-line 2/, '--skip-lines', '2'],
     ['Who,,Where\nid,name,zip\n', /line 2 has a value in column 2.*--header-line 2/s, '--key-field', 'id'],
+    ['Exported by;Bob\n;\nid;name\nx;y\n', /line 1 looks like a title.*--header-line 3/s],
+    ['Report, May\nid,name\n1,y\n', /line 1 looks like a title.*--header-line 2/s],
+    ['Customers\n\nid\n1\n', /line 1 looks like a title.*--header-line 3/s],
+    ['id,name\nname,id\ny,1\n', /line 2 repeats the header on line 1 in another order/],
     ['a,b\nx,y,\n', /line 2 has 3 fields, but the header on line 1 has 2/],
     ['a,b\nx\n', /line 2 has 1 field, but/],
     ['a,b,a\nx,y,z\n', /line 1: columns 1 and 3 are both named "a"/],
@@ -91,6 +95,12 @@ describe('weir produce --csv', () => {
   it('keeps the order of the columns, and treats __proto__ as a name', async () => {
     const ran = await produce('__proto__,2024,2023\nx,y,z\n', '--csv', '--header-line', '1', '--key-field', '__proto__')
     expect(ran).to.deep.include({ keys: ['x'], values: ['{"__proto__":"x","2024":"y","2023":"z"}'] })
+  })
+
+  it('does not take the header for a title if the rows are double-spaced or the user confirms it', async () => {
+    const values = ['{"a":"x","b":"y"}', '{"a":"z","b":"1"}']
+    expect((await produce('a,b\r\r\nx,y\r\r\nz,1\r\r\n', '--csv')).values).to.deep.equal(values)
+    expect((await produce('a,b\n\nx,y\nz,1\n', '--csv', '--header-line', '1')).values).to.deep.equal(values)
   })
 
   it('uses the rows to choose between two delimiters in the header', async () => {

@@ -108,12 +108,19 @@ export class CsvInput {
     const { headerLine, skipLines } = this.#options
     checkEncoding(row)
     const names = row.fields.map((name) => name.trim())
-    this.#hasPaddedHeader = names.length > 1 && row.fields.slice(1).every((name) => name.startsWith(' '))
+    this.#hasPaddedHeader = isPadded(row)
     // A title looks like a header with too few names. Check ahead, so that a subtitle is not sent as a record.
     if (names.length === 1 || names.includes('')) {
       const wider = following.find(({ fields }) => fields.some((field, at) => field !== '' && !names[at]))
       if (wider !== undefined && (wider.line > skipLines || headerLine === undefined))
         checkShape(wider, { names, line: row.line }, true)
+    }
+    const below = headerLine === undefined ? headerBelow(row, following) : undefined
+    if (below !== undefined) {
+      throw new UsageError(
+        `line ${row.line} looks like a title, and line ${below.line} like the column names`,
+        `specify the line of the column names with --header-line ${below.line} or --header-line ${row.line}`
+      )
     }
     const data = headerLine === undefined ? names.find((name) => DATA.test(name)) : undefined
     if (data !== undefined) {
@@ -160,6 +167,7 @@ export class CsvInput {
     const { nullMarker } = this.#options
     checkEncoding(row)
     checkShape(row, header, this.#lastRow === undefined)
+    checkColumnOrder(row, header)
     this.#lastRow = row
     // The JSON is built as text, which preserves the column order and treats `__proto__` like any other name.
     let json = ''
@@ -194,9 +202,39 @@ function isEmpty({ fields }: CsvRow): boolean {
   return fields.every((field) => field.trim() === '')
 }
 
+function isPadded({ fields }: CsvRow): boolean {
+  return fields.length > 1 && fields.slice(1).every((field) => field.startsWith(' '))
+}
+
 /** Concatenated files repeat their header. With a single column, such a row is as likely to be data. */
 function repeatsHeader({ fields }: CsvRow, { line, names }: Header): boolean {
   return line !== undefined && names.length > 1 && names.every((name, at) => fields[at]?.trim() === name)
+}
+
+/**
+ * Returns the real header if `first` is probably a title that has as many fields as the table. The next row must look
+ * like names, and must either be set off by an empty row, or lie between a row of prose and a column of numbers.
+ */
+function headerBelow(first: CsvRow, following: readonly CsvRow[]): CsvRow | undefined {
+  const at = following.findIndex((row) => !isEmpty(row))
+  const [names, data] = [following[at], following[at + 1]]
+  if (names?.fields.length !== first.fields.length || data === undefined || isEmpty(data)) return undefined
+  const isData = (field: string) => DATA.test(field.trim())
+  if (names.fields.some((name) => name.trim() === '' || isData(name))) return undefined
+  const isProse = isPadded(first) && !isPadded(names)
+  return at > 0 || (isProse && data.fields.some(isData)) ? names : undefined
+}
+
+/** Rejects the header of a concatenated file with another column order, whose values would get the wrong names. */
+function checkColumnOrder({ fields, line }: CsvRow, { line: headerLine, names }: Header): void {
+  if (headerLine === undefined || !names.includes(fields[0]!.trim())) return
+  const found = new Set(fields.map((field) => field.trim()))
+  const named = names.filter((name) => name !== '')
+  if (named.length === 1 || !named.every((name) => found.has(name))) return
+  throw new UsageError(
+    `line ${line} repeats the header on line ${headerLine} in another order`,
+    `send each file separately; if the line is data, replace the header with --columns A,B,… --skip-lines ${headerLine}`
+  )
 }
 
 function checkEncoding({ isUtf8, line }: CsvRow): void {
