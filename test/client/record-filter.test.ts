@@ -139,10 +139,24 @@ describe('a record filter', () => {
     )
   })
 
+  it('splits conditions at && outside of quotes', () => {
+    const value = Buffer.from(JSON.stringify({ n: 1, run: 'a" && b', 'x&&y': 2, size: '5"', dish: 'fish and chips' }))
+    for (const where of ['n=1&&n>0', 'run = "a\\" && b" && ["x&&y"]=2', 'size=5" && dish="fish and chips"']) {
+      expect(matches({ where: [where] }, { value }), where).to.equal(true)
+      expect(matches({ where: [`${where} && n=2`] }, { value }), where).to.equal(false)
+    }
+    expect(matches({ where: ['dish=fish and chips'] }, { value })).to.equal(true)
+  })
+
   const INVALID: readonly (readonly [RecordFilter, string])[] = [
     [{ where: ['status'] }, 'expected FIELD=VALUE'],
     [{ where: ['=1'] }, 'expected FIELD=VALUE'],
     [{ where: ['a..b=1'] }, 'expected FIELD=VALUE'],
+    [{ where: ['a=1 &&'] }, 'expected FIELD=VALUE'],
+    [{ where: ['a=1 || b=2'] }, 'only && combines conditions'],
+    [{ where: ['a=1 AND b > 2'] }, 'only && combines conditions'],
+    [{ where: ["a='b'"] }, 'only double quotes'],
+    [{ where: [`${'a=1&&'.repeat(16)}a=1`] }, '17 conditions'],
     [{ where: ['a>b'] }, '> requires a number'],
     [{ where: ['a="b'] }, 'not a valid JSON string'],
     [{ where: ['a=1e9999999999'] }, 'exponent'],

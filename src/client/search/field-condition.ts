@@ -10,6 +10,10 @@ const EXPONENT_MAX = 1e9
 /** Matches `.name`, `[0]`, `[*]` or `["name"]`. */
 const STEP = /\.([^.[\]=!<>"]+)|\.?\[(?:(\d{1,9})|(\*)|("(?:[^"\\]|\\.)*"))\]/y
 const OPERATOR = /^\s*(!=|<=|>=|==?|<|>)\s*/
+/** Matches `&&`, or a quoted name or value, in which `&&` is ordinary text. */
+const SEPARATOR = /[[=]\s*"(?:[^"\\]|\\.)*"|&&/g
+/** Matches the syntax of other query languages, which would find nothing if it were compared as text. */
+const FOREIGN_SYNTAX = /^'.*'$|(?:\|\||\s(?:and|or)\s)\s*[^\s=<>!]+\s*(?:!=|[=<>])/i
 const LITERALS = new Set(['true', 'false', 'null'])
 const [MINUS, ZERO, NINE] = [0x2d, 0x30, 0x39]
 
@@ -25,6 +29,18 @@ export interface FieldCondition {
   readonly test: ValueTest
   /** A text that every matching document contains, unless the document spells it with escape sequences. */
   readonly requiredText: string
+}
+
+/** Splits `a=1 && b=2` into its conditions. */
+export function splitConditions(text: string): string[] {
+  const conditions: string[] = []
+  let start = 0
+  for (const { 0: token, index } of text.matchAll(SEPARATOR)) {
+    if (token !== '&&') continue
+    conditions.push(text.slice(start, index))
+    start = index + token.length
+  }
+  return [...conditions, text.slice(start)]
 }
 
 /** Throws INVALID_REQUEST if the condition is malformed or too long. */
@@ -48,6 +64,9 @@ export function parseCondition(condition: string): FieldCondition {
   if (ordering !== undefined) {
     if (number === undefined) throw invalid(condition, `${operator} requires a number`)
     return { path, test: numberTest(number, ordering), requiredText: lastName }
+  }
+  if (!operand.startsWith('"') && FOREIGN_SYNTAX.test(operand)) {
+    throw invalid(condition, 'only && combines conditions, and only double quotes enclose a value')
   }
   const text = operand.startsWith('"') ? parseString(operand) : operand
   if (text === undefined) throw invalid(condition, 'the quoted value is not a valid JSON string')

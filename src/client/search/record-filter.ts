@@ -4,7 +4,7 @@
 
 import { weirError } from '../../base/error-code.ts'
 import type { ConsumedRecord } from '../consumer/consumer-types.ts'
-import { parseCondition } from './field-condition.ts'
+import { parseCondition, splitConditions } from './field-condition.ts'
 import { hasField } from './json-fields.ts'
 import type { RecordFilter } from './search-types.ts'
 
@@ -33,7 +33,8 @@ interface FilterTerm {
 
 /** Returns undefined if the filter selects every record. Throws INVALID_REQUEST if it is invalid. */
 export function compileFilter(filter: RecordFilter): CompiledFilter | undefined {
-  const { ignoreCase = false, key, text = [], where = [] } = filter
+  const { ignoreCase = false, key, text = [] } = filter
+  const where = (filter.where ?? []).flatMap(splitConditions)
   for (const [what, { length }] of [
     ['texts', text],
     ['conditions', where]

@@ -15,7 +15,7 @@ export interface RecordFilter {
   readonly ignoreCase?: boolean
   /**
    * Up to 16 conditions on the fields of a JSON value, such as `user.id=42` or `items[*].price>=9.99`. Numbers are
-   * compared exactly, whatever their size.
+   * compared exactly, whatever their size. One string can hold several conditions, separated by `&&`.
    */
   readonly where?: readonly string[]
 }

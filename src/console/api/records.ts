@@ -13,7 +13,7 @@ export interface RecordSelection {
   readonly key?: string | undefined
   readonly text?: string | undefined
   readonly ignoreCase?: boolean | undefined
-  /** Conditions on JSON fields, as in `weir consume --where`, separated by ` && `. */
+  /** Conditions on JSON fields, as in `weir consume --where`. */
   readonly where?: string | undefined
   /** With `read_uncommitted`, a search without a filter also returns transaction markers. */
   readonly isolation?: Isolation | undefined

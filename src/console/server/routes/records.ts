@@ -157,7 +157,7 @@ function optionsOf(selection: ValuesOf<typeof SELECTION>): SearchOptions {
       ...(key !== undefined && { key }),
       text: wanted === undefined ? [] : [wanted],
       ignoreCase,
-      where: where?.split(' && ') ?? []
+      where: where === undefined ? [] : [where]
     }
   }
 }

@@ -49,7 +49,7 @@ export function commandOf(selection: RecordSelection): string {
     ['until', 'end'],
     ['key', key],
     ['grep', text],
-    ...(where?.split(' && ') ?? []).map((condition) => ['where', condition] as const),
+    ['where', where],
     ['isolation', isolation],
     ['format', 'json']
   ]
