@@ -25,7 +25,7 @@ export function bareHost(host: string): string {
 /** True if the host in `address` (host:port) is a loopback address. */
 export function isLoopback(address: string): boolean {
   const host = bareHost(parseAddress(address)?.host ?? '')
-  return host === 'localhost' || host === '::1' || host.startsWith('127.')
+  return host === 'localhost' || host === '::1' || /^127(\.\d+){1,3}$/.test(host)
 }
 
 /** True if the host in `address` (host:port) is the wildcard address `0.0.0.0` or `[::]`, in any notation. */

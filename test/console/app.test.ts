@@ -271,6 +271,7 @@ describe('console app', () => {
     it('accepts no password without TLS', async () => {
       const body = '{"user":"alice","password":"secret"}'
       expect(await fixture().outcome('session', { body })).to.equal('400 SECURITY_DISABLED')
+      expect(await fixture({ isSecure: true }).outcome('session', { body })).to.equal('401 LOGIN_REQUIRED')
     })
   })
 
@@ -338,7 +339,7 @@ describe('console app', () => {
     })
 
     it('ends when the session ends', async () => {
-      const { call, outcome, sessions } = fixture({ isSecure: true })
+      const { call, outcome, sessions } = fixture({ isSecure: true, loginMethods: ['password'] })
       const login = await call('session', { body: '{"user":"alice","password":""}' })
       const headers = { cookie: login.headers.get('set-cookie')!.split(';')[0]! }
       const failure = failureOf((await call('silent', { headers })).text())

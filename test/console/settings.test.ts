@@ -24,6 +24,7 @@ describe('console settings', () => {
     [LOCAL, 'read-write'],
     [{ http: '[::1]:7301' }, 'read-write'],
     [PUBLIC, 'read-only'],
+    [{ http: '127.example.com:7301' }, 'read-only'],
     [{ http: '10.0.0.1:7301' }, 'read-only'],
     [{ ...LOCAL, 'console.allowed.hosts': 'proxy.example' }, 'read-only'],
     [{ ...PUBLIC, 'tls.mode': 'accepted' }, 'read-only'],
@@ -45,13 +46,15 @@ describe('console settings', () => {
 
   it("gives the console the node's key and a login only with tls.mode=required", () => {
     const files = { 'tls.cert.file': '/node.pem', 'tls.ca.file': '/ca.pem', 'sasl.enabled.mechanisms': 'PLAIN' }
-    const of = (mode: string) => consoleSettings(configOf({ ...LOCAL, ...files, 'tls.mode': mode }), 'b1:7201')
+    const of = (mode: string, clientAuth = 'none') =>
+      consoleSettings(configOf({ ...LOCAL, ...files, 'tls.mode': mode, 'tls.client.auth': clientAuth }), 'b1:7201')
     expect(of('accepted')).to.deep.include({ tls: undefined, isSecure: false, loginMethods: [] })
     expect(of('used')).to.deep.include({ tls: { ca: '/ca.pem', crl: '', cert: '', key: '' }, loginMethods: [] })
     expect(of('required')).to.deep.include({
       tls: { ca: '/ca.pem', crl: '', cert: '/node.pem', key: '/node.pem' },
       loginMethods: ['password']
     })
+    expect(of('required', 'required')).to.deep.include({ isSecure: true, loginMethods: [] })
   })
 
   it('allows the hosts of the listener and of the advertised address', () => {

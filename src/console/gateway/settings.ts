@@ -45,7 +45,7 @@ export function consoleSettings(config: BrokerConfig, advertised: string): Conso
     bootstrap: advertised,
     tls: certificateFiles(config),
     isSecure,
-    loginMethods: isSecure ? loginMethods(config['sasl.enabled.mechanisms']) : [],
+    loginMethods: isSecure ? loginMethods(config) : [],
     readOnlyReason: access.mode === 'read-write' ? undefined : access.reason,
     allowedHosts: hosts.map((host) => host.trim().toLowerCase()).filter((host) => host !== ''),
     sessionIdleMs: config['console.session.idle.ms']
@@ -64,7 +64,9 @@ function certificateFiles(config: BrokerConfig): CertificateFiles | undefined {
   return { ...trust, cert, key: config['tls.key.file'] === '' ? cert : config['tls.key.file'] }
 }
 
-function loginMethods(mechanisms: string): readonly LoginMethod[] {
+/** As on the gRPC port, `tls.client.auth=required` admits only certificates, even if a Kafka listener uses SASL. */
+function loginMethods(config: BrokerConfig): readonly LoginMethod[] {
+  const mechanisms = config['tls.client.auth'] === 'none' ? config['sasl.enabled.mechanisms'] : ''
   return [
     ...(/PLAIN|SCRAM/.test(mechanisms) ? (['password'] as const) : []),
     ...(mechanisms.includes('OAUTHBEARER') ? (['token'] as const) : [])

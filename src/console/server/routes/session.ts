@@ -24,6 +24,10 @@ export const sessionRoutes = new Hono<ConsoleEnv>()
     if (certificate !== undefined) {
       throw badRequest(`the client certificate already identifies user ${JSON.stringify(certificate)}`)
     }
+    if (settings.loginMethods.length === 0) {
+      const hint = 'passwords and tokens require tls.client.auth=none'
+      throw new ApiError(401, 'LOGIN_REQUIRED', 'this broker accepts only client certificates', hint)
+    }
     const session = await sessions.logIn(await credentialsOf(c), peer).catch((error: unknown) => {
       const isWrong = error instanceof WeirError && error.name === 'SASL_AUTHENTICATION_FAILED'
       throw isWrong ? new ApiError(401, error.name, error.message) : error
