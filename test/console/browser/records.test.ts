@@ -233,6 +233,9 @@ describe('the Records tab @slow', () => {
     await page.getByText('Skipped 250 offsets').waitFor()
     await audit(page, 'records-live')
 
+    // The tail must notice the deletions itself. The page's own poll would replace the tab if it came first.
+    const json = await page.evaluate<unknown>("fetch('/console/api/topics/live').then((response) => response.json())")
+    await page.route('**/api/topics/live', (route) => route.fulfill({ json }))
     await button(page, 'Pause').click()
     await fixture.weir.admin.deleteTopic('live')
     await fixture.weir.admin.createTopic({ name: 'live', partitions: 1 })
