@@ -25,7 +25,7 @@ describe('fuzzer properties', () => {
     const logFile = join(dir, 'log')
     mkdirSync(dir)
     writeFileSync(logFile, '')
-    child = fork(builtPath('test/fuzz/faulty-node/main.ts'), [logFile], {
+    child = fork(builtPath('test/fuzz/faulty-node/main.ts'), ['--config', logFile], {
       execArgv: [`--import=${pathToFileURL(builtPath('test/fuzz/monitor/main.ts')).href}`]
     })
     exited = once(child, 'exit').then(([code]) => code as number)
