@@ -1,9 +1,9 @@
 // The routes for consumer groups: the list, one group with its partitions and members, offset resets and deletion.
 
 import { Hono } from 'hono'
-import { createHash } from 'node:crypto'
 
 import type { GroupListing, GroupReset, GroupSummary, ResetTarget } from '../../../client/types.ts'
+import { crc32c } from '../../../records/crc32c.ts'
 import type { GroupFilter, GroupList, GroupRow, ResetRequest, ResetResult, ResetRow } from '../../api/groups.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { ApiError, badRequest } from '../errors.ts'
@@ -151,7 +151,7 @@ async function reset(c: ConsoleContext, execute: boolean): Promise<ResetResult> 
 function revisionOf({ partitions }: GroupReset): string {
   const ready = partitions.filter(({ error }) => error === undefined)
   const names = ready.map(({ oldOffset, partition, topic }) => `${topic}:${partition}@${oldOffset}`)
-  return createHash('sha256').update(names.sort().join()).digest('hex')
+  return crc32c(new TextEncoder().encode(names.sort().join())).toString(16)
 }
 
 function changeOf({ newOffset, oldOffset }: ResetRow): number {
