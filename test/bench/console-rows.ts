@@ -16,7 +16,8 @@ import type { Measurement } from './measurement.ts'
 const SEARCHED_BYTES = 1e9
 const RECORDS_PER_FLUSH = 10_000
 const RATE = 1_000
-const LATENCY_MS = 6_000
+const SLICE_MS = 6_000
+const SLICES_MAX = 15
 /** The page also stops a search after a minute. */
 const SEARCH_MS_MAX = 60_000
 const ROUNDS = 7
@@ -56,56 +57,68 @@ async function fill({ weir }: BenchContext, topic: string): Promise<number> {
   return id
 }
 
-/** Resolves with the number of bytes read. Every value is parsed to its end, because each contains the field's name. */
-async function searchAll(client: ConsoleClient, topic: string, id: number): Promise<number> {
-  const endMs = performance.now() + SEARCH_MS_MAX
-  let [bytes, matches] = [0, 0]
-  let cursor: string | undefined
-  do {
-    const request: SearchRequest = { topic, where: `id=${id}`, order: 'newest', cursor }
-    const response = await client.post<SearchResponse>('records/search', request)
-    bytes += response.scannedBytes
-    matches += response.records.length
-    cursor = response.cursor
-  } while (cursor !== undefined && performance.now() < endMs)
-  if (cursor === undefined && matches !== 1) throw new Error(`the search found ${matches} records instead of 1`)
-  return bytes
+/** A search that can be suspended. Every value is parsed to its end, because each contains the field's name. */
+class SlicedSearch {
+  bytes = 0
+  isFinished = false
+  readonly #client: ConsoleClient
+  readonly #request: SearchRequest
+  #cursor: string | undefined
+  #matches = 0
+
+  constructor(client: ConsoleClient, topic: string, id: number) {
+    this.#client = client
+    this.#request = { topic, where: `id=${id}`, order: 'newest' }
+  }
+
+  async continueFor(durationMs: number): Promise<void> {
+    const endMs = performance.now() + durationMs
+    while (!this.isFinished && performance.now() < endMs) {
+      const request = { ...this.#request, cursor: this.#cursor }
+      const response = await this.#client.post<SearchResponse>('records/search', request)
+      this.bytes += response.scannedBytes
+      this.#matches += response.records.length
+      this.#cursor = response.cursor
+      this.isFinished = response.cursor === undefined
+    }
+    if (this.isFinished && this.#matches !== 1)
+      throw new Error(`the search found ${this.#matches} records instead of 1`)
+  }
 }
 
 export async function consoleSearchRow(harness: Harness): Promise<readonly Measurement[]> {
   const context = await harness.context()
   const client = await consoleOf(harness)
-  const p99 = async (durationMs: number, signal = context.signal) =>
-    (await benchLatency({ ...context, signal }, { ...LOAD, durationMs }, RATE)).produceMs.p99
+  const p99 = async () => (await benchLatency(context, { ...LOAD, durationMs: SLICE_MS }, RATE)).produceMs.p99
   return withTopic(context, { ...LOAD, replicationFactor: 1 }, async ({ name }) => {
-    const id = await fill(context, name)
+    const search = new SlicedSearch(client, name, await fill(context, name))
     // Discard the first run, because the cluster is still cold.
-    await p99(RUN_MS)
-    const before = await p99(LATENCY_MS)
-    const searching = new AbortController()
-    const [otherLoad, startMs] = [await harness.otherLoad(), performance.now()]
-    const [during, [bytes, seconds]] = await Promise.all([
-      p99(SEARCH_MS_MAX, AbortSignal.any([searching.signal, context.signal])),
-      searchAll(client, name, id)
-        .then((read) => [read, (performance.now() - startMs) / 1000] as const)
-        .finally(() => searching.abort())
-    ])
-    const others = otherLoad()
-    const after = await p99(LATENCY_MS)
+    await p99()
+    // Periods of equal length alternate, so that pauses of the disk or the machine affect both sides alike.
+    const [without, during]: [number[], number[]] = [[], []]
+    let searchMs = 0
+    while (!search.isFinished && during.length < SLICES_MAX) {
+      without.push(await p99())
+      const startMs = performance.now()
+      const searching = search.continueFor(SLICE_MS).then(() => (searchMs += performance.now() - startMs))
+      during.push((await Promise.all([p99(), searching]))[0])
+    }
+    const summary = (values: readonly number[]) =>
+      `${median(values).toFixed(1)} ms (${Math.min(...values).toFixed(1)} to ${Math.max(...values).toFixed(1)})`
     return [
       {
         figure: 'produce p99 during ÷ without a search of 1 GB in the console',
-        value: during / ((before + after) / 2),
+        value: median(during.map((value, index) => value / without[index]!)),
         unit: '×',
         aim: { most: 2 },
-        note: `${before.toFixed(1)} ms before, ${during.toFixed(1)} ms during, ${after.toFixed(1)} ms after`
+        note: `median of ${during.length} pairs; ${summary(during)} during, ${summary(without)} without`
       },
       {
         figure: '  duration of the search',
-        value: seconds,
+        value: searchMs / 1000,
         unit: 's',
         aim: { most: SEARCH_MS_MAX / 1000 },
-        note: `${Math.round(bytes / 1e6)} MB read; the console and other programs used ${Math.round(others)} % CPU`
+        note: `${Math.round(search.bytes / 1e6)} MB read`
       }
     ]
   })
