@@ -1,8 +1,10 @@
 // The operations of a swarm simulation that reassign partitions: directly, throttled, through the queue, and canceled.
 
+import type { BrokerConfig } from '../../../src/config/keys.ts'
 import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
 import { copyingReplicas, isReassigning } from '../../../src/metadata/reassignment.ts'
 import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
+import type { SimCluster } from '../cluster.ts'
 import type { Feature } from './features.ts'
 import {
   movesText,
@@ -17,6 +19,10 @@ import type { Swarm } from './swarm.ts'
 
 const KAFKA_RATES = ['leader.replication.throttled.rate', 'follower.replication.throttled.rate']
 const KAFKA_LISTS = { 'leader.replication.throttled.replicas': '*', 'follower.replication.throttled.replicas': '*' }
+const INTERNAL_FACTOR_KEYS = [
+  ['__consumer_offsets', 'offsets.topic.replication.factor'],
+  ['__transaction_state', 'transaction.state.log.replication.factor']
+] as const
 
 export class MoveOperations implements OperationGroup {
   readonly operations: readonly Operation[] = [
@@ -132,6 +138,24 @@ export function findPendingMove({ moveQueue, topics }: MetadataImage): string | 
   }
   const [queued] = moveQueue.values()
   return queued && `${movesText([{ ...queued, topic: topics.get(queued.topicId)!.name }])} is queued`
+}
+
+/**
+ * Like `findPendingMove`, but also describes a move that the brokers are about to request: they restore the configured
+ * replication factor of an internal topic if another broker is available (B5).
+ */
+export function findDueMove({ brokers }: SimCluster, image: MetadataImage): string | undefined {
+  const pending = findPendingMove(image)
+  if (pending !== undefined) return pending
+  const available = brokers.filter(({ id }) => image.brokers.get(id)?.draining === false)
+  for (const [name, key] of INTERNAL_FACTOR_KEYS) {
+    const factor = (brokers[0]!.config as BrokerConfig)[key]
+    for (const [partition, { replicas }] of topicByName(image, name)?.partitions.entries() ?? []) {
+      if (replicas.length >= factor || available.every(({ id }) => replicas.includes(id))) continue
+      return `B5: ${name}-${partition} has ${replicas.length} of ${factor} replicas`
+    }
+  }
+  return undefined
 }
 
 /** Describes the replicas of all partitions, or of those of the topic `only`. */

@@ -7,7 +7,7 @@ import type { Random } from '../../../src/ports.ts'
 import type { SimNode } from '../sim-node.ts'
 import { KafkaConnections } from './kafka-connections.ts'
 import { produceBatch } from './kafka-writers.ts'
-import { assignmentOf, findPendingMove } from './move-operations.ts'
+import { assignmentOf, findDueMove } from './move-operations.ts'
 import type { Operator } from './operator.ts'
 import { pick } from './swarm-plan.ts'
 
@@ -20,15 +20,15 @@ export async function loseAndRestoreQuorum(operator: Operator, random: Random): 
   const { admin, swarm } = operator
   const { cluster } = swarm
   await operator.retryUntilSuccess(() => admin.alterConfigs(CLUSTER, { unset: ['balance.mode'] }))
-  await swarm.expectNo('every move has finished', SETTLED_WITHIN_MS, () => findPendingMove(cluster.image!))
-  const backup = decodeBackup((await admin.backupQuorum()).data, 'the backup')
+  const backup = await backUpSettledCluster(operator)
   pick(random, cluster.brokers).kill()
   await swarm.world.sleep(1_000)
   const connections = new KafkaConnections(swarm, WRITER, 1_000)
   for (const log of swarm.recorder.liveLogs) {
     await produceBatch(swarm, connections, { writer: WRITER, log, random }).catch(swarm.note)
   }
-  if (assignmentOf(backup.image) !== assignmentOf(cluster.image!)) swarm.fail('B3: partitions move without a cause')
+  const [before, after] = [assignmentOf(backup.image), assignmentOf(cluster.image!)]
+  if (before !== after) swarm.fail(`B3: partitions move without a cause: ${before}, then ${after}`)
   for (const node of cluster.brokers) node.losePower()
   for (const node of cluster.controllers) cluster.retire(node)
   const voter = cluster.addController({ join: true })
@@ -44,6 +44,17 @@ export async function loseAndRestoreQuorum(operator: Operator, random: Random): 
   await operator.retryUntilSuccess(() => admin.alterConfigs(CLUSTER, { unset: ['log.cleanup.paused'] }))
   swarm.used('restore')
   return voter
+}
+
+/** Checks the backup itself, because an automatic plan may be committed just after balance.mode has been unset. */
+async function backUpSettledCluster({ admin, swarm }: Operator): Promise<Backup> {
+  const { cluster } = swarm
+  let backup!: Backup
+  await swarm.expectNo('every move has finished', SETTLED_WITHIN_MS, async () => {
+    backup = decodeBackup((await admin.backupQuorum()).data, 'the backup')
+    return findDueMove(cluster, backup.image)
+  })
+  return backup
 }
 
 function restore(node: SimNode, backup: Backup): Promise<void> {

@@ -14,7 +14,7 @@ import { parseFeatures, type Feature } from './features.ts'
 import { KafkaConnections } from './kafka-connections.ts'
 import { readReplicas, rereadPartitions, runKafkaGroup, runDeniedClient } from './kafka-readers.ts'
 import { KafkaTransactions } from './kafka-writers.ts'
-import { findPendingMove } from './move-operations.ts'
+import { findDueMove } from './move-operations.ts'
 import { Operations } from './operations.ts'
 import { keepReplicaAway, runOutage } from './outage.ts'
 import { Prober } from './prober.ts'
@@ -160,7 +160,7 @@ async function runPhases(swarm: Swarm, nemesis: Nemesis): Promise<void> {
 
 async function expectSettled(swarm: Swarm): Promise<void> {
   const { cluster } = swarm
-  await swarm.expectNo('every move has finished', MOVED_WITHIN_MS, () => findPendingMove(cluster.image!))
+  await swarm.expectNo('every move has finished', MOVED_WITHIN_MS, () => findDueMove(cluster, cluster.image!))
   await swarm.expectNo('every replica is in sync', RECOVERED_WITHIN_MS, () => findUnderReplicated(cluster))
 }
 
