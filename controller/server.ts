@@ -53,6 +53,7 @@ import { userService } from './service/user-service.ts'
 import type { RaftStore } from './store/raft-store.ts'
 import { StrandedBrokers } from './stranded-brokers.ts'
 import { Maintenance } from './maintenance.ts'
+import { VoterAnnouncer } from './voter-announcer.ts'
 
 const CLOSE_GRACE_MS = 300
 const HANDOVER_WAIT_MS = 500
@@ -163,7 +164,6 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
   const releases = () => controllers().map(({ id }) => transport.releaseOf(id))
   const initialLevel = (): number => initialFeatureLevel(config['initial.feature.level'], releases())
   const maintenance = createMaintenance(config, ports, () => controller, initialLevel)
-  const { sessions } = maintenance
   const delays = new CancellableDelays(timers)
   const controller: ActiveController = new ActiveController({
     nodeId,
@@ -182,9 +182,11 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     },
     activated: () => {
       maintenance.start()
+      announcer.start()
     },
     deactivated: () => {
       maintenance.stop()
+      announcer.stop()
       for (const stream of [...brokerStreams]) stream.redirect()
     },
     applied: (data, delta, image) => {
@@ -230,17 +232,18 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     quotas: new Quotas(clock, () => controller.image.quotas),
     readiness,
     recovery,
-    sessions,
+    sessions: maintenance.sessions,
     balancer: maintenance.balancer,
     loadReports: maintenance.loadReports,
     transport
   }
+  const announcer: VoterAnnouncer = createVoterAnnouncer(ports, services)
   return {
     config,
     controller,
     directory,
     driver,
-    sessions,
+    sessions: maintenance.sessions,
     transport,
     forwarder,
     join: new QuorumJoin({ nodeId, network, logger, delays, driver, seeds: configured }),
@@ -444,6 +447,21 @@ function createStrandedBrokers(
     takeOver: (id, onFailure) => {
       boundary.spawn(takeOver(id, onFailure))
     }
+  })
+}
+
+function createVoterAnnouncer(
+  ports: Ports,
+  { config, controller, driver, recovery }: ServiceDependencies
+): VoterAnnouncer {
+  return new VoterAnnouncer({
+    clusterId: config['cluster.id'],
+    boundary: new ErrorBoundary(ports, { task: 'voter announcement' }),
+    network: ports.network,
+    logger: ports.logger,
+    image: () => controller.image,
+    membership: () => driver.raft.committedMembership,
+    recoveryEpoch: () => recovery.epoch
   })
 }
 

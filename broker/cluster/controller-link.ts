@@ -52,7 +52,7 @@ export class ControllerLink {
   #hinted: string | undefined
   /** The voters that the active controller has reported. Empty if the quorum's membership has never changed. */
   #learned: readonly NodeEndpoint[]
-  /** The voters according to a broker that is in contact with the active controller, while this one is not. */
+  /** The voters that the active controller or another broker has sent while this broker could not find the quorum. */
   #suggested: readonly NodeEndpoint[] = []
   #failedAttempts = SEEDS_AFTER_ATTEMPTS
   #closed = false

@@ -10,6 +10,7 @@ import { ErrorCode, WeirError } from '../../src/base/error-code.ts'
 import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
 import {
   stream,
+  unary,
   type Handler,
   type Logger,
   type MessageStream,
@@ -91,9 +92,7 @@ export class PeerMonitor {
       this.#incoming.add(incoming)
       incoming.handle({
         message: ({ brokerId, quorum }) => {
-          if (quorum?.clusterId === this.#deps.clusterId && this.#deps.isWithoutController()) {
-            this.#deps.quorum?.suggestVoters(quorum.voters)
-          }
+          this.#receiveHint(quorum)
           const response = this.#deps.isWithoutController() ? { withoutController: true } : {}
           if (!incoming.send(response)) incoming.destroy('the peer is not reading ping responses')
           const peer = this.#peers.get(brokerId)
@@ -108,6 +107,14 @@ export class PeerMonitor {
           this.#incoming.delete(incoming)
         }
       })
+    })
+  }
+
+  /** The gRPC handler that receives the voters from the active controller. */
+  get votersHandler(): Handler {
+    return unary(methods.replica.suggestVoters, (hint) => {
+      this.#receiveHint(hint)
+      return Promise.resolve({})
     })
   }
 
@@ -168,6 +175,11 @@ export class PeerMonitor {
     peer.roundsWithoutResponse++
     peer.roundsWithoutPing++
     this.#update(id)
+  }
+
+  #receiveHint(hint: PingRequest['quorum']): void {
+    if (hint?.clusterId !== this.#deps.clusterId || !this.#deps.isWithoutController()) return
+    this.#deps.quorum?.suggestVoters(hint.voters)
   }
 
   #quorumHint(): Pick<PingRequest, 'quorum'> {

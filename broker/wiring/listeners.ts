@@ -244,6 +244,7 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
   })
   return [
     ...forNodesOnly('broker', (ping: PingRequest) => ping.brokerId, [peers.handler]),
+    ...forNodesOnly('controller', () => undefined, [peers.votersHandler]),
     ...forNodesOnly('broker', ({ open }: Partial<ReplicaRequest>) => open?.replicaId, [
       ...replication,
       ...transactionLinks({ access, clock, image, replicas, timers, transactions })

@@ -200,7 +200,8 @@ export const ACTIONS = {
     'Raft/Exchange',
     'BrokerLink/ReportLogEnds',
     'BrokerLink/ReportLoad',
-    'Replica/Ping'
+    'Replica/Ping',
+    'Replica/SuggestVoters'
   )
 } satisfies Readonly<Record<string, Action>>
 

@@ -224,6 +224,7 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'Replica/ReadCopy',
   'Replica/KnownEpoch',
   'Replica/Ping',
+  'Replica/SuggestVoters',
   'Replica/WriteMarkers',
   'Replica/JoinTransaction',
   'Raft/Exchange',

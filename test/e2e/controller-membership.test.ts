@@ -36,7 +36,7 @@ describe('changing the controllers', () => {
       await cluster.controller(1).kill()
       await present.kill()
       expect((await weir.admin.describeQuorum()).voters).to.have.length(1)
-      // Only the stored voters lead the first broker to the quorum, and only that broker leads the second one there.
+      // The first broker has stored the voters, and the second one has to be told.
       await Promise.all([present.start(), absent.start()])
       await cluster.ready()
       const kafka = await KafkaClient.connect(absent.kafkaAddress)
@@ -74,7 +74,11 @@ describe('changing the controllers', () => {
     expect((await weirQuorum(['status', '--format', 'json'])).json()).to.include({ leaderId: id })
   })
 
-  it('works with TLS and authorization', async () => {
+  it('works with TLS and authorization', () => replaceSecureController(false))
+
+  it('tells a broker the voters over TLS if it was down during the change', () => replaceSecureController(true))
+
+  async function replaceSecureController(stopsBroker: boolean): Promise<void> {
     const dir = mkdtempSync(join(tmpdir(), 'weir-membership-'))
     const ports = new PortReservations()
     const secure = await secureCluster(dir)
@@ -89,20 +93,26 @@ describe('changing the controllers', () => {
       cluster.controllers
     )
     added.address = `127.0.0.1:${await ports.reserve()}`
-    const weir = await secure.asAdmin()
+    const tls = { ca: secure.ca, cert: secure.adminCert }
+    const bootstrap = stopsBroker ? [cluster.controller(1).address, added.address] : cluster.bootstrap
+    const weir = await connect({ bootstrap, tls })
     try {
       await added.start()
       await until(async () => {
         const { warnings } = await weir.admin.describeHealth()
         return warnings.some(({ code }) => code === 'controller-learner') ? undefined : 'there is no learner'
       })
+      const broker = cluster.broker(1)
+      if (stopsBroker) await broker.stop()
       await weir.admin.addController({ id: 2, address: added.address })
       expect(await weir.admin.removeController(1)).to.include({ leaderId: 2 })
       await cluster.controller(1).kill()
+      if (stopsBroker) await broker.start()
+      await until(() => Promise.resolve(broker.isActive ? undefined : 'the broker is not active'))
       await weir.admin.createTopic({ name: 'after', partitions: 1, replicationFactor: 1 })
     } finally {
       await Promise.all([weir.close(), added.kill(), ports.release()])
       rmSync(dir, { recursive: true })
     }
-  })
+  }
 })

@@ -2,7 +2,24 @@
 
 import { expect } from 'chai'
 
-import { scenario } from './scenario.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import { scenario, type Scenario } from './scenario.ts'
+import type { SimNode } from './sim-node.ts'
+
+/** Replaces all voters with a new one, without the help of a broker. Resolves with the removed controllers. */
+async function replaceVoters({ cluster, world }: Scenario): Promise<readonly SimNode[]> {
+  const old = [...cluster.controllers]
+  const voter = cluster.addController({ join: true })
+  voter.start()
+  const { network } = cluster.clientPorts('operator')
+  const [first, last] = [network.dial(old[0]!.address), network.dial(voter.address)]
+  const request = { id: voter.id, address: voter.address, learnerOnly: false }
+  await world.sleep(1_000)
+  expect(await first.call(methods.admin.addController, request, 5_000)).to.have.property('voter', true)
+  for (const { id } of old) await last.call(methods.admin.removeController, { id, learnerOnly: false }, 5_000)
+  expect(cluster.voters.map(({ id }) => id)).to.deep.equal([voter.id])
+  return old
+}
 
 describe('membership scenarios', () => {
   // An operator who is told that a controller is no member deletes its data, but an uncommitted removal can be reverted.
@@ -27,5 +44,41 @@ describe('membership scenarios', () => {
       await weir.admin.removeController(3)
       for (const node of cluster.controllers) node.losePower()
       expect(cluster.voters.map(({ id }) => id)).to.deep.equal([1, 2])
+    }))
+
+  it('remembers the voters across a restart of a broker, while no other node can tell it', () =>
+    scenario(1, 1, async (fixture) => {
+      const { cluster, world } = fixture
+      for (const node of await replaceVoters(fixture)) cluster.retire(node)
+      await world.sleep(1_000)
+      for (const node of [...cluster.controllers, ...cluster.brokers]) node.losePower()
+      const broker = cluster.node('b1')
+      broker.start()
+      await world.sleep(1_000)
+      const peer = cluster.clientPorts('monitor').network.dial(broker.address)
+      const { controllers } = await peer.call(methods.node.describeNode, {}, 1_000)
+      expect(controllers.map(({ id }) => id)).to.deep.equal([4])
+    }))
+
+  // Swarm seed 181415: only brokers passed the voters on, so none found the quorum if none had seen the change.
+  it('finds the quorum after all voters were replaced while every broker was down', () =>
+    scenario(1, 1, async (fixture) => {
+      const { cluster, world } = fixture
+      for (const node of cluster.brokers) node.kill()
+      for (const node of await replaceVoters(fixture)) cluster.retire(node)
+      for (const node of cluster.brokers) node.start()
+      expect(await world.until(() => cluster.isFullyUp, 10_000)).to.equal(true)
+    }))
+
+  it('finds the quorum after all voters were replaced while every broker was cut off, and the old ones still run', () =>
+    scenario(1, 1, async (fixture) => {
+      const { cluster, world } = fixture
+      const heal = cluster.split(['b1', 'b2', 'b3'], ['c1', 'c2', 'c3', 'c4'])
+      await replaceVoters(fixture)
+      const fencedCount = () => [...cluster.image!.brokers.values()].filter(({ fenced }) => fenced).length
+      expect(await world.until(() => fencedCount() === 3, 10_000)).to.equal(true)
+      await world.sleep(30_000)
+      heal()
+      expect(await world.until(() => fencedCount() === 0, 10_000)).to.equal(true)
     }))
 })

@@ -247,6 +247,7 @@ export type ScramCredential = Message<import('./weir/v1/ScramCredential.ts').Scr
 export type SegmentDescription = Message<import('./weir/v1/SegmentDescription.ts').SegmentDescription__Output>
 export type StalledMoves = Message<import('./weir/v1/StalledMoves.ts').StalledMoves__Output>
 export type Status = Message<import('./weir/v1/Status.ts').Status__Output>
+export type SuggestVotersResponse = Message<import('./weir/v1/SuggestVotersResponse.ts').SuggestVotersResponse__Output>
 export type TopicDescription = Message<import('./weir/v1/TopicDescription.ts').TopicDescription__Output>
 export type TopicListing = Message<import('./weir/v1/TopicListing.ts').TopicListing__Output>
 export type TopicMetadata = Message<import('./weir/v1/TopicMetadata.ts').TopicMetadata__Output>

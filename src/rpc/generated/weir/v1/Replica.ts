@@ -8,10 +8,12 @@ import type { KnownEpochRequest as _weir_v1_KnownEpochRequest, KnownEpochRequest
 import type { KnownEpochResponse as _weir_v1_KnownEpochResponse, KnownEpochResponse__Output as _weir_v1_KnownEpochResponse__Output } from '../../weir/v1/KnownEpochResponse.ts';
 import type { PingRequest as _weir_v1_PingRequest, PingRequest__Output as _weir_v1_PingRequest__Output } from '../../weir/v1/PingRequest.ts';
 import type { PingResponse as _weir_v1_PingResponse, PingResponse__Output as _weir_v1_PingResponse__Output } from '../../weir/v1/PingResponse.ts';
+import type { QuorumHint as _weir_v1_QuorumHint, QuorumHint__Output as _weir_v1_QuorumHint__Output } from '../../weir/v1/QuorumHint.ts';
 import type { ReadCopyRequest as _weir_v1_ReadCopyRequest, ReadCopyRequest__Output as _weir_v1_ReadCopyRequest__Output } from '../../weir/v1/ReadCopyRequest.ts';
 import type { ReadCopyResponse as _weir_v1_ReadCopyResponse, ReadCopyResponse__Output as _weir_v1_ReadCopyResponse__Output } from '../../weir/v1/ReadCopyResponse.ts';
 import type { ReplicaRequest as _weir_v1_ReplicaRequest, ReplicaRequest__Output as _weir_v1_ReplicaRequest__Output } from '../../weir/v1/ReplicaRequest.ts';
 import type { ReplicaResponse as _weir_v1_ReplicaResponse, ReplicaResponse__Output as _weir_v1_ReplicaResponse__Output } from '../../weir/v1/ReplicaResponse.ts';
+import type { SuggestVotersResponse as _weir_v1_SuggestVotersResponse, SuggestVotersResponse__Output as _weir_v1_SuggestVotersResponse__Output } from '../../weir/v1/SuggestVotersResponse.ts';
 import type { WriteMarkersRequest as _weir_v1_WriteMarkersRequest, WriteMarkersRequest__Output as _weir_v1_WriteMarkersRequest__Output } from '../../weir/v1/WriteMarkersRequest.ts';
 import type { WriteMarkersResponse as _weir_v1_WriteMarkersResponse, WriteMarkersResponse__Output as _weir_v1_WriteMarkersResponse__Output } from '../../weir/v1/WriteMarkersResponse.ts';
 
@@ -53,6 +55,15 @@ export interface ReplicaClient extends grpc.Client {
   readCopy(argument: _weir_v1_ReadCopyRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReadCopyResponse__Output>): grpc.ClientUnaryCall;
   readCopy(argument: _weir_v1_ReadCopyRequest, callback: grpc.requestCallback<_weir_v1_ReadCopyResponse__Output>): grpc.ClientUnaryCall;
   
+  SuggestVoters(argument: _weir_v1_QuorumHint, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SuggestVotersResponse__Output>): grpc.ClientUnaryCall;
+  SuggestVoters(argument: _weir_v1_QuorumHint, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_SuggestVotersResponse__Output>): grpc.ClientUnaryCall;
+  SuggestVoters(argument: _weir_v1_QuorumHint, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SuggestVotersResponse__Output>): grpc.ClientUnaryCall;
+  SuggestVoters(argument: _weir_v1_QuorumHint, callback: grpc.requestCallback<_weir_v1_SuggestVotersResponse__Output>): grpc.ClientUnaryCall;
+  suggestVoters(argument: _weir_v1_QuorumHint, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SuggestVotersResponse__Output>): grpc.ClientUnaryCall;
+  suggestVoters(argument: _weir_v1_QuorumHint, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_SuggestVotersResponse__Output>): grpc.ClientUnaryCall;
+  suggestVoters(argument: _weir_v1_QuorumHint, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SuggestVotersResponse__Output>): grpc.ClientUnaryCall;
+  suggestVoters(argument: _weir_v1_QuorumHint, callback: grpc.requestCallback<_weir_v1_SuggestVotersResponse__Output>): grpc.ClientUnaryCall;
+  
   WriteMarkers(argument: _weir_v1_WriteMarkersRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_WriteMarkersResponse__Output>): grpc.ClientUnaryCall;
   WriteMarkers(argument: _weir_v1_WriteMarkersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_WriteMarkersResponse__Output>): grpc.ClientUnaryCall;
   WriteMarkers(argument: _weir_v1_WriteMarkersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_WriteMarkersResponse__Output>): grpc.ClientUnaryCall;
@@ -75,6 +86,8 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
   
   ReadCopy: grpc.handleUnaryCall<_weir_v1_ReadCopyRequest__Output, _weir_v1_ReadCopyResponse>;
   
+  SuggestVoters: grpc.handleUnaryCall<_weir_v1_QuorumHint__Output, _weir_v1_SuggestVotersResponse>;
+  
   WriteMarkers: grpc.handleUnaryCall<_weir_v1_WriteMarkersRequest__Output, _weir_v1_WriteMarkersResponse>;
   
 }
@@ -85,5 +98,6 @@ export interface ReplicaDefinition extends grpc.ServiceDefinition {
   KnownEpoch: MethodDefinition<_weir_v1_KnownEpochRequest, _weir_v1_KnownEpochResponse, _weir_v1_KnownEpochRequest__Output, _weir_v1_KnownEpochResponse__Output>
   Ping: MethodDefinition<_weir_v1_PingRequest, _weir_v1_PingResponse, _weir_v1_PingRequest__Output, _weir_v1_PingResponse__Output>
   ReadCopy: MethodDefinition<_weir_v1_ReadCopyRequest, _weir_v1_ReadCopyResponse, _weir_v1_ReadCopyRequest__Output, _weir_v1_ReadCopyResponse__Output>
+  SuggestVoters: MethodDefinition<_weir_v1_QuorumHint, _weir_v1_SuggestVotersResponse, _weir_v1_QuorumHint__Output, _weir_v1_SuggestVotersResponse__Output>
   WriteMarkers: MethodDefinition<_weir_v1_WriteMarkersRequest, _weir_v1_WriteMarkersResponse, _weir_v1_WriteMarkersRequest__Output, _weir_v1_WriteMarkersResponse__Output>
 }

@@ -1,0 +1,8 @@
+// Original file: proto/replica.proto
+
+
+export interface SuggestVotersResponse {
+}
+
+export interface SuggestVotersResponse__Output {
+}
