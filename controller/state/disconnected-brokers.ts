@@ -48,8 +48,9 @@ function decide(
 ): PartitionUpdate | undefined {
   const lostBy = (id: number) => disconnections.get(id) ?? []
   const reachedBy = (id: number, among: readonly number[]) => among.filter((other) => !lostBy(id).includes(other))
-  const unfenced = old.replicas.filter(unfencedIn(image))
-  const reach = (id: number) => reachedBy(id, unfenced).length
+  // A draining broker cannot join the ISR, so it counts only if it is already a member.
+  const usable = old.replicas.filter((id) => (old.isr.includes(id) ? unfencedIn(image) : activeIn(image))(id))
+  const reach = (id: number) => reachedBy(id, usable).length
   // Prefer the broker that can reach more replicas. If two brokers reach equally many, prefer the one with fewer
   // unreachable peers in the whole cluster. With only two replicas, this second rule always decides.
   const betterFirst = (a: number, b: number) => reach(b) - reach(a) || lostBy(a).length - lostBy(b).length
@@ -59,10 +60,13 @@ function decide(
   // If the current leader can still commit, consider only the ISR members that it cannot reach. Electing any other
   // member would leave the current leader in the ISR. The current leader could then be re-elected if the new leader had
   // a full disk or a corrupt replica.
-  const best = old.replicas
-    .filter((id) => old.isr.includes(id) && activeIn(image)(id) && !unresponsive.includes(id))
+  const candidates = usable
+    .filter((id) => old.isr.includes(id) && !unresponsive.includes(id))
     .filter((id) => !canCommit || (reach(id) >= minIsr && !remaining.includes(id)))
-    .sort(betterFirst)[0]
+    .sort(betterFirst)
+  const active = candidates.filter(activeIn(image))
+  // A broker drains for as long as it is being decommissioned. It is elected only if no other broker could commit.
+  const best = canCommit ? active[0] : ([...active, ...candidates].find((id) => reach(id) >= minIsr) ?? active[0])
   if (best !== undefined && betterFirst(best, old.leader) < 0) {
     // Elect the best-connected ISR member. Do so even if that member reaches too few replicas to commit. A replica that
     // is added later can then catch up with this leader.

@@ -12,6 +12,8 @@ interface DisconnectionCase {
   /** The pairs of brokers that cannot reach each other, such as `12 13` for 1–2 and 1–3. */
   readonly cuts: string
   readonly unresponsive?: readonly number[]
+  /** A broker that is being decommissioned. */
+  readonly draining?: number
   readonly expected: { readonly leader: number; readonly isr: readonly number[] }
 }
 
@@ -104,6 +106,48 @@ const CASES: readonly DisconnectionCase[] = [
     minIsr: 2,
     cuts: '13 14 15 23 24 25',
     expected: { leader: 3, isr: [3, 4, 5] }
+  },
+  {
+    title: 'a draining broker is elected if no other ISR member could commit',
+    replicas: [1, 2, 3],
+    isr: [1, 2],
+    minIsr: 2,
+    cuts: '12 13',
+    draining: 2,
+    expected: { leader: 2, isr: [2] }
+  },
+  {
+    title: 'a draining broker is not elected if an active one could commit',
+    replicas: [1, 2, 3],
+    minIsr: 2,
+    cuts: '12 13',
+    draining: 2,
+    expected: { leader: 3, isr: [2, 3] }
+  },
+  {
+    title: 'a draining broker does not replace a leader that can commit',
+    replicas: [1, 2],
+    minIsr: 1,
+    cuts: '12 13',
+    draining: 2,
+    expected: { leader: 1, isr: [1] }
+  },
+  {
+    title: 'a draining broker is not elected if it could not commit either',
+    replicas: [1, 2],
+    minIsr: 2,
+    cuts: '12 13',
+    draining: 2,
+    expected: { leader: 1, isr: [1, 2] }
+  },
+  {
+    title: 'the ISR does not shrink around a broker that reaches only a draining replica outside the ISR',
+    replicas: [1, 2, 3],
+    isr: [1, 2],
+    minIsr: 2,
+    cuts: '12 13',
+    draining: 3,
+    expected: { leader: 2, isr: [1, 2] }
   }
 ]
 
@@ -117,11 +161,12 @@ function avoid(cluster: StateCluster, cuts: string, unresponsive: readonly numbe
 }
 
 describe('disconnected brokers', () => {
-  for (const { title, replicas, isr = replicas, minIsr, cuts, unresponsive, expected } of CASES) {
+  for (const { title, replicas, isr = replicas, minIsr, cuts, unresponsive, draining, expected } of CASES) {
     it(title, () => {
       const cluster = new StateCluster().brokers(1, 2, 3, 4, 5)
       cluster.create('t', { assignment: [replicas], configs: [{ key: 'min.insync.replicas', value: `${minIsr}` }] })
       cluster.setIsr(isr)
+      if (draining !== undefined) cluster.run({ kind: 'decommissionBroker', brokerId: draining, moves: [] })
       avoid(cluster, cuts, unresponsive)
       expect(cluster.partition()).to.deep.include({ ...expected, leaderRecovering: false })
       expect(avoid(cluster, cuts, unresponsive), 'changes by a second command').to.equal(0)
