@@ -124,12 +124,22 @@ export class Durability {
    * remove or replace. `end` is the current log end offset. Rejects with DiskError.
    */
   async releaseJournal(end: number): Promise<void> {
-    const { dir, journal } = this.#deps
     this.journalCursor.reset()
-    await journal.release(this.journalCursor.name, async () => {
-      await this.flush(end)
-      if (this.#state.isOffline) throw new DiskError('EIO', dir, `${dir}: the log is offline`)
-    })
+    await this.#deps.journal.release(this.journalCursor.name, () => this.#flushOrThrow(end))
+  }
+
+  /**
+   * Completes the pending syncs and snapshots of sealed segments, which a later flush could not do once the segments
+   * have been replaced. `end` is the current log end offset. Rejects with DiskError.
+   */
+  async flushSealed(end: number): Promise<void> {
+    if (this.#unsynced.length > 0) await this.#flushOrThrow(end)
+  }
+
+  async #flushOrThrow(end: number): Promise<void> {
+    const { dir } = this.#deps
+    await this.flush(end)
+    if (this.#state.isOffline) throw new DiskError('EIO', dir, `${dir}: the log is offline`)
   }
 
   /**

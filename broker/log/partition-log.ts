@@ -154,6 +154,7 @@ export class PartitionLog {
           this.#tail.dropBefore(offset)
         },
         runExclusive: (act) => this.#runExclusive(act),
+        flushSealed: () => this.#durability.flushSealed(this.#logEndOffset),
         releaseJournal: () => this.#durability.releaseJournal(this.#logEndOffset)
       },
       this.#segments,

@@ -3,6 +3,7 @@
 
 import { expect } from 'chai'
 
+import { Flusher } from '../../broker/log/flusher.ts'
 import type { LogConfig } from '../../broker/log/log-config.ts'
 import type { PartitionLog } from '../../broker/log/partition-log.ts'
 import { isControl, isTransactional } from '../../src/records/batch.ts'
@@ -155,6 +156,28 @@ describe('compaction', () => {
       await check(again.log, before, cleanedOffset, `seed ${seed}`)
       expect(again.fixture.metrics.lost).to.equal(0)
     }
+  })
+
+  it('keeps the log online if it replaces a segment that is still waiting for the flusher', async () => {
+    const stalledFlusher = new Flusher(1, () => {})
+    const fixture = await createLogFixture({ flusher: stalledFlusher })
+    const log = await fixture.open({}, CONFIG)
+    const append = (valueBytes: number) => {
+      const record = { key: utf8('key'), value: new Uint8Array(valueBytes), headers: [], timestamp: 5_000 }
+      expect(log.append(buildBatch([record]), 0).ok).to.equal(true)
+    }
+    append(100)
+    append(100)
+    await log.flushNow()
+    log.setHighWatermark(2)
+    append(500)
+    expect(log.segments).to.equal(2)
+
+    await compact(log, fixture)
+    await fixture.time.advance(1)
+    await log.flushNow()
+    expect(fixture.logger.lines).to.deep.equal([])
+    expect(committedIn(await readAll(log)).map(({ offset }) => offset)).to.deep.equal([1, 2])
   })
 
   it('loses no records on a crash or power loss between any two file operations', async () => {

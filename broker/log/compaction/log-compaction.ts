@@ -37,6 +37,8 @@ interface CompactedLog {
    * offline.
    */
   runExclusive(act: () => Promise<void>): Promise<void>
+  /** See `Durability.flushSealed`. Call it within `runExclusive`. */
+  flushSealed(): Promise<void>
   /** See `Durability.releaseJournal`. Call it within `runExclusive`. */
   releaseJournal(): Promise<void>
 }
@@ -374,6 +376,7 @@ export class LogCompaction {
     })
     let isReplaced = false
     await this.#log.runExclusive(async () => {
+      await this.#log.flushSealed()
       await this.#log.releaseJournal()
       // Retention may have deleted some of the old segments in the meantime.
       if (!isStillValid() || !this.#segments.includes(group)) return
