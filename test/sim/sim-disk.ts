@@ -58,6 +58,8 @@ export class SimDisk {
   syncMs = 0.8
   /** True if an injected fault may crash the running process. */
   isFaulty = false
+  /** True if a fault was ever injected. The errors that it causes can be reported after the disk has been healed. */
+  wasFaulty = false
   /** True if the faults affect only the journal's files. They are then no excuse for a log that is not durable. */
   isOnlyJournalFaulty = false
   /** True if durable bytes were discarded, so the offsets that the broker reports may be wrong. */
@@ -162,14 +164,14 @@ export class SimDisk {
    * `heal` is called.
    */
   failNext(op: DiskOperation, path: RegExp, code: string, once = true): void {
-    this.isFaulty = true
+    this.isFaulty = this.wasFaulty = true
     this.#faults.push({ op, path, code, once })
   }
 
   /** Simulates another program filling the volume, which leaves `freeBytes` free until `heal` is called. */
   fill(freeBytes: number): void {
     this.#freeBytes = freeBytes
-    this.isFaulty = true
+    this.isFaulty = this.wasFaulty = true
   }
 
   /** Stalls the disk for `ms`. Asynchronous operations that start during the stall do not complete until it ends. */

@@ -10,6 +10,7 @@ import type { RaftDriver } from '../../controller/raft-driver.ts'
 import { startController, type RunningController } from '../../controller/server.ts'
 import type { BrokerConfig, ControllerConfig } from '../../src/config/keys.ts'
 import type { Logger, Ports } from '../../src/ports.ts'
+import { VOTERS_FILE } from '../../src/storage/file-names.ts'
 import { BufferedDisk } from './buffered-disk.ts'
 import type { SimNetwork } from './sim-network.ts'
 import { noMetrics, SimClock, timePorts, traceLogger } from './sim-ports.ts'
@@ -19,6 +20,16 @@ import { tcpPort } from './sim-tcp.ts'
 import { SimStores } from './sim-kv.ts'
 import { ProcessLifetime } from './process-lifetime.ts'
 import { type World } from './world.ts'
+
+/** The messages with which a broker reports a failed file operation that it survives. */
+const STORAGE_ERRORS: ReadonlySet<string> = new Set([
+  'partition log is offline',
+  'partition is offline after a disk error',
+  'unexpected error during log compaction',
+  'failed to truncate partition log',
+  'failed to replay the journal into a log',
+  'journal I/O failed, syncing each log separately until the journal is re-created'
+])
 
 export interface BrokerInternals {
   readonly logs: LogManager
@@ -119,6 +130,15 @@ export class SimNode {
     if (this.#lifetime === undefined) return this.failure ?? 'down'
     const server = this.#server
     return server === undefined ? 'starting' : 'state' in server ? server.state() : 'running'
+  }
+
+  /** The addresses of the controllers that this broker knows from its configuration and its file of voters. */
+  get knownControllers(): readonly string[] {
+    const file = this.disk.peek(`${this.dir}/${VOTERS_FILE}`)
+    const bytes = Buffer.alloc(file?.size ?? 0)
+    file?.read(bytes, 0)
+    const stored = bytes.toString().match(/(?<=@)[^,\n]+/g) ?? []
+    return [...this.config.controllers.map(({ address }) => address), ...stored]
   }
 
   /** Edits the node's configuration file, which takes effect at the next start. */
@@ -227,6 +247,9 @@ export class SimNode {
   #logger(lifetime: ProcessLifetime): Logger {
     return traceLogger(this.#world, lifetime, (level, text) => {
       if (level !== 'info') this.loggedProblems.add(text)
+      if (STORAGE_ERRORS.has(text) && !this.disk.wasFaulty) {
+        this.#world.fail('disk', `S12: ${this.name} reports a storage error although its disk has no fault: ${text}`)
+      }
       if (text === 'balancing automatically') this.automaticPlans++
       if (this.wasWiped && text === 'controller became a voter') {
         this.#world.coverage.reached('a wiped controller becomes a voter again')

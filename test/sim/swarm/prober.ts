@@ -112,7 +112,10 @@ export class Prober {
       const { topology } = this
       if (isTaken) progress.succeeded(state)
       else progress.failed({ beganMs, endedMs: world.nowMs }, state, topology && { topology, withinMs: this.#withinMs })
+      const probedEnd = log.endOffset
       await world.sleep(Math.max(0, beganMs + PROBE_EVERY_MS - world.nowMs))
+      // One outage can end and the next can begin between two failed probes.
+      if (!isTaken && log.endOffset > probedEnd) progress.succeeded(this.#stateOf(log) ?? state)
     }
     this.#progress.delete(log)
   }
