@@ -185,6 +185,8 @@ function verifyTransaction(
       producer,
       verify,
       pending.boundary.guard((verifyError) => {
+        // As in Kafka, a later batch cannot overtake an unverified one, even if the error is not retriable.
+        if (verifyError !== undefined) partition.log.expectRetry(batch)
         const rejected = verifyError ?? checkSameLeader(deps, request, valid)
         if (rejected === undefined) recompress(deps, request, valid, pending, index)
         else pending.rejectBatch(index, valid, rejected)

@@ -79,3 +79,17 @@ export function lastApiOf(history: readonly Exchange[]): string | undefined {
   const step = history.at(-1)?.step
   return step !== undefined && 'api' in step ? step.api : undefined
 }
+
+/** Returns a Fetch request and the earlier requests of its session, whose partitions the broker remembers. */
+export function sessionRequests(request: Struct, history: readonly Exchange[]): Struct[] {
+  if (Number(request['sessionEpoch']) <= 0) return [request]
+  const earlier = callsOf(history, 'Fetch').filter(({ response }) => response['sessionId'] === request['sessionId'])
+  return [...earlier.map((call) => call.request), request]
+}
+
+/** True if `within` sets or describes a byte rate or connection rate quota that is not an integer. */
+export function hasFractionalRate(within: unknown): boolean {
+  return structsIn(within).some(
+    ({ key, value, remove }) => /(byte|creation)_rate$/.test(String(key)) && remove !== true && !Number.isInteger(value)
+  )
+}

@@ -12,10 +12,12 @@ import {
   callsOf,
   errorAt,
   hasErrors,
+  hasFractionalRate,
   isCausedByDuplicate,
   lastApiOf,
   nameOf,
   sentFor,
+  sessionRequests,
   structsIn
 } from './difference-patterns.ts'
 import { NOW } from './fields.ts'
@@ -516,7 +518,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       'None for Java, librdkafka and franz-go, which send -1 and detect truncation with OffsetForLeaderEpoch. ' +
       'kafka-python 3 sends an epoch, but also validates its position when it sees a new leader epoch. ' +
       '`@platformatic/kafka` sends an epoch and ignores the reported divergence',
-    allows: ({ api, version, request, kafka, kafkaParents, weirParents }) =>
+    allows: ({ api, version, request, history, kafka, kafkaParents, weirParents }) =>
       api === 'Fetch' &&
       version >= 12 &&
       ['NONE', 'OFFSET_OUT_OF_RANGE'].includes(errorAt(weirParents) ?? '') &&
@@ -525,7 +527,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
         (one) =>
           (isStruct(one['divergingEpoch']) ||
             (errorAt([one]) === 'OFFSET_OUT_OF_RANGE' && errorAt(weirParents) === 'NONE')) &&
-          structsIn(request).some(
+          structsIn(sessionRequests(request, history)).some(
             ({ partition, lastFetchedEpoch }) => partition === one['partitionIndex'] && Number(lastFetchedEpoch) >= 0
           )
       ),
@@ -572,12 +574,14 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'All quotas are stored and applied as floating-point numbers',
     cost: 'Such a quota cannot be copied to Kafka',
     allows: (one) =>
-      one.api === 'AlterClientQuotas' &&
-      hasErrors(one, 'INVALID_REQUEST', 'NONE') &&
-      structsIn(one.request).some(
-        ({ key, value, remove }) =>
-          /(byte|creation)_rate$/.test(String(key)) && remove === false && !Number.isInteger(value)
-      ),
+      (one.api === 'AlterClientQuotas' &&
+        hasErrors(one, 'INVALID_REQUEST', 'NONE') &&
+        hasFractionalRate(one.request)) ||
+      // If a request lists an entity twice, its error hides whether the first entry was applied.
+      (one.api === 'DescribeClientQuotas' &&
+        one.kafka === undefined &&
+        hasFractionalRate(one.weir) &&
+        callsOf(one.history, 'AlterClientQuotas').some(({ request }) => hasFractionalRate(request))),
     changesState: true
   },
   {

@@ -35,7 +35,8 @@ export function checkHeartbeat(request: ConsumerHeartbeat, clientId: string): Fa
   if (rackId?.trim() === '') return invalid('rackId must not be empty')
   if (memberEpoch < STATIC_LEAVE_EPOCH)
     return invalid(`invalid member epoch ${memberEpoch}: expected at least ${STATIC_LEAVE_EPOCH}`)
-  if (memberId === '' && memberEpoch !== JOIN_EPOCH) return invalid('memberId must not be empty')
+  if (memberId === '' && (memberEpoch > JOIN_EPOCH || memberEpoch === LEAVE_EPOCH))
+    return invalid('memberId must not be empty')
   if (memberEpoch === STATIC_LEAVE_EPOCH && instanceId === null) {
     return invalid('leaving the group temporarily requires an instanceId')
   }

@@ -124,8 +124,10 @@ export function fetchHandler(deps: KafkaFetchDependencies): ApiHandler {
       partition.sentLogStartOffset = outcome.fault === undefined ? outcome.logStartOffset : NOT_SENT
       partition.previousFault = outcome.fault?.code ?? 0
       if (session === undefined) continue
-      if (outcome.bytes > 0) session.moveToEnd(partition)
-      else if (outcome.fault === undefined && outcome.highWatermark === partition.offset && scope !== 'log end') {
+      if (outcome.bytes > 0) {
+        // As in Kafka, the request that creates a session leaves the partitions in the order that the client chose.
+        if (!isFull) session.moveToEnd(partition)
+      } else if (outcome.fault === undefined && outcome.highWatermark === partition.offset && scope !== 'log end') {
         const replica = findIdleReplica(deps, client.principal, partition, byId, request.rackId)
         if (replica !== undefined) session.markIdle(read!, partition, replica.watchers)
       }
