@@ -10,7 +10,6 @@ import type { RaftDriver } from '../../controller/raft-driver.ts'
 import { startController, type RunningController } from '../../controller/server.ts'
 import type { BrokerConfig, ControllerConfig } from '../../src/config/keys.ts'
 import type { Logger, Ports } from '../../src/ports.ts'
-import { VOTERS_FILE } from '../../src/storage/file-names.ts'
 import { BufferedDisk } from './buffered-disk.ts'
 import type { SimNetwork } from './sim-network.ts'
 import { noMetrics, SimClock, timePorts, traceLogger } from './sim-ports.ts'
@@ -130,15 +129,6 @@ export class SimNode {
     if (this.#lifetime === undefined) return this.failure ?? 'down'
     const server = this.#server
     return server === undefined ? 'starting' : 'state' in server ? server.state() : 'running'
-  }
-
-  /** The addresses of the controllers that this broker knows from its configuration and its file of voters. */
-  get knownControllers(): readonly string[] {
-    const file = this.disk.peek(`${this.dir}/${VOTERS_FILE}`)
-    const bytes = Buffer.alloc(file?.size ?? 0)
-    file?.read(bytes, 0)
-    const stored = bytes.toString().match(/(?<=@)[^,\n]+/g) ?? []
-    return [...this.config.controllers.map(({ address }) => address), ...stored]
   }
 
   /** Edits the node's configuration file, which takes effect at the next start. */

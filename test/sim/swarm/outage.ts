@@ -1,8 +1,6 @@
 // Injects an outage: one or two simultaneous faults that last long enough to force a failover or an ISR change.
 
 import type { Random } from '../../../src/ports.ts'
-import type { Topology } from '../checkers/write-progress.ts'
-import type { SimCluster } from '../cluster.ts'
 import type { SimNode } from '../sim-node.ts'
 import type { Prober } from './prober.ts'
 import { pick } from './swarm-plan.ts'
@@ -36,29 +34,18 @@ export async function runOutage(swarm: Swarm, prober: Prober, random: Random): P
   const { cluster, world } = swarm
   const faults = Array.from({ length: pick(random, [1, 1, 2]) }, () => drawFault(swarm, random))
   const undo = faults.map((fault) => startFault(swarm, fault, random))
-  prober.topology = topologyOf(cluster)
+  const { links } = cluster.network
+  prober.topology = {
+    voterSets: () => cluster.voterSets,
+    canCommunicate: (one, other) =>
+      cluster.node(one).isUp && cluster.node(other).isUp && !links.isCut(one, other) && !links.isCut(other, one)
+  }
   await world.sleep(OUTAGE_MS)
   // No timeout is needed, because the write progress checker fails the run if writes do not resume.
   await world.until(() => !prober.isWaiting, Infinity, 250)
   prober.topology = undefined
   world.note('nemesis', 'outage ends')
   for (const end of undo) end()
-}
-
-function topologyOf(cluster: SimCluster): Topology {
-  const { links } = cluster.network
-  const areLinked = (one: SimNode, other: SimNode) =>
-    one.isUp && other.isUp && !links.isCut(one.name, other.name) && !links.isCut(other.name, one.name)
-  // A broker that was down while all controllers were replaced learns their addresses only from another broker.
-  const canFindQuorum = (node: SimNode) =>
-    node.kind === 'controller' ||
-    cluster.brokers.some((other) => other !== node && areLinked(node, other)) ||
-    cluster.controllers.some((other) => node.knownControllers.includes(other.address) && areLinked(node, other))
-  return {
-    voterSets: () => cluster.voterSets,
-    canCommunicate: (one, other) =>
-      areLinked(cluster.node(one), cluster.node(other)) && canFindQuorum(cluster.node(one))
-  }
 }
 
 /**
