@@ -39,6 +39,13 @@ function systemPorts({ password, tls, token, user = '' }: ConnectOptions): Clien
   if (password !== undefined && token !== undefined) {
     throw weirError('INVALID_REQUEST', 'password and token are mutually exclusive', 'set only one of them')
   }
+  if (password !== undefined && user.includes(':')) {
+    throw weirError(
+      'INVALID_REQUEST',
+      `user name ${JSON.stringify(user)} contains a colon, which password authentication over gRPC does not support`,
+      'use another user name, a client certificate or a token'
+    )
+  }
   const basic = password === undefined ? undefined : `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
   const authorization = token !== undefined ? bearerAuthorization(token) : basic === undefined ? undefined : () => basic
   return {

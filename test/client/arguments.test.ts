@@ -298,4 +298,9 @@ describe('SDK arguments', () => {
       .to.include('path')
       .and.not.include('secret')
   })
+
+  it('rejects a user name with a colon, which the server would split into another user and password', async () => {
+    const error = await failureOf(connect({ bootstrap: cluster.bootstrap, tls: {}, user: 'team:bob', password: 'pw' }))
+    expect(String(error)).to.include('user name "team:bob" contains a colon')
+  })
 })
