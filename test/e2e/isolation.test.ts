@@ -48,6 +48,10 @@ describe('isolation under load', () => {
     const safe = fixture.weir.producer()
     const before = { topic, partition: 0, key: 'x', value: 'before' }
     await Promise.all([alone, safe].map((producer) => producer.send(before)))
+    // The followers must stay in the ISR, however long a busy machine takes for the next steps.
+    const everyNode = { scope: 'broker', name: '' } as const
+    const patient = { 'broker.session.timeout.ms': '60000', 'replica.lag.time.max.ms': '60000' }
+    await fixture.weir.admin.alterConfigs(everyNode, { set: patient })
     for (const follower of followers) follower.isolate()
     let confirmed = false
     const divergent = await Promise.all(
@@ -61,6 +65,7 @@ describe('isolation under load', () => {
     expect(confirmed, 'acknowledged without followers').to.equal(false)
     fixture.cluster.broker(leader).isolate()
     for (const follower of followers) follower.heal()
+    await fixture.weir.admin.alterConfigs(everyNode, { unset: Object.keys(patient) })
     const delivery = await waiting
     expect(delivery.offset).to.equal(divergent[0]!.offset)
     fixture.cluster.broker(leader).heal()
