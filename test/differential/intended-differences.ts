@@ -365,6 +365,12 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       findsDeletedRecord(one)
   },
   {
+    here: 'A fetch response can contain batches from more than one segment of a partition',
+    kafka: 'A response ends at the end of a segment',
+    why: 'Recent batches are served from memory, whichever segment they are in',
+    cost: 'None: the size limits still apply, and clients know nothing about segments'
+  },
+  {
     here: '`compression.lz4.level` and `preallocate` are accepted but have no effect',
     kafka: 'The settings select the LZ4 compressor and preallocate segment files',
     why: 'The LZ4 library has only one level, and segment files grow in small increments',

@@ -77,7 +77,7 @@ export const FETCH_SESSIONS: Generator = {
   name: 'fetch-sessions',
   weight: 1,
   async run(c) {
-    const fixture = await TopicFixture.create(c)
+    const fixture = await TopicFixture.create(c, () => ONE_SEGMENT)
     const [reader, version] = [fixture.caller(), c.version(fetch, 7)]
     let [id, epoch] = [0, 0]
     const readInSession = async () => {
