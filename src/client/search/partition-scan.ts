@@ -9,8 +9,8 @@ import type { OffsetRange } from './search-cursor.ts'
 
 /** The first fetch is small, because a page usually needs only a few records of each partition. */
 const FIRST_FETCH_BYTES = 16 * 1024
-/** Larger fetches would be slightly faster, but each would delay the leader's other requests for longer. */
-const FETCH_BYTES_MAX = 256 * 1024
+/** Smaller fetches cost more CPU time, and larger ones would delay the leader's other requests for longer. */
+const FETCH_BYTES_MAX = 1024 * 1024
 const FIRST_WINDOW_OFFSETS = 8
 const GROWTH = 4
 /** The share of a fetch that a window should fill. The rest allows for variation in the size of records. */

@@ -10,7 +10,8 @@ import type { Ports, Timer } from '../../ports.ts'
 import type { ConsoleSettings, GatewayMessage, HttpRequest, LoginResult, ServerMessage } from '../messages.ts'
 import { refuse } from './refusal.ts'
 
-const FLAGS = ['--max-old-space-size=512', '--max-semi-space-size=8']
+/** With a smaller initial old space, the buffers of a search would cause several full garbage collections per second. */
+const FLAGS = ['--initial-old-space-size=48', '--max-old-space-size=512', '--max-semi-space-size=8']
 /** A process that takes longer than this to end a canceled request is stuck. */
 export const CANCEL_MS = 60_000
 const SECURITY_DISABLED = fault('SECURITY_DISABLED', 'this broker accepts no passwords or tokens')
