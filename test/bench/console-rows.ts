@@ -1,6 +1,8 @@
 // Measures what the web console costs producers: during a search of 1 GB, and while pages are open. The requests are
-// those that the pages send. No browser runs, because it would take CPU time from the cluster.
+// those that the pages send. No browser runs, because it would take CPU time from the cluster. PAIRS=n sets the number
+// of throughput measurements with and without open pages (default 7).
 
+import { availableParallelism } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import type { BenchContext, Load } from '../../src/bench/context.ts'
@@ -10,8 +12,10 @@ import { withTopic } from '../../src/bench/topic.ts'
 import type { SearchRequest, SearchResponse } from '../../src/console/api/records.ts'
 import { ConsoleClient } from '../console/console-client.ts'
 import { median } from '../support/numbers.ts'
-import type { Harness } from './harness.ts'
+import { countFromEnvironment } from './environment.ts'
+import { pidsOf, type Harness } from './harness.ts'
 import type { Measurement } from './measurement.ts'
+import { childrenOf, idleCpuPercent } from './process-usage.ts'
 
 const SEARCHED_BYTES = 1e9
 const RECORDS_PER_FLUSH = 10_000
@@ -20,8 +24,10 @@ const SLICE_MS = 6_000
 const SLICES_MAX = 15
 /** The page also stops a search after a minute. */
 const SEARCH_MS_MAX = 60_000
-const ROUNDS = 7
 const RUN_MS = 3_000
+const CPU_PAIRS = 3
+/** A multiple of every polling interval. */
+const CPU_PERIOD_MS = 15_000
 
 const LOAD: Load = {
   topic: undefined,
@@ -36,6 +42,8 @@ const LOAD: Load = {
   compression: 'none',
   lingerMs: 2
 }
+
+const PEAK_LOAD: Load = { ...LOAD, batchBytes: 131_072, lingerMs: 5 }
 
 async function consoleOf(harness: Harness): Promise<ConsoleClient> {
   const client = new ConsoleClient(`http://${(await harness.cluster()).brokers[0]!.http}/console/`)
@@ -124,8 +132,11 @@ export async function consoleSearchRow(harness: Harness): Promise<readonly Measu
   })
 }
 
-/** Sends the requests of two open windows, the overview and a live tail of `topic`, until `signal` is aborted. */
-async function keepOpen(client: ConsoleClient, topic: string, signal: AbortSignal): Promise<void> {
+/**
+ * Sends the requests of two open windows, the overview and a live tail of `topic`, until `signal` is aborted. If
+ * `isReplay` is set, the tail does not advance, so each poll finds more records than it shows, as it does under load.
+ */
+async function keepOpen(client: ConsoleClient, topic: string, signal: AbortSignal, isReplay = false): Promise<void> {
   const poll = async (intervalMs: number, load: () => Promise<unknown>) => {
     while (!signal.aborted) {
       await load()
@@ -138,7 +149,8 @@ async function keepOpen(client: ConsoleClient, topic: string, signal: AbortSigna
     poll(5_000, () => client.get('history?limit=6')),
     poll(1_000, async () => {
       const request: SearchRequest = { topic, order: 'newest', cursor }
-      cursor = (await client.post<SearchResponse>('records/search', request)).tailCursor
+      const { tailCursor } = await client.post<SearchResponse>('records/search', request)
+      if (!isReplay) cursor = tailCursor
     })
   ])
 }
@@ -150,9 +162,7 @@ export async function openConsoleRow(harness: Harness): Promise<readonly Measure
     withTopic(context, LOAD, async ({ name }) => {
       const closing = new AbortController()
       const [{ mbPerSecond }] = await Promise.all([
-        benchProduce(context, { ...LOAD, topic: name, batchBytes: 131_072, lingerMs: 5 }).finally(() =>
-          closing.abort()
-        ),
+        benchProduce(context, { ...PEAK_LOAD, topic: name }).finally(() => closing.abort()),
         isOpen && keepOpen(client, name, closing.signal)
       ])
       return mbPerSecond
@@ -161,7 +171,8 @@ export async function openConsoleRow(harness: Harness): Promise<readonly Measure
   await produce(true)
   const otherLoad = await harness.otherLoad()
   const ratios: number[] = []
-  for (let round = 0; round < ROUNDS; round++) {
+  const pairs = countFromEnvironment('PAIRS', 7)
+  for (let round = 0; round < pairs; round++) {
     // Alternate the order, so that neither measurement always runs right after the other.
     const isOpenFirst = round % 2 === 0
     const [first, second] = [await produce(isOpenFirst), await produce(!isOpenFirst)]
@@ -174,7 +185,40 @@ export async function openConsoleRow(harness: Harness): Promise<readonly Measure
       unit: '×',
       aim: { least: 0.97 },
       otherLoad: otherLoad(),
-      note: `median of ${ROUNDS} pairs, from ${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`
+      note: `median of ${pairs} pairs, from ${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`
     }
   ]
+}
+
+/**
+ * Measures the CPU time that open pages take from a saturated machine, which varies much less than its throughput. The
+ * producer has finished by then, because its own variation would hide the difference.
+ */
+export async function consoleCpuRow(harness: Harness): Promise<readonly Measurement[]> {
+  const context = await harness.context()
+  const client = await consoleOf(harness)
+  const nodes = pidsOf(await harness.cluster())
+  const pids = [...nodes, ...nodes.flatMap(childrenOf)]
+  const percentOfAllCores = async () => (await idleCpuPercent(pids, CPU_PERIOD_MS)) / availableParallelism()
+  return withTopic(context, LOAD, async ({ name }) => {
+    await benchProduce(context, { ...PEAK_LOAD, topic: name })
+    const whileOpen = async () => {
+      const closing = new AbortController()
+      const measuring = percentOfAllCores().finally(() => closing.abort())
+      return (await Promise.all([measuring, keepOpen(client, name, closing.signal, true)]))[0]
+    }
+    // Discard the first period, in which the console connects and loads its code.
+    await whileOpen()
+    const costs: number[] = []
+    while (costs.length < CPU_PAIRS) costs.push((await whileOpen()) - (await percentOfAllCores()))
+    return [
+      {
+        figure: 'CPU that an open overview and live tail add to the console and all nodes',
+        value: median(costs),
+        unit: '% of all cores',
+        aim: { most: 3 },
+        note: `median of ${CPU_PAIRS} pairs, from ${Math.min(...costs).toFixed(1)} to ${Math.max(...costs).toFixed(1)}`
+      }
+    ]
+  })
 }

@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url'
 import { balanceRow } from './balance-rows.ts'
 import { compactionRow } from './compaction-rows.ts'
 import { consolePagesRow } from './console-page-rows.ts'
-import { consoleSearchRow, openConsoleRow } from './console-rows.ts'
+import { consoleCpuRow, consoleSearchRow, openConsoleRow } from './console-rows.ts'
 import { killControllerRow, killFollowerRow, killLeaderRow, pauseLeaderRow } from './drill-rows.ts'
 import { countFromEnvironment } from './environment.ts'
 import { groupsRow } from './group-rows.ts'
@@ -52,6 +52,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   security: securityRow,
   logins: (harness) => authenticationRow(harness, mainFile),
   'console-open': openConsoleRow,
+  'console-cpu': consoleCpuRow,
   'console-search': consoleSearchRow,
   'console-pages': consolePagesRow,
   soak: soakRow,
@@ -61,7 +62,7 @@ const ROWS: Readonly<Record<string, Row>> = {
 /**
  * The benchmarks that run only when BENCH selects them. They take many minutes, and `large-log` needs 41 GB of disk.
  */
-const ON_REQUEST = new Set(['console-pages', 'growth', 'large-log'])
+const ON_REQUEST = new Set(['console-cpu', 'console-pages', 'growth', 'large-log'])
 
 async function limitsRow(harness: Harness): Promise<Measurement[]> {
   const { disk, loopbackMbPerSecond: tcp } = await harness.limits()

@@ -21,6 +21,11 @@ export function cpuSeconds(pid: number): number | undefined {
   return stat === '' ? undefined : (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND
 }
 
+/** Returns the processes that the main thread of a process has started. */
+export function childrenOf(pid: number): number[] {
+  return (textOf(`/proc/${pid}/task/${pid}/children`).match(/\d+/g) ?? []).map(Number)
+}
+
 /** Returns the combined CPU use of the processes over the next `durationMs`, as a percentage of one core. */
 export async function idleCpuPercent(pids: readonly number[], durationMs = 15_000): Promise<number> {
   const used = () => pids.reduce((sum, pid) => sum + (cpuSeconds(pid) ?? NaN), 0)
