@@ -27,14 +27,16 @@ export interface ConfigServiceDependencies extends ConfigDependencies {
 export function configService(deps: ConfigServiceDependencies): readonly Handler[] {
   const { access, controller, forwarder } = deps
   return [
-    forwarder.active(methods.admin.describeConfigs, async ({ resources }, { principal }) => {
+    forwarder.active(methods.admin.describeConfigs, async ({ keys, resources }, { principal }) => {
       checkItemCount(resources)
+      checkItemCount(keys)
+      const wanted = new Set(keys)
       const image = await controller.read()
       return {
         resources: await runAuthorized(resources, {
           authorize: (resource) => authorizeConfigs(access, principal, 'describe', adminResource(resource)),
           denied: (resource, error) => ({ resource, status: statusOf(error), values: [] }),
-          run: (allowed) => Promise.all(allowed.map((resource) => describeConfigs(deps, image, resource)))
+          run: (allowed) => Promise.all(allowed.map((resource) => describeConfigs(deps, image, resource, wanted)))
         })
       }
     }),

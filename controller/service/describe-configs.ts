@@ -34,14 +34,16 @@ export interface ConfigDependencies {
   readonly live: LiveConfig<typeof CONTROLLER_KEYS>
 }
 
+/** Describes only the settings in `keys`, unless it is empty. */
 export async function describeConfigs(
   deps: ConfigDependencies,
   image: MetadataImage,
-  resource: ConfigResource
+  resource: ConfigResource,
+  keys: ReadonlySet<string>
 ): Promise<ConfigDescription> {
   const described = await valuesOf(deps, image, adminResource(resource))
   return described.ok
-    ? { resource, status: okStatus, values: described.value }
+    ? { resource, status: okStatus, values: described.value.filter(({ key }) => keys.size === 0 || keys.has(key)) }
     : { resource, status: statusOf(described.fault), values: [] }
 }
 

@@ -169,7 +169,7 @@ describe('admin service', () => {
             validateOnly: false,
             topics: names.map((name) => ({ name, total: 1, assignment: [] }))
           }),
-        () => fixture.call(admin.describeConfigs, { resources }),
+        () => fixture.call(admin.describeConfigs, { resources, keys: [] }),
         () =>
           fixture.call(admin.alterConfigs, {
             requestId: '',
@@ -202,8 +202,8 @@ describe('admin service', () => {
       })
       return resources[0]!.status!.name
     }
-    const describeOf = async (scope: Scope, name: string) => {
-      const { resources } = await fixture.call(admin.describeConfigs, { resources: [resource(scope, name)] })
+    const describeOf = async (scope: Scope, name: string, keys: readonly string[] = []) => {
+      const { resources } = await fixture.call(admin.describeConfigs, { resources: [resource(scope, name)], keys })
       return resources[0]!
     }
     const valueOf = async (scope: Scope, name: string, key: string) => {
@@ -228,6 +228,14 @@ describe('admin service', () => {
         defaultValue: '604800000',
         readOnly: false
       })
+    })
+
+    it('describes only the settings that the request names', async () => {
+      await alone()
+      await brokers(1)
+      await fixture.create('a')
+      const { values } = await describeOf(TOPIC, 'a', ['retention.ms', 'no.such.setting', 'flush.mode'])
+      expect(values.map(({ key }) => key)).to.deep.equal(['flush.mode', 'retention.ms'])
     })
 
     it('rejects an invalid topic setting and changes nothing', async () => {

@@ -133,7 +133,7 @@ async function describeOnController(
     const resources = kafkaResources
       .slice(at, at + DESCRIPTIONS_PER_CALL)
       .map((one) => wireResource(toAdminResource(one)))
-    const response = await calls.describeConfigs({ resources }, adminCaller(client, CONTROLLER_TIMEOUT_MS))
+    const response = await calls.describeConfigs({ resources, keys: [] }, adminCaller(client, CONTROLLER_TIMEOUT_MS))
     described.push(...response.resources)
   }
   return described

@@ -182,7 +182,7 @@ export class WeirAdmin implements Admin {
     resource: ConfigResource,
     options?: { readonly includeSynonyms?: boolean }
   ): Promise<readonly ConfigValue[]> {
-    const request = { resources: [toWireResource(resource)] }
+    const request = { resources: [toWireResource(resource)], keys: [] }
     const response = await this.#call(methods.admin.describeConfigs, request).catch(rethrowConfigError)
     const { status, values } = singleResult(response.resources)
     throwIf(errorOf(status))

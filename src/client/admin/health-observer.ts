@@ -178,7 +178,8 @@ export class HealthObserver {
     const broker = brokers.find(({ state }) => state === 'active')
     if (now === undefined || broker === undefined) return undefined
     const { resources } = await this.#call(address, methods.admin.describeConfigs, {
-      resources: [{ scope: BROKER_SCOPE, name: String(broker.id) }]
+      resources: [{ scope: BROKER_SCOPE, name: String(broker.id) }],
+      keys: ['offsets.topic.replication.factor']
     })
     const wanted = Number(resources[0]?.values.find(({ key }) => key === 'offsets.topic.replication.factor')?.value)
     return now < wanted ? { now, wanted } : undefined

@@ -19,6 +19,8 @@ const SLOW_NODE_TIMEOUT_MS = 8_000
 const TOPICS_MAX = 1_000
 const TOPICS_PER_REQUEST = 50
 const TOPIC_SCOPE = 0
+/** The topic settings that are assessed. With all settings, the responses for 1,000 topics would have megabytes. */
+const TOPIC_SETTINGS = ['flush.mode', 'min.insync.replicas', 'unclean.leader.election.enable'] as const
 
 /** How this client connects. */
 export interface ClientSetup {
@@ -55,6 +57,7 @@ export interface Endpoint {
 }
 
 export type Settings = ReadonlyMap<string, Pick<ConfigValue, 'value' | 'source'>>
+export type TopicSetting = (typeof TOPIC_SETTINGS)[number]
 
 export interface SetupObservation {
   readonly nowMs: number
@@ -228,7 +231,11 @@ export class SetupObserver {
       const page = topics.slice(at, at + TOPICS_PER_REQUEST)
       const resources = page.map(({ name }) => ({ scope: TOPIC_SCOPE, name }) as const)
       const describe = () =>
-        client.callAny(methods.admin.describeConfigs, { resources }, client.nowMs + client.timeoutMs)
+        client.callAny(
+          methods.admin.describeConfigs,
+          { resources, keys: TOPIC_SETTINGS },
+          client.nowMs + client.timeoutMs
+        )
       const response = await this.#checks.run(check, describe)
       if (response === undefined) break
       for (const [index, { status, values }] of response.resources.entries()) {

@@ -1,7 +1,7 @@
 // Finds the settings that put data or availability at risk. This module performs no I/O.
 
 import type { Finding, Severity } from '../types.ts'
-import type { Settings, SetupObservation } from './doctor-observer.ts'
+import type { Settings, SetupObservation, TopicSetting } from './doctor-observer.ts'
 import type { Assessment } from './findings.ts'
 import { command, count, named } from './wording.ts'
 
@@ -16,7 +16,7 @@ interface TopicRule {
   nextStep(topic: Topic, brokers: number): string
 }
 
-const valueOf = (settings: Settings, key: string) => settings.get(key)?.value
+const valueOf = (settings: Settings, key: TopicSetting) => settings.get(key)?.value
 const minIsrOf = ({ settings }: Topic) => Number(valueOf(settings, 'min.insync.replicas'))
 
 const TOPIC_RULES: readonly TopicRule[] = [
@@ -72,7 +72,7 @@ const TOPIC_RULES: readonly TopicRule[] = [
   }
 ]
 
-function isInherited({ settings }: Topic, key: string): boolean {
+function isInherited({ settings }: Topic, key: TopicSetting): boolean {
   const source = settings.get(key)?.source
   return source !== 'topic' && source !== 'default'
 }
@@ -113,7 +113,7 @@ export function assessSettings(observation: SetupObservation): Assessment {
 function assessNodes({ brokers, brokerSettings, health }: SetupObservation): Finding[] {
   const having = (key: string, value: string) =>
     [...brokerSettings]
-      .flatMap(([id, settings]) => (valueOf(settings, key) === value ? [id] : []))
+      .flatMap(([id, settings]) => (settings.get(key)?.value === value ? [id] : []))
       .sort((a, b) => a - b)
   const findings: Finding[] = []
   const unreserved = having('log.min.free.bytes', '0')

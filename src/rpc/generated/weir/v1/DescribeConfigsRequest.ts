@@ -4,8 +4,10 @@ import type { ConfigResource as _weir_v1_ConfigResource, ConfigResource__Output 
 
 export interface DescribeConfigsRequest {
   'resources'?: (_weir_v1_ConfigResource)[];
+  'keys'?: (string)[];
 }
 
 export interface DescribeConfigsRequest__Output {
   'resources': (_weir_v1_ConfigResource__Output)[];
+  'keys': (string)[];
 }
