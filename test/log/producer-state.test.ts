@@ -84,6 +84,15 @@ describe('producer state, check', () => {
     expect(verdict(state, { sequence: 2 }, 1_000)).to.equal('append')
   })
 
+  it('keeps waiting for a retry when a batch of a fenced epoch is rejected', () => {
+    const state = new ProducerState()
+    state.expectRetry(sent({ sequence: 0, epoch: 2 }), 0, 1_000)
+    state.expectRetry(sent({ sequence: 0, epoch: 1 }), 0, 1_000)
+    expect(verdict(state, { sequence: 1, epoch: 2 }, 1_000)).to.equal('OUT_OF_ORDER_SEQUENCE_NUMBER')
+    state.expectRetry(sent({ sequence: 0, epoch: 1 }), 0, 11_001)
+    expect(verdict(state, { sequence: 1, epoch: 1 }, 11_001)).to.equal('OUT_OF_ORDER_SEQUENCE_NUMBER')
+  })
+
   it('accepts only the next sequence number', () => {
     const state = stateAfter({ sequence: 0, records: 3 })
     expect(verdict(state, { sequence: 3 })).to.equal('append')

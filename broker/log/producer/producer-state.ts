@@ -262,6 +262,8 @@ export class ProducerState {
     const sequence = baseSequence(bytes, at)
     this.#awaited ??= new Map()
     const before = this.#awaited.get(id)
+    // A rejected batch from a fenced instance must not end the wait for its successor's retry.
+    if (before !== undefined && epoch < before.epoch && nowMs <= before.untilMs) return
     const first = before?.epoch === epoch ? Math.min(before.sequence, sequence) : sequence
     this.#awaited.delete(id)
     this.#awaited.set(id, { epoch, sequence: first, untilMs: nowMs + AWAITED_MS })
