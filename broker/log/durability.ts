@@ -184,11 +184,13 @@ export class Durability {
   /**
    * Lowers the flushed offset and the checkpointed recovery point to `end`. Call it before truncating the log, and do
    * not append until it resolves. Otherwise recovery would trust new, unsynced batches at the old offsets.
+   * `prepare` runs between the two steps.
    */
-  async lowerTo(end: number): Promise<void> {
+  async lowerTo(end: number, prepare?: () => Promise<void>): Promise<void> {
     this.journalCursor.reset()
     this.#flushedOffset = Math.min(this.#flushedOffset, end)
     this.#savedLogStart = Math.min(this.#savedLogStart, end)
+    if (prepare !== undefined) await prepare()
     await this.#deps.lowerRecoveryPoint()
   }
 

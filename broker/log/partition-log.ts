@@ -23,6 +23,7 @@ import {
 import { encodeAborted } from '../../src/storage/aborted-index.ts'
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
 import type { CorruptRange } from './segment/corruption.ts'
+import { beginClear, endClear } from './clear-marker.ts'
 import { Durability, type DurabilityDependencies } from './durability.ts'
 import { EpochFile } from './epoch-file.ts'
 import { FlushSchedule } from './flush-schedule.ts'
@@ -521,7 +522,8 @@ export class PartitionLog {
     })
   }
 
-  async #truncate(offset: number): Promise<void> {
+  /** See `Durability.lowerTo` for `prepare`. */
+  async #truncate(offset: number, prepare?: () => Promise<void>): Promise<void> {
     assert(
       offset >= this.#logStartOffset,
       () => `cannot truncate to offset ${offset}, which is below the log start offset ${this.#logStartOffset}`
@@ -540,7 +542,7 @@ export class PartitionLog {
     this.#highWatermark = Math.min(this.#highWatermark, end)
     this.#isTruncating = true
     this.compaction.truncatedTo(end)
-    await this.#durability.lowerTo(end)
+    await this.#durability.lowerTo(end, prepare)
     // Durably remove the producer snapshots and aborted transaction entries for the truncated offsets, before new
     // batches reuse those offsets.
     const snapshots = await removeSnapshots(this.#deps, (at) => at > end)
@@ -574,13 +576,15 @@ export class PartitionLog {
   /**
    * Empties the log so that a follower can copy the leader's log from scratch, and saves the leader's `purgedOffset`.
    * The log start offset normally stays the same. If the leader's log starts exactly where this log ends, the log start
-   * offset moves to `leaderLogStart`.
+   * offset moves to `leaderLogStart`. After a crash, the log is either unchanged or empty.
    */
   clearForCopy(purgedOffset: number, leaderLogStart = -1): Promise<void> {
     return this.#runExclusive(async () => {
       const start = leaderLogStart === this.#logEndOffset ? leaderLogStart : this.#logStartOffset
-      if (start < this.#logEndOffset) await this.#truncate(start)
+      const hasRecords = start < this.#logEndOffset
+      if (hasRecords) await this.#truncate(start, () => beginClear(this.#deps, start))
       await this.#restartAt(start)
+      if (hasRecords) await endClear(this.#deps, start)
       await this.compaction.savePurgedOffset(purgedOffset)
     })
   }

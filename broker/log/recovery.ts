@@ -20,6 +20,7 @@ import {
 } from '../../src/storage/file-names.ts'
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
 import { readSmallFile, writeSmallFile } from '../../src/storage/small-file.ts'
+import { finishClear } from './clear-marker.ts'
 import type { LogOffsets } from './directory/checkpoints.ts'
 import type { FilePool } from './segment/file-pool.ts'
 import { LeaderEpochs } from './leader-epochs.ts'
@@ -70,7 +71,11 @@ export interface LoadedLog {
 export async function loadLog(deps: LoadDependencies, config: LogConfig, hints: LoadHints): Promise<LoadedLog> {
   const opened: Segment[] = []
   try {
-    return await load(deps, config, hints, opened)
+    const names = await finishReplacements(deps.disk, deps.dir, await deps.disk.list(deps.dir))
+    const start = await finishClear(deps, names)
+    if (start === undefined) return await load(deps, config, hints, names, opened)
+    const cleared = { ...hints, clean: false, recoveryPoint: start, cleanedOffset: Math.min(hints.cleanedOffset, 0) }
+    return await load(deps, config, cleared, await deps.disk.list(deps.dir), opened)
   } catch (error) {
     await Promise.allSettled(opened.map((segment) => segment.close()))
     throw error
@@ -151,9 +156,9 @@ async function load(
   deps: LoadDependencies,
   config: LogConfig,
   hints: LoadHints,
+  names: readonly string[],
   opened: Segment[]
 ): Promise<LoadedLog> {
-  const names = await finishReplacements(deps.disk, deps.dir, await deps.disk.list(deps.dir))
   const bases = await removeLeftoverFiles(deps, names)
   const optionsAt = (offset: number) => segmentOptions(deps, config, offset)
   const { epochs, onDisk } = await loadEpochs(deps)

@@ -109,6 +109,22 @@ export function unfinishedReplacements(names: readonly string[]): readonly Repla
   })
 }
 
+const CLEAR_MARKER = /^(\d{20})\.clear\.tmp$/
+
+/**
+ * Returns the name of the file that marks a log as being emptied, to restart at `start`. It ends like a temporary file,
+ * so that release 0.2 deletes it instead of leaving it to take effect after a later upgrade.
+ */
+export function clearMarkerName(start: number): string {
+  return `${offsetDigits(start)}.clear${TEMPORARY_SUFFIX}`
+}
+
+/** Returns the offset in a name built by `clearMarkerName`, or undefined for any other name. */
+export function parseClearMarkerName(name: string): number | undefined {
+  const match = CLEAR_MARKER.exec(name)
+  return match === null ? undefined : Number(match[1])
+}
+
 /** Returns true if `name` is a temporary file or a file marked for deletion. A crash can leave such files behind. */
 export function isLeftover(name: string): boolean {
   return [DELETED_SUFFIX, CLEANED_SUFFIX, TEMPORARY_SUFFIX].some((suffix) => name.endsWith(suffix))
