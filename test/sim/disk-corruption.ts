@@ -83,6 +83,8 @@ export function flipBit(
   const first = hasGaps ? BASE_OFFSET_BYTES : 0
   const byte = first + random.below((random.below(2) === 0 ? BATCH_HEADER_BYTES : size) - first)
   file.rot.set(at + byte, 1 << random.below(8))
+  // A log whose recovery skipped a corrupt batch goes offline after the repair, in order to replay that batch.
+  node.disk.wasFaulty = true
   return true
 }
 
