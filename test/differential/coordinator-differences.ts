@@ -22,7 +22,7 @@ import {
   listsGrantedTopics,
   sortedAssignment
 } from './coordinator-history.ts'
-import { errorAt, hasErrors } from './difference-patterns.ts'
+import { errorAt, hasErrors, lastApiOf } from './difference-patterns.ts'
 import { FIRST_EPOCH_SYMBOL, NOW } from './fields.ts'
 import { RECORD_TIME } from './generators/setup.ts'
 import type { IntendedDifference } from './difference-entry.ts'
@@ -166,6 +166,8 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
       (hasErrors(one, 'UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'GROUP_ID_NOT_FOUND') ||
         hasErrors(one, 'NONE', 'GROUP_ID_NOT_FOUND') ||
         (one.kafka === 'Empty' && one.weir === 'Dead') ||
+        // Kafka writes no record when a member joins such a group, and describes only the groups that have records.
+        (one.kafka === 'Dead' && one.weir === 'Empty' && lastApiOf(one.history) === 'JoinGroup') ||
         (one.api === 'ListGroups' && one.weir === undefined)),
     changesState: true
   },

@@ -653,7 +653,9 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'Small segments let tests exercise retention and compaction, and Kafka 3 topics can be mirrored',
     cost: 'Such a topic has many files, and cannot be copied to Kafka 4',
     allows: (one) =>
-      hasErrors(one, 'INVALID_CONFIG', 'NONE') &&
+      (hasErrors(one, 'INVALID_CONFIG', 'NONE') ||
+        // Kafka validates the value before it looks up the topic.
+        (hasErrors(one, 'INVALID_CONFIG', 'UNKNOWN_TOPIC_OR_PARTITION') && one.api.endsWith('AlterConfigs'))) &&
       sentFor(one).some(
         ({ name, value }) => name === 'segment.bytes' && Number(value) >= 1024 && Number(value) < 2 ** 20
       ),
@@ -743,7 +745,8 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       one.api === 'AlterPartitionReassignments' &&
       (isCausedByDuplicate(one) ||
         (one.path.endsWith('partitions.errorCode') &&
-          errorAt(one.weirParents) === 'INVALID_REQUEST' &&
+          // The comparison sorts the entries of a duplicate partition, so they can be paired in either order.
+          (errorAt(one.weirParents) === 'INVALID_REQUEST' || hasErrors(one, 'NONE', 'INVALID_REPLICA_ASSIGNMENT')) &&
           isCausedByDuplicate({ ...one, kafka: undefined, weir: one.weirParents[0] })))
   },
   {

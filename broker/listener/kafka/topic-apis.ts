@@ -260,6 +260,7 @@ async function remove(
   const rejected: (NamedTopic & ReturnType<typeof errorFields>)[] = []
   const toDelete = new Map<string, NamedTopic>()
   const repeated = new Set<string>()
+  const hiddenIds = new Set<string>()
   for (const { name, topicId } of requested) {
     if ((name === null) === (topicId === NO_UUID)) {
       const invalid = fault('INVALID_REQUEST', 'specify either a topic name or a topic id, but not both')
@@ -268,10 +269,9 @@ async function remove(
     }
     const nameOfId = topics.get(topicId)?.name
     if (nameOfId !== undefined && access.authorize(caller.principal, 'describeTopic', nameOfId) !== undefined) {
-      rejected.push({ name, topicId, ...errorFields(hiddenTopicIdFault(topicId)) })
-      continue
+      hiddenIds.add(topicId)
     }
-    const key = name ?? nameOfId ?? topicId
+    const key = hiddenIds.has(topicId) ? topicId : (name ?? nameOfId ?? topicId)
     const before = toDelete.get(key)
     if (before !== undefined) repeated.add(key)
     toDelete.set(key, {
@@ -285,6 +285,9 @@ async function remove(
       ...errorFields(fault('INVALID_REQUEST', `duplicate topic ${key} in request`))
     })
     toDelete.delete(key)
+  }
+  for (const topicId of hiddenIds) {
+    if (toDelete.delete(topicId)) rejected.push({ name: null, topicId, ...errorFields(hiddenTopicIdFault(topicId)) })
   }
   const names = [...toDelete].flatMap(([key, { topicId }]) => (topicId === NO_UUID || topics.has(topicId) ? key : []))
   const deleted = await resultOf(calls.deleteTopics({ names, requestId: random.id() }, caller))
