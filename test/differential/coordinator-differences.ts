@@ -14,6 +14,7 @@ import {
   isEpochOfPredecessor,
   hasAbortedEpoch,
   isPreviousEpoch,
+  isJoinedAfterOversizedCommit,
   isStaticRejoin,
   isSuccessorOfLeader,
   isSuperseded,
@@ -22,7 +23,7 @@ import {
   listsGrantedTopics,
   sortedAssignment
 } from './coordinator-history.ts'
-import { errorAt, hasErrors, lastApiOf } from './difference-patterns.ts'
+import { errorAt, hasErrors } from './difference-patterns.ts'
 import { FIRST_EPOCH_SYMBOL, NOW } from './fields.ts'
 import { RECORD_TIME } from './generators/setup.ts'
 import type { IntendedDifference } from './difference-entry.ts'
@@ -166,9 +167,20 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
       (hasErrors(one, 'UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'GROUP_ID_NOT_FOUND') ||
         hasErrors(one, 'NONE', 'GROUP_ID_NOT_FOUND') ||
         (one.kafka === 'Empty' && one.weir === 'Dead') ||
-        // Kafka writes no record when a member joins such a group, and describes only the groups that have records.
-        (one.kafka === 'Dead' && one.weir === 'Empty' && lastApiOf(one.history) === 'JoinGroup') ||
         (one.api === 'ListGroups' && one.weir === undefined)),
+    changesState: true
+  },
+  {
+    here: 'A group that is joined after its only commit failed with `OFFSET_METADATA_TOO_LARGE` can be described at once',
+    kafka: 'The group is described as unknown until its first assignment has been stored',
+    why: 'The commit did not create the group, so the first join does',
+    cost: 'None: tools see the group earlier',
+    allows: (one) =>
+      one.api === 'DescribeGroups' &&
+      one.kafkaParents.some(({ groupState }) => groupState === 'Dead') &&
+      one.weirParents.some(({ groupState }) => groupState !== undefined && groupState !== 'Dead') &&
+      errorAt(one.weirParents) === 'NONE' &&
+      isJoinedAfterOversizedCommit(one),
     changesState: true
   },
   {

@@ -233,6 +233,16 @@ export function followsOversizedCommit({ history }: Difference): boolean {
   return [...isUnstored.values()].includes(true)
 }
 
+/** True if the first JoinGroup came after `followsOversizedCommit` held, and no SyncGroup has succeeded since. */
+export function isJoinedAfterOversizedCommit(one: Difference): boolean {
+  const firstJoin = one.history.findIndex(({ step }) => 'api' in step && step.api === 'JoinGroup')
+  return (
+    firstJoin >= 0 &&
+    followsOversizedCommit({ ...one, history: one.history.slice(0, firstJoin) }) &&
+    !callsOf(one.history, 'SyncGroup').some(({ response }) => errorAt([response]) === 'NONE')
+  )
+}
+
 /**
  * True if a static member has replaced an earlier instance, and now commits offsets with an epoch from before the
  * replacement.
