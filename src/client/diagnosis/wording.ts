@@ -21,9 +21,10 @@ export function list(items: readonly (string | number)[]): string {
   return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`
 }
 
-/** Returns, for example, `broker 2` or `brokers 2 and 3`. */
+/** Returns, for example, `broker 2` or `brokers 2 and 3`. Numbers are listed in ascending order. */
 export function named(noun: string, items: readonly (string | number)[]): string {
-  return `${noun}${items.length === 1 ? '' : 's'} ${list(items)}`
+  const sorted = items.every((item) => typeof item === 'number') ? items.toSorted((a, b) => a - b) : items
+  return `${noun}${items.length === 1 ? '' : 's'} ${list(sorted)}`
 }
 
 /** Turns the text of an error or a health problem into a sentence. */
