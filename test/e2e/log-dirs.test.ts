@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import type { WeirError } from '../../src/client/index.ts'
 import { failureOf } from '../support/failures.ts'
 import { useCluster } from '../support/cluster-fixture.ts'
-import { until } from '../support/ledger.ts'
+import { pause, until } from '../support/ledger.ts'
 import { allInSync, writtenLogOf } from '../support/replicas.ts'
 
 describe('log directory and producer reports', () => {
@@ -35,6 +35,22 @@ describe('log directory and producer reports', () => {
     }
     const error = (await failureOf(fixture.weir.admin.describeLogDir(9))) as WeirError
     expect(error.name).to.equal('BROKER_ID_NOT_REGISTERED')
+  })
+
+  it('are available as soon as a restarted broker is active', async () => {
+    const broker = fixture.cluster.broker(2)
+    await broker.kill()
+    // Failed attempts increase the reconnect backoff of the client's connection.
+    for (let attempt = 0; attempt < 20; attempt++) {
+      await failureOf(fixture.weir.admin.describeLogDir(2))
+      await pause(50)
+    }
+    await broker.start()
+    await until(async () => {
+      const { state } = (await fixture.weir.admin.describeCluster()).brokers.find(({ id }) => id === 2)!
+      return state === 'active' ? undefined : `broker 2 is ${state}`
+    })
+    expect((await fixture.weir.admin.describeLogDir(2)).path).to.equal(broker.directory)
   })
 
   it('list the producers of a partition, even after a leader change', async () => {

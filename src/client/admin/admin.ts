@@ -3,7 +3,7 @@
 
 import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
 import { listAllMoves } from '../../base/move-pages.ts'
-import type { Method } from '../../ports.ts'
+import { NetworkError, type Method } from '../../ports.ts'
 import type { MovePlan as WirePlan, NewTopic as WireTopic, PartitionMetadata } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
 import { newCredential } from '../../os/scram.ts'
@@ -84,6 +84,9 @@ import type {
   User
 } from '../types.ts'
 
+/** After a broker has restarted, calls to it fail until the connection's reconnect backoff has passed. */
+const RECONNECT_WITHIN_MS = 2_000
+const RECONNECT_RETRY_MS = 50
 const TOPIC_SCOPE = 0
 const BROKER_SCOPE = 1
 const GROUP_SCOPE = 2
@@ -334,11 +337,17 @@ export class WeirAdmin implements Admin {
     const deadlineMs = this.#deadlineMs
     const broker = (await this.describeCluster()).brokers.find(({ id }) => id === brokerId)
     if (broker === undefined) throw brokerNotRegistered(brokerId)
-    return this.#cluster
-      .callAt(broker.address, methods.data.describeLogDir, {}, deadlineMs - this.#cluster.nowMs)
-      .catch((error: unknown) => {
-        throw asWeirError(error)
-      })
+    const cluster = this.#cluster
+    const retryUntilMs = broker.state === 'fenced' ? 0 : Math.min(deadlineMs, cluster.nowMs + RECONNECT_WITHIN_MS)
+    for (;;) {
+      try {
+        return await cluster.callAt(broker.address, methods.data.describeLogDir, {}, deadlineMs - cluster.nowMs)
+      } catch (error) {
+        if (!(error instanceof NetworkError) || cluster.nowMs + RECONNECT_RETRY_MS >= retryUntilMs)
+          throw asWeirError(error)
+      }
+      await cluster.lifetime.sleep(RECONNECT_RETRY_MS)
+    }
   }
 
   describeReplicas(topic: string, partitions?: readonly number[]): Promise<readonly PartitionReplicas[]> {
