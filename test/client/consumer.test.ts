@@ -272,6 +272,26 @@ describe('Consumer', () => {
     expect(found).to.deep.equal([6, 7])
   })
 
+  it('does not go back to the start if only a stale leader has deleted the next records', async () => {
+    put(span(0, 3))
+    const consumer = only('start')
+    expect((await time.result(consumer.poll(1_000))).length).to.equal(3)
+    for (const { id } of cluster.brokers) cluster.freeze(id)
+    for (let offset = 3; offset < 8; offset++) put([offset])
+    const partition = cluster.topics.get(TOPIC)![0]!
+    partition.startOffset = 6
+    // The stale leader confirms its log start offset once. Its successor, which has all records, answers from then on.
+    const listOffset = cluster.listOffset.bind(cluster)
+    cluster.listOffset = (...query) => {
+      const result = listOffset(...query)
+      if (result.offset === 6) partition.startOffset = 0
+      return result
+    }
+    for (const { id } of cluster.brokers) cluster.unfreeze(id)
+    cluster.resetConnections(1)
+    expect((await time.result(consumer.poll(5_000)))[0]!.offset).to.equal(3)
+  })
+
   it('seek discards prefetched records', async () => {
     put(span(0, 5))
     put(span(5, 10))

@@ -254,7 +254,9 @@ export class RecordReader {
     if (nearest === fetchOffset) return nearest
     if (resetTo === 'nearest') return nearest > fetchOffset ? nearest : Math.min(nearest, fetched.position)
     const query = { topic, topicId, partition, position: resetTo, isolation: this.#isolation }
-    return (await resolvePositions(this.#cluster, [query], deadlineMs))[0]!.offset
+    const { offset } = (await resolvePositions(this.#cluster, [query], deadlineMs))[0]!
+    // A stale leader may have deleted records that its successor still has. Do not go back and deliver records again.
+    return nearest > fetchOffset ? Math.max(offset, fetchOffset) : offset
   }
 
   /**
