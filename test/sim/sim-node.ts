@@ -82,6 +82,8 @@ export class SimNode {
   isRetired = false
   /** Called when the process ends, while its state can still be read. */
   onExit: (() => void) | undefined
+  /** Called when the process has failed. Returns true if the manual describes this failure as the intended behavior. */
+  excusesFailure: ((reason: string) => boolean) | undefined
   #stopping = false
 
   constructor(world: World, network: SimNetwork, name: string, program: NodeProgram) {
@@ -231,7 +233,7 @@ export class SimNode {
     this.kill()
     this.failure = why
     this.#world.note(this.name, 'DIED', why.split('\n', 1)[0])
-    if (!excused) this.#world.fail(checker, `${this.name} ${why}`)
+    if (!excused && this.excusesFailure?.(why) !== true) this.#world.fail(checker, `${this.name} ${why}`)
   }
 
   #logger(lifetime: ProcessLifetime): Logger {

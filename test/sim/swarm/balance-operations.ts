@@ -132,6 +132,13 @@ export class BalanceOperations implements OperationGroup {
     const hosted = swarm.recorder.liveLogs.filter((log) => swarm.stateOf(log)!.replicas.includes(node.id))
     trace(node.name)
     if (random.below(3) === 0) cluster.retire(node)
+    // The broker may be unregistered while a fault keeps it fenced or down. If all of its topics are then deleted, the
+    // controllers cannot tell it from a broker of another cluster.
+    node.excusesFailure = (reason) => {
+      if (!reason.includes('no record of its data directory') || cluster.image?.brokers.has(node.id)) return false
+      cluster.retire(node)
+      return true
+    }
     await swarm.expectNo(`${node.name} is decommissioned`, DECOMMISSIONED_WITHIN_MS, () =>
       this.#continueDecommission(node).catch(this.#describeError)
     )
