@@ -138,9 +138,12 @@ export class Prober {
   #stateOf(log: CommittedLog): PartitionState | undefined {
     const state = this.#swarm.stateOf(log)
     if (state === undefined) return undefined
-    const minIsr = topicSetting(this.#swarm.cluster.image!, log.identity.topicId, 'min.insync.replicas')
+    const image = this.#swarm.cluster.image!
+    const minIsr = topicSetting(image, log.identity.topicId, 'min.insync.replicas')
+    // A draining broker does not join the ISR, because the operator has taken it out of service.
+    const usable = state.replicas.filter((id) => state.isr.includes(id) || !image.brokers.get(id)?.draining)
     return {
-      replicas: state.replicas.map((id) => `b${id}`),
+      replicas: usable.map((id) => `b${id}`),
       isr: state.isr.map((id) => `b${id}`),
       minIsr: Math.min(minIsr, replicationFactor(state))
     }
