@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { weirError } from '../../src/base/error-code.ts'
 import { openConnection } from '../../src/client/connection.ts'
 import type { Position, Weir, WeirError } from '../../src/client/index.ts'
 import { unary, type Handler } from '../../src/ports.ts'
@@ -20,6 +21,8 @@ describe('Admin', () => {
   let deleted: (() => Promise<void>)[]
   /** The request ids of the mutating requests received. */
   let carriedOut: Set<string>
+  /** If set, the first broker to receive a DeleteTopics request cannot reach a controller from then on. */
+  let cutOff: { id?: number } | undefined
 
   beforeEach(async () => {
     time = new FakeTime()
@@ -27,6 +30,7 @@ describe('Admin', () => {
     created = []
     deleted = []
     carriedOut = new Set()
+    cutOff = undefined
     weir = await time.result(openConnection({ bootstrap: cluster.addresses, timeoutMs: 8_000 }, cluster.clientPorts(7)))
   })
 
@@ -59,6 +63,7 @@ describe('Admin', () => {
         }
       }),
       unary(methods.admin.deleteTopics, async ({ names: [name], requestId }) => {
+        if (cutOff !== undefined && (cutOff.id ??= id) === id) throw weirError('REQUEST_TIMED_OUT', 'no controller')
         const known = cluster.topics.delete(name!) || carriedOut.has(requestId)
         if (known) carriedOut.add(requestId)
         await deleted.shift()?.()
@@ -100,6 +105,14 @@ describe('Admin', () => {
     expect((await failure(weir.admin.createTopic(topic))).name).to.equal('TOPIC_ALREADY_EXISTS')
     const [outcome] = await time.result(weir.admin.createTopics([topic]))
     expect(outcome!.error?.name).to.equal('TOPIC_ALREADY_EXISTS')
+  })
+
+  it('tries another broker if one cannot reach the controllers', async () => {
+    cluster.create('flights', 1)
+    cutOff = {}
+    await time.result(weir.admin.deleteTopic('flights'))
+    expect(cutOff.id).to.be.a('number')
+    expect(cluster.topics.has('flights')).to.equal(false)
   })
 
   it('recognizes its own change when it retries after a lost response', async () => {

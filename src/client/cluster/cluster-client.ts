@@ -21,6 +21,7 @@ const HEDGE_MS = 50
 const METADATA_TIMEOUT_MS = 2_000
 /** The timeout of one attempt of a unary call, so that an unresponsive node cannot consume the whole deadline. */
 const ATTEMPT_TIMEOUT_MS = 5_000
+const FORWARDING_ERRORS: ReadonlySet<number> = new Set([ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NETWORK_EXCEPTION])
 const RETRY_FIRST_MS = 10
 const RETRY_MAX_MS = 500
 /**
@@ -332,6 +333,10 @@ export class ClusterClient {
         }
       } catch (error) {
         if (!isRetriableError(error)) throw asWeirError(error)
+        // The node may be cut off from the controller or coordinator to which it forwards the request.
+        if (address !== undefined && error instanceof WeirError && FORWARDING_ERRORS.has(error.code)) {
+          this.markSuspect(address)
+        }
         failure = error
       }
       await this.backOff(attempt, deadlineMs, failure)
