@@ -7,7 +7,15 @@ import { deferred, sleep } from '../../src/base/async.ts'
 import { ErrorCode, errorName, WeirError } from '../../src/base/error-code.ts'
 import { REGISTRATION_TOPIC_IDS_MAX } from '../../src/base/size-limits.ts'
 import { OWN_RELEASE } from '../../src/metadata/feature-level.ts'
-import { NetworkError, type Clock, type Logger, type MessageStream, type Timer, type Timers } from '../../src/ports.ts'
+import {
+  NetworkError,
+  type Clock,
+  type Logger,
+  type MessageStream,
+  type Peer,
+  type Timer,
+  type Timers
+} from '../../src/ports.ts'
 import type { RegisterBrokerRequest, WatchRequest, WatchResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { ControllerLink } from './controller-link.ts'
@@ -90,6 +98,8 @@ export class BrokerLifecycle {
    * sent again to the next controller.
    */
   readonly #reported = new Set<number>()
+  /** The controllers that did not respond on the last stream that this broker opened to them. */
+  readonly #unresponsive = new WeakSet<Peer>()
 
   constructor(deps: BrokerLifecycleDependencies) {
     this.#deps = deps
@@ -257,13 +267,15 @@ export class BrokerLifecycle {
           this.#stream = undefined
           for (const id of this.#reported) this.#unreachable.add(id)
           this.#reported.clear()
+          if (responded) this.#unresponsive.delete(peer)
+          else this.#unresponsive.add(peer)
           const interrupted = worked && this.#unansweredHeartbeats <= UNANSWERED_HEARTBEATS_MAX
           if (error !== undefined && !responded && this.#state !== 'stopped') link.logUnreachable(peer, error)
           if (this.#brokerEpoch >= 0 && !interrupted) link.switchController(peer, hint)
           resolve(interrupted || hint !== undefined ? 'now' : 'later')
         }
       })
-      this.#heartbeat('received')
+      this.#heartbeat({ ...OWN_RELEASE, previousStreamUnanswered: this.#unresponsive.has(peer) })
       this.#scheduleHeartbeat()
     })
   }
@@ -325,13 +337,14 @@ export class BrokerLifecycle {
 
   /**
    * Sends a heartbeat. The first heartbeat on a stream carries the last metadata offset that this broker has received,
-   * so that the feed resumes there. Later heartbeats carry the last offset that it has fully applied.
+   * so that the feed resumes there, and the fields in `opening`. Later heartbeats carry the last offset that it has fully
+   * applied.
    */
-  #heartbeat(position: 'received' | 'published' = 'published'): void {
+  #heartbeat(opening?: Pick<WatchRequest, 'version' | 'featureLevel' | 'previousStreamUnanswered'>): void {
     if (this.#stream === undefined) return
     const unreachable = [...this.#unreachable]
     const { receivedOffset, publishedOffset } = this.#deps.metadata
-    const metadataOffset = position === 'received' ? receivedOffset : publishedOffset
+    const metadataOffset = opening === undefined ? publishedOffset : receivedOffset
     const { brokerId, incarnationId } = this.#hooks.registration()
     const nowMs = this.#deps.clock.monotonicMs()
     this.#stream.send({
@@ -346,7 +359,7 @@ export class BrokerLifecycle {
       unreachable,
       disconnected: [...this.#hooks.disconnectedPeers()],
       file: this.#hooks.unpublishedFile(),
-      ...(position === 'received' && OWN_RELEASE),
+      ...opening,
       ...this.#hooks.storage()
     })
     this.#sentOffset = metadataOffset

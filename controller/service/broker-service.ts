@@ -186,7 +186,11 @@ export class BrokerStream {
   #open(message: WatchRequest): void {
     const { controller, sessions, feed } = this.#deps
     const { brokerId, brokerEpoch, metadataOffset } = message
-    if (!controller.isActive) return this.#reject(this.#deps.stranded.redirect(brokerId, message.incarnationId))
+    if (!controller.isActive) {
+      // A takeover would not help a broker that does not receive this standby's responses.
+      if (message.previousStreamUnanswered === true) return this.redirect()
+      return this.#reject(this.#deps.stranded.redirect(brokerId, message.incarnationId))
+    }
     // Force the broker to restart. If it kept running, it would delete the replicas that are missing from the recovered
     // metadata. At startup, it moves those replicas aside instead.
     if (metadataOffset >= 0 && metadataOffset < this.#deps.recovery.epoch) {

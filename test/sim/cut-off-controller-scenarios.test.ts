@@ -94,6 +94,20 @@ describe('an active controller that brokers cannot reach', () => {
       expect(cluster.isFullyUp).to.equal(true)
     }))
 
+  // Found by swarm seed 223263. A useless takeover delayed the one that another broker needed by five minutes.
+  it('is not replaced for a broker that receives nothing from any controller', () =>
+    scenario(80, 2, async (fixture) => {
+      const { cluster, world } = fixture
+      const term = termOf(fixture)
+      cluster.split(
+        ['b3'],
+        cluster.controllers.map(({ name }) => name),
+        'in'
+      )
+      await world.sleep(2 * RECOVERY_MS)
+      expect(termOf(fixture)).to.equal(term)
+    }))
+
   it('is not replaced endlessly when each controller is unreachable from one broker', () =>
     scenario(74, 2, async (fixture) => {
       const { cluster, world } = fixture

@@ -25,12 +25,14 @@ export interface WatchRequest {
   'file'?: (_weir_v1_BrokerFile | null);
   'moves'?: (_weir_v1_MoveReport | null);
   'lacksSpaceForMoves'?: (boolean);
+  'previousStreamUnanswered'?: (boolean);
   '_incarnationId'?: "incarnationId";
   '_version'?: "version";
   '_featureLevel'?: "featureLevel";
   '_file'?: "file";
   '_moves'?: "moves";
   '_lacksSpaceForMoves'?: "lacksSpaceForMoves";
+  '_previousStreamUnanswered'?: "previousStreamUnanswered";
 }
 
 export interface WatchRequest__Output {
@@ -53,10 +55,12 @@ export interface WatchRequest__Output {
   'file'?: (_weir_v1_BrokerFile__Output | null);
   'moves'?: (_weir_v1_MoveReport__Output | null);
   'lacksSpaceForMoves'?: (boolean);
+  'previousStreamUnanswered'?: (boolean);
   '_incarnationId'?: "incarnationId";
   '_version'?: "version";
   '_featureLevel'?: "featureLevel";
   '_file'?: "file";
   '_moves'?: "moves";
   '_lacksSpaceForMoves'?: "lacksSpaceForMoves";
+  '_previousStreamUnanswered'?: "previousStreamUnanswered";
 }
