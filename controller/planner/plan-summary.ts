@@ -146,8 +146,11 @@ function unevenShare(brokers: readonly BrokerSummary[]): string {
   for (const measure of SIGNIFICANT) {
     const { of } = measure
     const mean = brokers.reduce((sum, { before }) => sum + before[of], 0) / brokers.length
-    const distance = (share: BrokerShare) => Math.abs(share[of] - mean)
-    const gain = ({ before, after }: BrokerSummary) => distance(before) - distance(after)
+    const gain = ({ before: { [of]: before }, after: { [of]: after } }: BrokerSummary) => {
+      // The whole numbers on both sides of the mean are equally good, and sizes decide which one a broker gets.
+      const nearest = before > mean ? Math.ceil(mean) : Math.floor(mean)
+      return Math.min(Math.abs(before - mean) - Math.abs(after - mean), Math.abs(before - nearest))
+    }
     const worst = brokers.reduce((a, b) => (gain(b) > gain(a) ? b : a))
     if (gain(worst) > allowance(measure, mean)) {
       return `broker ${worst.id} has ${measure.text(worst.before[of])}, and the average is ${measure.text(mean)}`

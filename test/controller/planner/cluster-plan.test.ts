@@ -58,6 +58,23 @@ describe('cluster plans', () => {
     expect(planOf(start())).to.deep.include({ moves: [], imbalance: '' })
   })
 
+  // Found by swarm seed 222700. Small changes in size made the same replica counts balanced and unbalanced in turn.
+  it('report the same imbalance whichever broker gets the remainder of the replicas', () => {
+    const cluster = new StateCluster().brokers(1, 2, 3)
+    const assignment = [8, 6, 5].flatMap((count, index) => Array.from({ length: count }, () => [index + 1]))
+    cluster.create('t', { assignment })
+    const plans = [1, 2].map((lightest) => {
+      const loads = reports(cluster)
+      for (const [id, load] of loads) {
+        const sizeBytes = id === lightest ? MIB / 10 : MIB
+        loads.set(id, { ...load, replicas: load.replicas.map((replica) => ({ ...replica, sizeBytes })) })
+      }
+      return planOf(cluster, BALANCE, loads)
+    })
+    expect(plans.map(({ brokers }) => brokers[0]!.after.replicas)).to.deep.equal([7, 6])
+    expect(plans.map(({ imbalance }) => imbalance)).to.deep.equal(['', ''])
+  })
+
   it('allow for the inflow, and warn if it exceeds the throttle', () => {
     const cluster = start(3, 4)
     expect(planOf(cluster, BALANCE, reports(cluster, {}, 2.5 * MIB)).durationMs).to.equal(40_000)
