@@ -451,10 +451,8 @@ export class LogManager {
       checkpoints.set(name, {
         topic,
         partition,
-        recoveryPoint: log.recoveryPoint,
+        ...log.checkpointOffsets,
         logStartOffset: log.logStartOffset,
-        highWatermark: log.highWatermark,
-        cleanedOffset: log.compaction.cleanedOffset,
         purgedOffset: log.compaction.purgedOffset
       })
     }
@@ -552,15 +550,16 @@ function ignoreDiskError(error: unknown): void {
 }
 
 function durableOffsets(log: PartitionLog): LoadHints {
+  const offsets = log.checkpointOffsets
   // Deleted records reappear after a crash unless the new log start offset was checkpointed. On a follower, those
   // records may differ from the leader's, so the checkpointed high watermark must not mark them as committed.
-  const highWatermark = log.savedLogStart < log.logStartOffset ? log.savedLogStart : log.highWatermark
+  const highWatermark = log.savedLogStart < log.logStartOffset ? log.savedLogStart : offsets.highWatermark
   return {
     clean: false,
-    recoveryPoint: log.recoveryPoint,
+    recoveryPoint: offsets.recoveryPoint,
     logStartOffset: log.savedLogStart,
     highWatermark,
-    cleanedOffset: Math.min(log.compaction.cleanedOffset, highWatermark),
+    cleanedOffset: Math.min(offsets.cleanedOffset, highWatermark),
     purgedOffset: log.compaction.purgedOffset
   }
 }

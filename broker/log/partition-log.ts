@@ -24,6 +24,7 @@ import { encodeAborted } from '../../src/storage/aborted-index.ts'
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
 import type { CorruptRange } from './segment/corruption.ts'
 import { beginClear, endClear } from './clear-marker.ts'
+import type { LogOffsets } from './directory/checkpoints.ts'
 import { Durability, type DurabilityDependencies } from './durability.ts'
 import { EpochFile } from './epoch-file.ts'
 import { FlushSchedule } from './flush-schedule.ts'
@@ -61,6 +62,8 @@ import { TailCache, type TailBudget } from './tail-cache.ts'
  * recovery replays all batches after the latest snapshot.
  */
 const SNAPSHOT_BYTES = 16 * 1024 * 1024
+
+type CheckpointOffsets = Pick<LogOffsets, 'recoveryPoint' | 'highWatermark' | 'cleanedOffset'>
 
 export interface PartitionLogDependencies
   extends DurabilityDependencies,
@@ -111,6 +114,8 @@ export class PartitionLog {
   #commitProgressMs: number
   #bytesSinceSnapshot = 0
   #isTruncating = false
+  /** Set from the start of a clear until its marker is durable. See `checkpointOffsets`. */
+  #offsetsBeforeClear: CheckpointOffsets | undefined
   #closing: Promise<boolean> | undefined
   /** Called when `flushedOffset` advances. Like the other callbacks of this class, it is set by the `Partition`. */
   onFlushed: (() => void) | undefined
@@ -188,6 +193,14 @@ export class PartitionLog {
   /** All records and leader epochs before this offset are durable, so recovery does not need to scan them. */
   get recoveryPoint(): number {
     return Math.min(this.flushedOffset, this.#epochFile.savedEnd)
+  }
+  /**
+   * The offsets from which to recover the log's files. Until the marker of a clear is durable, the files are unchanged,
+   * and lower offsets would make recovery treat compacted records as uncompacted.
+   */
+  get checkpointOffsets(): CheckpointOffsets {
+    const { compaction, highWatermark, recoveryPoint } = this
+    return this.#offsetsBeforeClear ?? { recoveryPoint, highWatermark, cleanedOffset: compaction.cleanedOffset }
   }
   get highWatermark(): number {
     return this.#highWatermark
@@ -582,7 +595,13 @@ export class PartitionLog {
     return this.#runExclusive(async () => {
       const start = leaderLogStart === this.#logEndOffset ? leaderLogStart : this.#logStartOffset
       const hasRecords = start < this.#logEndOffset
-      if (hasRecords) await this.#truncate(start, () => beginClear(this.#deps, start))
+      if (hasRecords) {
+        this.#offsetsBeforeClear = this.checkpointOffsets
+        await this.#truncate(start, async () => {
+          await beginClear(this.#deps, start)
+          this.#offsetsBeforeClear = undefined
+        })
+      }
       await this.#restartAt(start)
       if (hasRecords) await endClear(this.#deps, start)
       await this.compaction.savePurgedOffset(purgedOffset)

@@ -6,11 +6,13 @@ import { Flusher } from '../../broker/log/flusher.ts'
 import { CorruptRangeError } from '../../broker/log/segment/corruption.ts'
 import type { PartitionLog, PartitionLogDependencies } from '../../broker/log/partition-log.ts'
 import { readCopy } from '../../broker/replica/read-copy.ts'
+import { deferred, noop } from '../../src/base/async.ts'
+import { DiskError } from '../../src/ports.ts'
 import { deleteHorizonMs, isControl } from '../../src/records/batch.ts'
 import { buildBatch, buildControlBatch, type BatchOptions } from '../../src/records/builder.ts'
 import { filterBatch } from '../../src/records/filter-batch.ts'
 import { markerAt, recordsOf } from '../../src/records/record.ts'
-import { PURGED_OFFSETS_FILE } from '../../src/storage/file-names.ts'
+import { clearMarkerName, PURGED_OFFSETS_FILE } from '../../src/storage/file-names.ts'
 import { CrashingDisk, NEVER } from '../support/crashing-disk.ts'
 import { failureOf } from '../support/failures.ts'
 import {
@@ -317,6 +319,55 @@ describe('purging tombstones and markers', () => {
         expect(await contentOf(again), why).to.equal(state === empty ? 'new' : 'b c a new')
       }
     }
+  })
+
+  describe('before the marker of a clear is durable', () => {
+    const request = orders({ compaction: COMPACTION, segmentBytes: 100 })
+    const compacted = async () => {
+      const fixture = createDataDirFixture()
+      const manager = await fixture.open()
+      const log = await manager.open(request)
+      for (const key of 'abca') log.append(record(key, '1'), 0)
+      await pass(log, fixture)
+      await manager.checkpoint()
+      return { fixture, manager, log }
+    }
+    const expectUnchanged = async (log: PartitionLog) => {
+      expect([await contentOf(log), log.compaction.cleanedOffset]).to.deep.equal(['b c a', 5])
+    }
+
+    it('keeps the cleaned offset if the marker cannot be created', async () => {
+      const { fixture, manager, log } = await compacted()
+      const createNow = fixture.disk.createNow.bind(fixture.disk)
+      fixture.disk.createNow = (path) => {
+        if (path.endsWith(clearMarkerName(0))) throw new DiskError('ENOSPC', path, 'no space left on device')
+        return createNow(path)
+      }
+      await log.clearForCopy(0)
+      expect(log.offline).to.equal(true)
+      await manager.checkpoint()
+      await expectUnchanged(await manager.open(request))
+    })
+
+    it('keeps the cleaned offset if a power loss follows a periodic checkpoint', async () => {
+      const { fixture, manager, log } = await compacted()
+      const { disk } = fixture
+      const syncDir = disk.syncDir.bind(disk)
+      const syncing = deferred<void>()
+      disk.syncDir = async (dir) => {
+        if (!(await disk.exists(`${dir}/${clearMarkerName(0)}`))) return syncDir(dir)
+        syncing.resolve()
+        return new Promise(noop)
+      }
+      log.append(record('filler', '1'), 0)
+      await log.flushNow()
+      void log.clearForCopy(0)
+      await syncing.promise
+      await manager.checkpoint()
+      disk.syncDir = syncDir
+      disk.losePower()
+      await expectUnchanged(await (await createDataDirFixture(disk).open()).open(request))
+    })
   })
 
   it('assumes that all compacted records were purged when no purged offset is stored', async () => {
