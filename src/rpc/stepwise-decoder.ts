@@ -58,7 +58,7 @@ interface OpenMessage {
   readonly message: DecodedFields
   readonly end: number
   readonly packed: FieldPlan | undefined
-  /** A bit set of the field numbers seen so far. All field numbers are at most 32, which wraps around to bit 0. */
+  /** A bit set of the field numbers seen so far, modulo 32. A collision only counts one element too many. */
   seen: number
 }
 
