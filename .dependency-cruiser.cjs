@@ -159,6 +159,13 @@ module.exports = {
     only('broker/coordinator/', ports, 'src/(base|kafka|records|metadata)/'),
     only('broker/group/', 'broker/coordinator/', ports, 'src/(access|base|kafka|records|metadata)/'),
     only(
+      'broker/share/',
+      'broker/(replica|group|coordinator|cluster)/',
+      ports,
+      keys,
+      'src/(access|base|records|metadata|rpc)/'
+    ),
+    only(
       'broker/transaction/',
       'broker/(coordinator|cluster)/',
       'broker/replica/transaction-admission[.]ts$',
@@ -167,13 +174,13 @@ module.exports = {
     ),
     only(
       'broker/listener/grpc/',
-      'broker/(replica|group|transaction|coordinator|cluster)/',
+      'broker/(replica|group|share|transaction|coordinator|cluster)/',
       ports,
       'src/(access|base|records|metadata|rpc)/'
     ),
     only(
       'broker/listener/kafka/',
-      'broker/(replica|group|transaction|coordinator|cluster)/',
+      'broker/(replica|group|share|transaction|coordinator|cluster)/',
       ports,
       keys,
       'src/config/kafka-broker-keys[.]ts$',

@@ -103,9 +103,14 @@ const TABLE = {
   MISMATCHED_ENDPOINT_TYPE: [114, false],
   UNSUPPORTED_ENDPOINT_TYPE: [115, false],
   TRANSACTION_ABORTABLE: [120, false],
+  INVALID_RECORD_STATE: [121, false],
+  SHARE_SESSION_NOT_FOUND: [122, true],
+  INVALID_SHARE_SESSION_EPOCH: [123, true],
+  FENCED_STATE_EPOCH: [124, false],
   DUPLICATE_VOTER: [126, false],
   VOTER_NOT_FOUND: [127, false],
-  INVALID_REGULAR_EXPRESSION: [128, false]
+  INVALID_REGULAR_EXPRESSION: [128, false],
+  SHARE_SESSION_LIMIT_REACHED: [133, true]
 } as const satisfies Record<string, readonly [number, boolean]>
 
 export type ErrorName = keyof typeof TABLE

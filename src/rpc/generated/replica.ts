@@ -30,8 +30,12 @@ import type { ReplicaPush as _weir_v1_ReplicaPush, ReplicaPush__Output as _weir_
 import type { ReplicaRequest as _weir_v1_ReplicaRequest, ReplicaRequest__Output as _weir_v1_ReplicaRequest__Output } from './weir/v1/ReplicaRequest.ts';
 import type { ReplicaResponse as _weir_v1_ReplicaResponse, ReplicaResponse__Output as _weir_v1_ReplicaResponse__Output } from './weir/v1/ReplicaResponse.ts';
 import type { ReplicaSubscribe as _weir_v1_ReplicaSubscribe, ReplicaSubscribe__Output as _weir_v1_ReplicaSubscribe__Output } from './weir/v1/ReplicaSubscribe.ts';
+import type { ShareStateResult as _weir_v1_ShareStateResult, ShareStateResult__Output as _weir_v1_ShareStateResult__Output } from './weir/v1/ShareStateResult.ts';
+import type { ShareStateUpdate as _weir_v1_ShareStateUpdate, ShareStateUpdate__Output as _weir_v1_ShareStateUpdate__Output } from './weir/v1/ShareStateUpdate.ts';
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from './weir/v1/Status.ts';
 import type { SuggestVotersResponse as _weir_v1_SuggestVotersResponse, SuggestVotersResponse__Output as _weir_v1_SuggestVotersResponse__Output } from './weir/v1/SuggestVotersResponse.ts';
+import type { SyncShareStatesRequest as _weir_v1_SyncShareStatesRequest, SyncShareStatesRequest__Output as _weir_v1_SyncShareStatesRequest__Output } from './weir/v1/SyncShareStatesRequest.ts';
+import type { SyncShareStatesResponse as _weir_v1_SyncShareStatesResponse, SyncShareStatesResponse__Output as _weir_v1_SyncShareStatesResponse__Output } from './weir/v1/SyncShareStatesResponse.ts';
 import type { Transaction as _weir_v1_Transaction, Transaction__Output as _weir_v1_Transaction__Output } from './weir/v1/Transaction.ts';
 import type { TransactionMarker as _weir_v1_TransactionMarker, TransactionMarker__Output as _weir_v1_TransactionMarker__Output } from './weir/v1/TransactionMarker.ts';
 import type { WriteMarkersRequest as _weir_v1_WriteMarkersRequest, WriteMarkersRequest__Output as _weir_v1_WriteMarkersRequest__Output } from './weir/v1/WriteMarkersRequest.ts';
@@ -74,8 +78,12 @@ export interface ProtoGrpcType {
       ReplicaRequest: MessageTypeDefinition<_weir_v1_ReplicaRequest, _weir_v1_ReplicaRequest__Output>
       ReplicaResponse: MessageTypeDefinition<_weir_v1_ReplicaResponse, _weir_v1_ReplicaResponse__Output>
       ReplicaSubscribe: MessageTypeDefinition<_weir_v1_ReplicaSubscribe, _weir_v1_ReplicaSubscribe__Output>
+      ShareStateResult: MessageTypeDefinition<_weir_v1_ShareStateResult, _weir_v1_ShareStateResult__Output>
+      ShareStateUpdate: MessageTypeDefinition<_weir_v1_ShareStateUpdate, _weir_v1_ShareStateUpdate__Output>
       Status: MessageTypeDefinition<_weir_v1_Status, _weir_v1_Status__Output>
       SuggestVotersResponse: MessageTypeDefinition<_weir_v1_SuggestVotersResponse, _weir_v1_SuggestVotersResponse__Output>
+      SyncShareStatesRequest: MessageTypeDefinition<_weir_v1_SyncShareStatesRequest, _weir_v1_SyncShareStatesRequest__Output>
+      SyncShareStatesResponse: MessageTypeDefinition<_weir_v1_SyncShareStatesResponse, _weir_v1_SyncShareStatesResponse__Output>
       Transaction: MessageTypeDefinition<_weir_v1_Transaction, _weir_v1_Transaction__Output>
       TransactionMarker: MessageTypeDefinition<_weir_v1_TransactionMarker, _weir_v1_TransactionMarker__Output>
       WriteMarkersRequest: MessageTypeDefinition<_weir_v1_WriteMarkersRequest, _weir_v1_WriteMarkersRequest__Output>

@@ -14,6 +14,8 @@ import type { ReadCopyResponse as _weir_v1_ReadCopyResponse, ReadCopyResponse__O
 import type { ReplicaRequest as _weir_v1_ReplicaRequest, ReplicaRequest__Output as _weir_v1_ReplicaRequest__Output } from '../../weir/v1/ReplicaRequest.ts';
 import type { ReplicaResponse as _weir_v1_ReplicaResponse, ReplicaResponse__Output as _weir_v1_ReplicaResponse__Output } from '../../weir/v1/ReplicaResponse.ts';
 import type { SuggestVotersResponse as _weir_v1_SuggestVotersResponse, SuggestVotersResponse__Output as _weir_v1_SuggestVotersResponse__Output } from '../../weir/v1/SuggestVotersResponse.ts';
+import type { SyncShareStatesRequest as _weir_v1_SyncShareStatesRequest, SyncShareStatesRequest__Output as _weir_v1_SyncShareStatesRequest__Output } from '../../weir/v1/SyncShareStatesRequest.ts';
+import type { SyncShareStatesResponse as _weir_v1_SyncShareStatesResponse, SyncShareStatesResponse__Output as _weir_v1_SyncShareStatesResponse__Output } from '../../weir/v1/SyncShareStatesResponse.ts';
 import type { WriteMarkersRequest as _weir_v1_WriteMarkersRequest, WriteMarkersRequest__Output as _weir_v1_WriteMarkersRequest__Output } from '../../weir/v1/WriteMarkersRequest.ts';
 import type { WriteMarkersResponse as _weir_v1_WriteMarkersResponse, WriteMarkersResponse__Output as _weir_v1_WriteMarkersResponse__Output } from '../../weir/v1/WriteMarkersResponse.ts';
 
@@ -64,6 +66,15 @@ export interface ReplicaClient extends grpc.Client {
   suggestVoters(argument: _weir_v1_QuorumHint, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SuggestVotersResponse__Output>): grpc.ClientUnaryCall;
   suggestVoters(argument: _weir_v1_QuorumHint, callback: grpc.requestCallback<_weir_v1_SuggestVotersResponse__Output>): grpc.ClientUnaryCall;
   
+  SyncShareStates(argument: _weir_v1_SyncShareStatesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
+  SyncShareStates(argument: _weir_v1_SyncShareStatesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
+  SyncShareStates(argument: _weir_v1_SyncShareStatesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
+  SyncShareStates(argument: _weir_v1_SyncShareStatesRequest, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
+  syncShareStates(argument: _weir_v1_SyncShareStatesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
+  syncShareStates(argument: _weir_v1_SyncShareStatesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
+  syncShareStates(argument: _weir_v1_SyncShareStatesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
+  syncShareStates(argument: _weir_v1_SyncShareStatesRequest, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
+  
   WriteMarkers(argument: _weir_v1_WriteMarkersRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_WriteMarkersResponse__Output>): grpc.ClientUnaryCall;
   WriteMarkers(argument: _weir_v1_WriteMarkersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_WriteMarkersResponse__Output>): grpc.ClientUnaryCall;
   WriteMarkers(argument: _weir_v1_WriteMarkersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_WriteMarkersResponse__Output>): grpc.ClientUnaryCall;
@@ -88,6 +99,8 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
   
   SuggestVoters: grpc.handleUnaryCall<_weir_v1_QuorumHint__Output, _weir_v1_SuggestVotersResponse>;
   
+  SyncShareStates: grpc.handleUnaryCall<_weir_v1_SyncShareStatesRequest__Output, _weir_v1_SyncShareStatesResponse>;
+  
   WriteMarkers: grpc.handleUnaryCall<_weir_v1_WriteMarkersRequest__Output, _weir_v1_WriteMarkersResponse>;
   
 }
@@ -99,5 +112,6 @@ export interface ReplicaDefinition extends grpc.ServiceDefinition {
   Ping: MethodDefinition<_weir_v1_PingRequest, _weir_v1_PingResponse, _weir_v1_PingRequest__Output, _weir_v1_PingResponse__Output>
   ReadCopy: MethodDefinition<_weir_v1_ReadCopyRequest, _weir_v1_ReadCopyResponse, _weir_v1_ReadCopyRequest__Output, _weir_v1_ReadCopyResponse__Output>
   SuggestVoters: MethodDefinition<_weir_v1_QuorumHint, _weir_v1_SuggestVotersResponse, _weir_v1_QuorumHint__Output, _weir_v1_SuggestVotersResponse__Output>
+  SyncShareStates: MethodDefinition<_weir_v1_SyncShareStatesRequest, _weir_v1_SyncShareStatesResponse, _weir_v1_SyncShareStatesRequest__Output, _weir_v1_SyncShareStatesResponse__Output>
   WriteMarkers: MethodDefinition<_weir_v1_WriteMarkersRequest, _weir_v1_WriteMarkersResponse, _weir_v1_WriteMarkersRequest__Output, _weir_v1_WriteMarkersResponse__Output>
 }

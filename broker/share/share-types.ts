@@ -1,0 +1,132 @@
+// The interface through which the listeners consume from the share partitions that this broker leads. A share partition
+// is the delivery state of one share group in one partition.
+
+import type { Fault, Result } from '../../src/base/error-code.ts'
+import type { Principal } from '../../src/base/principal.ts'
+
+export interface PartitionId {
+  readonly topicId: string
+  readonly partition: number
+}
+
+/** A range of offsets, including both ends. */
+export interface OffsetRange {
+  readonly first: number
+  readonly last: number
+}
+
+export interface AcquiredRange extends OffsetRange {
+  /** The number of this delivery, starting at 1. */
+  readonly deliveryCount: number
+}
+
+/**
+ * - accept: the records are finished.
+ * - gap: there are no records at these offsets.
+ * - release: the attempt failed. The records are delivered again after a backoff, until the delivery limit is reached.
+ * - reject: the records go to the dead-letter topic.
+ * - renew: the lock's timeout starts again.
+ * - return: the consumer has not started on the records. They are available at once, and the attempt does not count.
+ */
+export type AcknowledgeType = 'accept' | 'gap' | 'release' | 'reject' | 'renew' | 'return'
+
+export interface Acknowledgement extends OffsetRange {
+  readonly type: AcknowledgeType
+  /** For `release`: a delay that replaces the group's backoff. */
+  readonly delayMs?: number | undefined
+  /** For `release` and `reject`: the message of the dead letter. */
+  readonly reason?: string | undefined
+}
+
+export interface AcquireLimits {
+  readonly maxRecords: number
+  /** If false, `maxRecords` is rounded up to the end of a batch. */
+  readonly isStrict: boolean
+  readonly maxBytes: number
+  /** If true, the first batch is returned even if it is larger than `maxBytes`. */
+  readonly atLeastOneBatch: boolean
+  /** Splits new records into ranges of about this many offsets, at batch boundaries. */
+  readonly batchSize?: number | undefined
+}
+
+export interface Acquisition {
+  /** Whole stored batches in offset order. They may also contain records outside `ranges`. The caller owns the bytes. */
+  readonly parts: readonly Uint8Array[]
+  readonly bytes: number
+  /** In offset order. A range may include offsets without a record, such as transaction markers. */
+  readonly ranges: readonly AcquiredRange[]
+  /** The number of offsets in `ranges`. */
+  readonly count: number
+  /** True if a limit ended the acquisition. If false, `onReady` is called when more records may be available. */
+  readonly hasMore: boolean
+  /**
+   * The records must not be sent before this resolves with true. False means that the coordinator has not confirmed
+   * this broker's state, and that the records are no longer acquired. It resolves within a few seconds.
+   */
+  readonly confirmed: Promise<boolean>
+}
+
+export interface ShareConsumerOptions {
+  readonly groupId: string
+  readonly memberId: string
+  /** Selects the defaults of `share.auto.offset.reset` and `share.retry.backoff.ms`. */
+  readonly protocol: 'kafka' | 'grpc'
+  /** Called once, in a later tick, after an acquisition without `hasMore`: the next one may have a different result. */
+  onReady(id: PartitionId): void
+  /** Called when locks expire. Without `ranges`, all locks in the partition are lost, as after a leader change. */
+  onLocksLost?(id: PartitionId, ranges?: readonly OffsetRange[]): void
+}
+
+/**
+ * One group member's access to this broker's share partitions. It owns the locks on the records that it acquires. Both
+ * requests check the permission to read the topic and that this broker is the leader. The caller checks the group.
+ */
+export interface ShareConsumer {
+  /**
+   * Acquires available records without waiting for any. It returns nothing while the share partition is loading.
+   * Acknowledgements and acquisitions in the same tick share one write to the coordinator.
+   */
+  acquire(principal: Principal, id: PartitionId, limits: AcquireLimits): Promise<Result<Acquisition>>
+  /**
+   * Applies all acknowledgements synchronously, or none. They must be in offset order and must not overlap. Resolves
+   * when they are durable. After COORDINATOR_NOT_AVAILABLE or NOT_LEADER_OR_FOLLOWER, the outcome is unknown.
+   */
+  acknowledge(principal: Principal, id: PartitionId, acks: readonly Acknowledgement[]): Promise<Fault | undefined>
+  /** Stops notifications for the partition until the next acquisition. The consumer keeps its locks. */
+  forget(id: PartitionId): void
+  /** Makes all records that this consumer holds available at once. Their attempts count. */
+  close(): void
+}
+
+/** The number of records in each state. Offsets without a record count until a consumer has passed them. */
+export interface ShareCounts {
+  readonly ready: number
+  readonly inFlight: number
+  readonly waiting: number
+  /** Dead records that have not been written to the dead-letter topic yet. */
+  readonly deadPending: number
+  readonly deadLetters: number
+}
+
+export interface SharePartitionStatus extends ShareCounts {
+  /** The lowest offset that is not finished. */
+  readonly startOffset: number
+  /** Why the last write to the dead-letter topic failed. Undefined if it succeeded. */
+  readonly deadLetterFault: Fault | undefined
+}
+
+export interface Shares {
+  open(options: ShareConsumerOptions): ShareConsumer
+  /** Returns the group's `share.record.lock.duration.ms`. */
+  lockDurationMs(groupId: string): number
+  /** Returns undefined if the share partition is not loaded. Its stored state is then complete. */
+  statusOf(groupId: string, id: PartitionId): SharePartitionStatus | undefined
+  /** Loads a share partition that has no consumer, so that its pending dead letters are written. */
+  resume(groupId: string, id: PartitionId): void
+  /**
+   * Makes finished records available again with a delivery count of 0, and resolves when that is durable. `ranges` must
+   * be in offset order. Offsets that are not finished or no longer in the log are skipped. Resolves with the number of
+   * leading ranges that were handled, which is lower than their count if the partition has no room for more.
+   */
+  requeue(principal: Principal, groupId: string, id: PartitionId, ranges: readonly OffsetRange[]): Promise<Result<number>>
+}
