@@ -64,6 +64,7 @@ export type * from './producer/producer-types.ts'
 export type * from './search/search-types.ts'
 export type * from '../base/topic-partition.ts'
 export type * from './transaction/transaction-types.ts'
+export type * from './worker/worker-types.ts'
 export type { ClientTls } from '../os/client-file.ts'
 
 // ---- connection -----------------------------------------------------------------------------------------

@@ -12,6 +12,7 @@ export const PROTO_FILES = [
   'data.proto',
   'groups.proto',
   'admin.proto',
+  'queues.proto',
   'transactions.proto',
   'node.proto',
   'link.proto',

@@ -12,6 +12,7 @@ import type { BrokerLinkDefinition } from './generated/weir/v1/BrokerLink.ts'
 import type { DataDefinition } from './generated/weir/v1/Data.ts'
 import type { GroupsDefinition } from './generated/weir/v1/Groups.ts'
 import type { NodeDefinition } from './generated/weir/v1/Node.ts'
+import type { QueuesDefinition } from './generated/weir/v1/Queues.ts'
 import type { RaftDefinition } from './generated/weir/v1/Raft.ts'
 import type { ReplicaDefinition } from './generated/weir/v1/Replica.ts'
 import type { TransactionsDefinition } from './generated/weir/v1/Transactions.ts'
@@ -116,6 +117,7 @@ function methodOf(rpc: protobuf.Method): Method<unknown, unknown> {
 export const methods = Object.freeze({
   data: methodsOf<DataDefinition>('Data'),
   groups: methodsOf<GroupsDefinition>('Groups'),
+  queues: methodsOf<QueuesDefinition>('Queues'),
   admin: methodsOf<AdminDefinition>('Admin'),
   node: methodsOf<NodeDefinition>('Node'),
   transactions: methodsOf<TransactionsDefinition>('Transactions'),

@@ -1,0 +1,73 @@
+// The public types of the SDK for workers, which process the records of a queue as single jobs.
+
+import type { WeirError } from '../../base/error-code.ts'
+import type { ConsumedRecord } from '../consumer/consumer-types.ts'
+
+/** Options for a worker. Workers with the same `group` share the jobs. Delivery is at least once, in no fixed order. */
+export interface WorkerOptions {
+  /** The id of the queue's share group. */
+  readonly group: string
+  /** The topics to read. A topic that does not exist is read once it has been created. */
+  readonly topics: readonly string[]
+  /** The maximum number of handlers that run at the same time. Range: 1 to 10000. Default: 1. */
+  readonly concurrency?: number
+  /** A label that identifies this client in queue descriptions. Default: `'weir'`. */
+  readonly clientId?: string
+  /** How long `close` waits for running handlers, in milliseconds. Default: the connection's `timeoutMs`. */
+  readonly closeTimeoutMs?: number
+  /**
+   * Called once for every job whose handler has finished, when its outcome is replicated or has failed. If the callback
+   * throws, the worker fails.
+   */
+  readonly onSettled?: (settlement: JobSettlement) => void | Promise<void>
+  /**
+   * Called for a problem that the worker outlasts: a missing topic, a record that cannot be delivered, or a cluster that
+   * has been unavailable for the connection's `timeoutMs`. If the callback throws, the worker fails. By default, a
+   * process warning with the code WEIR_WORKER_WARNING is emitted.
+   */
+  readonly onWarning?: (error: WeirError) => void | Promise<void>
+  /** Aborting this signal stops the worker without waiting for its handlers. */
+  readonly signal?: AbortSignal
+}
+
+/** One delivery of a record to a worker. */
+export interface Job extends ConsumedRecord {
+  /** The number of this delivery, starting at 1. */
+  readonly attempt: number
+  /** Aborted when the worker no longer holds the job. Another worker may then receive it, so the handler should stop. */
+  readonly signal: AbortSignal
+  /**
+   * Retries the job `delayMs` after the handler has finished, instead of accepting it. The attempt counts toward the
+   * group's delivery limit. Range: 0 to 2147483647.
+   */
+  retryAfter(delayMs: number, reason?: string): void
+  /** Sends the job to the group's dead-letter topic when the handler has finished, instead of accepting it. */
+  reject(reason?: string): void
+}
+
+/** Processes a job. Returning accepts it, and throwing retries it after a backoff. */
+export type JobHandler = (job: Job) => unknown
+
+export interface JobSettlement {
+  readonly job: Job
+  readonly outcome: 'accept' | 'retry' | 'reject'
+  /** The value that the handler threw, if any. */
+  readonly thrown: unknown
+  /** Undefined if the outcome is replicated. Otherwise the job may be delivered again, whatever its outcome. */
+  readonly error: WeirError | undefined
+}
+
+/** Runs a handler for the jobs of a queue. */
+export interface Worker extends AsyncDisposable {
+  /**
+   * Resolves when the worker has been closed. Rejects if it is aborted or fails, for example because it is not
+   * authorized. A failure is also emitted as a process warning with the code WEIR_WORKER_FAILED, unless this property
+   * has been read.
+   */
+  readonly closed: Promise<void>
+  /**
+   * Stops receiving jobs, waits for the running handlers and their settlements, and leaves the group. Jobs that are
+   * still running after `closeTimeoutMs` are aborted and delivered again.
+   */
+  close(): Promise<void>
+}

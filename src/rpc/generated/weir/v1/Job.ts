@@ -1,0 +1,32 @@
+// Original file: proto/queues.proto
+
+import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Output } from '../../weir/v1/Header.ts';
+import type { Long } from '@grpc/proto-loader';
+
+export interface Job {
+  'id'?: (number | string | Long);
+  'topic'?: (string);
+  'partition'?: (number);
+  'offset'?: (number | string | Long);
+  'timestamp'?: (number | string | Long);
+  'key'?: (Buffer | Uint8Array | string);
+  'value'?: (Buffer | Uint8Array | string);
+  'headers'?: (_weir_v1_Header)[];
+  'attempt'?: (number);
+  '_key'?: "key";
+  '_value'?: "value";
+}
+
+export interface Job__Output {
+  'id': (number);
+  'topic': (string);
+  'partition': (number);
+  'offset': (number);
+  'timestamp': (number);
+  'key'?: (Buffer);
+  'value'?: (Buffer);
+  'headers': (_weir_v1_Header__Output)[];
+  'attempt': (number);
+  '_key'?: "key";
+  '_value'?: "value";
+}

@@ -1,0 +1,20 @@
+// Original file: proto/queues.proto
+
+import type { JobOutcome as _weir_v1_JobOutcome, JobOutcome__Output as _weir_v1_JobOutcome__Output } from '../../weir/v1/JobOutcome.ts';
+import type { Long } from '@grpc/proto-loader';
+
+export interface Settlement {
+  'id'?: (number | string | Long);
+  'outcome'?: (_weir_v1_JobOutcome);
+  'delayMs'?: (number);
+  'reason'?: (string);
+  '_delayMs'?: "delayMs";
+}
+
+export interface Settlement__Output {
+  'id': (number);
+  'outcome': (_weir_v1_JobOutcome__Output);
+  'delayMs'?: (number);
+  'reason': (string);
+  '_delayMs'?: "delayMs";
+}

@@ -1,0 +1,18 @@
+// Original file: proto/queues.proto
+
+import type { WorkOpen as _weir_v1_WorkOpen, WorkOpen__Output as _weir_v1_WorkOpen__Output } from '../../weir/v1/WorkOpen.ts';
+import type { Settlement as _weir_v1_Settlement, Settlement__Output as _weir_v1_Settlement__Output } from '../../weir/v1/Settlement.ts';
+
+export interface WorkRequest {
+  'open'?: (_weir_v1_WorkOpen | null);
+  'settle'?: (_weir_v1_Settlement)[];
+  'concurrency'?: (number);
+  '_concurrency'?: "concurrency";
+}
+
+export interface WorkRequest__Output {
+  'open': (_weir_v1_WorkOpen__Output | null);
+  'settle': (_weir_v1_Settlement__Output)[];
+  'concurrency'?: (number);
+  '_concurrency'?: "concurrency";
+}
