@@ -1,0 +1,8 @@
+// The values of the enumerated fields in ShareFetch and ShareAcknowledge requests.
+
+/** The values of `shareSessionEpoch` that open and close a share session. */
+export const ShareSessionEpoch = { OPEN: 0, CLOSE: -1 } as const
+/** The values of `acknowledgeTypes`. */
+export const AcknowledgeTypeCode = { GAP: 0, ACCEPT: 1, RELEASE: 2, REJECT: 3, RENEW: 4 } as const
+/** The values of `shareAcquireMode` (KIP-1206). */
+export const ShareAcquireMode = { BATCH_OPTIMIZED: 0, RECORD_LIMIT: 1 } as const
