@@ -69,7 +69,9 @@ const KAFKA_TOPIC_KEYS: KeyTable = {
     dynamic: true,
     doc: 'Has no effect. The leader always recompresses with the fast mode of LZ4. Kafka uses the same mode when this setting has its default value of 9'
   },
-  'errors.deadletterqueue.group.enable': flag('Has no effect, because share groups are not supported'),
+  'errors.deadletterqueue.group.enable': flag(
+    'Has no effect. Any topic can receive dead letters, if whoever configures the group may write to it'
+  ),
   'follower.replication.throttled.replicas': throttledReplicas('follower'),
   'leader.replication.throttled.replicas': throttledReplicas('leader'),
   'local.retention.bytes': tieringLimit('bytes', -2, -2),

@@ -2,7 +2,7 @@
 
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../metadata/image.ts'
 import { BROKER_KEYS } from './broker-keys.ts'
-import { GROUP_KEYS, groupDefaultOf } from './group-keys.ts'
+import { GROUP_KEYS, groupDefaultsOf } from './group-keys.ts'
 import { lookup, parseValue } from './key.ts'
 import { levelOneFile } from './level-one-settings.ts'
 
@@ -21,7 +21,7 @@ const PUBLISHED: ReadonlySet<string> = new Set([
   'broker.heartbeat.interval.ms',
   'group.min.session.timeout.ms',
   'group.max.session.timeout.ms',
-  ...Object.keys(GROUP_KEYS).map(groupDefaultOf)
+  ...Object.keys(GROUP_KEYS).flatMap(groupDefaultsOf)
 ])
 
 const agreedCache = new WeakMap<object, ConfigEntries>()

@@ -4,6 +4,7 @@ import { CONSOLE_KEYS } from './console-keys.ts'
 import { COORDINATOR_KEYS } from './coordinator-keys.ts'
 import { DAY_MS, FOREVER, MIB, type ConfigOf, type KeyTable } from './key.ts'
 import { NODE_KEYS } from './node-keys.ts'
+import { SHARE_KEYS } from './share-keys.ts'
 import { TOPIC_DEFAULT_KEYS } from './topic-default-keys.ts'
 
 const KAFKA_LISTENER = '(\\[[0-9a-fA-F:.]+\\]|[A-Za-z0-9._-]+):\\d{1,5}'
@@ -355,6 +356,7 @@ export const BROKER_KEYS = {
     doc: 'How long a producer may be idle before a partition discards the producer id and its sequence numbers'
   },
   ...COORDINATOR_KEYS,
+  ...SHARE_KEYS,
   'drain.timeout.ms': {
     type: 'int',
     unit: 'ms',

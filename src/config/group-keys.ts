@@ -3,6 +3,13 @@
 
 import { COORDINATOR_KEYS } from './coordinator-keys.ts'
 import type { KeyTable } from './key.ts'
+import { SHARE_KEYS } from './share-keys.ts'
+
+/** Matches `by_duration:` and an ISO 8601 duration, and captures its days, hours, minutes and seconds. */
+export const BY_DURATION =
+  /^by_duration:[Pp](?=.)(?:(\d{1,9})[Dd])?(?:[Tt](?=.)(?:(\d{1,9})[Hh])?(?:(\d{1,9})[Mm])?(?:(\d{1,12}(?:\.\d{0,9})?)[Ss])?)?$/
+
+export const DEAD_LETTER_TOPIC_KEY = 'errors.deadletterqueue.topic.name'
 
 export const GROUP_KEYS = {
   'consumer.heartbeat.interval.ms': {
@@ -12,17 +19,64 @@ export const GROUP_KEYS = {
   'consumer.session.timeout.ms': {
     ...COORDINATOR_KEYS['group.consumer.session.timeout.ms'],
     doc: 'The session timeout of members that use the consumer protocol'
-  }
+  },
+  [DEAD_LETTER_TOPIC_KEY]: {
+    type: 'text',
+    default: '',
+    form: /^(?!__|\.\.?$)[A-Za-z0-9._-]{0,249}$/,
+    expected: 'a valid topic name that does not start with "__"',
+    dynamic: true,
+    doc:
+      'The topic to which a share group writes the records that were rejected or reached the delivery limit. If it ' +
+      'is empty, they are discarded. Setting it requires permission to write to that topic'
+  },
+  'errors.deadletterqueue.copy.record.enable': {
+    type: 'bool',
+    default: true,
+    dynamic: true,
+    doc: 'Whether a dead letter contains the key, value and headers of the original record'
+  },
+  'share.assignment.interval.ms': SHARE_KEYS['group.share.assignment.interval.ms'],
+  'share.auto.offset.reset': {
+    type: 'text',
+    default: 'latest',
+    form: new RegExp(`^earliest$|^latest$|${BY_DURATION.source}`),
+    expected: 'earliest, latest, or by_duration: followed by an ISO 8601 duration such as PT1H',
+    dynamic: true,
+    doc:
+      'Where a share group starts in a partition that it has not read before: `earliest`, `latest`, or a time ago ' +
+      'such as `by_duration:PT1H`. Unless it is set, workers start at `earliest`'
+  },
+  'share.delivery.count.limit': SHARE_KEYS['group.share.delivery.count.limit'],
+  'share.heartbeat.interval.ms': SHARE_KEYS['group.share.heartbeat.interval.ms'],
+  'share.isolation.level': {
+    type: 'enum',
+    values: ['read_committed', 'read_uncommitted'],
+    default: 'read_uncommitted',
+    dynamic: true,
+    doc: 'With `read_committed`, a share group receives no records of open or aborted transactions'
+  },
+  'share.partition.max.record.locks': SHARE_KEYS['group.share.partition.max.record.locks'],
+  'share.record.lock.duration.ms': SHARE_KEYS['group.share.record.lock.duration.ms'],
+  'share.renew.acknowledge.enable': {
+    type: 'bool',
+    default: true,
+    dynamic: true,
+    doc: 'Whether the members of a share group may renew their locks'
+  },
+  'share.retry.backoff.max.ms': SHARE_KEYS['group.share.retry.backoff.max.ms'],
+  'share.retry.backoff.ms': SHARE_KEYS['group.share.retry.backoff.ms'],
+  'share.session.timeout.ms': SHARE_KEYS['group.share.session.timeout.ms']
 } as const satisfies KeyTable
 
 export type GroupKeyName = keyof typeof GROUP_KEYS
 
-/** Returns the name of the broker setting that provides the default of a group setting. */
-export function groupDefaultOf(name: string): string {
-  return `group.${name}`
+/** Returns the name of the broker setting that provides the default of a group setting, if there is one. */
+export function groupDefaultsOf(name: string): readonly string[] {
+  return [`group.${name}`].filter((one) => Object.hasOwn(COORDINATOR_KEYS, one) || Object.hasOwn(SHARE_KEYS, one))
 }
 
-function limit(name: GroupKeyName, bound: 'minimum' | 'maximum', value: number) {
+function limit<Name extends GroupKeyName>(name: Name, bound: 'minimum' | 'maximum', value: number) {
   const doc = `The ${bound} value to which the group setting ${name} can be set`
   return { ...GROUP_KEYS[name], default: value, doc }
 }
@@ -31,7 +85,19 @@ export const GROUP_LIMIT_KEYS = {
   'group.consumer.min.heartbeat.interval.ms': limit('consumer.heartbeat.interval.ms', 'minimum', 5_000),
   'group.consumer.max.heartbeat.interval.ms': limit('consumer.heartbeat.interval.ms', 'maximum', 15_000),
   'group.consumer.min.session.timeout.ms': limit('consumer.session.timeout.ms', 'minimum', 45_000),
-  'group.consumer.max.session.timeout.ms': limit('consumer.session.timeout.ms', 'maximum', 60_000)
+  'group.consumer.max.session.timeout.ms': limit('consumer.session.timeout.ms', 'maximum', 60_000),
+  'group.share.min.assignment.interval.ms': limit('share.assignment.interval.ms', 'minimum', 0),
+  'group.share.max.assignment.interval.ms': limit('share.assignment.interval.ms', 'maximum', 15_000),
+  'group.share.min.delivery.count.limit': limit('share.delivery.count.limit', 'minimum', 2),
+  'group.share.max.delivery.count.limit': limit('share.delivery.count.limit', 'maximum', 10),
+  'group.share.min.heartbeat.interval.ms': limit('share.heartbeat.interval.ms', 'minimum', 5_000),
+  'group.share.max.heartbeat.interval.ms': limit('share.heartbeat.interval.ms', 'maximum', 15_000),
+  'group.share.min.partition.max.record.locks': limit('share.partition.max.record.locks', 'minimum', 100),
+  'group.share.max.partition.max.record.locks': limit('share.partition.max.record.locks', 'maximum', 4_000),
+  'group.share.min.record.lock.duration.ms': limit('share.record.lock.duration.ms', 'minimum', 15_000),
+  'group.share.max.record.lock.duration.ms': limit('share.record.lock.duration.ms', 'maximum', 60_000),
+  'group.share.min.session.timeout.ms': limit('share.session.timeout.ms', 'minimum', 45_000),
+  'group.share.max.session.timeout.ms': limit('share.session.timeout.ms', 'maximum', 60_000)
 } as const satisfies KeyTable
 
 type LimitName = keyof typeof GROUP_LIMIT_KEYS
@@ -43,5 +109,20 @@ export const GROUP_RANGES: ReadonlyMap<string, readonly [min: LimitName, max: Li
     'consumer.heartbeat.interval.ms',
     ['group.consumer.min.heartbeat.interval.ms', 'group.consumer.max.heartbeat.interval.ms']
   ],
-  ['consumer.session.timeout.ms', ['group.consumer.min.session.timeout.ms', 'group.consumer.max.session.timeout.ms']]
+  ['consumer.session.timeout.ms', ['group.consumer.min.session.timeout.ms', 'group.consumer.max.session.timeout.ms']],
+  [
+    'share.assignment.interval.ms',
+    ['group.share.min.assignment.interval.ms', 'group.share.max.assignment.interval.ms']
+  ],
+  ['share.delivery.count.limit', ['group.share.min.delivery.count.limit', 'group.share.max.delivery.count.limit']],
+  ['share.heartbeat.interval.ms', ['group.share.min.heartbeat.interval.ms', 'group.share.max.heartbeat.interval.ms']],
+  [
+    'share.partition.max.record.locks',
+    ['group.share.min.partition.max.record.locks', 'group.share.max.partition.max.record.locks']
+  ],
+  [
+    'share.record.lock.duration.ms',
+    ['group.share.min.record.lock.duration.ms', 'group.share.max.record.lock.duration.ms']
+  ],
+  ['share.session.timeout.ms', ['group.share.min.session.timeout.ms', 'group.share.max.session.timeout.ms']]
 ])

@@ -4,7 +4,7 @@
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../metadata/image.ts'
 import { isInternalTopic } from '../metadata/topic-name.ts'
 import { withAgreedValues } from './broker-files.ts'
-import { groupDefaultOf } from './group-keys.ts'
+import { groupDefaultsOf } from './group-keys.ts'
 import { formatValue, lookup, parseValue, type Key, type KeyTable, type ValueOf } from './key.ts'
 import { levelOneFile } from './level-one-settings.ts'
 import { defaultsOf, TOPIC_DEFAULT_KEYS, type Alias } from './topic-default-keys.ts'
@@ -125,7 +125,7 @@ export function layerValues(name: string, key: Key, layers: readonly Layer[]): r
 /** Returns the broker settings that can provide the value of `name`, which is a setting of the layer `first`. */
 function aliasesOf(name: string, first: ConfigSource | undefined): readonly Alias[] {
   if (first === 'topic') return defaultsOf(name)
-  if (first === 'group') return [{ name: groupDefaultOf(name) }]
+  if (first === 'group') return groupDefaultsOf(name).map((one) => ({ name: one }))
   const aliases = defaultsOf(lookup(TOPIC_DEFAULT_KEYS, name)?.defaultFor ?? '')
   return aliases[0]?.name === name ? aliases : [{ name }]
 }

@@ -10,7 +10,7 @@ import {
   BROKER_KEYS,
   CONTROLLER_KEYS,
   GROUP_KEYS,
-  groupDefaultOf,
+  groupDefaultsOf,
   formatValue,
   TOPIC_KEYS,
   type Key,
@@ -35,7 +35,7 @@ export const GENERATED_SECTIONS: Readonly<Record<string, () => string>> = {
   commands: commands,
   'topic-settings': () => settings(TOPIC_KEYS, ['Broker setting for the default', defaultNames]),
   'group-settings': () =>
-    settings(GROUP_KEYS, ['Broker setting for the default', (name) => code(groupDefaultOf(name))]),
+    settings(GROUP_KEYS, ['Broker setting for the default', (name) => groupDefaultsOf(name).map(code).join()]),
   'broker-settings': () =>
     settings(Object.fromEntries(Object.entries<Key>(BROKER_KEYS).filter(([, key]) => key.defaultFor === undefined)), [
       'Live',

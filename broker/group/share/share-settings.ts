@@ -1,0 +1,36 @@
+// The effective settings of one share group. The comments give the name of each group setting.
+
+export interface ShareGroupSettings {
+  /** share.record.lock.duration.ms */
+  readonly lockDurationMs: number
+  /** share.delivery.count.limit */
+  readonly deliveryCountLimit: number
+  /** share.partition.max.record.locks */
+  readonly maxRecordLocks: number
+  /** share.session.timeout.ms */
+  readonly sessionTimeoutMs: number
+  /** share.heartbeat.interval.ms, capped at a third of the session timeout. */
+  readonly heartbeatIntervalMs: number
+  /** share.auto.offset.reset, or undefined if it is not set on the group. The default then depends on the protocol. */
+  readonly autoOffsetReset: 'earliest' | 'latest' | { readonly durationMs: number } | undefined
+  /** share.isolation.level */
+  readonly isolation: 'committed' | 'uncommitted'
+  /** share.renew.acknowledge.enable */
+  readonly canRenew: boolean
+  /** share.retry.backoff.ms. With -1, the backoff depends on the protocol. */
+  readonly retryBackoffMs: number
+  /** share.retry.backoff.max.ms */
+  readonly retryBackoffMaxMs: number
+  /** errors.deadletterqueue.topic.name, or an empty string if the group has no dead-letter topic. */
+  readonly deadLetterTopic: string
+  /** errors.deadletterqueue.copy.record.enable */
+  readonly copiesDeadLetters: boolean
+}
+
+/** Adds the settings that only the group coordinator needs. */
+export interface ShareMembershipSettings extends ShareGroupSettings {
+  /** share.assignment.interval.ms */
+  readonly assignmentIntervalMs: number
+  /** The broker setting group.share.max.size. */
+  readonly membersMax: number
+}
