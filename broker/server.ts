@@ -233,6 +233,7 @@ function shutdownOrder(components: BrokerComponents): readonly Closeable[] {
     groupLag,
     logEndReports,
     components.loadReporter,
+    coordinators.shares,
     ...coordinators.runtimes,
     coordinators.internalTopics,
     replication.replicas,

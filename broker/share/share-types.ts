@@ -128,5 +128,10 @@ export interface Shares {
    * be in offset order. Offsets that are not finished or no longer in the log are skipped. Resolves with the number of
    * leading ranges that were handled, which is lower than their count if the partition has no room for more.
    */
-  requeue(principal: Principal, groupId: string, id: PartitionId, ranges: readonly OffsetRange[]): Promise<Result<number>>
+  requeue(
+    principal: Principal,
+    groupId: string,
+    id: PartitionId,
+    ranges: readonly OffsetRange[]
+  ): Promise<Result<number>>
 }

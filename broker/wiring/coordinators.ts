@@ -15,9 +15,11 @@ import { GroupCoordinator, type GroupAdmission } from '../group/group-coordinato
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { AddOrVerifyPartition } from '../replica/transaction-admission.ts'
 import { toOffsetCommitFault, createPartitionVerifier } from '../transaction/partition-verification.ts'
+import type { ShareManager } from '../share/share-manager.ts'
 import { TransactionCoordinator } from '../transaction/transaction-coordinator.ts'
 import { createEpochFetcher, createCoordinatorLog } from './coordinator-partition.ts'
 import { createGroupRuntime, offsetsTopic } from './create-group-coordinator.ts'
+import { createShares } from './create-shares.ts'
 import { createTransactionRuntime, transactionsTopic } from './create-transaction-coordinator.ts'
 import type { ClusterMembership } from './membership.ts'
 
@@ -37,6 +39,7 @@ export interface Coordinators {
   /** The runtimes of all coordinators, in shutdown order. */
   readonly runtimes: readonly AnyCoordinatorRuntime[]
   readonly groups: GroupCoordinator
+  readonly shares: ShareManager
   readonly transactions: TransactionCoordinator
   readonly addOrVerifyPartition: AddOrVerifyPartition
   readonly producerIds: ProducerIdManager
@@ -66,14 +69,12 @@ export function createCoordinators(
   ]
   attachCoordinators(hosted, ports, membership, replicas)
   const addOrVerifyPartition = createPartitionVerifier({ brokerCalls, clock, timers, image })
+  const admission = createGroupAdmission(membership, replicas, addOrVerifyPartition)
+  const groups = new GroupCoordinator(groupShards, access, admission, timers)
   return {
     runtimes: hosted.map(({ runtime }) => runtime),
-    groups: new GroupCoordinator(
-      groupShards,
-      access,
-      createGroupAdmission(membership, replicas, addOrVerifyPartition),
-      timers
-    ),
+    groups,
+    shares: createShares(config, ports, membership, { access, groups, replicas }),
     transactions: new TransactionCoordinator(transactionShards, access, image),
     addOrVerifyPartition,
     producerIds,

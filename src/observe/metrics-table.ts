@@ -243,6 +243,36 @@ export const METRICS: readonly MetricRow[] = [
     help: 'Total number of corrupt record ranges repaired from an intact copy.'
   },
   {
+    name: 'weir_queue_jobs_accepted_total',
+    kind: 'counter',
+    help: 'Total records that members of share groups have accepted.'
+  },
+  {
+    name: 'weir_queue_attempts_failed_total',
+    kind: 'counter',
+    help: 'Total deliveries that members of share groups have released or rejected.'
+  },
+  {
+    name: 'weir_queue_locks_expired_total',
+    kind: 'counter',
+    help: 'Total deliveries whose lock expired (share.record.lock.duration.ms).'
+  },
+  {
+    name: 'weir_queue_dead_letters_total',
+    kind: 'counter',
+    help: 'Total records written to dead-letter topics.'
+  },
+  {
+    name: 'weir_queue_jobs_discarded_total',
+    kind: 'counter',
+    help: 'Total failed records discarded because their share group has no dead-letter topic.'
+  },
+  {
+    name: 'weir_queue_jobs_deleted_total',
+    kind: 'counter',
+    help: 'Total offsets that retention or a trim deleted before a share group had processed them.'
+  },
+  {
     name: 'weir_log_scrubbed_bytes_total',
     kind: 'counter',
     help: 'Total bytes read by the scrubber to check for corruption.'

@@ -1,0 +1,406 @@
+// The state machine of the records in one share partition. It tracks only unfinished records, as ranges of offsets, and
+// performs no I/O. All times are on the monotonic clock.
+
+import { fault, type Fault } from '../../src/base/error-code.ts'
+import type { DeliveryState, UnfinishedRange } from '../group/share/delivery-state.ts'
+import type { Acknowledgement, AcquiredRange, OffsetRange, ShareCounts } from './share-types.ts'
+
+/** The lock on the records of one acquisition. */
+export interface Lock<Holder> {
+  readonly holder: Holder
+  /** Infinity until the records are sent to the holder. */
+  expiresAtMs: number
+}
+
+/** Consecutive unfinished records in the same state. */
+interface Run<Holder> {
+  first: number
+  last: number
+  /** The number of failed deliveries, which excludes the one in progress. */
+  failures: number
+  lock: Lock<Holder> | undefined
+  /** The end of the backoff, or 0. */
+  notBeforeMs: number
+  /** True if the last delivery ended without an acknowledgement, for example because the record crashed its consumer. */
+  wasAbandoned: boolean
+  isDead: boolean
+  reason: string
+  /** Marks the run for removal by `#normalize`. */
+  isFinished: boolean
+}
+
+export interface RetryRules {
+  readonly deliveryCountLimit: number
+  /** Returns the delay before the next delivery of records that have failed `failures` times. */
+  backoffMs(failures: number): number
+}
+
+/** Determines which records one consumer may acquire. */
+export interface Eligibility<Holder> {
+  readonly holder: Holder
+  /** The limit on records that have been delivered and are not finished. */
+  readonly unfinishedMax: number
+  readonly deliveryCountLimit: number
+  /** If true, the last attempt is isolated even if the previous one was acknowledged with a release. */
+  readonly isolatesReleased: boolean
+}
+
+export interface AvailableRange extends OffsetRange {
+  /**
+   * True for a record on its last attempt, which must be delivered alone. Otherwise one record that crashes its consumer
+   * would take all records that were delivered with it to the delivery limit.
+   */
+  readonly isIsolated: boolean
+}
+
+export interface DeadRange extends AcquiredRange {
+  readonly reason: string
+}
+
+/** `requeue` adds no runs beyond this number, which keeps the stored state within one record batch. */
+const RUNS_MAX = 10_000
+const REASON_LENGTH_MAX = 1_024
+const REJECTED = 'Offset rejected by client.'
+const LIMIT_REACHED = 'Offset delivery count exceeded the threshold.'
+
+export class RecordStates<Holder> {
+  /** In offset order. */
+  #runs: Run<Holder>[]
+  #endOffset: number
+  /** The number of unfinished records that have been delivered at least once. */
+  #started = 0
+  #nextDeadlineMs = Infinity
+  #hasDead = false
+  deadLetters: number
+
+  /** `wallToMonotonicMs` is the difference between the monotonic clock and Unix time. */
+  constructor({ deadLetters, endOffset, unfinished }: DeliveryState, wallToMonotonicMs: number) {
+    this.#endOffset = endOffset
+    this.deadLetters = deadLetters
+    this.#runs = unfinished.map(({ deliveryCount, first, isDead, last, notBeforeMs, reason }) => ({
+      ...newRun<Holder>(first, last),
+      failures: deliveryCount,
+      notBeforeMs: notBeforeMs === 0 ? 0 : Math.max(notBeforeMs + wallToMonotonicMs, 0),
+      // How the last delivery ended is not stored, but only a release leads to a backoff.
+      wasAbandoned: notBeforeMs === 0 && deliveryCount > 0,
+      isDead,
+      reason
+    }))
+    this.#normalize()
+  }
+
+  get startOffset(): number {
+    return this.#runs[0]?.first ?? this.#endOffset
+  }
+  /** The first offset that has never been delivered. */
+  get endOffset(): number {
+    return this.#endOffset
+  }
+  /** The time at which the next lock expires or the next backoff ends. */
+  get nextDeadlineMs(): number {
+    return this.#nextDeadlineMs
+  }
+  get hasDead(): boolean {
+    return this.#hasDead
+  }
+  get dead(): readonly DeadRange[] {
+    return this.#runs
+      .filter(({ isDead }) => isDead)
+      .map(({ failures, first, last, reason }) => ({ first, last, deliveryCount: failures, reason }))
+  }
+
+  counts(readableEnd: number): ShareCounts {
+    const counts = { ready: Math.max(readableEnd - this.#endOffset, 0), inFlight: 0, waiting: 0, deadPending: 0 }
+    for (const run of this.#runs) {
+      const state = run.isDead ? 'deadPending' : run.lock ? 'inFlight' : run.notBeforeMs > 0 ? 'waiting' : 'ready'
+      counts[state] += sizeOf(run)
+    }
+    return { ...counts, deadLetters: this.deadLetters }
+  }
+
+  toStored(leaderEpoch: number, wallToMonotonicMs: number): DeliveryState {
+    const unfinished = this.#runs.map(
+      ({ failures, first, isDead, last, notBeforeMs, reason }): UnfinishedRange => ({
+        first,
+        last,
+        deliveryCount: failures,
+        notBeforeMs: notBeforeMs === 0 ? 0 : notBeforeMs - wallToMonotonicMs,
+        isDead,
+        reason
+      })
+    )
+    return { endOffset: this.#endOffset, leaderEpoch, deadLetters: this.deadLetters, unfinished }
+  }
+
+  // ---- acquisition ------------------------------------------------------------------------------------------
+
+  /**
+   * Returns a function that finds the first available records at or after an offset. The range of the records that have
+   * never been delivered ends where the limit on unfinished records is reached, which may be beyond the log.
+   */
+  finder(rules: Eligibility<Holder>): (from: number) => AvailableRange | undefined {
+    const needsIsolation = ({ failures, wasAbandoned }: Run<Holder>) =>
+      failures > 0 && failures >= rules.deliveryCountLimit - 1 && (wasAbandoned || rules.isolatesReleased)
+    const holdsIsolated = this.#runs.some((run) => run.lock?.holder === rules.holder && needsIsolation(run))
+    return (from) => {
+      const room = rules.unfinishedMax - this.#started
+      for (let index = this.#indexOf(from); index < this.#runs.length; index++) {
+        const run = this.#runs[index]!
+        if (run.isFinished || !isAvailable(run) || (run.failures === 0 && room <= 0)) continue
+        const [first, isIsolated] = [Math.max(run.first, from), needsIsolation(run)]
+        if (isIsolated && holdsIsolated) continue
+        const size = isIsolated ? 1 : run.failures === 0 ? room : Infinity
+        return { first, last: Math.min(run.last, first + size - 1), isIsolated }
+      }
+      const first = this.#endOffset
+      return room > 0 && first >= from ? { first, last: first + room - 1, isIsolated: false } : undefined
+    }
+  }
+
+  /** Locks records that the finder has just returned, and returns their delivery count. Call `commit` afterward. */
+  acquire(range: OffsetRange, lock: Lock<Holder>): number {
+    const run = this.#take(range)
+    if (run.failures === 0) this.#started += sizeOf(run)
+    run.lock = lock
+    return run.failures + 1
+  }
+
+  /**
+   * Finishes the available offsets in `range`, because they have no record to deliver. The range must not start after
+   * the first offset that has never been delivered. Call `commit` afterward.
+   */
+  skip(range: OffsetRange): void {
+    for (const run of this.#within(range)) if (isAvailable(run)) run.isFinished = true
+    this.#endOffset = Math.max(this.#endOffset, range.last + 1)
+  }
+
+  /** Completes a series of `acquire` and `skip` calls, or a change to the expiration time of a lock. */
+  commit(): void {
+    this.#normalize()
+  }
+
+  #take(range: OffsetRange): Run<Holder> {
+    if (range.first < this.#endOffset) return this.#within(range)[0]!
+    const run = newRun<Holder>(range.first, range.last)
+    this.#runs.push(run)
+    this.#endOffset = range.last + 1
+    return run
+  }
+
+  // ---- acknowledgement --------------------------------------------------------------------------------------
+
+  /** Returns an error unless `holder` has acquired all records in `ranges`. Those before the start offset are ignored. */
+  checkHeld(holder: Holder, ranges: readonly OffsetRange[]): Fault | undefined {
+    const { startOffset } = this
+    for (const { first, last } of ranges) {
+      if (last < startOffset) continue
+      if (last >= this.#endOffset && this.#runs.length > 0) {
+        return fault('INVALID_REQUEST', `offset ${last} has not been delivered; the last one is ${this.#endOffset - 1}`)
+      }
+      let offset = Math.max(first, startOffset)
+      for (let index = this.#indexOf(offset); offset <= last; index++) {
+        const run = this.#runs[index]
+        if (run === undefined || run.first > offset || run.lock?.holder !== holder) {
+          return fault('INVALID_RECORD_STATE', `this member does not hold offset ${offset}; its lock may have expired`)
+        }
+        offset = run.last + 1
+      }
+    }
+    return undefined
+  }
+
+  /** Applies acknowledgements that have passed `checkHeld`. Returns the number of records that were accepted or failed. */
+  acknowledge(
+    acks: readonly Acknowledgement[],
+    renewal: Lock<Holder>,
+    rules: RetryRules,
+    nowMs: number
+  ): { accepted: number; failed: number } {
+    const outcome = { accepted: 0, failed: 0 }
+    for (const ack of acks) {
+      const { delayMs, reason, type } = ack
+      for (const run of this.#within(ack)) {
+        run.lock = type === 'renew' ? renewal : undefined
+        run.isFinished = type === 'accept' || type === 'gap'
+        if (type === 'accept') outcome.accepted += sizeOf(run)
+        if (type !== 'release' && type !== 'reject') continue
+        outcome.failed += sizeOf(run)
+        fail(run, type === 'reject' ? 0 : rules.deliveryCountLimit, reason || (type === 'reject' ? REJECTED : ''))
+        run.wasAbandoned = false
+        const waitMs = run.isDead ? 0 : (delayMs ?? rules.backoffMs(run.failures))
+        if (waitMs > 0) run.notBeforeMs = nowMs + waitMs
+      }
+    }
+    this.#normalize()
+    return outcome
+  }
+
+  /**
+   * Ends the locks that `isEnded` selects, and returns their records. The attempt counts as failed if the records had
+   * been sent.
+   */
+  abandon(
+    isEnded: (lock: Lock<Holder>) => boolean,
+    deliveryCountLimit: number
+  ): readonly (OffsetRange & { readonly holder: Holder })[] {
+    const ended = []
+    for (const run of this.#runs) {
+      const { first, last, lock } = run
+      if (lock === undefined || !isEnded(lock)) continue
+      ended.push({ first, last, holder: lock.holder })
+      run.lock = undefined
+      if (lock.expiresAtMs === Infinity) continue
+      fail(run, deliveryCountLimit, '')
+      run.wasAbandoned = true
+    }
+    if (ended.length > 0) this.#normalize()
+    return ended
+  }
+
+  /** Makes the records whose backoff has passed available. */
+  endBackoffs(nowMs: number): void {
+    for (const run of this.#runs) if (run.notBeforeMs <= nowMs) run.notBeforeMs = 0
+    this.#normalize()
+  }
+
+  /** Finishes the dead records in `ranges`. */
+  finishDead(ranges: readonly OffsetRange[]): void {
+    for (const range of ranges) for (const run of this.#within(range)) run.isFinished ||= run.isDead
+    this.#normalize()
+  }
+
+  /** See `Shares.requeue`. It stops at a dead record, which can be requeued once its dead letter is confirmed. */
+  requeue(ranges: readonly OffsetRange[], logStartOffset: number): number {
+    let handled = 0
+    for (const range of ranges) {
+      const last = Math.min(range.last, this.#endOffset - 1)
+      let offset = Math.max(range.first, logStartOffset)
+      let index = this.#indexOf(offset)
+      while (offset <= last && this.#runs.length < RUNS_MAX) {
+        const next = this.#runs[index]
+        if (next === undefined || next.first > offset) {
+          const run = newRun<Holder>(offset, Math.min(last, (next?.first ?? Infinity) - 1))
+          this.#runs.splice(index, 0, run)
+          this.deadLetters = Math.max(this.deadLetters - sizeOf(run), 0)
+        } else if (next.isDead) break
+        offset = this.#runs[index++]!.last + 1
+      }
+      if (offset <= last) break
+      handled++
+    }
+    this.#normalize()
+    return handled
+  }
+
+  // ---- changes to the log -----------------------------------------------------------------------------------
+
+  /**
+   * Finishes the records before `logStartOffset`, and returns their number. An acquired record stays until its lock
+   * ends, and a dead record until its dead letter is written.
+   */
+  deleteBefore(logStartOffset: number): number {
+    if (logStartOffset <= this.startOffset) return 0
+    let deleted = Math.max(logStartOffset - this.#endOffset, 0)
+    this.#endOffset += deleted
+    for (const run of this.#within({ first: 0, last: logStartOffset - 1 })) {
+      run.isFinished = run.lock === undefined && !run.isDead
+      if (run.isFinished) deleted += sizeOf(run)
+    }
+    this.#normalize()
+    return deleted
+  }
+
+  /** Forgets everything about the offsets from `offset` on, so that the records there count as never delivered. */
+  truncateTo(offset: number): void {
+    for (const run of this.#within({ first: offset, last: Infinity })) run.isFinished = true
+    this.#endOffset = Math.min(this.#endOffset, offset)
+    this.#normalize()
+  }
+
+  // ---- runs -------------------------------------------------------------------------------------------------
+
+  /** Returns the index of the first run that ends at or after `offset`. */
+  #indexOf(offset: number): number {
+    let [low, high] = [0, this.#runs.length]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (this.#runs[middle]!.last < offset) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+
+  /** Splits a run if necessary, so that none spans both `offset` and the offset before it. Returns `#indexOf(offset)`. */
+  #splitAt(offset: number): number {
+    const index = this.#indexOf(offset)
+    const run = this.#runs[index]
+    if (run === undefined || run.first >= offset) return index
+    this.#runs.splice(index + 1, 0, { ...run, first: offset })
+    run.last = offset - 1
+    return index + 1
+  }
+
+  /** Returns the runs in a range, after splitting those that extend beyond it. */
+  #within({ first, last }: OffsetRange): readonly Run<Holder>[] {
+    const from = this.#splitAt(first)
+    const to = this.#splitAt(last + 1)
+    return this.#runs.slice(from, to)
+  }
+
+  /** Removes finished runs, merges neighbors in the same state, and updates the totals. */
+  #normalize(): void {
+    const runs: Run<Holder>[] = []
+    this.#started = 0
+    this.#nextDeadlineMs = Infinity
+    this.#hasDead = false
+    for (const run of this.#runs) {
+      if (run.isFinished) continue
+      if (run.failures > 0 || run.lock !== undefined) this.#started += sizeOf(run)
+      this.#nextDeadlineMs = Math.min(this.#nextDeadlineMs, run.lock?.expiresAtMs ?? (run.notBeforeMs || Infinity))
+      this.#hasDead ||= run.isDead
+      const previous = runs.at(-1)
+      if (previous?.last === run.first - 1 && hasSameState(previous, run)) previous.last = run.last
+      else runs.push(run)
+    }
+    this.#runs = runs
+  }
+}
+
+export function sizeOf({ first, last }: OffsetRange): number {
+  return last - first + 1
+}
+
+function newRun<Holder>(first: number, last: number): Run<Holder> {
+  return {
+    first,
+    last,
+    failures: 0,
+    lock: undefined,
+    notBeforeMs: 0,
+    wasAbandoned: false,
+    isDead: false,
+    reason: '',
+    isFinished: false
+  }
+}
+
+function isAvailable({ isDead, lock, notBeforeMs }: Run<unknown>): boolean {
+  return lock === undefined && notBeforeMs === 0 && !isDead
+}
+
+function fail(run: Run<unknown>, deliveryCountLimit: number, reason: string): void {
+  run.failures++
+  run.isDead = run.failures >= deliveryCountLimit
+  if (run.isDead) run.reason = reason.slice(0, REASON_LENGTH_MAX) || LIMIT_REACHED
+}
+
+function hasSameState(a: Run<unknown>, b: Run<unknown>): boolean {
+  return (
+    a.lock === b.lock &&
+    a.failures === b.failures &&
+    a.notBeforeMs === b.notBeforeMs &&
+    a.wasAbandoned === b.wasAbandoned &&
+    a.isDead === b.isDead &&
+    a.reason === b.reason
+  )
+}

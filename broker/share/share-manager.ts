@@ -1,0 +1,176 @@
+// Holds the share partitions of this broker. One is loaded when a consumer first asks for its records, and is unloaded
+// when it has had no consumer for a while.
+
+import { yieldToEventLoop } from '../../src/base/async.ts'
+import { errFrom, ErrorCode, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
+import { LogThrottle } from '../../src/base/log-throttle.ts'
+import { NODE, type Principal } from '../../src/base/principal.ts'
+import { StringMap } from '../../src/base/string-map.ts'
+import { ErrorBoundary } from '../../src/error-boundary.ts'
+import type { Timer } from '../../src/ports.ts'
+import { authorizeAndFindLeader } from '../replica/lookup.ts'
+import type { Partition } from '../replica/partition.ts'
+import { notHeld, SharePartition, type Holder, type SharePartitionDependencies } from './share-partition.ts'
+import type {
+  OffsetRange,
+  PartitionId,
+  ShareConsumer,
+  ShareConsumerOptions,
+  SharePartitionStatus,
+  Shares
+} from './share-types.ts'
+
+export type ShareManagerDependencies = Omit<SharePartitionDependencies, 'nextTick' | 'mayWarn'>
+
+const SWEEP_MS = 10_000
+const WARN_EVERY_MS = 10_000
+/** After a share partition has failed to load, requests get the same error for this long. */
+const LOAD_FAULT_MS = 200
+const LOAD_TIMEOUT_MS = 2_000
+const SHUTTING_DOWN = fault('NOT_LEADER_OR_FOLLOWER', 'this broker is shutting down')
+const CONSUMER_CLOSED = fault('SHARE_SESSION_NOT_FOUND', 'the session has been closed')
+const UNLOADED = fault('COORDINATOR_NOT_AVAILABLE', 'the delivery state was unloaded', 'retry')
+
+export class ShareManager implements Shares {
+  readonly #deps: SharePartitionDependencies
+  readonly #boundary: ErrorBoundary
+  /** Includes closed share partitions until they are replaced or swept. */
+  readonly #partitions = new StringMap<SharePartition>()
+  #tick: Promise<void> | undefined
+  #sweep: Timer | undefined
+  #isClosed = false
+
+  constructor(deps: ShareManagerDependencies) {
+    const warnings = new LogThrottle<string>(WARN_EVERY_MS)
+    this.#boundary = new ErrorBoundary(deps, { task: 'share partitions' })
+    this.#deps = {
+      ...deps,
+      mayWarn: (kind) => warnings.allows(kind, deps.clock.monotonicMs()),
+      nextTick: () =>
+        (this.#tick ??= yieldToEventLoop(deps.timers).then(() => {
+          this.#tick = undefined
+        }))
+    }
+  }
+
+  open(options: ShareConsumerOptions): ShareConsumer {
+    const { groupId, protocol } = options
+    const attached = new Map<string, SharePartition>()
+    /** The partitions whose state has been verified since this consumer started reading them. */
+    const verified = new Set<string>()
+    let isOpen = true
+    const holder: Holder = {
+      protocol,
+      onReady: this.#boundary.guard((id) => {
+        if (isOpen) options.onReady(id)
+      }),
+      onLocksExpired: this.#boundary.guard((id, ranges) => options.onLocksLost?.(id, ranges)),
+      onClosed: this.#boundary.guard((id) => {
+        attached.delete(keyOf(id))
+        options.onLocksLost?.(id)
+      })
+    }
+    return {
+      acquire: (principal, id, limits) => {
+        const found = isOpen ? this.#load(principal, groupId, id, protocol) : errFrom(CONSUMER_CLOSED)
+        if (!found.ok) return Promise.resolve(found)
+        const [key, share] = [keyOf(id), found.value]
+        attached.set(key, share)
+        share.attach(holder)
+        if (!verified.has(key)) share.verify()
+        verified.add(key)
+        return share.acquire(holder, limits)
+      },
+      acknowledge: async (principal, id, acks) => {
+        const found = this.#findLeader(principal, id)
+        if (!found.ok) return found.fault
+        const error = await (attached.get(keyOf(id))?.acknowledge(holder, acks) ?? notHeld())
+        return error && asLeadershipFault(error)
+      },
+      forget: (id) => {
+        verified.delete(keyOf(id))
+        attached.get(keyOf(id))?.stopNotifying(holder)
+      },
+      close: () => {
+        isOpen = false
+        for (const share of attached.values()) share.detach(holder)
+        attached.clear()
+      }
+    }
+  }
+
+  lockDurationMs(groupId: string): number {
+    return this.#deps.settingsOf(groupId).lockDurationMs
+  }
+
+  statusOf(groupId: string, id: PartitionId): SharePartitionStatus | undefined {
+    return this.#partitions.get(keyOf(id, groupId))?.status
+  }
+
+  resume(groupId: string, id: PartitionId): void {
+    this.#load(NODE, groupId, id, 'kafka')
+  }
+
+  async requeue(
+    principal: Principal,
+    groupId: string,
+    id: PartitionId,
+    ranges: readonly OffsetRange[]
+  ): Promise<Result<number>> {
+    const found = this.#load(principal, groupId, id, 'kafka')
+    if (!found.ok) return found
+    await found.value.whenLoaded(LOAD_TIMEOUT_MS)
+    const handled = await found.value.requeue(ranges)
+    return handled.ok ? handled : errFrom(asLeadershipFault(handled.fault))
+  }
+
+  close(): void {
+    this.#isClosed = true
+    if (this.#sweep !== undefined) this.#boundary.cancel(this.#sweep)
+    for (const share of this.#partitions.values()) share.close(SHUTTING_DOWN)
+    this.#partitions.clear()
+  }
+
+  #findLeader(principal: Principal, id: PartitionId): Result<Partition> {
+    if (this.#isClosed) return errFrom(SHUTTING_DOWN)
+    const topic = this.#deps.image().topics.get(id.topicId)?.name ?? ''
+    return authorizeAndFindLeader(this.#deps, principal, 'fetch', { ...id, topic, leaderEpoch: -1 })
+  }
+
+  /** Returns the share partition, which may still be loading. */
+  #load(principal: Principal, groupId: string, id: PartitionId, protocol: Holder['protocol']): Result<SharePartition> {
+    const found = this.#findLeader(principal, id)
+    if (!found.ok) return found
+    const key = keyOf(id, groupId)
+    const known = this.#partitions.get(key)
+    if (known?.isClosed === false) return ok(known)
+    const failure = known?.loadFault(found.value, this.#deps.clock.monotonicMs() - LOAD_FAULT_MS)
+    if (failure !== undefined) return errFrom(asLeadershipFault(failure))
+    const share = new SharePartition(this.#deps, groupId, found.value, protocol)
+    this.#partitions.set(key, share)
+    this.#scheduleSweep()
+    return ok(share)
+  }
+
+  #scheduleSweep(): void {
+    this.#sweep ??= this.#boundary.after(SWEEP_MS, () => {
+      this.#sweep = undefined
+      for (const [key, share] of [...this.#partitions]) {
+        if (share.isUnused) share.close(UNLOADED)
+        if (share.isClosed) this.#partitions.delete(key)
+        else share.verify()
+      }
+      if (this.#partitions.size > 0) this.#scheduleSweep()
+    })
+  }
+}
+
+function keyOf({ partition, topicId }: PartitionId, groupId = ''): string {
+  return `${topicId} ${partition} ${groupId}`
+}
+
+/** As in Kafka, a fenced state is reported as a leader change, after which clients refresh their metadata and retry. */
+function asLeadershipFault(error: Fault): Fault {
+  const isFenced = error.code === ErrorCode.FENCED_LEADER_EPOCH || error.code === ErrorCode.FENCED_STATE_EPOCH
+  return isFenced ? fault('NOT_LEADER_OR_FOLLOWER', error.message, 'retry') : error
+}

@@ -1,0 +1,480 @@
+// One share group's delivery state in a partition that this broker leads. It connects the record states to the log, the
+// timers, the coordinator and the dead-letter topic. An instance lives for at most one leader epoch.
+
+import { backoffMs, SerialQueue, sleep } from '../../src/base/async.ts'
+import { errFrom, errorName, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
+import { NODE } from '../../src/base/principal.ts'
+import { ErrorBoundary, INTERNAL_ERROR } from '../../src/error-boundary.ts'
+import type { Logger, Ports, Timer } from '../../src/ports.ts'
+import { encodeDeliveryState } from '../group/share/delivery-state.ts'
+import type { ShareGroupSettings } from '../group/share/share-settings.ts'
+import { readPartition, type FetchOutcome, type ReadDependencies } from '../replica/partition-read.ts'
+import type { Partition } from '../replica/partition.ts'
+import type { Watcher } from '../replica/watchers.ts'
+import { AcquisitionBuilder } from './acquisition.ts'
+import { DeadLetterWriter, type DeadLetterDependencies } from './dead-letters.ts'
+import { restoreStates } from './initial-state.ts'
+import { sizeOf, type Lock, type RecordStates } from './record-states.ts'
+import type {
+  Acknowledgement,
+  AcquireLimits,
+  Acquisition,
+  OffsetRange,
+  PartitionId,
+  ShareConsumerOptions,
+  SharePartitionStatus
+} from './share-types.ts'
+import type { SendUpdate } from './state-client.ts'
+import { StateWriter } from './state-writer.ts'
+
+export interface SharePartitionDependencies
+  extends ReadDependencies,
+    DeadLetterDependencies,
+    Pick<Ports, 'timers' | 'random' | 'logger' | 'metrics'> {
+  readonly sendUpdate: SendUpdate
+  settingsOf(groupId: string): ShareGroupSettings
+  nextTick(): Promise<void>
+  /** Returns true if a warning of this kind may be logged now. */
+  mayWarn(kind: string): boolean
+}
+
+/** A consumer, as its share partitions see it. */
+export interface Holder extends Pick<ShareConsumerOptions, 'protocol'> {
+  onReady(id: PartitionId): void
+  onLocksExpired(id: PartitionId, ranges: readonly OffsetRange[]): void
+  onClosed(id: PartitionId): void
+}
+
+const NOTHING: Acquisition = {
+  parts: [],
+  bytes: 0,
+  ranges: [],
+  count: 0,
+  hasMore: false,
+  confirmed: Promise.resolve(true)
+}
+/** The first backoff of a worker's failed job, unless the group sets `share.retry.backoff.ms`. */
+const WORKER_BACKOFF_MS = 1_000
+const DEAD_LETTER_BACKOFF = { firstMs: 50, maxMs: 2_000 }
+/** Timers cannot be longer than about 24 days, but a delay can. */
+const TIMER_MS_MAX = 3_600_000
+
+export class SharePartition {
+  readonly id: PartitionId
+  readonly #deps: SharePartitionDependencies
+  readonly #groupId: string
+  readonly #partition: Partition
+  readonly #leaderEpoch: number
+  readonly #logger: Logger
+  readonly #boundary: ErrorBoundary
+  readonly #writer: StateWriter
+  readonly #watcher: Watcher
+  readonly #acquisitions = new SerialQueue()
+  readonly #holders = new Set<Holder>()
+  /** The holders that have found no records, and have not been notified since. */
+  readonly #waiting = new Set<Holder>()
+  /** The callbacks of `whenLoaded`. */
+  readonly #loading = new Set<() => void>()
+  #willNotify = false
+  /** Undefined while the state is loading. */
+  #states: RecordStates<Holder> | undefined
+  #recordBytes = 1_024
+  #deadline: { readonly timer: Timer; readonly atMs: number } | undefined
+  #isWritingDeadLetters = false
+  #deadLetterFault: Fault | undefined
+  #closedBy: Fault | undefined
+  #closedAtMs = Infinity
+
+  /** This broker must lead `partition`. `protocol` selects where a group without a stored position starts. */
+  constructor(deps: SharePartitionDependencies, groupId: string, partition: Partition, protocol: Holder['protocol']) {
+    const { index, leaderEpoch, topic, topicId } = partition
+    const context = { group: groupId, topic, partition: index }
+    this.id = { topicId, partition: index }
+    this.#deps = deps
+    this.#groupId = groupId
+    this.#partition = partition
+    this.#leaderEpoch = leaderEpoch
+    this.#logger = deps.logger.with(context)
+    this.#boundary = new ErrorBoundary(deps, context, () => this.close(INTERNAL_ERROR))
+    this.#writer = new StateWriter({
+      ...this.id,
+      groupId,
+      leaderEpoch,
+      boundary: this.#boundary,
+      random: deps.random,
+      send: deps.sendUpdate,
+      nextTick: () => deps.nextTick(),
+      encodeState: () => encodeDeliveryState(this.#states!.toStored(leaderEpoch, this.#wallToMonotonicMs)),
+      onFenced: (reason) => this.close(reason)
+    })
+    this.#watcher = {
+      highWatermarkMoved: () => this.#notify(),
+      logStartMoved: () => this.#boundary.soon(() => this.#afterChange(false)),
+      lost: (code) => this.close(fault(errorName(code), `this broker no longer leads ${topic}-${index}`))
+    }
+    partition.watchers.add(this.#watcher)
+    this.#boundary.spawn(this.#load(protocol))
+  }
+
+  get isClosed(): boolean {
+    return this.#closedBy !== undefined
+  }
+
+  /** Returns the error that prevented loading, if it occurred after `sinceMs` and in the current leader epoch. */
+  loadFault(partition: Partition, sinceMs: number): Fault | undefined {
+    const isCurrent = partition === this.#partition && partition.leaderEpoch === this.#leaderEpoch
+    return isCurrent && this.#states === undefined && this.#closedAtMs > sinceMs ? this.#closedBy : undefined
+  }
+
+  /** True if unloading would lose nothing and affect nobody. */
+  get isUnused(): boolean {
+    return this.#holders.size === 0 && this.#writer.isIdle && !this.#isWritingDeadLetters
+  }
+
+  get status(): SharePartitionStatus | undefined {
+    const states = this.#loaded
+    if (states === undefined) return undefined
+    const deadLetterFault = states.hasDead ? this.#deadLetterFault : undefined
+    return { ...states.counts(this.#readableEnd()), startOffset: states.startOffset, deadLetterFault }
+  }
+
+  get #loaded(): RecordStates<Holder> | undefined {
+    return this.isClosed ? undefined : this.#states
+  }
+  get #settings(): ShareGroupSettings {
+    return this.#deps.settingsOf(this.#groupId)
+  }
+  get #wallToMonotonicMs(): number {
+    return this.#deps.clock.monotonicMs() - this.#deps.clock.wallMs()
+  }
+
+  // ---- lifecycle --------------------------------------------------------------------------------------------
+
+  async #load(protocol: Holder['protocol']): Promise<void> {
+    const stored = await this.#writer.open()
+    if (stored === undefined) return
+    const states = await restoreStates<Holder>(stored, {
+      partition: this.#partition,
+      reset: this.#settings.autoOffsetReset ?? (protocol === 'grpc' ? 'earliest' : 'latest'),
+      clock: this.#deps.clock,
+      timers: this.#boundary,
+      logger: this.#logger,
+      isClosed: () => this.isClosed
+    })
+    if (this.isClosed) return
+    if (!states.ok) return this.close(states.fault)
+    this.#states = states.value
+    this.#afterChange(true)
+    this.#endLoading()
+  }
+
+  #endLoading(): void {
+    for (const resume of this.#loading) resume()
+    this.#loading.clear()
+  }
+
+  /** Resolves when the state has been loaded, when loading has failed, or after `timeoutMs`. */
+  whenLoaded(timeoutMs: number): Promise<void> {
+    if (this.#states !== undefined || this.isClosed) return Promise.resolve()
+    return new Promise((resolve) => {
+      const resume = () => {
+        this.#boundary.cancel(timer)
+        this.#loading.delete(resume)
+        resolve()
+      }
+      const timer = this.#boundary.after(timeoutMs, resume)
+      this.#loading.add(resume)
+    })
+  }
+
+  close(reason: Fault): void {
+    if (this.isClosed) return
+    this.#closedBy = reason
+    this.#closedAtMs = this.#deps.clock.monotonicMs()
+    this.#partition.watchers.remove(this.#watcher)
+    if (this.#deadline !== undefined) this.#boundary.cancel(this.#deadline.timer)
+    this.#writer.close(reason)
+    this.#endLoading()
+    for (const holder of this.#holders) holder.onClosed(this.id)
+    this.#holders.clear()
+    this.#notify()
+  }
+
+  /**
+   * Checks in the background that the state has not been reset or deleted. Without this, a partition that has no records
+   * left to deliver would never find out.
+   */
+  verify(): void {
+    if (this.#loaded === undefined) return
+    void this.#writer.confirm()
+    // The group's settings may have changed.
+    this.#notify()
+  }
+
+  // ---- consumers --------------------------------------------------------------------------------------------
+
+  attach(holder: Holder): void {
+    this.#holders.add(holder)
+  }
+
+  stopNotifying(holder: Holder): void {
+    this.#waiting.delete(holder)
+  }
+
+  detach(holder: Holder): void {
+    this.#holders.delete(holder)
+    this.#waiting.delete(holder)
+    this.#abandon((lock) => lock.holder === holder)
+  }
+
+  acquire(holder: Holder, limits: AcquireLimits): Promise<Result<Acquisition>> {
+    return this.#acquisitions.run(() =>
+      this.#acquire(holder, limits).catch((error: unknown) => {
+        this.#boundary.fail(error)
+        return errFrom(INTERNAL_ERROR)
+      })
+    )
+  }
+
+  async #acquire(holder: Holder, limits: AcquireLimits): Promise<Result<Acquisition>> {
+    // Wait from now on, so that no change during a read is missed. The holder goes to the end of the line.
+    this.#waiting.delete(holder)
+    if (this.#holders.has(holder) || this.isClosed) this.#waiting.add(holder)
+    if (this.isClosed) this.#notify()
+    const states = this.#loaded
+    if (states === undefined || !this.#holders.has(holder)) return ok(NOTHING)
+    const { deliveryCountLimit, maxRecordLocks: unfinishedMax } = this.#settings
+    const isolatesReleased = holder.protocol === 'kafka' && deliveryCountLimit > 2
+    const lock: Lock<Holder> = { holder, expiresAtMs: Infinity }
+    const source = {
+      states,
+      recordBytes: this.#recordBytes,
+      readableEnd: () => this.#readableEnd(),
+      read: (offset: number, maxBytes: number) => this.#read(offset, maxBytes, this.#settings.isolation),
+      isActive: () => this.#holders.has(holder)
+    }
+    this.#deleteBeforeLogStart(states)
+    const builder = new AcquisitionBuilder(
+      source,
+      { holder, unfinishedMax, deliveryCountLimit, isolatesReleased },
+      lock,
+      limits
+    )
+    await builder.run()
+    this.#recordBytes = source.recordBytes
+    if (!source.isActive()) return ok(NOTHING)
+    const { bytes, count, fault: error, hasMore, hasSkipped, parts, ranges } = builder
+    if (hasSkipped) this.#afterChange(true)
+    // The log start offset has moved during the read, and the notification about it will follow.
+    const isDeleted = error !== undefined && errorName(error.code) === 'OFFSET_OUT_OF_RANGE'
+    if (count === 0) return error === undefined || isDeleted ? ok({ ...NOTHING, hasMore }) : errFrom(error)
+    if (hasMore) this.#waiting.delete(holder)
+    this.#partition.fetchedBytes += bytes
+    return ok({
+      parts,
+      bytes,
+      ranges,
+      count,
+      hasMore: hasMore || error !== undefined,
+      confirmed: this.#confirmLock(lock)
+    })
+  }
+
+  /** A deposed leader must not deliver records, because they may have been accepted through its successor. */
+  async #confirmLock(lock: Lock<Holder>): Promise<boolean> {
+    const error = await this.#writer.confirm()
+    const states = this.#loaded
+    if (states === undefined || !this.#holders.has(lock.holder)) return false
+    if (error !== undefined) {
+      this.#abandon((other) => other === lock)
+      return false
+    }
+    lock.expiresAtMs = this.#deps.clock.monotonicMs() + this.#settings.lockDurationMs
+    states.commit()
+    this.#scheduleDeadline(states)
+    return true
+  }
+
+  acknowledge(holder: Holder, acks: readonly Acknowledgement[]): Promise<Fault | undefined> {
+    const [states, settings, nowMs] = [this.#loaded, this.#settings, this.#deps.clock.monotonicMs()]
+    const renewals = acks.filter(({ type }) => type === 'renew').length
+    if (states === undefined) return Promise.resolve(notHeld())
+    if (renewals > 0 && !settings.canRenew) {
+      return Promise.resolve(fault('INVALID_RECORD_STATE', 'the group has share.renew.acknowledge.enable=false'))
+    }
+    const error = states.checkHeld(holder, acks)
+    if (error !== undefined) return Promise.resolve(error)
+    const { deliveryCountLimit, lockDurationMs, retryBackoffMaxMs: maxMs, retryBackoffMs } = settings
+    const firstMs = retryBackoffMs >= 0 ? retryBackoffMs : holder.protocol === 'grpc' ? WORKER_BACKOFF_MS : 0
+    const { metrics, random } = this.#deps
+    const { accepted, failed } = states.acknowledge(
+      acks,
+      { holder, expiresAtMs: nowMs + lockDurationMs },
+      {
+        deliveryCountLimit,
+        backoffMs: (failures) => backoffMs({ attempt: failures - 1, firstMs, maxMs, unit: random.uint32() / 2 ** 32 })
+      },
+      nowMs
+    )
+    metrics.count('weir_queue_jobs_accepted_total', accepted)
+    metrics.count('weir_queue_attempts_failed_total', failed)
+    this.#afterChange(renewals < acks.length)
+    return this.#writer.confirm()
+  }
+
+  async requeue(ranges: readonly OffsetRange[]): Promise<Result<number>> {
+    const states = this.#loaded
+    if (states === undefined) {
+      return errFrom(
+        this.#closedBy ?? fault('COORDINATOR_NOT_AVAILABLE', 'the delivery state is still loading', 'retry')
+      )
+    }
+    const handled = states.requeue(ranges, this.#partition.log.logStartOffset)
+    this.#afterChange(true)
+    const error = await this.#writer.confirm()
+    return error === undefined ? ok(handled) : errFrom(error)
+  }
+
+  #notify(): void {
+    if (this.#willNotify || this.#waiting.size === 0) return
+    this.#willNotify = true
+    this.#boundary.soon(() => {
+      this.#willNotify = false
+      const waiting = [...this.#waiting]
+      this.#waiting.clear()
+      for (const holder of waiting) holder.onReady(this.id)
+    })
+  }
+
+  // ---- changes ----------------------------------------------------------------------------------------------
+
+  /** Does everything that follows from a change to the record states. */
+  #afterChange(mustStore: boolean): void {
+    const states = this.#loaded
+    if (states === undefined) return
+    if (mustStore) this.#writer.markChanged()
+    this.#deleteBeforeLogStart(states)
+    if (states.hasDead && this.#settings.deadLetterTopic === '') this.#discardDead(states)
+    if (states.hasDead && !this.#isWritingDeadLetters) this.#boundary.spawn(this.#writeDeadLetters(states))
+    this.#scheduleDeadline(states)
+    this.#notify()
+  }
+
+  #deleteBeforeLogStart(states: RecordStates<Holder>): void {
+    const { logStartOffset } = this.#partition.log
+    const records = states.deleteBefore(logStartOffset)
+    if (records === 0) return
+    this.#writer.markChanged()
+    this.#deps.metrics.count('weir_queue_jobs_deleted_total', records)
+    this.#warn('unprocessed records of a queue were deleted from the log', { records, logStartOffset })
+  }
+
+  #abandon(isEnded: (lock: Lock<Holder>) => boolean): readonly (OffsetRange & { readonly holder: Holder })[] {
+    const ended = this.#loaded?.abandon(isEnded, this.#settings.deliveryCountLimit) ?? []
+    if (ended.length > 0) this.#afterChange(true)
+    return ended
+  }
+
+  #scheduleDeadline({ nextDeadlineMs: atMs }: RecordStates<Holder>): void {
+    if (atMs >= (this.#deadline?.atMs ?? Infinity)) return
+    if (this.#deadline !== undefined) this.#boundary.cancel(this.#deadline.timer)
+    const delayMs = Math.min(Math.max(atMs - this.#deps.clock.monotonicMs(), 1), TIMER_MS_MAX)
+    this.#deadline = { atMs, timer: this.#boundary.after(delayMs, () => this.#onDeadline()) }
+  }
+
+  #onDeadline(): void {
+    const nowMs = this.#deps.clock.monotonicMs()
+    this.#deadline = undefined
+    const expired = this.#abandon(({ expiresAtMs }) => expiresAtMs <= nowMs)
+    this.#loaded?.endBackoffs(nowMs)
+    this.#afterChange(false)
+    this.#deps.metrics.count('weir_queue_locks_expired_total', totalSize(expired))
+    for (const holder of new Set(expired.map((range) => range.holder))) {
+      holder.onLocksExpired(
+        this.id,
+        expired.filter((range) => range.holder === holder).map(({ first, last }) => ({ first, last }))
+      )
+    }
+  }
+
+  // ---- dead records -----------------------------------------------------------------------------------------
+
+  #discardDead(states: RecordStates<Holder>): void {
+    const { dead } = states
+    const records = totalSize(dead)
+    states.finishDead(dead)
+    this.#writer.markChanged()
+    this.#deps.metrics.count('weir_queue_jobs_discarded_total', records)
+    this.#warn('discarding failed records, because the queue has no errors.deadletterqueue.topic.name', {
+      records,
+      offset: dead[0]!.first
+    })
+  }
+
+  async #writeDeadLetters(states: RecordStates<Holder>): Promise<void> {
+    this.#isWritingDeadLetters = true
+    for (let failures = 0; this.#loaded?.hasDead === true; ) {
+      // Store first that the records are dead. Otherwise a deposed leader could write dead letters for accepted records.
+      const { dead } = states
+      const unconfirmed = await this.#writer.confirm()
+      const { copiesDeadLetters: copiesRecords, deadLetterTopic } = this.#settings
+      if (deadLetterTopic === '') this.#afterChange(false)
+      if (unconfirmed !== undefined || deadLetterTopic === '') continue
+      const error = await new DeadLetterWriter(this.#deps, {
+        ...this.id,
+        groupId: this.#groupId,
+        topic: this.#partition.topic,
+        deadLetterTopic,
+        copiesRecords,
+        read: (offset) => this.#read(offset, 1, 'uncommitted'),
+        onDone: (offsets, written) => {
+          states.finishDead(offsets.map((offset) => ({ first: offset, last: offset })))
+          states.deadLetters += written
+          this.#deps.metrics.count('weir_queue_dead_letters_total', written)
+          this.#afterChange(true)
+        }
+      }).write(dead)
+      this.#deadLetterFault = error
+      if (error === undefined || this.isClosed) {
+        failures = 0
+        continue
+      }
+      this.#warn('failed to write dead letters, retrying', { deadLetterTopic, error: error.message })
+      const unit = this.#deps.random.uint32() / 2 ** 32
+      await sleep(this.#boundary, backoffMs({ ...DEAD_LETTER_BACKOFF, attempt: failures++, unit }))
+    }
+    this.#isWritingDeadLetters = false
+  }
+
+  // ---- log --------------------------------------------------------------------------------------------------
+
+  #readableEnd(): number {
+    const { log } = this.#partition
+    return this.#settings.isolation === 'committed' ? log.lastStableOffset : log.highWatermark
+  }
+
+  async #read(
+    offset: number,
+    maxBytes: number,
+    isolation: ShareGroupSettings['isolation']
+  ): Promise<FetchOutcome | undefined> {
+    const outcome = await readPartition(
+      this.#deps,
+      { ...this.id, topic: this.#partition.topic, leaderEpoch: this.#leaderEpoch, offset },
+      { reader: NODE, scope: 'leader', isolation, maxBytes, atLeastOneBatch: true, borrows: false }
+    )
+    return this.isClosed ? undefined : outcome
+  }
+
+  #warn(message: string, fields: Readonly<Record<string, string | number>>): void {
+    if (this.#deps.mayWarn(message)) this.#logger.warn(message, fields)
+  }
+}
+
+export function notHeld(): Fault {
+  return fault('INVALID_RECORD_STATE', 'this member holds no records in the partition; its locks may have been lost')
+}
+
+function totalSize(ranges: readonly OffsetRange[]): number {
+  return ranges.reduce((sum, range) => sum + sizeOf(range), 0)
+}
