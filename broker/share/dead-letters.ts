@@ -24,14 +24,17 @@ export interface DeadLetterDependencies {
   image(): MetadataImage
 }
 
-export interface DeadLetterTask extends PartitionId {
+export interface DeadLetterSource extends PartitionId {
   readonly groupId: string
   readonly topic: string
+  /** Reads the batch that contains `offset`, or the next one. Returns undefined once the share partition is closed. */
+  read(offset: number): Promise<FetchOutcome | undefined>
+}
+
+export interface DeadLetterTask {
   readonly deadLetterTopic: string
   /** If false, a dead letter has only the headers that describe the failure. */
   readonly copiesRecords: boolean
-  /** Reads the batch that contains `offset`, or the next one. Returns undefined once the share partition is closed. */
-  read(offset: number): Promise<FetchOutcome | undefined>
   /** Called with offsets that are done, of which `written` have a dead letter. The others have no record. */
   onDone(offsets: readonly number[], written: number): void
 }
@@ -58,13 +61,15 @@ const NO_CONTENT = { key: null, value: null, headers: [] }
 /** One pass over the dead records. */
 export class DeadLetterWriter {
   readonly #deps: DeadLetterDependencies
+  readonly #source: DeadLetterSource
   readonly #task: DeadLetterTask
   #letters: Letter[] = []
   #bytes = 0
   /** The error of a record that is too large for the topic. It does not hold up the others. */
   #oversized: Fault | undefined
 
-  constructor(deps: DeadLetterDependencies, task: DeadLetterTask) {
+  constructor(deps: DeadLetterDependencies, source: DeadLetterSource, task: DeadLetterTask) {
+    this.#source = source
     this.#deps = deps
     this.#task = task
   }
@@ -87,7 +92,7 @@ export class DeadLetterWriter {
 
   /** Returns the partition to write to. Throws if the topic cannot take dead letters. */
   #findTarget(): Target {
-    const { deadLetterTopic: name, topic: source } = this.#task
+    const [name, source] = [this.#task.deadLetterTopic, this.#source.topic]
     const image = this.#deps.image()
     const topic = topicByName(image, name)
     const hint = 'set errors.deadletterqueue.topic.name to another topic'
@@ -95,7 +100,7 @@ export class DeadLetterWriter {
       throw weirError('UNKNOWN_TOPIC_OR_PARTITION', `dead-letter topic ${name} does not exist`, 'create the topic')
     }
     if (name === source) throw weirError('INVALID_CONFIG', `dead-letter topic ${name} is the source topic itself`, hint)
-    const partition = this.#task.partition % topic.partitions.length
+    const partition = this.#source.partition % topic.partitions.length
     const { leader } = topic.partitions[partition]!
     if (leader < 0) throw weirError('LEADER_NOT_AVAILABLE', `${name}-${partition} has no leader`, 'retry')
     const entries = image.configs.topics.get(topic.id) ?? NO_CONFIGS
@@ -108,7 +113,7 @@ export class DeadLetterWriter {
 
   /** Handles the dead offsets from index `from` to the end of one source batch, and returns the next index. */
   async #addBatch(dead: readonly DeadOffset[], from: number): Promise<number> {
-    const outcome = await this.#task.read(dead[from]!.offset)
+    const outcome = await this.#source.read(dead[from]!.offset)
     let index = from
     // Retention has deleted these records, but their dead letters still show that they failed.
     while ((dead[index]?.offset ?? Infinity) < (outcome?.logStartOffset ?? 0))
@@ -137,7 +142,7 @@ export class DeadLetterWriter {
   }
 
   async #add({ deliveryCount, offset, reason }: DeadOffset, content: Omit<NewRecord, 'timestamp'>): Promise<void> {
-    const { groupId, partition, topic, topicId } = this.#task
+    const { groupId, partition, topic, topicId } = this.#source
     const context = {
       topic,
       partition,

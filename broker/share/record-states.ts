@@ -370,6 +370,10 @@ export function sizeOf({ first, last }: OffsetRange): number {
   return last - first + 1
 }
 
+export function totalSize(ranges: readonly OffsetRange[]): number {
+  return ranges.reduce((sum, range) => sum + sizeOf(range), 0)
+}
+
 function newRun<Holder>(first: number, last: number): Run<Holder> {
   return {
     first,

@@ -1,20 +1,21 @@
 // One share group's delivery state in a partition that this broker leads. It connects the record states to the log, the
 // timers, the coordinator and the dead-letter topic. An instance lives for at most one leader epoch.
 
-import { backoffMs, SerialQueue, sleep } from '../../src/base/async.ts'
+import { backoffMs, SerialQueue } from '../../src/base/async.ts'
 import { errFrom, errorName, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
 import { ErrorBoundary, INTERNAL_ERROR } from '../../src/error-boundary.ts'
-import type { Logger, Ports, Timer } from '../../src/ports.ts'
+import type { LogFields, Logger, Ports, Timer } from '../../src/ports.ts'
 import { encodeDeliveryState } from '../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../group/share/share-settings.ts'
 import { readPartition, type FetchOutcome, type ReadDependencies } from '../replica/partition-read.ts'
 import type { Partition } from '../replica/partition.ts'
 import type { Watcher } from '../replica/watchers.ts'
 import { AcquisitionBuilder } from './acquisition.ts'
-import { DeadLetterWriter, type DeadLetterDependencies } from './dead-letters.ts'
+import type { DeadLetterDependencies } from './dead-letters.ts'
+import { DeadRecords } from './dead-records.ts'
 import { restoreStates } from './initial-state.ts'
-import { sizeOf, type Lock, type RecordStates } from './record-states.ts'
+import { totalSize, type Lock, type RecordStates } from './record-states.ts'
 import type {
   Acknowledgement,
   AcquireLimits,
@@ -55,7 +56,6 @@ const NOTHING: Acquisition = {
 }
 /** The first backoff of a worker's failed job, unless the group sets `share.retry.backoff.ms`. */
 const WORKER_BACKOFF_MS = 1_000
-const DEAD_LETTER_BACKOFF = { firstMs: 50, maxMs: 2_000 }
 /** Timers cannot be longer than about 24 days, but a delay can. */
 const TIMER_MS_MAX = 3_600_000
 
@@ -68,6 +68,7 @@ export class SharePartition {
   readonly #logger: Logger
   readonly #boundary: ErrorBoundary
   readonly #writer: StateWriter
+  readonly #dead: DeadRecords
   readonly #watcher: Watcher
   readonly #acquisitions = new SerialQueue()
   readonly #holders = new Set<Holder>()
@@ -80,8 +81,6 @@ export class SharePartition {
   #states: RecordStates<Holder> | undefined
   #recordBytes = 1_024
   #deadline: { readonly timer: Timer; readonly atMs: number } | undefined
-  #isWritingDeadLetters = false
-  #deadLetterFault: Fault | undefined
   #closedBy: Fault | undefined
   #closedAtMs = Infinity
 
@@ -107,6 +106,18 @@ export class SharePartition {
       encodeState: () => encodeDeliveryState(this.#states!.toStored(leaderEpoch, this.#wallToMonotonicMs)),
       onFenced: (reason) => this.close(reason)
     })
+    this.#dead = new DeadRecords(deps, {
+      ...this.id,
+      groupId,
+      topic,
+      boundary: this.#boundary,
+      writer: this.#writer,
+      settings: () => this.#settings,
+      isClosed: () => this.isClosed,
+      read: (offset) => this.#read(offset, 1, 'uncommitted'),
+      onChanged: () => this.#afterChange(true),
+      warn: (message, fields) => this.#warn(message, fields)
+    })
     this.#watcher = {
       highWatermarkMoved: () => this.#notify(),
       logStartMoved: () => this.#boundary.soon(() => this.#afterChange(false)),
@@ -128,13 +139,13 @@ export class SharePartition {
 
   /** True if unloading would lose nothing and affect nobody. */
   get isUnused(): boolean {
-    return this.#holders.size === 0 && this.#writer.isIdle && !this.#isWritingDeadLetters
+    return this.#holders.size === 0 && this.#writer.isIdle && !this.#dead.isWriting
   }
 
   get status(): SharePartitionStatus | undefined {
     const states = this.#loaded
     if (states === undefined) return undefined
-    const deadLetterFault = states.hasDead ? this.#deadLetterFault : undefined
+    const deadLetterFault = states.hasDead ? this.#dead.fault : undefined
     return { ...states.counts(this.#readableEnd()), startOffset: states.startOffset, deadLetterFault }
   }
 
@@ -354,8 +365,7 @@ export class SharePartition {
     if (states === undefined) return
     if (mustStore) this.#writer.markChanged()
     this.#deleteBeforeLogStart(states)
-    if (states.hasDead && this.#settings.deadLetterTopic === '') this.#discardDead(states)
-    if (states.hasDead && !this.#isWritingDeadLetters) this.#boundary.spawn(this.#writeDeadLetters(states))
+    this.#dead.finish(states)
     this.#scheduleDeadline(states)
     this.#notify()
   }
@@ -397,55 +407,6 @@ export class SharePartition {
     }
   }
 
-  // ---- dead records -----------------------------------------------------------------------------------------
-
-  #discardDead(states: RecordStates<Holder>): void {
-    const { dead } = states
-    const records = totalSize(dead)
-    states.finishDead(dead)
-    this.#writer.markChanged()
-    this.#deps.metrics.count('weir_queue_jobs_discarded_total', records)
-    this.#warn('discarding failed records, because the queue has no errors.deadletterqueue.topic.name', {
-      records,
-      offset: dead[0]!.first
-    })
-  }
-
-  async #writeDeadLetters(states: RecordStates<Holder>): Promise<void> {
-    this.#isWritingDeadLetters = true
-    for (let failures = 0; this.#loaded?.hasDead === true; ) {
-      // Store first that the records are dead. Otherwise a deposed leader could write dead letters for accepted records.
-      const { dead } = states
-      const unconfirmed = await this.#writer.confirm()
-      const { copiesDeadLetters: copiesRecords, deadLetterTopic } = this.#settings
-      if (deadLetterTopic === '') this.#afterChange(false)
-      if (unconfirmed !== undefined || deadLetterTopic === '') continue
-      const error = await new DeadLetterWriter(this.#deps, {
-        ...this.id,
-        groupId: this.#groupId,
-        topic: this.#partition.topic,
-        deadLetterTopic,
-        copiesRecords,
-        read: (offset) => this.#read(offset, 1, 'uncommitted'),
-        onDone: (offsets, written) => {
-          states.finishDead(offsets.map((offset) => ({ first: offset, last: offset })))
-          states.deadLetters += written
-          this.#deps.metrics.count('weir_queue_dead_letters_total', written)
-          this.#afterChange(true)
-        }
-      }).write(dead)
-      this.#deadLetterFault = error
-      if (error === undefined || this.isClosed) {
-        failures = 0
-        continue
-      }
-      this.#warn('failed to write dead letters, retrying', { deadLetterTopic, error: error.message })
-      const unit = this.#deps.random.uint32() / 2 ** 32
-      await sleep(this.#boundary, backoffMs({ ...DEAD_LETTER_BACKOFF, attempt: failures++, unit }))
-    }
-    this.#isWritingDeadLetters = false
-  }
-
   // ---- log --------------------------------------------------------------------------------------------------
 
   #readableEnd(): number {
@@ -466,15 +427,11 @@ export class SharePartition {
     return this.isClosed ? undefined : outcome
   }
 
-  #warn(message: string, fields: Readonly<Record<string, string | number>>): void {
+  #warn(message: string, fields: LogFields): void {
     if (this.#deps.mayWarn(message)) this.#logger.warn(message, fields)
   }
 }
 
 export function notHeld(): Fault {
   return fault('INVALID_RECORD_STATE', 'this member holds no records in the partition; its locks may have been lost')
-}
-
-function totalSize(ranges: readonly OffsetRange[]): number {
-  return ranges.reduce((sum, range) => sum + sizeOf(range), 0)
 }
