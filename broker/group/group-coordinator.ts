@@ -34,7 +34,7 @@ import type {
 import { visibleDescription, type VisibleDescription } from './visible-description.ts'
 
 /** The maximum length of a string in Kafka's record format, in bytes. */
-const GROUP_ID_BYTES_MAX = 32_767
+export const GROUP_ID_BYTES_MAX = 32_767
 /** The reason that Kafka's admin client gives by default when it removes members. */
 const ADMIN_REASON = 'member was removed by an admin'
 const AUDIT_LINES_PER_TURN = 1_000

@@ -114,6 +114,7 @@ function createKafkaListener(config: BrokerConfig, ports: Ports, backends: Reque
     calls: membership.adminCalls,
     replicas,
     groups: coordinators.groups,
+    shares: coordinators.shares,
     transactions: coordinators.transactions,
     addOrVerifyPartition: coordinators.addOrVerifyPartition,
     producerIds: coordinators.producerIds,

@@ -67,7 +67,7 @@ export const ACTIONS = {
     'ConsumerGroupHeartbeat',
     'Groups/Join'
   ),
-  work: { also: ['fetch'], ...on('GROUP', 'READ', 'Queues/Work') },
+  work: { also: ['fetch'], ...on('GROUP', 'READ', 'ShareFetch', 'ShareAcknowledge', 'Queues/Work') },
   commitOffsets: {
     also: ['fetch'],
     ...on('GROUP', 'READ', 'OffsetCommit', 'Groups/CommitOffsets', 'Groups/ResetOffsets')

@@ -129,6 +129,7 @@ export const METRICS: readonly MetricRow[] = [
     help: 'Total number of ISR changes proposed as partition leader.'
   },
   { name: 'weir_kafka_connections', kind: 'gauge', help: 'Number of open Kafka client connections.' },
+  { name: 'weir_kafka_share_sessions', kind: 'gauge', help: 'Number of open share sessions of Kafka clients.' },
   {
     name: 'weir_kafka_cut_connections_total',
     kind: 'counter',

@@ -17,6 +17,21 @@ const records = [{ key: null, value: Buffer.from('v'), headers: [], timestamp: D
 const batch = buildBatch(records, {})
 const transactional = buildBatch(records, { producerId: 0, producerEpoch: 0, baseSequence: 0, transactional: true })
 
+/** Returns a ShareFetch request that opens a session for partition 0 of the topic. */
+export function shareFetchOf(topicId: string): unknown {
+  return {
+    groupId: 'hidden',
+    memberId: 'm',
+    shareSessionEpoch: 0,
+    maxWaitMs: 0,
+    minBytes: 0,
+    maxRecords: 1,
+    batchSize: 1,
+    topics: [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches: [] }] }],
+    forgottenTopicsData: []
+  }
+}
+
 export const KAFKA_REQUESTS: Readonly<Record<string, RequestSample>> = {
   Produce: of({
     transactionalId: null,
@@ -99,6 +114,8 @@ export const KAFKA_REQUESTS: Readonly<Record<string, RequestSample>> = {
     topicPartitions: null,
     subscribedTopicNames: null
   }),
+  ShareFetch: of(shareFetchOf('0'.repeat(32))),
+  ShareAcknowledge: of({ groupId: 'hidden', memberId: 'm', shareSessionEpoch: 1, topics: [] }),
   OffsetCommit: of({
     ...member,
     generationIdOrMemberEpoch: -1,

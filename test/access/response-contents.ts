@@ -5,6 +5,7 @@
 // permission on the resources in `PLANTED`.
 
 import type { RequestSample } from './grpc-requests.ts'
+import { shareFetchOf } from './kafka-requests.ts'
 
 export const PLANTED = {
   topic: 'classified_topic',
@@ -64,6 +65,7 @@ const KAFKA_APIS_WITHOUT_SECRETS = [
   'SyncGroup',
   'Heartbeat',
   'LeaveGroup',
+  'ShareAcknowledge',
   'FindCoordinator',
   'DeleteGroups',
   'OffsetDelete',
@@ -106,6 +108,7 @@ export function kafkaContents(topicId: string): Readonly<Record<string, Expected
         )
       ]
     },
+    ShareFetch: { probes: [of(shareFetchOf(topicId))] },
     Metadata: { filtered: ['topic'], probes: [of({ topics: [byId] }), of({ topics: [{ name: 'secret' }] }, 9)] },
     DescribeTopicPartitions: {
       filtered: ['topic'],

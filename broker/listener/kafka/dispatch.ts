@@ -18,6 +18,7 @@ import {
 } from '../../../src/kafka/api.ts'
 import { apiVersions } from '../../../src/kafka/messages/cluster-messages.ts'
 import { fetch, produce } from '../../../src/kafka/messages/record-messages.ts'
+import { shareFetch } from '../../../src/kafka/messages/share-fetch-messages.ts'
 import type { Received, Sent, Shape } from '../../../src/kafka/schema.ts'
 import type { Sliced } from '../../../src/kafka/sliced-codec.ts'
 import type { AuthenticatedSession } from '../../../src/authentication/authenticator.ts'
@@ -285,7 +286,7 @@ export class Dispatch {
     const bytes =
       api.key === produce.key
         ? Math.min(quotas.delayMs(client, 'producer_byte_rate'), INT32_MAX)
-        : api.key !== fetch.key
+        : api.key !== fetch.key && api.key !== shareFetch.key
           ? 0
           : Math.min(quotas.delayMs(client, 'consumer_byte_rate', client.throttledSinceMs), MUTE_MS_MAX)
     const delayMs = Math.max(bytes, Math.min(quotas.delayMs(client, 'request_percentage'), REQUEST_DELAY_MS_MAX))

@@ -1,7 +1,7 @@
 // Translates Weir's error codes to the codes that a Kafka broker would send. Clients expect specific codes for each API
 // and version. An unexpected code can make them stop retrying, throw, or wrongly report records as lost.
 
-import { ErrorCode, type ErrorName } from '../../../src/base/error-code.ts'
+import { ErrorCode, type ErrorName, type Fault } from '../../../src/base/error-code.ts'
 import type { Api } from '../../../src/kafka/api.ts'
 import {
   alterClientQuotas,
@@ -195,6 +195,30 @@ function translationsOf({ key }: Api, version: number): CodeTranslations {
 /** Returns the code to send to the client instead of `errorCode` for the given API and version. */
 export function clientErrorCode(api: Api, version: number, errorCode: number): number {
   return translationsOf(api, version).get(errorCode) ?? errorCode
+}
+
+/** The partition errors that the Java client and librdkafka expect in a ShareFetch response. They fail on others. */
+const SHARE_FETCH_ERRORS: ReadonlySet<number> = new Set([
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  ErrorCode.KAFKA_STORAGE_ERROR,
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.UNKNOWN_TOPIC_ID,
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  ErrorCode.CORRUPT_MESSAGE
+])
+
+/**
+ * Translates a partition's error in a ShareFetch or ShareAcknowledge response. An unexpected error, such as one from the
+ * coordinator, is sent as NOT_LEADER_OR_FOLLOWER. Clients then fetch again, but do not repeat the acknowledgements,
+ * which may have been applied and would fail with INVALID_RECORD_STATE.
+ */
+export function sharePartitionFault(error: Fault, operation: 'fetch' | 'acknowledge'): Fault {
+  const { code } = error
+  const isInvalid = code === ErrorCode.INVALID_RECORD_STATE || code === ErrorCode.INVALID_REQUEST
+  if (SHARE_FETCH_ERRORS.has(code) || (isInvalid && operation === 'acknowledge')) return error
+  // Retrying does not help if the group is not a share group. Kafka sends the same code.
+  const isPermanent = isInvalid || code === ErrorCode.GROUP_ID_NOT_FOUND || code === ErrorCode.INVALID_GROUP_ID
+  return { ...error, code: isPermanent ? ErrorCode.UNKNOWN_SERVER_ERROR : ErrorCode.NOT_LEADER_OR_FOLLOWER }
 }
 
 // ---- responses --------------------------------------------------------------------------------------------

@@ -52,6 +52,7 @@ import {
   offsetForLeaderEpoch,
   produce
 } from '../../../src/kafka/messages/record-messages.ts'
+import { shareAcknowledge, shareFetch } from '../../../src/kafka/messages/share-fetch-messages.ts'
 import {
   alterPartitionReassignments,
   createPartitions,
@@ -114,6 +115,19 @@ const RESPONSES: ReadonlyMap<number, ErrorResponseRow[1]> = new Map<number, Erro
       topicId,
       partitions: partitions.map(({ partition }) => ({ partitionIndex: partition, errorCode, highWatermark: -1 }))
     }))
+  })),
+  row(shareFetch, (_request, errorCode, errorMessage) => ({
+    errorCode,
+    errorMessage,
+    acquisitionLockTimeoutMs: 0,
+    responses: [],
+    nodeEndpoints: []
+  })),
+  row(shareAcknowledge, (_request, errorCode, errorMessage) => ({
+    errorCode,
+    errorMessage,
+    responses: [],
+    nodeEndpoints: []
   })),
   row(listOffsets, ({ topics }, errorCode) => ({
     topics: topics.map(({ name, partitions }) => ({

@@ -15,6 +15,7 @@ import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { AddOrVerifyPartition } from '../../replica/transaction-admission.ts'
+import type { Shares } from '../../share/share-types.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import { aclHandlers } from './acl-apis.ts'
 import { AutoCreation } from './auto-creation.ts'
@@ -39,6 +40,7 @@ import { quotaHandlers } from './quota-apis.ts'
 import { requestLimits } from './request-limits.ts'
 import { KafkaListener } from './connections.ts'
 import { checkAuthentication, saslHandlers } from './sasl-apis.ts'
+import { shareFetchHandlers } from './share-fetch-apis.ts'
 import { topicHandlers } from './topic-apis.ts'
 import { transactionAdminHandlers } from './transaction-admin-apis.ts'
 import { transactionHandlers } from './transaction-apis.ts'
@@ -54,6 +56,7 @@ export interface HandlerDependencies {
   readonly replicas: ReplicaManager
   readonly producerIds: ProducerIdManager
   readonly groups: GroupCoordinator
+  readonly shares: Shares
   readonly transactions: TransactionCoordinator
   readonly addOrVerifyPartition: AddOrVerifyPartition
   readonly internalTopics: InternalTopics
@@ -125,6 +128,7 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
             return config['fetch.max.wait.ms']
           }
         }),
+        ...shareFetchHandlers({ ...data, shares: deps.shares, config }),
         listOffsetsHandler(lookup),
         initProducerIdHandler(producerIds, transactions),
         ...transactionHandlers({ ...data, groups, internalTopics, transactions }),

@@ -16,6 +16,7 @@ import {
   listConfigResources
 } from '../../../src/kafka/messages/config-messages.ts'
 import { joinGroup, leaveGroup, syncGroup } from '../../../src/kafka/messages/group-messages.ts'
+import { shareAcknowledge, shareFetch } from '../../../src/kafka/messages/share-fetch-messages.ts'
 import {
   alterPartitionReassignments,
   createPartitions,
@@ -24,6 +25,7 @@ import {
   electLeaders
 } from '../../../src/kafka/messages/topic-messages.ts'
 import type { Received, Shape } from '../../../src/kafka/schema.ts'
+import { SESSION_PARTITIONS_MAX } from './share-sessions.ts'
 
 /**
  * The default maximum length of a list in a request. It is above the controller's limit of 1,000 topics, resources,
@@ -70,6 +72,13 @@ function* assignmentLimits<P>(
   yield ['replicas', total(replicas), REPLICAS_MAX]
 }
 
+function shareLimits(topics: readonly { readonly partitions: readonly unknown[] }[]): ListLimit[] {
+  return [
+    ['topics', topics.length, SESSION_PARTITIONS_MAX],
+    ['partitions', total(topics.map(({ partitions }) => partitions)), SESSION_PARTITIONS_MAX]
+  ]
+}
+
 /** Returns a function that checks a request against the limits and returns an error if one is exceeded. */
 export function requestLimits(groupMaxSize: () => number): (api: Api, request: unknown) => Fault | undefined {
   const membersMax = () => Math.max(groupMaxSize(), MEMBERS_MAX_FLOOR)
@@ -113,6 +122,8 @@ export function requestLimits(groupMaxSize: () => number): (api: Api, request: u
       ['topics and partitions', topics.length + total(topics.map(({ partitions }) => partitions)), ITEMS_MAX]
     ]),
     row(updateFeatures, ({ featureUpdates }) => [['features', featureUpdates.length, ITEMS_MAX]]),
+    row(shareFetch, ({ forgottenTopicsData, topics }) => [...shareLimits(topics), ...shareLimits(forgottenTopicsData)]),
+    row(shareAcknowledge, ({ topics }) => shareLimits(topics)),
     row(joinGroup, ({ protocols }) => [['protocols', protocols.length, ITEMS_MAX, 'INCONSISTENT_GROUP_PROTOCOL']]),
     row(syncGroup, ({ assignments }) => [['members (group.max.size)', assignments.length, membersMax()]]),
     row(leaveGroup, ({ members }) => [['members (group.max.size)', members.length, membersMax()]])
