@@ -7,8 +7,11 @@ import { yieldToEventLoop } from '../../src/base/async.ts'
 import { err, errFrom, ErrorCode, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
+import { StringMap } from '../../src/base/string-map.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { Timers } from '../../src/ports.ts'
+import type { SyncShareStatesRequest, SyncShareStatesResponse } from '../../src/rpc/messages.ts'
+import { statusOf } from '../../src/rpc/status-codec.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import { asFault, callShard, callShardAsync, type ShardHandle } from '../coordinator/shard-calls.ts'
 import { joinErrorResponse } from './classic/classic-join.ts'
@@ -31,7 +34,16 @@ import type {
   ClassicSyncResponse,
   ClassicSyncRequest
 } from './requests.ts'
-import { visibleDescription, type VisibleDescription } from './visible-description.ts'
+import { checkShareHeartbeat, notConsumerGroup } from './share/share-checks.ts'
+import type {
+  ShareHeartbeat,
+  SharePartitionState,
+  SharePosition,
+  ShareTopicResult,
+  VisibleShareGroup
+} from './share/share-requests.ts'
+import { NO_STATE } from './share/stored-states.ts'
+import { visibleDescription, visibleShareGroup, type VisibleDescription } from './visible-description.ts'
 
 /** The maximum length of a string in Kafka's record format, in bytes. */
 export const GROUP_ID_BYTES_MAX = 32_767
@@ -39,6 +51,7 @@ export const GROUP_ID_BYTES_MAX = 32_767
 const ADMIN_REASON = 'member was removed by an admin'
 const AUDIT_LINES_PER_TURN = 1_000
 const TOPICS_PER_TURN = 5_000
+const SHARE_UPDATES_MAX = 1_000
 const MOVED = fault(
   'NOT_COORDINATOR',
   'the group has moved to another coordinator',
@@ -171,18 +184,28 @@ export class GroupCoordinator {
 
   // ---- consumer protocol ------------------------------------------------------------------------------------
 
-  async consumerHeartbeat(request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatResponse>> {
+  consumerHeartbeat(request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatResponse>> {
     const { groupId } = request
-    const names = request.subscribedTopicNames ?? []
-    let forbidden = this.#access.authorize(client.principal, 'joinGroup', groupId)
+    return this.#ifMaySubscribe(request, client.principal, () =>
+      this.#whenLoaded(client.principal, 'joinGroup', groupId, (shard) =>
+        callShardAsync(shard, ({ groups }) => groups.consumerHeartbeat(request, client), errFrom)
+      )
+    )
+  }
+
+  /** Calls `use` if `principal` may join the group and describe the topics. The call is synchronous for a short list. */
+  async #ifMaySubscribe<T>(
+    { groupId, subscribedTopicNames }: Pick<ConsumerHeartbeat, 'groupId' | 'subscribedTopicNames'>,
+    principal: Principal,
+    use: () => Promise<Result<T>>
+  ): Promise<Result<T>> {
+    const names = subscribedTopicNames ?? []
+    let forbidden = this.#access.authorize(principal, 'joinGroup', groupId)
     for (let index = 0; index < names.length && forbidden === undefined; index++) {
       if (index > 0 && index % TOPICS_PER_TURN === 0) await yieldToEventLoop(this.#timers)
-      forbidden = this.#access.authorize(client.principal, 'describeTopic', names[index])
+      forbidden = this.#access.authorize(principal, 'describeTopic', names[index])
     }
-    if (forbidden !== undefined) return errFrom(forbidden)
-    return this.#whenLoaded(client.principal, 'joinGroup', groupId, (shard) =>
-      callShardAsync(shard, ({ groups }) => groups.consumerHeartbeat(request, client), errFrom)
-    )
+    return forbidden === undefined ? use() : errFrom(forbidden)
   }
 
   /**
@@ -204,6 +227,103 @@ export class GroupCoordinator {
     })
     return () => {
       isWatching = false
+    }
+  }
+
+  // ---- share groups -----------------------------------------------------------------------------------------
+
+  /** A member whose client uses gRPC is a worker. */
+  shareHeartbeat(request: ShareHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatResponse>> {
+    return this.#ifMaySubscribe(request, client.principal, async () => {
+      const invalid = checkShareHeartbeat(request, client.clientId)
+      if (invalid !== undefined) return errFrom(invalid)
+      return this.#whenLoaded(client.principal, 'joinGroup', request.groupId, (shard) =>
+        callShardAsync(shard, ({ shares }) => shares.heartbeat(request, client), errFrom)
+      )
+    })
+  }
+
+  /** Opens, updates or confirms delivery states for a partition leader. The caller must be a broker. */
+  async syncShareStates({ group, partitions }: SyncShareStatesRequest): Promise<Result<SyncShareStatesResponse>> {
+    if (partitions.length > SHARE_UPDATES_MAX) {
+      return err('INVALID_REQUEST', `the request has ${partitions.length} updates, the limit is ${SHARE_UPDATES_MAX}`)
+    }
+    const synced = await callShardAsync(this.#findShard(group), ({ shares }) => shares.sync(group, partitions), errFrom)
+    if (!synced.ok) return synced
+    return ok({
+      partitions: synced.value.map((one) =>
+        one.ok ? { status: null, state: one.value } : { status: statusOf(one.fault), state: NO_STATE }
+      )
+    })
+  }
+
+  listShareGroups(principal: Principal): Result<readonly GroupListing[]> {
+    return this.#listVisible(principal, ({ shares }) => shares.list())
+  }
+
+  describeShareGroup(groupId: string, principal: Principal): Result<VisibleShareGroup> {
+    return callShard(
+      this.#authorizeAndFindShard(principal, 'describeGroup', groupId),
+      ({ shares }): Result<VisibleShareGroup> => {
+        const found = shares.find(groupId)
+        return found.ok ? ok(visibleShareGroup(found.value.describe(), this.#topicFilter(principal))) : found
+      },
+      errFrom
+    )
+  }
+
+  /** Returns the group's state in each partition of its topics, except the topics that `principal` may not describe. */
+  async readShareStates(groupId: string, principal: Principal): Promise<Result<readonly SharePartitionState[]>> {
+    const read = await this.#whenLoaded(principal, 'fetchOffsets', groupId, (found) =>
+      callShardAsync(found, ({ shares }) => shares.read(groupId), errFrom)
+    )
+    const isVisible = this.#topicFilter(principal)
+    return read.ok ? ok(read.value.filter(({ topic }) => isVisible(topic))) : read
+  }
+
+  /** Sets the positions of a share group without members. Its unfinished records and delivery counts are forgotten. */
+  async resetShareStates(
+    groupId: string,
+    positions: readonly SharePosition[],
+    principal: Principal
+  ): Promise<Result<readonly PartitionCommitResult[]>> {
+    const found = this.#authorizeAndFindShard(principal, 'commitOffsets', groupId)
+    if (!found.ok) return found
+    const faults = positions.map(({ topic }) => this.#access.authorize(principal, 'fetch', topic))
+    const allowed = positions.filter((_position, index) => faults[index] === undefined)
+    const reset = await callShardAsync(found, ({ shares }) => shares.reset(groupId, allowed), errFrom)
+    await this.#auditEach(principal, 'ResetOffsets', groupId, allowed, reset)
+    return reset.ok ? ok(mergeDenials(positions, faults, reset.value, partitionError)) : reset
+  }
+
+  async deleteShareStates(
+    groupId: string,
+    topics: readonly string[],
+    principal: Principal
+  ): Promise<Result<readonly ShareTopicResult[]>> {
+    const found = this.#authorizeAndFindShard(principal, 'deleteOffsets', groupId)
+    if (!found.ok) return found
+    const faults = topics.map((topic) => this.#access.authorize(principal, 'fetch', topic))
+    const allowed = topics.filter((_topic, index) => faults[index] === undefined)
+    const deleted = await callShardAsync(found, ({ shares }) => shares.deleteStates(groupId, allowed), errFrom)
+    await this.#auditEach(
+      principal,
+      'DeleteOffsets',
+      groupId,
+      allowed.map((topic) => ({ topic })),
+      deleted
+    )
+    return deleted.ok
+      ? ok(mergeDenials(topics, faults, deleted.value, (topic, error) => ({ topic, fault: error })))
+      : deleted
+  }
+
+  /** Returns a test of whether `principal` may describe a topic, which checks each topic only once. */
+  #topicFilter(principal: Principal): (topic: string) => boolean {
+    const known = new StringMap<boolean>()
+    return (topic) => {
+      if (!known.has(topic)) known.set(topic, this.#access.isAuthorized(principal, 'describeTopic', topic))
+      return known.get(topic)!
     }
   }
 
@@ -290,9 +410,16 @@ export class GroupCoordinator {
 
   // ---- administration ---------------------------------------------------------------------------------------
 
-  /** Lists the groups that this broker coordinates and that `principal` may describe. */
+  /** Lists the groups that this broker coordinates and that `principal` may describe, except share groups. */
   list(principal: Principal): Result<readonly GroupListing[]> {
-    const listed = this.#runtime.listAll((shard) => shard.list())
+    return this.#listVisible(principal, (shard) => shard.list())
+  }
+
+  #listVisible(
+    principal: Principal,
+    list: (shard: GroupShard) => readonly GroupListing[]
+  ): Result<readonly GroupListing[]> {
+    const listed = this.#runtime.listAll(list)
     if (!listed.ok) return listed
     const groups = listed.value
     const seesAll = this.#access.isAuthorized(principal, 'describeCluster')
@@ -307,7 +434,7 @@ export class GroupCoordinator {
       (shard) => {
         const group = shard.describe(groupId)
         return group === undefined
-          ? errFrom(groupNotFound(groupId))
+          ? errFrom(shard.shares.has(groupId) ? notConsumerGroup(groupId) : groupNotFound(groupId))
           : ok(visibleDescription(group, (topic) => this.#access.isAuthorized(principal, 'describeTopic', topic)))
       },
       errFrom
@@ -350,6 +477,20 @@ export class GroupCoordinator {
       this.#audit(principal, 'ResetOffsets', groupId, failure, { topic, partition, offset })
     }
     return committed
+  }
+
+  /** Writes an audit log line for each of `requests`. `outcome` has their results in the same order. */
+  async #auditEach(
+    principal: Principal,
+    method: string,
+    groupId: string,
+    requests: readonly object[],
+    outcome: Result<readonly { readonly fault: Fault | undefined }[]>
+  ): Promise<void> {
+    for (const [index, request] of requests.entries()) {
+      if (index > 0 && index % AUDIT_LINES_PER_TURN === 0) await yieldToEventLoop(this.#timers)
+      this.#audit(principal, method, groupId, outcome.ok ? outcome.value[index]!.fault : outcome.fault, request)
+    }
   }
 
   #audit(principal: Principal, method: string, groupId: string, failure: Fault | undefined, request = {}): void {

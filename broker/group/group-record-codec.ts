@@ -8,6 +8,7 @@ import { bytes, int32, int64, int8, list, string, struct, uuid, NO_UUID, type Sh
 import { readFields, writeVersioned } from '../coordinator/record-bytes.ts'
 import type { RecordCodec } from '../coordinator/shard.ts'
 import type { GroupRecord } from './group-records.ts'
+import { SHARE_RECORD_FORMATS } from './share/share-records.ts'
 
 type GroupRecordKind = GroupRecord['kind']
 type GroupRecordFields = Readonly<Record<string, unknown>>
@@ -28,6 +29,7 @@ const topicPartitions = list({ topicId: uuid, partitions: list(int32) })
 const ofGroup = { group: string }
 const ofMember = { group: string, memberId: string }
 
+/** The record types that Kafka defines. */
 export const RECORD_FORMATS: readonly RecordFormat[] = [
   {
     kind: 'offset',
@@ -163,8 +165,9 @@ export const RECORD_FORMATS: readonly RecordFormat[] = [
   }
 ]
 
-const byKind = new Map(RECORD_FORMATS.map((format) => [format.kind, format]))
-const byKey = new Map(RECORD_FORMATS.flatMap((format) => format.keys.map((version) => [version, format])))
+const ALL_FORMATS: readonly RecordFormat[] = [...RECORD_FORMATS, ...SHARE_RECORD_FORMATS]
+const byKind = new Map(ALL_FORMATS.map((format) => [format.kind, format]))
+const byKey = new Map(ALL_FORMATS.flatMap((format) => format.keys.map((version) => [version, format])))
 
 /**
  * The only version of the committed offset record that can store a client-specified retention time. Kafka's format for
@@ -186,7 +189,7 @@ const ABSENT: Readonly<Partial<Record<GroupRecordKind, GroupRecordFields>>> = {
 }
 
 /** The record types that have byte fields, which are decoded as views into the source buffer. */
-const HAVE_BYTES: ReadonlySet<GroupRecordKind> = new Set(['classicGroup', 'member'])
+const HAVE_BYTES: ReadonlySet<GroupRecordKind> = new Set(['classicGroup', 'member', 'shareState'])
 
 export const recordCodec: RecordCodec<GroupRecord> = {
   encode: (record) => {

@@ -4,6 +4,7 @@
 // A null value is a tombstone. Topic ids are 32 hex digits, and timestamps are Unix time in ms.
 
 import type { Principal } from '../../src/base/principal.ts'
+import type { ShareRecord } from './share/share-records.ts'
 
 /** A set of partitions of one topic. */
 export interface TopicPartitions {
@@ -81,6 +82,7 @@ export interface CurrentAssignment {
 
 /** A record of `__consumer_offsets`. In every record type, `group` is the group id. */
 export type GroupRecord =
+  | ShareRecord
   | {
       readonly kind: 'offset'
       readonly group: string

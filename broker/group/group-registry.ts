@@ -3,7 +3,7 @@
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { assert } from '../../src/base/assert.ts'
-import { err, errFrom, fault, type Fault, type Result } from '../../src/base/error-code.ts'
+import { err, errFrom, ErrorCode, fault, type Fault, type Result } from '../../src/base/error-code.ts'
 import { StringMap } from '../../src/base/string-map.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -39,6 +39,7 @@ import type {
 } from './requests.ts'
 import type { GroupCoordinatorSettings } from './group-settings.ts'
 import { TopicExpressions, type TopicPattern } from './consumer/regex-subscriptions.ts'
+import { notConsumerGroup } from './share/share-checks.ts'
 
 const STOPPED = fault(
   'NOT_COORDINATOR',
@@ -52,6 +53,7 @@ export class GroupRegistry {
   readonly #expressions: TopicExpressions
   /** Returns an error if no more groups may be created. */
   readonly checkLimit: IdLimit
+  readonly #isShareGroup: (id: string) => boolean
   readonly #groups = new StringMap<Group>()
   /** The records of classic groups that have been replayed but not yet restored as `ClassicGroup` objects. */
   readonly #saved = new StringMap<ClassicGroupRecord>()
@@ -61,8 +63,10 @@ export class GroupRegistry {
     settings: GroupCoordinatorSettings,
     compile: (text: string) => Result<TopicPattern>,
     access: Access,
-    checkLimit: IdLimit
+    checkLimit: IdLimit,
+    isShareGroup: (id: string) => boolean
   ) {
+    this.#isShareGroup = isShareGroup
     this.checkLimit = checkLimit
     this.#context = context
     const permissions = new RegexPermissions(access, () => context.image())
@@ -189,6 +193,9 @@ export class GroupRegistry {
         )
       )
     }
+    if (this.#isShareGroup(groupId)) {
+      return reject({ ...notConsumerGroup(groupId), code: ErrorCode.INCONSISTENT_GROUP_PROTOCOL })
+    }
     const known = this.#groups.get(groupId)
     const exceeded =
       checkProtocolCount(request) ?? (known === undefined && memberId === '' ? this.checkLimit() : undefined)
@@ -249,6 +256,7 @@ export class GroupRegistry {
     const deps = { random: this.#context.random, settings: this.#deps.settings, expressions, subscriber }
     const known = this.#groups.get(groupId)
     if (known instanceof ConsumerGroup) return heartbeat(deps, known, request, client)
+    if (this.#isShareGroup(groupId)) return errFrom(notConsumerGroup(groupId))
     if (request.memberEpoch !== JOIN_EPOCH)
       return err('GROUP_ID_NOT_FOUND', `group ${groupId} does not exist`, 'join with member epoch 0')
     if (known instanceof ClassicGroup && known.state !== 'Empty') {

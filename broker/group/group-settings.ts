@@ -1,5 +1,7 @@
 // The broker settings of the group coordinator. The comments give the Kafka name of each setting.
 
+import type { ShareMembershipSettings } from './share/share-settings.ts'
+
 /** The directions in which a group with members may migrate between the classic and the consumer protocol. */
 export type MigrationPolicy = 'bidirectional' | 'disabled' | 'downgrade' | 'upgrade'
 
@@ -40,6 +42,7 @@ export interface GroupCoordinatorSettings {
   readonly migrationPolicy: MigrationPolicy
   /** Returns the settings that are set for one group. They take precedence over the broker's. */
   overridesOf(groupId: string): GroupOverrides
+  shareSettingsOf(groupId: string): ShareMembershipSettings
 }
 
 /** Returns the session timeout of the members of a group that use the consumer protocol. */

@@ -29,6 +29,9 @@ import type {
 } from './requests.ts'
 import type { GroupCoordinatorSettings } from './group-settings.ts'
 import type { TopicPattern } from './consumer/regex-subscriptions.ts'
+import { notConsumerGroup } from './share/share-checks.ts'
+import { ShareGroups } from './share/share-groups.ts'
+import { isShareRecord } from './share/share-records.ts'
 
 /** A commit with more offsets than this is deduplicated first, because encoding 200,000 records takes seconds. */
 const UNCHECKED_OFFSETS_MAX = 10_000
@@ -44,6 +47,7 @@ export class GroupShard implements Shard<GroupRecord> {
   readonly #settings: GroupCoordinatorSettings
   /** The groups of this shard. Member requests go directly to this registry. */
   readonly groups: GroupRegistry
+  readonly shares: ShareGroups
   readonly #offsets = new CommittedOffsets()
   readonly #pending = new PendingOffsets()
   #isStarted = false
@@ -59,12 +63,18 @@ export class GroupShard implements Shard<GroupRecord> {
   ) {
     this.#context = context
     this.#settings = settings
-    this.groups = new GroupRegistry(context, settings, compile, access, checkLimit)
+    this.groups = new GroupRegistry(context, settings, compile, access, checkLimit, (id) => this.shares.has(id))
+    this.shares = new ShareGroups(context, settings, {
+      has: (id) => this.groups.get(id) !== undefined,
+      hasPendingOffsets: (id) => this.#pending.all.some(({ group }) => group === id),
+      checkLimit
+    })
   }
 
   // ---- shard ------------------------------------------------------------------------------------------------
 
   replay(record: GroupRecord, offset: number): void {
+    if (isShareRecord(record)) return this.shares.replay(record)
     if (record.kind !== 'offset') return this.groups.replay(record)
     this.#offsets.replay(record)
     this.#pending.replace(record, offset)
@@ -86,6 +96,7 @@ export class GroupShard implements Shard<GroupRecord> {
   start(): void {
     this.#isStarted = true
     this.groups.start()
+    this.shares.start()
     for (const id of this.#offsets.groups) this.groups.getOrCreate(id)
     this.#addMissingTopicIds()
     this.#deleteOffsetsOfDeletedTopics()
@@ -94,6 +105,7 @@ export class GroupShard implements Shard<GroupRecord> {
 
   stop(): void {
     this.groups.stop()
+    this.shares.stop()
   }
 
   metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void {
@@ -118,6 +130,7 @@ export class GroupShard implements Shard<GroupRecord> {
    * may fail, so requests also ignore any offset whose topic id no longer exists.
    */
   #deleteOffsetsOfDeletedTopics(): void {
+    this.shares.deleteStatesOfDeletedTopics()
     const obsolete = [
       ...this.#offsets.find((committed) => !this.#topicExists(committed)),
       ...this.#pending.all.filter(({ value }) => !this.#topicExists(value))
@@ -242,6 +255,7 @@ export class GroupShard implements Shard<GroupRecord> {
 
   #checkCommit(request: CommitRequest): Fault | undefined {
     const { generationIdOrMemberEpoch, groupInstanceId, isTxnOffsetCommit = false, memberId } = request
+    if (this.shares.has(request.groupId)) return notConsumerGroup(request.groupId)
     const namesMember = generationIdOrMemberEpoch >= 0 || memberId !== '' || groupInstanceId !== null
     const group = this.groups.get(request.groupId)
     // TxnOffsetCommit has no member fields before version 3, and many clients omit them in later versions too.
@@ -280,6 +294,7 @@ export class GroupShard implements Shard<GroupRecord> {
     partitions,
     requireStable = false
   }: OffsetFetchRequest): Promise<Result<readonly FetchedOffset[]>> {
+    if (this.shares.has(groupId)) return errFrom(notConsumerGroup(groupId))
     const error = this.groups.get(groupId)?.checkFetch({ groupId, memberId, memberEpoch })
     if (error !== undefined) return errFrom(error)
     const requested = partitions ?? this.#offsets.of(groupId).filter(({ committed }) => this.#topicExists(committed))
@@ -298,6 +313,7 @@ export class GroupShard implements Shard<GroupRecord> {
     partitions: readonly TopicPartition[]
   ): Promise<Result<readonly PartitionCommitResult[]>> {
     const group = this.groups.get(groupId)
+    if (this.shares.has(groupId)) return errFrom(notConsumerGroup(groupId))
     if (group === undefined) return errFrom(unknownGroup(groupId))
     const { state } = group
     if (state !== 'Empty' && group.protocolType !== 'consumer') {
@@ -353,6 +369,7 @@ export class GroupShard implements Shard<GroupRecord> {
 
   /** Deletes an empty group together with its committed and pending offsets. */
   async delete(groupId: string): Promise<Fault | undefined> {
+    if (this.shares.has(groupId)) return this.shares.delete(groupId)
     const group = this.groups.get(groupId)
     if (group === undefined) return unknownGroup(groupId)
     if (group.state !== 'Empty')

@@ -201,7 +201,7 @@ export function isPending({ fault }: FetchedOffset): boolean {
 
 // ---- administration ---------------------------------------------------------------------------------------
 
-export type GroupType = 'classic' | 'consumer'
+export type GroupType = 'classic' | 'consumer' | 'share'
 
 /** The states of a group, with the names that Kafka uses. */
 export type GroupState =

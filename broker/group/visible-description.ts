@@ -1,6 +1,7 @@
 // Filters a group description, removing the topics that the caller is not authorized to describe.
 
 import type { GroupDescription, MemberDescription } from './requests.ts'
+import type { ShareGroupDescription, VisibleShareGroup } from './share/share-requests.ts'
 
 export interface VisibleDescription extends GroupDescription {
   /** True if a topic was removed from a current or target assignment. */
@@ -21,5 +22,20 @@ export function visibleDescription(group: GroupDescription, isVisible: (topic: s
     assignment: visible(member.assignment),
     targetAssignment: visible(member.targetAssignment)
   }))
+  return { ...group, members, hasHiddenAssignments }
+}
+
+export function visibleShareGroup(
+  group: ShareGroupDescription,
+  isVisible: (topic: string) => boolean
+): VisibleShareGroup {
+  const members = group.members.map((member) => ({
+    ...member,
+    subscribedTopicNames: member.subscribedTopicNames.filter(isVisible),
+    assignment: member.assignment.filter(({ topic }) => isVisible(topic))
+  }))
+  const hasHiddenAssignments = members.some(
+    ({ assignment }, at) => assignment.length < group.members[at]!.assignment.length
+  )
   return { ...group, members, hasHiddenAssignments }
 }

@@ -13,6 +13,7 @@ import { GroupShard } from '../group/group-shard.ts'
 import { recordCodec } from '../group/group-record-codec.ts'
 import type { GroupRecord } from '../group/group-records.ts'
 import type { GroupCoordinatorSettings } from '../group/group-settings.ts'
+import { createShareSettings } from './share-settings.ts'
 import { compileTopicPattern } from './topic-pattern.ts'
 
 const MINUTE_MS = 60_000
@@ -33,7 +34,7 @@ export function createGroupRuntime(
         return config['max.groups']
       },
       error: 'GROUP_MAX_SIZE_REACHED',
-      count: () => runtime.sum(({ groups }) => groups.size)
+      count: () => runtime.sum(({ groups, shares }) => groups.size + shares.size)
     },
     ports
   )
@@ -76,6 +77,7 @@ export function offsetsTopic(config: BrokerConfig): MissingTopic {
 
 function groupSettings(config: BrokerConfig, image: () => MetadataImage): GroupCoordinatorSettings {
   return {
+    shareSettingsOf: createShareSettings(config, image),
     overridesOf: (groupId) => {
       const entries = image().configs.groups.get(groupId)
       const numberOf = (name: GroupKeyName) => (entries?.has(name) === true ? Number(entries.get(name)) : undefined)

@@ -37,7 +37,6 @@ export function createShares(
       brokerId,
       brokerCalls,
       image,
-      // @ts-expect-error The group coordinator does not store share states yet.
       syncLocally: (request) => groups.syncShareStates(request)
     })
   })

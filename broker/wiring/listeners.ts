@@ -2,9 +2,11 @@
 
 import { authenticateClients } from '../../src/authentication/delegated-calls.ts'
 import { kafkaListeners, type SecurityProtocol } from '../../src/config/kafka-listeners.ts'
+import { valueOf } from '../../src/base/error-code.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
-import type { Handler, Listener, Ports, TlsMode } from '../../src/ports.ts'
+import { unary, type Handler, type Listener, type Ports, type TlsMode } from '../../src/ports.ts'
 import type { PingRequest, ReplicaRequest } from '../../src/rpc/messages.ts'
+import { methods } from '../../src/rpc/protos.ts'
 import { forNodesOnly } from '../../src/rpc/node-callers.ts'
 import { adminService } from '../listener/grpc/admin-service.ts'
 import { dataService } from '../listener/grpc/data-service.ts'
@@ -229,7 +231,7 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
   const { replicas } = backends
   const { access } = backends.security
   const { brokerId, image, lifecycle, peers } = backends.membership
-  const { transactions } = backends.coordinators
+  const { groups, transactions } = backends.coordinators
   const replication = replicaService({
     brokerId,
     timers,
@@ -248,6 +250,7 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
     ...forNodesOnly('controller', () => undefined, [peers.votersHandler]),
     ...forNodesOnly('broker', ({ open }: Partial<ReplicaRequest>) => open?.replicaId, [
       ...replication,
+      unary(methods.replica.syncShareStates, async (request) => valueOf(await groups.syncShareStates(request))),
       ...transactionLinks({ access, clock, image, replicas, timers, transactions })
     ])
   ]

@@ -202,7 +202,8 @@ export const ACTIONS = {
     'BrokerLink/ReportLogEnds',
     'BrokerLink/ReportLoad',
     'Replica/Ping',
-    'Replica/SuggestVoters'
+    'Replica/SuggestVoters',
+    'Replica/SyncShareStates'
   )
 } satisfies Readonly<Record<string, Action>>
 

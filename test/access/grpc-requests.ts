@@ -186,6 +186,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Replica/ReadCopy': of({ topicId: '', partition: 0, offset: 0, endOffset: 1, leaderEpoch: 0 }),
   'Replica/KnownEpoch': of({ topicId: '', partition: 0 }),
   'Replica/Ping': of({ brokerId: 1 }),
+  'Replica/SyncShareStates': of({ group: 'g', partitions: [] }),
   'Replica/SuggestVoters': of({ clusterId: '', voters: [] }),
   'Replica/WriteMarkers': of({ partitions: [] }),
   'Replica/JoinTransaction': of({

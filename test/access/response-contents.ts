@@ -228,6 +228,7 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'Replica/KnownEpoch',
   'Replica/Ping',
   'Replica/SuggestVoters',
+  'Replica/SyncShareStates',
   'Replica/WriteMarkers',
   'Replica/JoinTransaction',
   'Raft/Exchange',

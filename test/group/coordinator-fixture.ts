@@ -21,6 +21,7 @@ import { recordCodec } from '../../broker/group/group-record-codec.ts'
 import type { GroupRecord } from '../../broker/group/group-records.ts'
 import type { CommitRequest, GroupClient, LeavingMember, OffsetFetchRequest } from '../../broker/group/requests.ts'
 import type { GroupCoordinatorSettings } from '../../broker/group/group-settings.ts'
+import type { ShareMembershipSettings } from '../../broker/group/share/share-settings.ts'
 import { compileTopicPattern } from '../../broker/wiring/topic-pattern.ts'
 import { failOnInternalError, FakeLogger, noMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
@@ -28,6 +29,23 @@ import { FakeTime } from '../support/fake-time.ts'
 const BROKER = 1
 /** The maximum number of batches that one log read returns. */
 const READ_BATCHES = 1_000
+
+export const SHARE_SETTINGS: ShareMembershipSettings = {
+  lockDurationMs: 30_000,
+  deliveryCountLimit: 5,
+  maxRecordLocks: 2_000,
+  sessionTimeoutMs: 45_000,
+  heartbeatIntervalMs: 5_000,
+  autoOffsetReset: undefined,
+  isolation: 'uncommitted',
+  canRenew: true,
+  retryBackoffMs: -1,
+  retryBackoffMaxMs: 300_000,
+  deadLetterTopic: '',
+  copiesDeadLetters: true,
+  assignmentIntervalMs: 0,
+  membersMax: 200
+}
 
 export const SETTINGS: GroupCoordinatorSettings = {
   sessionTimeoutMinMs: 1_000,
@@ -39,6 +57,7 @@ export const SETTINGS: GroupCoordinatorSettings = {
   offsetsCheckIntervalMs: 600_000,
   metadataBytesMax: 4_096,
   overridesOf: () => ({}),
+  shareSettingsOf: () => SHARE_SETTINGS,
   consumerSessionTimeoutMs: 45_000,
   consumerHeartbeatIntervalMs: 5_000,
   migrationPolicy: 'bidirectional'
@@ -156,7 +175,7 @@ export class CoordinatorFixture {
           setting: 'max.groups',
           max: this.groupsMax,
           error: 'GROUP_MAX_SIZE_REACHED',
-          count: () => this.#runtime.sum(({ groups }) => groups.size)
+          count: () => this.#runtime.sum(({ groups, shares }) => groups.size + shares.size)
         },
         { clock: this.time, logger: this.logger }
       )()

@@ -19,18 +19,15 @@ export const STRING_BYTES_MAX = 32_767
 export function checkHeartbeat(request: ConsumerHeartbeat, clientId: string): Fault | undefined {
   const { instanceId, memberEpoch, memberId, rackId, serverAssignor, subscribedTopicNames } = request
   const invalid = (message: string) => fault('INVALID_REQUEST', message)
-  const stored = {
+  const tooLong = checkStoredStrings({
     'client id': [clientId],
     'member id': [memberId],
     'instance id': [instanceId],
     rack: [rackId],
     'topic name': subscribedTopicNames ?? [],
     'regular expression': [request.subscribedTopicRegex]
-  }
-  for (const [field, texts] of Object.entries(stored)) {
-    const bytes = Buffer.byteLength(texts.find(isTooLong) ?? '')
-    if (bytes > 0) return invalid(`the ${field} has ${bytes} bytes, the limit is ${STRING_BYTES_MAX}`)
-  }
+  })
+  if (tooLong !== undefined) return tooLong
   if (instanceId?.trim() === '') return invalid('instanceId must not be empty')
   if (rackId?.trim() === '') return invalid('rackId must not be empty')
   if (memberEpoch < STATIC_LEAVE_EPOCH)
@@ -47,6 +44,15 @@ export function checkHeartbeat(request: ConsumerHeartbeat, clientId: string): Fa
     )
   }
   return memberEpoch === JOIN_EPOCH ? checkJoin(request, invalid) : undefined
+}
+
+/** Checks that each string fits in a record. `stored` has the values of each field. */
+export function checkStoredStrings(stored: Readonly<Record<string, readonly (string | null)[]>>): Fault | undefined {
+  for (const [field, texts] of Object.entries(stored)) {
+    const bytes = Buffer.byteLength(texts.find(isTooLong) ?? '')
+    if (bytes > 0) return fault('INVALID_REQUEST', `the ${field} has ${bytes} bytes, the limit is ${STRING_BYTES_MAX}`)
+  }
+  return undefined
 }
 
 /**

@@ -5,6 +5,7 @@ import { StringMap } from '../../../src/base/string-map.ts'
 import { difference, intersection, union, type Partitions } from './partition-sets.ts'
 import { UNASSIGNED } from './reconciliation.ts'
 import type { ConsumerMemberRecord, CurrentAssignment, GroupRecord } from '../group-records.ts'
+import type { ShareRecord } from '../share/share-records.ts'
 
 /** A member's durable state. The object is immutable and is replaced on every change. */
 export interface ConsumerMember {
@@ -21,7 +22,7 @@ export interface ConsumerMember {
   readonly held: readonly { readonly since: number; readonly partitions: Partitions }[]
 }
 
-export type ConsumerRecord = Exclude<GroupRecord, { readonly kind: 'classicGroup' | 'offset' }>
+export type ConsumerRecord = Exclude<GroupRecord, ShareRecord | { readonly kind: 'classicGroup' | 'offset' }>
 type MemberRecord = Extract<ConsumerRecord, { readonly memberId: string }>
 type ExpressionRecord = Extract<ConsumerRecord, { readonly kind: 'regularExpression' }>
 

@@ -1,0 +1,41 @@
+// The checks of share group requests that do not depend on the group's state, with Kafka's error codes.
+
+import { ErrorCode, fault, type Fault } from '../../../src/base/error-code.ts'
+import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
+import { checkStoredStrings, JOIN_EPOCH, LEAVE_EPOCH } from '../consumer/consumer-checks.ts'
+import type { ShareHeartbeat } from './share-requests.ts'
+
+const SHARE_FEATURE_LEVEL = 2
+
+/** Returns UNSUPPORTED_VERSION while the cluster may contain nodes of a release without share groups. */
+export function checkShareGroupsEnabled(image: { readonly featureLevel: number }): Fault | undefined {
+  const error = checkFeatureLevel(image, SHARE_FEATURE_LEVEL, 'a queue (share group)')
+  return error && { ...error, code: ErrorCode.UNSUPPORTED_VERSION }
+}
+
+export function checkShareHeartbeat(request: ShareHeartbeat, clientId: string): Fault | undefined {
+  const { groupId, memberEpoch, memberId, rackId, subscribedTopicNames } = request
+  const invalid = (message: string) => fault('INVALID_REQUEST', message)
+  if (memberId.trim() === '') return invalid('memberId must not be empty')
+  if (groupId.trim() === '') return invalid('groupId must not be empty')
+  if (rackId?.trim() === '') return invalid('rackId must not be empty')
+  if (memberEpoch < LEAVE_EPOCH) return invalid(`invalid member epoch ${memberEpoch}: expected at least ${LEAVE_EPOCH}`)
+  if (memberEpoch === JOIN_EPOCH && (subscribedTopicNames ?? []).length === 0) {
+    return invalid('subscribedTopicNames must not be empty when joining a group')
+  }
+  return checkStoredStrings({
+    'client id': [clientId],
+    'member id': [memberId],
+    rack: [rackId],
+    'topic name': subscribedTopicNames ?? []
+  })
+}
+
+/** Returns the error for a request of another kind of group that names a share group. */
+export function notConsumerGroup(groupId: string): Fault {
+  return fault(
+    'GROUP_ID_NOT_FOUND',
+    `group ${groupId} is a queue (share group), not a consumer group`,
+    'use another group id, or see `weir queue describe`'
+  )
+}

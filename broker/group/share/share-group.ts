@@ -1,0 +1,236 @@
+// One share group (KIP-932): its members, their sessions and assignments, and its stored delivery states. Members share
+// partitions, so a new assignment takes effect at once, without revocation.
+
+import { errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
+import { StringMap } from '../../../src/base/string-map.ts'
+import type { ShardContext } from '../../coordinator/shard.ts'
+import { JOIN_EPOCH, LEAVE_EPOCH } from '../consumer/consumer-checks.ts'
+import { samePartitions, type Partitions } from '../consumer/partition-sets.ts'
+import type { GroupRecord } from '../group-records.ts'
+import type { GroupCoordinatorSettings } from '../group-settings.ts'
+import { MemberSessions, type SessionMember } from '../member-sessions.ts'
+import type { ConsumerHeartbeatResponse, GroupClient, GroupListing } from '../requests.ts'
+import type { ShareMemberRecord, ShareRecord } from './share-records.ts'
+import type { ShareGroupDescription, ShareHeartbeat } from './share-requests.ts'
+import { StoredStates } from './stored-states.ts'
+import { Subscription } from './subscription.ts'
+
+interface ShareMember extends SessionMember {
+  readonly id: string
+  sessionTimeoutMs: number
+  metadata: ShareMemberRecord
+  subscription: Subscription<ShareMember>
+  /** What this coordinator last told the member. Undefined until its first heartbeat here. */
+  sent: { readonly epoch: number; readonly previousEpoch: number; readonly assignment: Partitions } | undefined
+}
+
+export class ShareGroup {
+  readonly id: string
+  readonly states: StoredStates
+  readonly #context: ShardContext<GroupRecord>
+  readonly #settings: GroupCoordinatorSettings
+  readonly #members = new StringMap<ShareMember>()
+  readonly #subscriptions = new StringMap<Subscription<ShareMember>>()
+  readonly #sessions: MemberSessions<ShareMember>
+  #epoch = 0
+
+  constructor(context: ShardContext<GroupRecord>, settings: GroupCoordinatorSettings, id: string) {
+    this.id = id
+    this.states = new StoredStates(id)
+    this.#context = context
+    this.#settings = settings
+    this.#sessions = new MemberSessions({
+      timers: context.timers,
+      connectionLossGraceMs: settings.connectionLossGraceMs,
+      onExpired: (member) => this.#expire(member)
+    })
+  }
+
+  get isEmpty(): boolean {
+    return this.#members.size === 0
+  }
+
+  get listing(): GroupListing {
+    return {
+      groupId: this.id,
+      groupState: this.isEmpty ? 'Empty' : 'Stable',
+      groupType: 'share',
+      protocolType: 'share'
+    }
+  }
+
+  /** May contain duplicates. */
+  get subscribedTopics(): readonly string[] {
+    return [...this.#subscriptions.values()].flatMap(({ topicNames }) => topicNames)
+  }
+
+  // ---- records ----------------------------------------------------------------------------------------------
+
+  replay(record: ShareRecord): void {
+    if (record.kind === 'shareState') this.states.replay(record)
+    else if (record.kind === 'shareMember') this.#replayMember(record.memberId, record.value)
+    else this.#epoch = record.value?.epoch ?? 0
+  }
+
+  #replayMember(id: string, value: ShareMemberRecord | null): void {
+    const known = this.#members.get(id)
+    if (value === null) {
+      if (known === undefined) return
+      this.#unsubscribe(known)
+      this.#sessions.end(known)
+      this.#members.delete(id)
+      return
+    }
+    const subscription = this.#subscriptionOf(value)
+    // Members with the same subscription share one list of names.
+    const metadata = { ...value, subscribedTopicNames: subscription.topicNames }
+    const member = known ?? { ...NEW_MEMBER, id, metadata, subscription }
+    if (known?.subscription !== subscription) {
+      if (known !== undefined) this.#unsubscribe(known)
+      subscription.add(member)
+    }
+    this.#members.set(id, Object.assign(member, { metadata, subscription }))
+  }
+
+  #subscriptionOf({ isWorker, subscribedTopicNames }: ShareMemberRecord): Subscription<ShareMember> {
+    const key = JSON.stringify([isWorker, subscribedTopicNames])
+    let found = this.#subscriptions.get(key)
+    if (found === undefined) {
+      this.#subscriptions.set(key, (found = new Subscription(key, subscribedTopicNames, isWorker)))
+    }
+    return found
+  }
+
+  #unsubscribe(member: ShareMember): void {
+    member.subscription.delete(member)
+    if (member.subscription.size === 0) this.#subscriptions.delete(member.subscription.key)
+  }
+
+  #nextEpoch(): ShareRecord {
+    return { kind: 'shareGroup', group: this.id, value: { epoch: this.#epoch + 1 } }
+  }
+
+  // ---- members ----------------------------------------------------------------------------------------------
+
+  /** Starts the session timeouts of the members that were loaded from the log. */
+  start(): void {
+    for (const member of this.#members.values()) {
+      member.sessionTimeoutMs = this.#settings.shareSettingsOf(this.id).sessionTimeoutMs
+      this.#sessions.renew(member)
+    }
+  }
+
+  stop(): void {
+    for (const member of this.#members.values()) this.#sessions.end(member)
+  }
+
+  /** Updates the group synchronously. Only the response waits for replication. */
+  async heartbeat(request: ShareHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatResponse>> {
+    const { memberEpoch, memberId, subscribedTopicNames } = request
+    const { assignmentIntervalMs, heartbeatIntervalMs, sessionTimeoutMs } = this.#settings.shareSettingsOf(this.id)
+    const known = this.#members.get(memberId)
+    const error = this.#checkMember(known, request)
+    if (error !== undefined) return errFrom(error)
+    if (memberEpoch === LEAVE_EPOCH) {
+      const left = await this.#remove(memberId)
+      return left.ok ? ok({ memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null }) : left
+    }
+    const records = this.#changesOf(known?.metadata, request, client)
+    const written = records.length === 0 ? undefined : this.#context.write(records)
+    if (written?.isAppended === false) return (await written.replication) as Result<never>
+    const member = this.#members.get(memberId)!
+    member.sessionTimeoutMs = sessionTimeoutMs
+    this.#sessions.onRequest(member, client)
+
+    const { sent, subscription } = member
+    const haveTopicsChanged = subscription.resolve(this.#context.image())
+    subscription.rebalance(this.#context.clock.monotonicMs(), assignmentIntervalMs)
+    const assignment = subscription.assignmentOf(member)
+    const isChanged = sent === undefined || !samePartitions(sent.assignment, assignment)
+    // A new assignment always comes with a new epoch, so the next heartbeat shows whether the response has arrived.
+    const needsEpoch = (isChanged && sent?.epoch === this.#epoch) || (haveTopicsChanged && written === undefined)
+    const bumped = needsEpoch ? this.#context.write([this.#nextEpoch()]) : undefined
+    if (bumped?.isAppended === false) return (await bumped.replication) as Result<never>
+    const epoch = this.#epoch
+    // The member's own epoch remains valid until it has sent the new one.
+    const previousEpoch = memberEpoch === epoch ? (sent?.previousEpoch ?? epoch) : memberEpoch
+    member.sent = { epoch, previousEpoch, assignment }
+
+    const replicated = await ((bumped ?? written)?.replication ?? this.#context.awaitReplication())
+    if (!replicated.ok) return replicated
+    const mustSend = isChanged || memberEpoch !== sent.epoch || subscribedTopicNames !== null
+    return ok({ memberId, memberEpoch: epoch, heartbeatIntervalMs, assignment: mustSend ? assignment : null })
+  }
+
+  #checkMember(member: ShareMember | undefined, { memberEpoch, memberId }: ShareHeartbeat): Fault | undefined {
+    if (memberEpoch === JOIN_EPOCH) {
+      const { membersMax } = this.#settings.shareSettingsOf(this.id)
+      if (member !== undefined || this.#members.size < membersMax) return undefined
+      const limit = `group.share.max.size=${membersMax}`
+      return fault('GROUP_MAX_SIZE_REACHED', `group ${this.id} has reached its maximum size (${limit})`)
+    }
+    if (member === undefined) {
+      const problem = `unknown member ${memberId.slice(0, 100)} in group ${this.id}`
+      return fault('UNKNOWN_MEMBER_ID', problem, 'rejoin the group')
+    }
+    const { sent } = member
+    // After a failover, the member may have any epoch that the previous coordinator could have sent.
+    const isValid =
+      sent === undefined ? memberEpoch <= this.#epoch : memberEpoch === sent.epoch || memberEpoch === sent.previousEpoch
+    if (isValid || memberEpoch === LEAVE_EPOCH) return undefined
+    return fault(
+      'FENCED_MEMBER_EPOCH',
+      `member epoch ${memberEpoch} is fenced: the current epoch is ${sent?.epoch ?? this.#epoch}`,
+      'rejoin the group'
+    )
+  }
+
+  #changesOf(before: ShareMemberRecord | undefined, request: ShareHeartbeat, client: GroupClient): ShareRecord[] {
+    const names = request.subscribedTopicNames?.toSorted().filter((name, at, all) => name !== all[at - 1])
+    const value: ShareMemberRecord = {
+      isWorker: client.protocol === 'grpc',
+      rackId: request.rackId ?? before?.rackId ?? null,
+      clientId: client.clientId,
+      clientHost: client.host,
+      subscribedTopicNames: names ?? before!.subscribedTopicNames
+    }
+    const record: ShareRecord = { kind: 'shareMember', group: this.id, memberId: request.memberId, value }
+    if (before?.isWorker !== value.isWorker || (names !== undefined && !areSame(names, before.subscribedTopicNames))) {
+      return [this.#nextEpoch(), record]
+    }
+    return (['rackId', 'clientId', 'clientHost'] as const).some((field) => before[field] !== value[field])
+      ? [record]
+      : []
+  }
+
+  #remove(memberId: string): Promise<Result<undefined>> {
+    const tombstone: ShareRecord = { kind: 'shareMember', group: this.id, memberId, value: null }
+    return this.#context.write([tombstone, this.#nextEpoch()]).replication
+  }
+
+  #expire(member: ShareMember): void {
+    if (this.#members.get(member.id) !== member) return
+    this.#context.spawn(this.#remove(member.id))
+    // If the removal could not be written, try again after another session timeout.
+    if (this.#members.has(member.id)) this.#sessions.renew(member)
+  }
+
+  describe(): ShareGroupDescription {
+    const { topics } = this.#context.image()
+    const members = Array.from(this.#members.values(), ({ id, metadata, sent }) => ({
+      ...metadata,
+      memberId: id,
+      memberEpoch: sent?.epoch ?? this.#epoch,
+      assignment: (sent?.assignment ?? []).flatMap(({ partitions, topicId }) =>
+        topics.has(topicId) ? [{ topic: topics.get(topicId)!.name, partitions }] : []
+      )
+    }))
+    return { ...this.listing, epoch: this.#epoch, members }
+  }
+}
+
+const NEW_MEMBER = { instanceId: null, sessionTimeoutMs: 0, session: undefined, connection: undefined, sent: undefined }
+
+function areSame(one: readonly string[], other: readonly string[]): boolean {
+  return one.length === other.length && one.every((name, at) => name === other[at])
+}

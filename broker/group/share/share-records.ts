@@ -1,0 +1,76 @@
+// The records of share groups in `__consumer_offsets`. Their contents differ from Kafka's, so they have key versions
+// that Kafka does not use. Assignments and member epochs are not stored: a new coordinator computes them again.
+
+import { bool, bytes, int32, int64, list, string, uuid } from '../../../src/kafka/schema.ts'
+
+export interface ShareMemberRecord {
+  readonly isWorker: boolean
+  readonly rackId: string | null
+  readonly clientId: string
+  readonly clientHost: string
+  /** Sorted, without duplicates. */
+  readonly subscribedTopicNames: readonly string[]
+}
+
+/** The delivery state of one partition, and the identity of the only copy that may overwrite it. */
+export interface ShareStateRecord {
+  /** The highest leader epoch in which the state has been opened. */
+  readonly leaderEpoch: number
+  /** The copy that opened the state last, or 0 after a reset. */
+  readonly owner: number
+  /** The latest owners before `owner`. A delayed request must not open the state for one of them again. */
+  readonly formerOwners: readonly number[]
+  /** The sequence number of the owner's last update. */
+  readonly sequence: number
+  /** An encoded `DeliveryState`, or no bytes if the group has no position in the partition. */
+  readonly state: Uint8Array
+}
+
+export type ShareRecord =
+  /** The group epoch. Its tombstone is the last record of a deleted group. */
+  | { readonly kind: 'shareGroup'; readonly group: string; readonly value: { readonly epoch: number } | null }
+  | {
+      readonly kind: 'shareMember'
+      readonly group: string
+      readonly memberId: string
+      readonly value: ShareMemberRecord | null
+    }
+  | {
+      readonly kind: 'shareState'
+      readonly group: string
+      readonly topicId: string
+      readonly partition: number
+      readonly value: ShareStateRecord | null
+    }
+
+const VERSIONS = { latest: 0, written: 0, flexibleFrom: 0 }
+
+export const SHARE_RECORD_FORMATS = [
+  { kind: 'shareGroup', keys: [1000], key: { group: string }, ...VERSIONS, value: { epoch: int32 } },
+  {
+    kind: 'shareMember',
+    keys: [1001],
+    key: { group: string, memberId: string },
+    ...VERSIONS,
+    value: {
+      isWorker: bool,
+      rackId: string.nullable(),
+      clientId: string,
+      clientHost: string,
+      subscribedTopicNames: list(string)
+    }
+  },
+  {
+    kind: 'shareState',
+    keys: [1002],
+    key: { group: string, topicId: uuid, partition: int32 },
+    ...VERSIONS,
+    value: { leaderEpoch: int32, owner: int64, formerOwners: list(int64), sequence: int64, state: bytes }
+  }
+] as const
+
+const KINDS: ReadonlySet<string> = new Set(SHARE_RECORD_FORMATS.map(({ kind }) => kind))
+
+export function isShareRecord(record: { readonly kind: string }): record is ShareRecord {
+  return KINDS.has(record.kind)
+}

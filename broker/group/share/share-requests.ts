@@ -1,0 +1,53 @@
+// The requests and responses of the group coordinator for share groups.
+
+import type { Fault } from '../../../src/base/error-code.ts'
+import type { TopicPartition } from '../../../src/base/topic-partition.ts'
+import type { GroupListing, MemberDescription } from '../requests.ts'
+import type { DeliveryState } from './delivery-state.ts'
+
+/** A ShareGroupHeartbeat request. A null field has not changed since the last heartbeat. */
+export interface ShareHeartbeat {
+  readonly groupId: string
+  readonly memberId: string
+  /** The member epoch, or 0 to join, or -1 to leave. */
+  readonly memberEpoch: number
+  readonly rackId: string | null
+  readonly subscribedTopicNames: readonly string[] | null
+}
+
+export interface ShareMemberDescription
+  extends Pick<
+    MemberDescription,
+    'memberId' | 'memberEpoch' | 'clientId' | 'clientHost' | 'rackId' | 'subscribedTopicNames' | 'assignment'
+  > {
+  /** True for a gRPC worker, which is assigned all partitions of its topics. */
+  readonly isWorker: boolean
+}
+
+export interface ShareGroupDescription extends GroupListing {
+  readonly epoch: number
+  readonly members: readonly ShareMemberDescription[]
+}
+
+export interface VisibleShareGroup extends ShareGroupDescription {
+  /** True if a topic was removed from an assignment, because the caller may not describe it. */
+  readonly hasHiddenAssignments: boolean
+}
+
+export interface SharePartitionState extends TopicPartition {
+  readonly topicId: string
+  /** The epoch of the last leader that opened the state, or 0. */
+  readonly leaderEpoch: number
+  /** Undefined if the group has no position in the partition yet. */
+  readonly state: DeliveryState | undefined
+}
+
+export interface SharePosition extends TopicPartition {
+  /** The first offset to deliver, or -1 to start again as `share.auto.offset.reset` specifies. */
+  readonly offset: number
+}
+
+export interface ShareTopicResult {
+  readonly topic: string
+  readonly fault: Fault | undefined
+}
