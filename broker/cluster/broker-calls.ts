@@ -1,10 +1,10 @@
-// Makes unary gRPC calls to brokers, including this one. The caller specifies either a broker ID, or a list of
+// Makes gRPC calls to brokers, including this one. The caller specifies either a broker ID, or a list of
 // partitions whose leaders should be called.
 
 import { fault, weirError, WeirError, type Fault } from '../../src/base/error-code.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
-import { NetworkError, type Caller, type Method, type Network, type Peer } from '../../src/ports.ts'
+import { NetworkError, type Caller, type MessageStream, type Method, type Network, type Peer } from '../../src/ports.ts'
 import type { BrokerIdentity } from './admin-calls.ts'
 
 /** The margin subtracted from the client's timeout, so that the response arrives before the client's deadline. */
@@ -50,6 +50,11 @@ export class BrokerCalls {
         'retry'
       )
     }
+  }
+
+  /** Opens a stream as this broker. If the address of `brokerId` is unknown, the stream closes with an error. */
+  open<Req, Res>(brokerId: number, method: Method<Req, Res>): MessageStream<Req, Res> {
+    return this.#peer(brokerId, this.#deps.image().brokers.get(brokerId)?.address ?? '').open(method)
   }
 
   /** Calls `method` on the leader of each partition. Resolves with one result or error per partition, in order. */

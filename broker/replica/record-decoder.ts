@@ -47,6 +47,8 @@ export interface DecodeRange {
   readonly nextOffset: number
   /** The size limit for this partition. The first record may exceed it. */
   readonly maxBytes: number
+  /** If set, records outside these ranges are skipped. They are in offset order, and include both ends. */
+  readonly only?: readonly { readonly first: number; readonly last: number }[]
 }
 
 export interface DecodedRecords {
@@ -107,9 +109,16 @@ export class RecordDecoder {
     if (isCompressed && walker.bytes.length > FIRST_BATCH_BYTES) yield
     const partitionBytesMax = Math.max(range.maxBytes, decoded.records.length === 0 ? FIRST_BATCH_BYTES : 0)
     const responseBytesMax = Math.max(this.#maxBytes, this.#objects === 0 ? FIRST_BATCH_BYTES : 0)
+    const { only } = range
+    let selected = 0
     while (walker.next()) {
       if (this.#endsStep(1 + walker.headerCount)) yield
       if (walker.offset < range.from) continue
+      if (only !== undefined) {
+        while (selected < only.length && only[selected]!.last < walker.offset) selected++
+        if (selected === only.length) break
+        if (walker.offset < only[selected]!.first) continue
+      }
       if (walker.headerCount > HEADERS_MAX) throw new WeirError(tooManyHeaders(walker))
       const objects = this.#objects + 1 + walker.headerCount
       if (this.#objects > 0 && objects > OBJECTS_MAX) return false

@@ -16,6 +16,7 @@ import { nodeService } from '../listener/grpc/node-service.ts'
 import { replicaService } from '../listener/grpc/replica-service.ts'
 import { transactionLinks } from '../listener/grpc/transaction-links.ts'
 import { transactionService } from '../listener/grpc/transaction-service.ts'
+import { workService, type WorkService } from '../listener/grpc/work/work-service.ts'
 import type { KafkaListener } from '../listener/kafka/connections.ts'
 import { kafkaListener } from '../listener/kafka/handlers.ts'
 import { capConnections } from '../log/directory/file-budget.ts'
@@ -61,10 +62,12 @@ export async function openListeners(
 ): Promise<BrokerListeners> {
   const kafka = createKafkaListener(config, ports, backends)
   const { authenticator } = backends.security
-  const clientHandlers = measureRequests(ports, createClientHandlers(config, ports, backends))
+  const work = createWorkService(ports, backends)
+  const clientHandlers = measureRequests(ports, [...createClientHandlers(config, ports, backends), work.forClients])
   const grpc = await ports.network.listen(config.listen, [
     ...authenticateClients(ports, authenticator, config['tls.mode'], clientHandlers),
-    ...createInterBrokerHandlers(config, ports, backends)
+    ...createInterBrokerHandlers(config, ports, backends),
+    ...forNodesOnly('broker', () => undefined, work.forBrokers)
   ])
   try {
     const advertised = await advertisedAddresses(
@@ -224,6 +227,33 @@ function createClientHandlers(config: BrokerConfig, ports: Ports, backends: Requ
       transactions
     })
   ]
+}
+
+function createWorkService(
+  ports: Ports,
+  { coordinators, membership, replicas, security }: RequestBackends
+): WorkService {
+  const { clock, onInternalError, random, timers } = ports
+  const { brokerCalls, brokerId, image, metadata, readiness } = membership
+  const { groups, internalTopics, shares } = coordinators
+  const service = workService({
+    clock,
+    timers,
+    random,
+    onInternalError,
+    brokerId,
+    brokerCalls,
+    image,
+    groups,
+    internalTopics,
+    shares,
+    access: security.access,
+    quotas: security.quotas,
+    recompress: replicas.recompress,
+    isReady: () => readiness.current.ready
+  })
+  metadata.subscribe(() => Promise.resolve(service.metadataChanged()))
+  return service
 }
 
 function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends: RequestBackends): readonly Handler[] {

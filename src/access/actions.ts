@@ -195,6 +195,8 @@ export const ACTIONS = {
     'BrokerLink/FailReplicas',
     'Replica/FetchStream',
     'Replica/KnownEpoch',
+    'Replica/RelayJobs',
+    'Replica/WorkerHeartbeat',
     'Replica/ReadCopy',
     'Replica/WriteMarkers',
     'Replica/JoinTransaction',

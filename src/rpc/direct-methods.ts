@@ -10,13 +10,16 @@ export type DirectMethods = ReadonlyMap<string, (response: never) => readonly Ui
 const { fetchStream, produceStream } = methods.data
 const { watch } = methods.brokerLink
 const { exchange } = methods.raft
-const { ping } = methods.replica
+const { work } = methods.queues
+const { ping, relayJobs } = methods.replica
 
 export const directMethods: DirectMethods = new Map<string, (response: never) => readonly Uint8Array[]>([
   [methods.replica.fetchStream.path, replicaResponseParts],
   [fetchStream.path, fetchResponseParts],
   [delegatedPath(fetchStream.path), fetchResponseParts],
   [produceStream.path, (response) => [produceStream.encodeResponse(response)]],
+  [work.path, (response) => [work.encodeResponse(response)]],
+  [relayJobs.path, (response) => [relayJobs.encodeResponse(response)]],
   [watch.path, (response) => [watch.encodeResponse(response)]],
   [ping.path, (response) => [ping.encodeResponse(response)]],
   [exchange.path, (response) => [exchange.encodeResponse(response)]]

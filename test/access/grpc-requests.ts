@@ -90,6 +90,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
       clientId: ''
     }
   }),
+  'Queues/Work': of({ open: { group: 'hidden-workers', topics: ['secret'], concurrency: 0 } }),
   'Groups/CommitOffsets': of(commit),
   'commitInTransaction Groups/CommitOffsets': of({ ...commit, transaction }),
   'Groups/FetchOffsets': of({ group: 'hidden', partitions: [partition] }),
@@ -185,6 +186,8 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Replica/FetchStream': of({ open: { replicaId: 1, brokerEpoch: 0 } }),
   'Replica/ReadCopy': of({ topicId: '', partition: 0, offset: 0, endOffset: 1, leaderEpoch: 0 }),
   'Replica/KnownEpoch': of({ topicId: '', partition: 0 }),
+  'Replica/RelayJobs': of({ open: { group: 'hidden-queue', memberId: 'relayed' }, ping: true }),
+  'Replica/WorkerHeartbeat': of({ memberEpoch: -1, topics: [], clientId: '' }),
   'Replica/Ping': of({ brokerId: 1 }),
   'Replica/SyncShareStates': of({ group: 'g', partitions: [] }),
   'Replica/SuggestVoters': of({ clusterId: '', voters: [] }),

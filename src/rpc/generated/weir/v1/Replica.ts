@@ -11,11 +11,15 @@ import type { PingResponse as _weir_v1_PingResponse, PingResponse__Output as _we
 import type { QuorumHint as _weir_v1_QuorumHint, QuorumHint__Output as _weir_v1_QuorumHint__Output } from '../../weir/v1/QuorumHint.ts';
 import type { ReadCopyRequest as _weir_v1_ReadCopyRequest, ReadCopyRequest__Output as _weir_v1_ReadCopyRequest__Output } from '../../weir/v1/ReadCopyRequest.ts';
 import type { ReadCopyResponse as _weir_v1_ReadCopyResponse, ReadCopyResponse__Output as _weir_v1_ReadCopyResponse__Output } from '../../weir/v1/ReadCopyResponse.ts';
+import type { RelayRequest as _weir_v1_RelayRequest, RelayRequest__Output as _weir_v1_RelayRequest__Output } from '../../weir/v1/RelayRequest.ts';
+import type { RelayResponse as _weir_v1_RelayResponse, RelayResponse__Output as _weir_v1_RelayResponse__Output } from '../../weir/v1/RelayResponse.ts';
 import type { ReplicaRequest as _weir_v1_ReplicaRequest, ReplicaRequest__Output as _weir_v1_ReplicaRequest__Output } from '../../weir/v1/ReplicaRequest.ts';
 import type { ReplicaResponse as _weir_v1_ReplicaResponse, ReplicaResponse__Output as _weir_v1_ReplicaResponse__Output } from '../../weir/v1/ReplicaResponse.ts';
 import type { SuggestVotersResponse as _weir_v1_SuggestVotersResponse, SuggestVotersResponse__Output as _weir_v1_SuggestVotersResponse__Output } from '../../weir/v1/SuggestVotersResponse.ts';
 import type { SyncShareStatesRequest as _weir_v1_SyncShareStatesRequest, SyncShareStatesRequest__Output as _weir_v1_SyncShareStatesRequest__Output } from '../../weir/v1/SyncShareStatesRequest.ts';
 import type { SyncShareStatesResponse as _weir_v1_SyncShareStatesResponse, SyncShareStatesResponse__Output as _weir_v1_SyncShareStatesResponse__Output } from '../../weir/v1/SyncShareStatesResponse.ts';
+import type { WorkerHeartbeatRequest as _weir_v1_WorkerHeartbeatRequest, WorkerHeartbeatRequest__Output as _weir_v1_WorkerHeartbeatRequest__Output } from '../../weir/v1/WorkerHeartbeatRequest.ts';
+import type { WorkerHeartbeatResponse as _weir_v1_WorkerHeartbeatResponse, WorkerHeartbeatResponse__Output as _weir_v1_WorkerHeartbeatResponse__Output } from '../../weir/v1/WorkerHeartbeatResponse.ts';
 import type { WriteMarkersRequest as _weir_v1_WriteMarkersRequest, WriteMarkersRequest__Output as _weir_v1_WriteMarkersRequest__Output } from '../../weir/v1/WriteMarkersRequest.ts';
 import type { WriteMarkersResponse as _weir_v1_WriteMarkersResponse, WriteMarkersResponse__Output as _weir_v1_WriteMarkersResponse__Output } from '../../weir/v1/WriteMarkersResponse.ts';
 
@@ -57,6 +61,11 @@ export interface ReplicaClient extends grpc.Client {
   readCopy(argument: _weir_v1_ReadCopyRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReadCopyResponse__Output>): grpc.ClientUnaryCall;
   readCopy(argument: _weir_v1_ReadCopyRequest, callback: grpc.requestCallback<_weir_v1_ReadCopyResponse__Output>): grpc.ClientUnaryCall;
   
+  RelayJobs(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_RelayRequest, _weir_v1_RelayResponse__Output>;
+  RelayJobs(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_RelayRequest, _weir_v1_RelayResponse__Output>;
+  relayJobs(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_RelayRequest, _weir_v1_RelayResponse__Output>;
+  relayJobs(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_RelayRequest, _weir_v1_RelayResponse__Output>;
+  
   SuggestVoters(argument: _weir_v1_QuorumHint, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SuggestVotersResponse__Output>): grpc.ClientUnaryCall;
   SuggestVoters(argument: _weir_v1_QuorumHint, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_SuggestVotersResponse__Output>): grpc.ClientUnaryCall;
   SuggestVoters(argument: _weir_v1_QuorumHint, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SuggestVotersResponse__Output>): grpc.ClientUnaryCall;
@@ -74,6 +83,15 @@ export interface ReplicaClient extends grpc.Client {
   syncShareStates(argument: _weir_v1_SyncShareStatesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
   syncShareStates(argument: _weir_v1_SyncShareStatesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
   syncShareStates(argument: _weir_v1_SyncShareStatesRequest, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
+  
+  WorkerHeartbeat(argument: _weir_v1_WorkerHeartbeatRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_WorkerHeartbeatResponse__Output>): grpc.ClientUnaryCall;
+  WorkerHeartbeat(argument: _weir_v1_WorkerHeartbeatRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_WorkerHeartbeatResponse__Output>): grpc.ClientUnaryCall;
+  WorkerHeartbeat(argument: _weir_v1_WorkerHeartbeatRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_WorkerHeartbeatResponse__Output>): grpc.ClientUnaryCall;
+  WorkerHeartbeat(argument: _weir_v1_WorkerHeartbeatRequest, callback: grpc.requestCallback<_weir_v1_WorkerHeartbeatResponse__Output>): grpc.ClientUnaryCall;
+  workerHeartbeat(argument: _weir_v1_WorkerHeartbeatRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_WorkerHeartbeatResponse__Output>): grpc.ClientUnaryCall;
+  workerHeartbeat(argument: _weir_v1_WorkerHeartbeatRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_WorkerHeartbeatResponse__Output>): grpc.ClientUnaryCall;
+  workerHeartbeat(argument: _weir_v1_WorkerHeartbeatRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_WorkerHeartbeatResponse__Output>): grpc.ClientUnaryCall;
+  workerHeartbeat(argument: _weir_v1_WorkerHeartbeatRequest, callback: grpc.requestCallback<_weir_v1_WorkerHeartbeatResponse__Output>): grpc.ClientUnaryCall;
   
   WriteMarkers(argument: _weir_v1_WriteMarkersRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_WriteMarkersResponse__Output>): grpc.ClientUnaryCall;
   WriteMarkers(argument: _weir_v1_WriteMarkersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_WriteMarkersResponse__Output>): grpc.ClientUnaryCall;
@@ -97,9 +115,13 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
   
   ReadCopy: grpc.handleUnaryCall<_weir_v1_ReadCopyRequest__Output, _weir_v1_ReadCopyResponse>;
   
+  RelayJobs: grpc.handleBidiStreamingCall<_weir_v1_RelayRequest__Output, _weir_v1_RelayResponse>;
+  
   SuggestVoters: grpc.handleUnaryCall<_weir_v1_QuorumHint__Output, _weir_v1_SuggestVotersResponse>;
   
   SyncShareStates: grpc.handleUnaryCall<_weir_v1_SyncShareStatesRequest__Output, _weir_v1_SyncShareStatesResponse>;
+  
+  WorkerHeartbeat: grpc.handleUnaryCall<_weir_v1_WorkerHeartbeatRequest__Output, _weir_v1_WorkerHeartbeatResponse>;
   
   WriteMarkers: grpc.handleUnaryCall<_weir_v1_WriteMarkersRequest__Output, _weir_v1_WriteMarkersResponse>;
   
@@ -111,7 +133,9 @@ export interface ReplicaDefinition extends grpc.ServiceDefinition {
   KnownEpoch: MethodDefinition<_weir_v1_KnownEpochRequest, _weir_v1_KnownEpochResponse, _weir_v1_KnownEpochRequest__Output, _weir_v1_KnownEpochResponse__Output>
   Ping: MethodDefinition<_weir_v1_PingRequest, _weir_v1_PingResponse, _weir_v1_PingRequest__Output, _weir_v1_PingResponse__Output>
   ReadCopy: MethodDefinition<_weir_v1_ReadCopyRequest, _weir_v1_ReadCopyResponse, _weir_v1_ReadCopyRequest__Output, _weir_v1_ReadCopyResponse__Output>
+  RelayJobs: MethodDefinition<_weir_v1_RelayRequest, _weir_v1_RelayResponse, _weir_v1_RelayRequest__Output, _weir_v1_RelayResponse__Output>
   SuggestVoters: MethodDefinition<_weir_v1_QuorumHint, _weir_v1_SuggestVotersResponse, _weir_v1_QuorumHint__Output, _weir_v1_SuggestVotersResponse__Output>
   SyncShareStates: MethodDefinition<_weir_v1_SyncShareStatesRequest, _weir_v1_SyncShareStatesResponse, _weir_v1_SyncShareStatesRequest__Output, _weir_v1_SyncShareStatesResponse__Output>
+  WorkerHeartbeat: MethodDefinition<_weir_v1_WorkerHeartbeatRequest, _weir_v1_WorkerHeartbeatResponse, _weir_v1_WorkerHeartbeatRequest__Output, _weir_v1_WorkerHeartbeatResponse__Output>
   WriteMarkers: MethodDefinition<_weir_v1_WriteMarkersRequest, _weir_v1_WriteMarkersResponse, _weir_v1_WriteMarkersRequest__Output, _weir_v1_WriteMarkersResponse__Output>
 }

@@ -1,0 +1,12 @@
+// Original file: proto/replica.proto
+
+
+export interface WorkerHeartbeatResponse {
+  'memberEpoch'?: (number);
+  'heartbeatIntervalMs'?: (number);
+}
+
+export interface WorkerHeartbeatResponse__Output {
+  'memberEpoch': (number);
+  'heartbeatIntervalMs': (number);
+}
