@@ -1,9 +1,9 @@
-// The connection that `connect` returns. It creates producers and consumers, and closes them when it is closed.
+// The connection that `connect` returns. It creates producers, consumers and workers, and closes them when it is closed.
 
 import { weirError } from '../base/error-code.ts'
 import { WeirAdmin } from './admin/admin.ts'
 import { withArgumentChecks } from './admin/admin-arguments.ts'
-import { checkConsumerOptions, checkProducerOptions } from './arguments/arguments.ts'
+import { checkConsumerOptions, checkProducerOptions, checkWorkerArguments } from './arguments/arguments.ts'
 import { WeirConsumer } from './consumer/consumer.ts'
 import type { ClientSetup } from './diagnosis/doctor-observer.ts'
 import { WeirGroupConsumer } from './group/group-consumer.ts'
@@ -12,6 +12,7 @@ import { WeirProducer } from './producer/producer.ts'
 import { searchRecords } from './search/record-search.ts'
 import { ClusterClient } from './cluster/cluster-client.ts'
 import { WeirTransactionalProducer } from './transaction/transactional-producer.ts'
+import { WeirWorker } from './worker/worker.ts'
 import type {
   Admin,
   ClientPorts,
@@ -20,13 +21,16 @@ import type {
   ConsumerOptions,
   GroupConsumer,
   GroupConsumerOptions,
+  JobHandler,
   Producer,
   ProducerOptions,
   SearchOptions,
   SearchResult,
   TransactionalProducer,
   TransactionalProducerOptions,
-  Weir
+  Weir,
+  Worker,
+  WorkerOptions
 } from './types.ts'
 
 const TIMEOUT_MS_DEFAULT = 30_000
@@ -35,6 +39,7 @@ class WeirConnection implements Weir {
   readonly admin: Admin
   readonly #cluster: ClusterClient
   readonly #open = new Set<Producer | TransactionalProducer | Consumer>()
+  readonly #workers = new Set<Worker>()
   #closing: Promise<void> | undefined
 
   constructor(cluster: ClusterClient, setup: ClientSetup) {
@@ -66,6 +71,17 @@ class WeirConnection implements Weir {
     )
   }
 
+  worker(options: WorkerOptions, handler: JobHandler): Worker {
+    this.#cluster.lifetime.throwIfEnded()
+    checkWorkerArguments(options, handler)
+    const worker = new WeirWorker(this.#cluster, options, handler)
+    this.#workers.add(worker)
+    worker.onEnd(() => {
+      this.#workers.delete(worker)
+    })
+    return worker
+  }
+
   search(options: SearchOptions): Promise<SearchResult> {
     return searchRecords(this.#cluster, options)
   }
@@ -89,6 +105,8 @@ class WeirConnection implements Weir {
 
   async #close(): Promise<void> {
     try {
+      // Running handlers may still need the producers.
+      if (this.#workers.size > 0) await Promise.allSettled([...this.#workers].map((worker) => worker.close()))
       await Promise.allSettled([...this.#open].map((client) => client.close()))
     } finally {
       this.#cluster.close()

@@ -49,6 +49,7 @@ import type {
   TransactionDescription,
   TransactionListing
 } from './transaction/transaction-types.ts'
+import type { JobHandler, Worker, WorkerOptions } from './worker/worker-types.ts'
 
 export type * from './admin/access-types.ts'
 export type * from './admin/balance-types.ts'
@@ -120,12 +121,14 @@ export interface Weir extends AsyncDisposable {
   consumer(options: GroupConsumerOptions): GroupConsumer
   /** Creates a standalone consumer. Throws INVALID_REQUEST if the options are invalid. */
   consumer(options: ConsumerOptions): Consumer
+  /** Starts a worker, which calls `handler` for the jobs of a queue. Throws INVALID_REQUEST if the options are invalid. */
+  worker(options: WorkerOptions, handler: JobHandler): Worker
   /**
    * Resolves with one page of the records of a topic that match a filter. The records are fetched and filtered by this
    * process, within limits on bytes and time. Pass the result's `cursor` to continue.
    */
   search(options: SearchOptions): Promise<SearchResult>
-  /** Flushes and closes all producers, closes all consumers, and then closes the network connections. */
+  /** Closes all workers, flushes and closes all producers, closes all consumers, and then closes the connections. */
   close(): Promise<void>
 }
 

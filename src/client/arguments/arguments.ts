@@ -1,4 +1,5 @@
-// Validates the arguments of `connect`, producers and consumers. The compiler requires an entry here for every option.
+// Validates the arguments of `connect`, producers, consumers and workers. The compiler requires an entry here for every
+// option.
 
 import { types } from 'node:util'
 
@@ -29,7 +30,8 @@ import type {
   GroupConsumerOptions,
   OutgoingRecord,
   ProducerOptions,
-  TransactionalProducerOptions
+  TransactionalProducerOptions,
+  WorkerOptions
 } from '../types.ts'
 
 const TUNING = tuning(CHECKED_ON_USE)
@@ -326,4 +328,27 @@ export function checkMaxWait(maxWaitMs: unknown): number {
 
 export function checkSeekPosition(position: unknown): void {
   applyRule(required(POSITION), position, 'seek', 'position')
+}
+
+// ---- workers ----------------------------------------------------------------------------------------------
+
+const WORKER = required(
+  shape<WorkerOptions>(
+    {
+      group: required(STRING),
+      topics: required(listOf(STRING)),
+      concurrency: CHECKED_ON_USE,
+      clientId: tuning(STRING),
+      closeTimeoutMs: TUNING,
+      onSettled: FUNCTION,
+      onWarning: FUNCTION,
+      signal: ABORT_SIGNAL
+    },
+    { aliases: { groupId: 'group', queue: 'group', topic: 'topics', prefetch: 'concurrency', abortSignal: 'signal' } }
+  )
+)
+
+export function checkWorkerArguments(options: WorkerOptions, handler: unknown): void {
+  applyRule(WORKER, options, 'worker', 'options')
+  applyRule(required(FUNCTION), handler, 'worker', 'handler')
 }

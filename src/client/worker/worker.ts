@@ -1,0 +1,240 @@
+// The worker, which runs a handler for each job of a queue and settles the job with the handler's outcome.
+
+import { deferred, noop } from '../../base/async.ts'
+import { weirError, type WeirError } from '../../base/error-code.ts'
+import { emitWarning } from '../../os/warning.ts'
+import type { Job as WireJob, Settlement, WorkResponse } from '../../rpc/messages.ts'
+import { errorOf } from '../../rpc/status-codec.ts'
+import { CONCURRENCY_MAX, JobOutcome, WORKER_TOPICS_MAX } from '../../rpc/work-protocol.ts'
+import { integerOption, TIMEOUT_MS } from '../arguments/numeric-options.ts'
+import type { ClusterClient } from '../cluster/cluster-client.ts'
+import { Lifetime } from '../lifetime.ts'
+import { describeThrown, RunningJob } from './running-job.ts'
+import { WorkConnection } from './work-connection.ts'
+import type { JobHandler, Worker, WorkerOptions } from './worker-types.ts'
+
+export class WeirWorker implements Worker {
+  readonly #options: WorkerOptions
+  readonly #handler: JobHandler
+  readonly #concurrency: number
+  readonly #closeTimeoutMs: number
+  readonly #lifetime: Lifetime
+  readonly #connection: WorkConnection
+  /** The jobs of the current stream whose handlers are running, and those whose settlements are unconfirmed. */
+  readonly #running = new Map<number, RunningJob>()
+  readonly #settling = new Map<number, RunningJob>()
+  /** The running handlers of earlier streams. They occupy slots that the current broker does not know about. */
+  readonly #orphans = new Set<RunningJob>()
+  readonly #closed = deferred<void>()
+  readonly #drained = deferred<void>()
+  #outbox: Settlement[] = []
+  #willFlush = false
+  #isClosedRead = false
+  #closing: Promise<void> | undefined
+
+  constructor(cluster: ClusterClient, options: WorkerOptions, handler: JobHandler) {
+    const { clientId, closeTimeoutMs, concurrency, group, signal } = options
+    const topics = [...new Set(options.topics)]
+    if (topics.length === 0 || topics.length > WORKER_TOPICS_MAX) {
+      throw weirError('INVALID_REQUEST', `topics has ${topics.length} entries: expected 1 to ${WORKER_TOPICS_MAX}`)
+    }
+    if (group === '') throw weirError('INVALID_REQUEST', 'group is empty', 'specify the name of the queue')
+    this.#options = options
+    this.#handler = handler
+    this.#concurrency = integerOption(concurrency, {
+      name: 'concurrency',
+      min: 1,
+      max: CONCURRENCY_MAX,
+      defaultValue: 1
+    })
+    this.#closeTimeoutMs = integerOption(closeTimeoutMs, {
+      ...TIMEOUT_MS,
+      name: 'closeTimeoutMs',
+      min: 0,
+      defaultValue: cluster.timeoutMs
+    })
+    this.#closed.promise.catch(noop)
+    this.#lifetime = new Lifetime(cluster.ports.clock, cluster.ports.timers)
+    this.#connection = new WorkConnection(
+      cluster,
+      this.#lifetime,
+      { group, topics, clientId: clientId ?? 'weir' },
+      {
+        freeSlots: () => this.#freeSlots,
+        response: (response) => this.#onResponse(response),
+        lost: (error) => this.#loseAll(error),
+        warning: (error) => this.#warn(error),
+        failed: (error) => this.#fail(error)
+      }
+    )
+    const abort = () => this.#abort(signal?.reason ?? 'aborted')
+    signal?.addEventListener('abort', abort, { once: true })
+    const unregister = cluster.lifetime.onEnd((error) => this.#abort(error))
+    this.#lifetime.onEnd((error) => {
+      unregister()
+      signal?.removeEventListener('abort', abort)
+      this.#loseAll(error)
+    })
+    if (signal?.aborted === true) abort()
+  }
+
+  get closed(): Promise<void> {
+    this.#isClosedRead = true
+    return this.#closed.promise
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close()
+    return this.#closing
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  onEnd(run: () => void): void {
+    this.#lifetime.onEnd(run)
+  }
+
+  get #freeSlots(): number {
+    return this.#closing === undefined ? this.#concurrency - this.#orphans.size : 0
+  }
+
+  async #close(): Promise<void> {
+    this.#connection.stopReconnecting()
+    this.#scheduleFlush()
+    this.#lifetime.after(this.#closeTimeoutMs, () => this.#drained.resolve())
+    try {
+      await this.#lifetime.within(this.#drained.promise)
+      // Tell the remaining handlers to stop before the broker gives their jobs to other workers.
+      const timedOut = weirError('REQUEST_TIMED_OUT', `the job outlasted closeTimeoutMs=${this.#closeTimeoutMs}`)
+      this.#loseRunning(timedOut)
+      this.#flush()
+      await this.#connection.leave()
+    } catch (error) {
+      // `closed` reports that the worker has failed or was aborted.
+      if (error !== this.#lifetime.endError) throw error
+    }
+    this.#closed.resolve()
+    this.#lifetime.end('worker')
+  }
+
+  #abort(cause: unknown): void {
+    this.#lifetime.end('worker', cause)
+    this.#closed.reject(this.#lifetime.endError)
+  }
+
+  #fail(error: unknown): void {
+    if (this.#lifetime.endError !== undefined) return
+    this.#closed.reject(error)
+    if (!this.#isClosedRead) {
+      emitWarning(
+        'WEIR_WORKER_FAILED',
+        `a worker of group ${this.#options.group} has stopped: ${describeThrown(error)}`
+      )
+    }
+    this.#lifetime.end('worker', describeThrown(error))
+  }
+
+  // ---- jobs -------------------------------------------------------------------------------------------------
+
+  #onResponse({ confirmed, failed, jobs, lost, warnings }: WorkResponse): void {
+    for (const id of confirmed) this.#onSettled(id, undefined)
+    for (const { id, status } of failed) this.#onSettled(id, errorOf(status))
+    // A job may be lost in the same response that delivers it.
+    const lostIds = new Set(lost)
+    for (const id of lostIds) this.#running.get(id)?.lose(lockLost())
+    for (const job of jobs) {
+      if (this.#lifetime.endError !== undefined) return
+      if (this.#closing === undefined && !lostIds.has(job.id)) this.#start(job)
+      else this.#queue({ id: job.id, outcome: JobOutcome.RETURN, reason: '' })
+    }
+    for (const status of warnings) this.#warn(errorOf(status)!)
+    this.#checkDrained()
+  }
+
+  #start(wire: WireJob): void {
+    const job = new RunningJob(wire)
+    this.#running.set(job.id, job)
+    void job.run(this.#handler).then(() => {
+      if (this.#orphans.delete(job)) {
+        this.#report(job, job.lostBy ?? lockLost())
+        return this.#scheduleFlush()
+      }
+      this.#running.delete(job.id)
+      this.#settling.set(job.id, job)
+      this.#queue(job.toWire())
+    })
+  }
+
+  #queue(settlement: Settlement): void {
+    this.#outbox.push(settlement)
+    this.#scheduleFlush()
+  }
+
+  /** Settlements of the same event loop iteration share a message. */
+  #scheduleFlush(): void {
+    if (this.#willFlush) return
+    this.#willFlush = true
+    this.#lifetime.soon(() => this.#flush())
+  }
+
+  #flush(): void {
+    const settlements = this.#outbox
+    this.#outbox = []
+    this.#willFlush = false
+    this.#connection.send(settlements, this.#freeSlots)
+    this.#checkDrained()
+  }
+
+  #onSettled(id: number, error: WeirError | undefined): void {
+    const job = this.#settling.get(id)
+    this.#settling.delete(id)
+    if (job !== undefined) this.#report(job, error)
+  }
+
+  #loseRunning(error: WeirError): void {
+    const jobs = [...this.#running.values()]
+    this.#running.clear()
+    for (const job of jobs) this.#orphans.add(job)
+    for (const job of jobs) job.lose(error)
+  }
+
+  #loseAll(error: WeirError): void {
+    this.#outbox = []
+    this.#loseRunning(error)
+    for (const id of [...this.#settling.keys()]) this.#onSettled(id, error)
+    this.#checkDrained()
+  }
+
+  #checkDrained(): void {
+    const busy = this.#running.size + this.#settling.size + this.#orphans.size
+    if (this.#closing !== undefined && busy === 0) this.#drained.resolve()
+  }
+
+  // ---- callbacks --------------------------------------------------------------------------------------------
+
+  #report(job: RunningJob, error: WeirError | undefined): void {
+    const { onSettled } = this.#options
+    if (typeof onSettled === 'function') this.#call(() => onSettled(job.toSettlement(error)))
+  }
+
+  #warn(error: WeirError): void {
+    const { group, onWarning } = this.#options
+    if (typeof onWarning === 'function') this.#call(() => onWarning(error))
+    else emitWarning('WEIR_WORKER_WARNING', `group ${group}: ${error.message}`)
+  }
+
+  #call(callback: () => void | Promise<void>): void {
+    try {
+      const result = callback()
+      if (result !== undefined) Promise.resolve(result).catch((error: unknown) => this.#fail(error))
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+}
+
+function lockLost(): WeirError {
+  return weirError('INVALID_RECORD_STATE', "the job's lock has expired, or its partition has a new leader")
+}
