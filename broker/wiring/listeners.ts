@@ -117,6 +117,7 @@ function createKafkaListener(config: BrokerConfig, ports: Ports, backends: Reque
     authenticator: security.authenticator,
     image: membership.image,
     calls: membership.adminCalls,
+    brokerCalls: membership.brokerCalls,
     replicas,
     groups: coordinators.groups,
     shares: coordinators.shares,

@@ -2,7 +2,7 @@
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { runAuthorized } from '../../src/access/batch-authorization.ts'
-import { authorizeConfigs } from '../../src/access/config-access.ts'
+import { authorizeConfigs, authorizeDeadLetterTopic } from '../../src/access/config-access.ts'
 import { ADMIN_SCOPES, adminResource, resourceNames } from '../../src/config/admin-resources.ts'
 import { checkItemCount } from '../../src/metadata/item-limit.ts'
 import type { Handler } from '../../src/ports.ts'
@@ -47,7 +47,9 @@ export function configService(deps: ConfigServiceDependencies): readonly Handler
       const { principal } = caller
       checkItemCount(request.resources)
       const resources = await runAuthorized(request.resources, {
-        authorize: ({ resource }) => authorizeConfigs(access, principal, 'alter', adminResource(resource)),
+        authorize: ({ resource, set }) =>
+          authorizeConfigs(access, principal, 'alter', adminResource(resource)) ??
+          authorizeDeadLetterTopic(access, principal, set),
         denied: ({ resource }, error) => ({ resource, status: statusOf(error) }),
         run: async (allowed) =>
           (await alterConfigs(deps, { ...request, resources: allowed }, requestedBy(caller))).resources

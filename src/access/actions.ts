@@ -65,14 +65,18 @@ export const ACTIONS = {
     'Heartbeat',
     'LeaveGroup',
     'ConsumerGroupHeartbeat',
+    'ShareGroupHeartbeat',
     'Groups/Join'
   ),
   work: { also: ['fetch'], ...on('GROUP', 'READ', 'ShareFetch', 'ShareAcknowledge', 'Queues/Work') },
   commitOffsets: {
     also: ['fetch'],
-    ...on('GROUP', 'READ', 'OffsetCommit', 'Groups/CommitOffsets', 'Groups/ResetOffsets')
+    ...on('GROUP', 'READ', 'OffsetCommit', 'AlterShareGroupOffsets', 'Groups/CommitOffsets', 'Groups/ResetOffsets')
   },
-  fetchOffsets: { also: ['describeTopic'], ...on('GROUP', 'DESCRIBE', 'OffsetFetch', 'Groups/FetchOffsets') },
+  fetchOffsets: {
+    also: ['describeTopic'],
+    ...on('GROUP', 'DESCRIBE', 'OffsetFetch', 'DescribeShareGroupOffsets', 'Groups/FetchOffsets')
+  },
   describeGroup: on(
     'GROUP',
     'DESCRIBE',
@@ -80,6 +84,7 @@ export const ACTIONS = {
     'ListGroups',
     'DescribeGroups',
     'ConsumerGroupDescribe',
+    'ShareGroupDescribe',
     'Groups/ListGroups',
     'Groups/DescribeGroups'
   ),
@@ -113,7 +118,7 @@ export const ACTIONS = {
     'Transactions/ListTransactions',
     'Transactions/DescribeTransactions'
   ),
-  deleteOffsets: { also: ['fetch'], ...on('GROUP', 'DELETE', 'OffsetDelete') },
+  deleteOffsets: { also: ['fetch'], ...on('GROUP', 'DELETE', 'OffsetDelete', 'DeleteShareGroupOffsets') },
   /** Also granted to any principal that has WRITE permission on at least one topic. */
   initProducerId: on('CLUSTER', 'IDEMPOTENT_WRITE', 'InitProducerId', 'Transactions/InitProducerId'),
   describeCluster: on(

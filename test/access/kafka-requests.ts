@@ -114,6 +114,16 @@ export const KAFKA_REQUESTS: Readonly<Record<string, RequestSample>> = {
     topicPartitions: null,
     subscribedTopicNames: null
   }),
+  ShareGroupHeartbeat: of({ groupId: 'hidden', memberId: 'm', memberEpoch: 1, subscribedTopicNames: null }),
+  ShareGroupDescribe: of({ groupIds: ['hidden'], includeAuthorizedOperations: false }),
+  DescribeShareGroupOffsets: of({
+    groups: [{ groupId: 'hidden', topics: [{ topicName: 'secret', partitions: [0] }] }]
+  }),
+  AlterShareGroupOffsets: of({
+    groupId: 'hidden',
+    topics: [{ topicName: 'secret', partitions: [{ partitionIndex: 0, startOffset: 0 }] }]
+  }),
+  DeleteShareGroupOffsets: of({ groupId: 'hidden', topics: [{ topicName: 'secret' }] }),
   ShareFetch: of(shareFetchOf('0'.repeat(32))),
   ShareAcknowledge: of({ groupId: 'hidden', memberId: 'm', shareSessionEpoch: 1, topics: [] }),
   OffsetCommit: of({

@@ -43,10 +43,15 @@ const of = (message: unknown, version?: number): RequestSample => ({
 })
 
 /**
- * The ids of two groups and a transaction that the tenant may describe. All three use both a topic that the tenant may
+ * The ids of three groups and a transaction that the tenant may describe. They all use both a topic that the tenant may
  * access and a topic that it may not access (`PLANTED.topic`).
  */
-export const MIXED = { consumer: 'hidden-consumer', classic: 'hidden-classic', transaction: 'covert-mixed' } as const
+export const MIXED = {
+  consumer: 'hidden-consumer',
+  classic: 'hidden-classic',
+  share: 'hidden-share',
+  transaction: 'covert-mixed'
+} as const
 
 const KAFKA_APIS_WITHOUT_SECRETS = [
   'ApiVersions',
@@ -65,7 +70,10 @@ const KAFKA_APIS_WITHOUT_SECRETS = [
   'SyncGroup',
   'Heartbeat',
   'LeaveGroup',
+  'ShareGroupHeartbeat',
   'ShareAcknowledge',
+  'AlterShareGroupOffsets',
+  'DeleteShareGroupOffsets',
   'FindCoordinator',
   'DeleteGroups',
   'OffsetDelete',
@@ -107,6 +115,11 @@ export function kafkaContents(topicId: string): Readonly<Record<string, Expected
           13
         )
       ]
+    },
+    ShareGroupDescribe: { filtered: ['topic'], probes: [of({ groupIds: [MIXED.share] })] },
+    DescribeShareGroupOffsets: {
+      filtered: ['topic'],
+      probes: [of({ groups: [{ groupId: MIXED.share, topics: null }] })]
     },
     ShareFetch: { probes: [of(shareFetchOf(topicId))] },
     Metadata: { filtered: ['topic'], probes: [of({ topics: [byId] }), of({ topics: [{ name: 'secret' }] }, 9)] },

@@ -202,6 +202,7 @@ describe('the principal of an admin request', () => {
       producerIds: undefined as never,
       groups: undefined as never,
       shares: undefined as never,
+      brokerCalls: undefined as never,
       internalTopics: undefined as never,
       transactions: undefined as never,
       authenticator: undefined,

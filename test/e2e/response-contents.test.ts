@@ -8,6 +8,7 @@ import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type NewAcl, type Weir } from '../../src/client/index.ts'
 import { writeConsumerAssignment } from '../../src/kafka/consumer-protocol.ts'
 import { consumerGroupHeartbeat, joinGroup, syncGroup } from '../../src/kafka/messages/group-messages.ts'
+import { shareGroupHeartbeat } from '../../src/kafka/messages/share-group-messages.ts'
 import { addPartitionsToTxn } from '../../src/kafka/messages/transaction-messages.ts'
 import type { JoinResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
@@ -101,6 +102,12 @@ describe('response contents', () => {
     for (const group of [PLANTED.group, MIXED.consumer]) {
       await weir.admin.resetGroup(group, 'start', { partitions, execute: true })
     }
+    await root.send(shareGroupHeartbeat, 1, {
+      groupId: MIXED.share,
+      memberId: 'm',
+      memberEpoch: 0,
+      subscribedTopicNames: ['secret', PLANTED.topic]
+    })
     await root.send(consumerGroupHeartbeat, 1, {
       groupId: MIXED.consumer,
       memberId: 'm',

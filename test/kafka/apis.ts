@@ -7,12 +7,14 @@ import * as configs from '../../src/kafka/messages/config-messages.ts'
 import * as groups from '../../src/kafka/messages/group-messages.ts'
 import * as data from '../../src/kafka/messages/record-messages.ts'
 import * as shareFetches from '../../src/kafka/messages/share-fetch-messages.ts'
+import * as shareGroups from '../../src/kafka/messages/share-group-messages.ts'
 import * as topics from '../../src/kafka/messages/topic-messages.ts'
 import * as transactions from '../../src/kafka/messages/transaction-messages.ts'
 
 export const APIS: readonly Api[] = Object.values({
   ...data,
   ...shareFetches,
+  ...shareGroups,
   ...cluster,
   ...topics,
   ...configs,

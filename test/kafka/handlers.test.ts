@@ -293,10 +293,13 @@ describe('Kafka listener', () => {
       })
       return [supportedFeatures, finalizedFeatures].map((features) => (features ?? []).map(({ name }) => name))
     }
-    expect(await featuresIn(3)).to.deep.equal([['weir.version'], ['transaction.version', 'weir.version']])
+    expect(await featuresIn(3)).to.deep.equal([
+      ['weir.version'],
+      ['share.version', 'transaction.version', 'weir.version']
+    ])
     expect(await featuresIn(4)).to.deep.equal([
-      ['transaction.version', 'weir.version'],
-      ['transaction.version', 'weir.version']
+      ['share.version', 'transaction.version', 'weir.version'],
+      ['share.version', 'transaction.version', 'weir.version']
     ])
   })
 

@@ -71,8 +71,8 @@ export function consumerGroupHandlers(deps: ConsumerGroupApiDependencies): reado
   ]
 }
 
-const EMPTY_GROUP = { groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] }
-const HIDDEN_TOPICS = fault(
+export const EMPTY_GROUP = { groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] }
+export const HIDDEN_TOPICS = fault(
   'TOPIC_AUTHORIZATION_FAILED',
   'not authorized to describe one or more of the topics assigned to the group'
 )
@@ -102,7 +102,7 @@ function describe(found: Result<VisibleDescription>, groupId: string, image: Met
   }
 }
 
-function withIds(assignment: MemberDescription['assignment'], image: MetadataImage) {
+export function withIds(assignment: MemberDescription['assignment'], image: MetadataImage) {
   return {
     topicPartitions: assignment.map(({ partitions, topic }) => ({
       topicId: image.topicIdByName.get(topic)!,

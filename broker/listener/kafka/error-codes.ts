@@ -32,6 +32,7 @@ import {
   offsetForLeaderEpoch,
   produce
 } from '../../../src/kafka/messages/record-messages.ts'
+import { shareGroupHeartbeat } from '../../../src/kafka/messages/share-group-messages.ts'
 import {
   alterPartitionReassignments,
   createPartitions,
@@ -143,6 +144,7 @@ const RULES: readonly TranslationRule[] = [
       joinGroup,
       syncGroup,
       consumerGroupHeartbeat,
+      shareGroupHeartbeat,
       offsetCommit,
       txnOffsetCommit,
       offsetDelete,
@@ -154,7 +156,7 @@ const RULES: readonly TranslationRule[] = [
     errors: ['RECORD_LIST_TOO_LARGE', 'MESSAGE_TOO_LARGE'],
     sentAs: 'UNKNOWN_SERVER_ERROR'
   },
-  { apis: [consumerGroupHeartbeat], errors: ['INVALID_GROUP_ID'], sentAs: 'INVALID_REQUEST' },
+  { apis: [consumerGroupHeartbeat, shareGroupHeartbeat], errors: ['INVALID_GROUP_ID'], sentAs: 'INVALID_REQUEST' },
   // Clients older than Kafka 2.8 do not know BROKER_ID_NOT_REGISTERED.
   {
     apis: [describeConfigs, alterConfigs, incrementalAlterConfigs],

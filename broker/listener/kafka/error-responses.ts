@@ -52,6 +52,13 @@ import {
   offsetForLeaderEpoch,
   produce
 } from '../../../src/kafka/messages/record-messages.ts'
+import {
+  alterShareGroupOffsets,
+  deleteShareGroupOffsets,
+  describeShareGroupOffsets,
+  shareGroupDescribe,
+  shareGroupHeartbeat
+} from '../../../src/kafka/messages/share-group-messages.ts'
 import { shareAcknowledge, shareFetch } from '../../../src/kafka/messages/share-fetch-messages.ts'
 import {
   alterPartitionReassignments,
@@ -93,6 +100,18 @@ interface ConfigResourceName {
 
 function forResources(resources: readonly ConfigResourceName[], errorCode: number, errorMessage: string | null) {
   return resources.map(({ resourceType, resourceName }) => ({ resourceType, resourceName, errorCode, errorMessage }))
+}
+
+function forGroups(groupIds: readonly string[], errorCode: number) {
+  return groupIds.map((groupId) => ({
+    errorCode,
+    groupId,
+    groupState: '',
+    groupEpoch: 0,
+    assignmentEpoch: 0,
+    assignorName: '',
+    members: []
+  }))
 }
 
 const RESPONSES: ReadonlyMap<number, ErrorResponseRow[1]> = new Map<number, ErrorResponseRow[1]>([
@@ -225,17 +244,14 @@ const RESPONSES: ReadonlyMap<number, ErrorResponseRow[1]> = new Map<number, Erro
   row(heartbeat, (_request, errorCode) => ({ errorCode })),
   row(leaveGroup, (_request, errorCode) => ({ errorCode, members: [] })),
   row(consumerGroupHeartbeat, (_request, errorCode) => ({ errorCode, memberEpoch: 0, heartbeatIntervalMs: 0 })),
-  row(consumerGroupDescribe, ({ groupIds }, errorCode) => ({
-    groups: groupIds.map((groupId) => ({
-      errorCode,
-      groupId,
-      groupState: '',
-      groupEpoch: 0,
-      assignmentEpoch: 0,
-      assignorName: '',
-      members: []
-    }))
+  row(consumerGroupDescribe, ({ groupIds }, errorCode) => ({ groups: forGroups(groupIds, errorCode) })),
+  row(shareGroupHeartbeat, (_request, errorCode) => ({ errorCode, memberEpoch: 0, heartbeatIntervalMs: 0 })),
+  row(shareGroupDescribe, ({ groupIds }, errorCode) => ({ groups: forGroups(groupIds, errorCode) })),
+  row(describeShareGroupOffsets, ({ groups }, errorCode, errorMessage) => ({
+    groups: groups.map(({ groupId }) => ({ groupId, topics: [], errorCode, errorMessage }))
   })),
+  row(alterShareGroupOffsets, (_request, errorCode, errorMessage) => ({ errorCode, errorMessage, responses: [] })),
+  row(deleteShareGroupOffsets, (_request, errorCode, errorMessage) => ({ errorCode, errorMessage, responses: [] })),
   row(offsetCommit, ({ topics }, errorCode) => ({
     topics: topics.map(({ name, topicId, partitions }) => ({
       name,

@@ -5,6 +5,7 @@ import { fault, type Fault } from '../../../src/base/error-code.ts'
 import { updateFeatures } from '../../../src/kafka/messages/cluster-messages.ts'
 import { NEWEST_FEATURE_LEVEL, OLDEST_FEATURE_LEVEL } from '../../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { checkShareGroupsEnabled } from '../../group/share/share-checks.ts'
 import { adminCaller, resultOf, type AdminDependencies } from './admin-requests.ts'
 import { handler, type ApiHandler, type ClusterFeatures } from './dispatch.ts'
 import { faultResponse } from './error-responses.ts'
@@ -16,6 +17,9 @@ const LEVEL_FEATURE = 'weir.version'
  */
 const TRANSACTION_FEATURE = 'transaction.version'
 const TRANSACTION_VERSION = 2
+/** Version 1 has share groups, and version 2 adds dead letters. Both are enabled by feature level 2. */
+const SHARE_FEATURE = 'share.version'
+const SHARE_VERSION = 2
 const UPGRADE = 1
 const SAFE_DOWNGRADE = 2
 const UNSAFE_DOWNGRADE = 3
@@ -23,27 +27,31 @@ const UNSAFE_DOWNGRADE = 3
 const NAME_CHARS_MAX = 100
 
 const SUPPORTED = [
+  { name: SHARE_FEATURE, minVersion: 0, maxVersion: SHARE_VERSION },
   { name: TRANSACTION_FEATURE, minVersion: 0, maxVersion: TRANSACTION_VERSION },
   { name: LEVEL_FEATURE, minVersion: OLDEST_FEATURE_LEVEL, maxVersion: NEWEST_FEATURE_LEVEL }
 ]
 
-function finalizedLevels({ featureLevel }: MetadataImage): ReadonlyMap<string, number> {
+function finalizedLevels(image: MetadataImage): ReadonlyMap<string, number> {
   return new Map([
+    [SHARE_FEATURE, checkShareGroupsEnabled(image) === undefined ? SHARE_VERSION : 0],
     [TRANSACTION_FEATURE, TRANSACTION_VERSION],
-    [LEVEL_FEATURE, featureLevel]
+    [LEVEL_FEATURE, image.featureLevel]
   ])
 }
 
 export function clusterFeatures(image: MetadataImage): ClusterFeatures {
   return {
     supportedFeatures: SUPPORTED,
-    // Clients keep the features with the highest epoch. The level is the only feature that changes, and it only rises.
+    // Clients keep the features with the highest epoch. Features change only with the level, which only rises.
     finalizedFeaturesEpoch: image.featureLevel,
-    finalizedFeatures: Array.from(finalizedLevels(image), ([name, level]) => ({
-      name,
-      minVersionLevel: level,
-      maxVersionLevel: level
-    }))
+    finalizedFeatures: [...finalizedLevels(image)]
+      .filter(([, level]) => level > 0)
+      .map(([name, level]) => ({
+        name,
+        minVersionLevel: level,
+        maxVersionLevel: level
+      }))
   }
 }
 
@@ -94,5 +102,7 @@ function checkUpdate(image: MetadataImage, update: FeatureUpdate): Fault | undef
     return invalid(`unknown upgrade type ${upgradeType}`)
   }
   if (upgradeType !== UPGRADE && level > current) return invalid(`a downgrade cannot raise the level above ${current}`)
+  if (feature === SHARE_FEATURE && level !== current)
+    return invalid(`it is ${SHARE_VERSION} from ${LEVEL_FEATURE}=2 on, and 0 before`)
   return feature === TRANSACTION_FEATURE && level !== current ? invalid(`its level is always ${current}`) : undefined
 }

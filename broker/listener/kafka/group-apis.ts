@@ -176,9 +176,13 @@ function adminHandlers({ access, groups }: GroupDependencies): readonly ApiHandl
       const [hasState, hasType] = [await matcherOf(statesFilter, mapPaced), await matcherOf(typesFilter, mapPaced)]
       const found = groups.list(client.principal)
       if (!found.ok) return { errorCode: found.fault.code, groups: [] }
+      const shares = groups.listShareGroups(client.principal)
+      if (!shares.ok) return { errorCode: shares.fault.code, groups: [] }
       return {
         errorCode: 0,
-        groups: found.value.filter(({ groupState, groupType }) => hasState(groupState) && hasType(groupType))
+        groups: [...found.value, ...shares.value].filter(
+          ({ groupState, groupType }) => hasState(groupState) && hasType(groupType)
+        )
       }
     }),
     pacedHandler(describeGroups, async (request, { client: { principal }, version }, mapPaced) => ({

@@ -10,6 +10,7 @@ import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { RequestMetrics } from '../../../src/observe/request-metrics.ts'
 import type { Ports } from '../../../src/ports.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
+import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import type { InternalTopics } from '../../cluster/internal-topic-creator.ts'
 import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
@@ -41,6 +42,8 @@ import { requestLimits } from './request-limits.ts'
 import { KafkaListener } from './connections.ts'
 import { checkAuthentication, saslHandlers } from './sasl-apis.ts'
 import { shareFetchHandlers } from './share-fetch-apis.ts'
+import { shareGroupHandlers } from './share-group-apis.ts'
+import { shareOffsetHandlers } from './share-offset-apis.ts'
 import { topicHandlers } from './topic-apis.ts'
 import { transactionAdminHandlers } from './transaction-admin-apis.ts'
 import { transactionHandlers } from './transaction-apis.ts'
@@ -61,6 +64,7 @@ export interface HandlerDependencies {
   readonly addOrVerifyPartition: AddOrVerifyPartition
   readonly internalTopics: InternalTopics
   readonly calls: AdminCalls
+  readonly brokerCalls: BrokerCalls
   readonly image: () => MetadataImage
   /** Undefined if no SASL mechanism is enabled. */
   readonly authenticator: Authenticator | undefined
@@ -136,6 +140,8 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
         ...clusterHandlers({ brokerId: config['node.id'], autoCreation, access, image }),
         ...groupHandlers({ access, groups, internalTopics, image }),
         ...consumerGroupHandlers({ access, groups, image }),
+        ...shareGroupHandlers({ access, groups, image }),
+        ...shareOffsetHandlers({ access, groups, image, brokerCalls: deps.brokerCalls }),
         ...topicHandlers(admin),
         ...aclHandlers(admin),
         ...quotaHandlers(admin),

@@ -18,6 +18,11 @@ import {
 import { joinGroup, leaveGroup, syncGroup } from '../../../src/kafka/messages/group-messages.ts'
 import { shareAcknowledge, shareFetch } from '../../../src/kafka/messages/share-fetch-messages.ts'
 import {
+  alterShareGroupOffsets,
+  deleteShareGroupOffsets,
+  describeShareGroupOffsets
+} from '../../../src/kafka/messages/share-group-messages.ts'
+import {
   alterPartitionReassignments,
   createPartitions,
   createTopics,
@@ -123,6 +128,12 @@ export function requestLimits(groupMaxSize: () => number): (api: Api, request: u
     ]),
     row(updateFeatures, ({ featureUpdates }) => [['features', featureUpdates.length, ITEMS_MAX]]),
     row(shareFetch, ({ forgottenTopicsData, topics }) => [...shareLimits(topics), ...shareLimits(forgottenTopicsData)]),
+    row(describeShareGroupOffsets, function* ({ groups }) {
+      yield ['groups', groups.length, ITEMS_MAX]
+      yield* shareLimits(groups.flatMap(({ topics }) => topics ?? []))
+    }),
+    row(alterShareGroupOffsets, ({ topics }) => shareLimits(topics)),
+    row(deleteShareGroupOffsets, ({ topics }) => [['topics', topics.length, ITEMS_MAX]]),
     row(shareAcknowledge, ({ topics }) => shareLimits(topics)),
     row(joinGroup, ({ protocols }) => [['protocols', protocols.length, ITEMS_MAX, 'INCONSISTENT_GROUP_PROTOCOL']]),
     row(syncGroup, ({ assignments }) => [['members (group.max.size)', assignments.length, membersMax()]]),
