@@ -31,6 +31,7 @@ export class AcquisitionBuilder<Holder> {
   bytes = 0
   count = 0
   hasMore = false
+  isIsolated = false
   /** True if offsets without a deliverable record were finished. */
   hasSkipped = false
   /** The error of the last read. */
@@ -106,6 +107,7 @@ export class AcquisitionBuilder<Holder> {
       const deliveryCount = this.#source.states.acquire(range, this.#lock)
       this.#addRange({ ...range, deliveryCount }, this.count === countBefore)
       this.#position = range.last + 1
+      this.isIsolated = next.isIsolated
       this.hasMore = next.isIsolated
       if (this.hasMore) break
     }

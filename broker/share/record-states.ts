@@ -223,6 +223,7 @@ export class RecordStates<Holder> {
         run.lock = type === 'renew' ? renewal : undefined
         run.isFinished = type === 'accept' || type === 'gap'
         if (type === 'accept') outcome.accepted += sizeOf(run)
+        if (type === 'return' && delayMs !== undefined) run.notBeforeMs = nowMs + delayMs
         if (type !== 'release' && type !== 'reject') continue
         outcome.failed += sizeOf(run)
         fail(run, type === 'reject' ? 0 : rules.deliveryCountLimit, reason || (type === 'reject' ? REJECTED : ''))

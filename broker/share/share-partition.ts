@@ -287,6 +287,7 @@ export class SharePartition {
       ranges,
       count,
       hasMore: hasMore || error !== undefined,
+      isIsolated: builder.isIsolated,
       confirmed: this.#confirmLock(lock)
     })
   }

@@ -32,7 +32,7 @@ export type AcknowledgeType = 'accept' | 'gap' | 'release' | 'reject' | 'renew' 
 
 export interface Acknowledgement extends OffsetRange {
   readonly type: AcknowledgeType
-  /** For `release`: a delay that replaces the group's backoff. */
+  /** For `release`: a delay that replaces the group's backoff. For `return`: a delay before the next delivery. */
   readonly delayMs?: number | undefined
   /** For `release` and `reject`: the message of the dead letter. */
   readonly reason?: string | undefined
@@ -59,6 +59,8 @@ export interface Acquisition {
   readonly count: number
   /** True if a limit ended the acquisition. If false, `onReady` is called when more records may be available. */
   readonly hasMore: boolean
+  /** True for a single record on its last attempt, which may be the one that has crashed earlier consumers. */
+  readonly isIsolated?: boolean
   /**
    * The records must not be sent before this resolves with true. False means that the coordinator has not confirmed
    * this broker's state, and that the records are no longer acquired. It resolves within a few seconds.

@@ -1,5 +1,7 @@
 // Tests the SDK's worker against an in-process cluster of three brokers.
 
+import { setTimeout as sleep } from 'node:timers/promises'
+
 import { expect } from 'chai'
 
 import { deferred, noop } from '../../src/base/async.ts'
@@ -203,7 +205,8 @@ describe('worker', () => {
         const handler = async (job: Job) => {
           // Before the last attempt, the crash takes all other jobs with it.
           if (job.attempt < 5 && ++running < values.length) return forever()
-          await new Promise(setImmediate)
+          // Give the other jobs time to arrive.
+          await sleep(30)
           if (crash.signal.aborted) return
           if (job.attempt === 5 && text(job.value) !== 'poison') return void processed.add(text(job.value))
           crash.abort()

@@ -63,6 +63,7 @@ interface PendingResponse {
   readonly failed: FailedSettlement[]
   readonly lost: number[]
   readonly warnings: Status[]
+  readonly isolated: number[]
   slots: number
 }
 
@@ -239,7 +240,7 @@ export class JobSource {
     return jobs
   }
 
-  async #deliver(key: string, jobs: readonly Job[], { confirmed, count }: Acquisition): Promise<void> {
+  async #deliver(key: string, jobs: readonly Job[], { confirmed, count, isIsolated }: Acquisition): Promise<void> {
     const isConfirmed = await confirmed
     const response = this.#respond()
     response.slots += count
@@ -250,6 +251,7 @@ export class JobSource {
       if (held === undefined) continue
       if (isConfirmed) response.jobs.push(job)
       else this.#held.delete(held)
+      if (isIsolated === true) response.isolated.push(job.id)
     }
   }
 
@@ -342,7 +344,15 @@ export class JobSource {
   /** Returns the next response, which is sent in a later tick, so that it combines the results of one write. */
   #respond(): PendingResponse {
     if (this.#response !== undefined) return this.#response
-    const response: PendingResponse = { jobs: [], confirmed: [], failed: [], lost: [], warnings: [], slots: 0 }
+    const response: PendingResponse = {
+      jobs: [],
+      confirmed: [],
+      failed: [],
+      lost: [],
+      warnings: [],
+      isolated: [],
+      slots: 0
+    }
     this.#response = response
     this.#boundary.soon(() => {
       this.#response = undefined

@@ -27,6 +27,12 @@ const IDLE_TICKS = 4
 const SILENT_TICKS_MAX = 8
 /** How long a former leader may take to confirm the settlements that it has received. */
 const RETIREMENT_MS = 1_000
+/** The same, after the worker has gone. It delays the redelivery of the worker's jobs. */
+const CLOSE_MS = 250
+/** How long an isolated job is held back if the worker is running another one. */
+const ISOLATION_DELAY_MS = 100
+/** Stands for the worker's id of a job that the worker has never seen. */
+const NO_ID = 0
 
 /** The worker's stream, as seen by its links. */
 export interface LinkOwner {
@@ -35,7 +41,7 @@ export interface LinkOwner {
   readonly responses: WorkResponses
   isAlive(): boolean
   /** Sends a job to the worker and returns the id that it has there, or undefined if the worker has no slot for it. */
-  deliver(link: LeaderLink, job: Job): number | undefined
+  deliver(link: LeaderLink, job: Job, isIsolated: boolean): number | undefined
   /** Called after the link has added to `responses`, or when its slots or readiness may have changed. */
   changed(): void
 }
@@ -123,7 +129,19 @@ export class LeaderLink {
     })
   }
 
-  close(): void {
+  /** Closes the link once the jobs that are on their way have been returned, so that their attempts do not count. */
+  closeWhenIdle(): void {
+    this.#isRetired = true
+    this.flush(0, 0)
+    if (this.#isIdle) this.#close()
+    else this.#timer = this.#owner.boundary.after(CLOSE_MS, () => this.#close())
+  }
+
+  get #isIdle(): boolean {
+    return this.slots + this.#unconfirmed.size === 0
+  }
+
+  #close(): void {
     if (this.#timer !== undefined) this.#owner.boundary.cancel(this.#timer)
     this.#timer = undefined
     this.#connection?.close()
@@ -154,7 +172,7 @@ export class LeaderLink {
     })
   }
 
-  #onResponse({ confirmed, failed, isReady, jobs, lost, slots, warnings }: RelayResponse): void {
+  #onResponse({ confirmed, failed, isolated, isReady, jobs, lost, slots, warnings }: RelayResponse): void {
     const { responses } = this.#owner
     this.#silentTicks = 0
     this.#failures = 0
@@ -165,19 +183,24 @@ export class LeaderLink {
     for (const { id: leaderId, status } of failed) this.#complete(leaderId, (id) => responses.fail(id, status))
     for (const leaderId of lost) this.#lose(leaderId)
     for (const warning of warnings) responses.warn(warning)
-    for (const job of jobs) {
-      const id = this.#names.has(nameOf(job)) ? this.#owner.deliver(this, job) : undefined
-      if (id === undefined) this.#settlements.push({ id: job.id, outcome: JobOutcome.RETURN, reason: '' })
-      else this.#jobs.set(job.id, { id, topic: job.topic, partition: job.partition })
-    }
-    if (this.#isRetired && this.#unconfirmed.size === 0) this.close()
+    for (const job of jobs) this.#deliver(job, isolated.includes(job.id))
+    if (this.#isRetired && this.#isIdle) this.#close()
+    else if (this.#isRetired) this.flush(0, 0)
     this.#owner.changed()
+  }
+
+  #deliver(job: Job, isIsolated: boolean): void {
+    const id = this.#names.has(nameOf(job)) ? this.#owner.deliver(this, job, isIsolated) : undefined
+    if (id !== undefined) return void this.#jobs.set(job.id, { id, topic: job.topic, partition: job.partition })
+    const delay = isIsolated ? { delayMs: ISOLATION_DELAY_MS } : {}
+    this.#unconfirmed.set(job.id, NO_ID)
+    this.#settlements.push({ id: job.id, outcome: JobOutcome.RETURN, reason: '', ...delay })
   }
 
   #complete(leaderId: number, report: (id: number) => void): void {
     const id = this.#unconfirmed.get(leaderId)
     this.#unconfirmed.delete(leaderId)
-    if (id !== undefined) report(id)
+    if (id !== undefined && id !== NO_ID) report(id)
   }
 
   #lose(leaderId: number): void {
@@ -202,10 +225,11 @@ export class LeaderLink {
   }
 
   #disconnect(error: Fault): void {
-    this.close()
+    this.#close()
     for (const leaderId of this.#jobs.keys()) this.#lose(leaderId)
-    for (const id of this.#unconfirmed.values()) this.#owner.responses.fail(id, statusOf(error))
-    this.#unconfirmed.clear()
+    for (const leaderId of this.#unconfirmed.keys()) {
+      this.#complete(leaderId, (id) => this.#owner.responses.fail(id, statusOf(error)))
+    }
     this.#settlements = []
     this.isReady = false
     this.slots = 0

@@ -65,6 +65,7 @@ export class WorkSession implements LinkOwner {
   #assignedFrom: readonly unknown[] = []
   #concurrency: number
   #nextJobId = 1
+  #isolatedId = 0
   /** True if a job has been delivered since the last tick. */
   #hasDelivered = false
   #heardMs: number
@@ -194,9 +195,11 @@ export class WorkSession implements LinkOwner {
     return !this.#sendsHeartbeats || this.#deps.clock.monotonicMs() - this.#heardMs < SILENCE_MS
   }
 
-  deliver(link: LeaderLink, job: Job): number | undefined {
-    if (this.#jobs.size >= this.#concurrency) return undefined
+  /** A worker gets one isolated job at a time, so that a crash takes no other job to the delivery limit. */
+  deliver(link: LeaderLink, job: Job, isIsolated: boolean): number | undefined {
+    if (this.#jobs.size >= this.#concurrency || (isIsolated && this.#jobs.has(this.#isolatedId))) return undefined
     const id = this.#nextJobId++
+    if (isIsolated) this.#isolatedId = id
     this.#hasDelivered = true
     this.#jobs.set(id, { link, leaderId: job.id })
     this.responses.deliver({ ...job, id })
@@ -209,8 +212,6 @@ export class WorkSession implements LinkOwner {
     this.#send()
     this.#offerSlots()
     if (this.#state !== 'ending' || this.responses.unconfirmed > 0) return
-    // Jobs that are still on their way would count as failed attempts if the links were closed now.
-    if ([...this.#links.values()].some(({ slots }) => slots > 0)) return
     this.boundary.spawn(this.#close().then(() => this.#stream.end()))
   }
 
@@ -314,8 +315,9 @@ export class WorkSession implements LinkOwner {
   async #close(): Promise<void> {
     if (this.#state === 'closed') return
     this.#state = 'closed'
+    this.#concurrency = 0
     for (const timer of [this.#tickTimer, this.#quotaTimer]) if (timer !== undefined) this.boundary.cancel(timer)
-    for (const link of this.#links.values()) link.close()
+    for (const link of this.#links.values()) link.closeWhenIdle()
     this.#links.clear()
     await this.#membership.leave()
   }

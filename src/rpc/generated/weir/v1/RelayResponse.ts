@@ -13,6 +13,7 @@ export interface RelayResponse {
   'warnings'?: (_weir_v1_Status)[];
   'slots'?: (number);
   'isReady'?: (boolean);
+  'isolated'?: (number | string | Long)[];
 }
 
 export interface RelayResponse__Output {
@@ -23,4 +24,5 @@ export interface RelayResponse__Output {
   'warnings': (_weir_v1_Status__Output)[];
   'slots': (number);
   'isReady': (boolean);
+  'isolated': (number)[];
 }
