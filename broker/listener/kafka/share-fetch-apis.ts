@@ -85,7 +85,8 @@ async function handleFetch(
   const found = findSession(sessions, member.value, client, request, requested)
   if (!found.ok) {
     // As in Kafka, the delay keeps a client that cannot get a session from retrying in a tight loop.
-    if (found.fault.code === ErrorCode.SHARE_SESSION_LIMIT_REACHED) await pause(timers, maxWaitMs, client.signal)
+    const isFull = found.fault.code === ErrorCode.SHARE_SESSION_LIMIT_REACHED
+    if (isFull && maxWaitMs > 0) await pause(timers, maxWaitMs, client.signal)
     return faultResponse(shareFetch, request, found.fault)
   }
   const session = found.value
