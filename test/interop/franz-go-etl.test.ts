@@ -1,5 +1,5 @@
-// Runs two tests from franz-go's own suite. Three groups with changing membership copy records from topic to topic,
-// with and without transactions. No record may be lost, duplicated or reordered.
+// Runs tests from franz-go's own suite. In the first two, three groups with changing membership copy records from topic
+// to topic, with and without transactions. No record may be lost, duplicated or reordered. The others use share groups.
 
 import { expect } from 'chai'
 import { join } from 'node:path'
@@ -16,6 +16,13 @@ const TEST_MS = 300_000
  * members.
  */
 const VARIANTS = 6
+const SHARE_TESTS = [
+  'TestShareGroup',
+  'TestShareGroupETL',
+  'TestShareGroupAckOnClose',
+  'TestShareGroupOffsetsAdmin',
+  'TestConsumeRegexShareSkipsInternal'
+]
 
 describe("interop: franz-go's own tests", function () {
   if (!isSelected('franz-go')) return
@@ -29,26 +36,40 @@ describe("interop: franz-go's own tests", function () {
     program = join(built.directory, 'program')
   })
 
+  /** Returns the result lines of the test and its subtests. */
+  async function runTest(name: string): Promise<readonly string[]> {
+    await using cluster = await ClusterUnderTest.open()
+    const result = await run(
+      'env',
+      [
+        `KGO_SEEDS=${cluster.bootstrap}`,
+        `KGO_TEST_RF=${cluster.replicas}`,
+        `KGO_TEST_RECORDS=${RECORDS}`,
+        program,
+        `-test.run=^${name}$`,
+        '-test.v'
+      ],
+      { timeoutMs: TEST_MS }
+    )
+    const results = result.out.match(/^ *--- .*$/gm) ?? []
+    console.log(results.join('\n'))
+    const remarks = result.out.match(/^ *\w+_test\.go:\d+: (?!deleting ).*$/gm) ?? []
+    expect(result.code, [...remarks, tailOf(result)].join('\n')).to.equal(0)
+    return results
+  }
+
   for (const name of ['TestGroupETL', 'TestTxnEtl']) {
     it(name, async () => {
-      await using cluster = await ClusterUnderTest.open()
-      const result = await run(
-        'env',
-        [
-          `KGO_SEEDS=${cluster.bootstrap}`,
-          `KGO_TEST_RF=${cluster.replicas}`,
-          `KGO_TEST_RECORDS=${RECORDS}`,
-          program,
-          `-test.run=^${name}$`,
-          '-test.v'
-        ],
-        { timeoutMs: TEST_MS }
-      )
-      const results = result.out.match(/^ *--- .*$/gm) ?? []
-      console.log(results.join('\n'))
-      const remarks = result.out.match(/^ *\w+_test\.go:\d+: (?!deleting ).*$/gm) ?? []
-      expect(result.code, [...remarks, tailOf(result)].join('\n')).to.equal(0)
-      expect(results.filter((line) => line.includes(`PASS: ${name}/`))).to.have.length(VARIANTS)
+      expect((await runTest(name)).filter((line) => line.includes(`PASS: ${name}/`))).to.have.length(VARIANTS)
+    })
+  }
+
+  for (const name of SHARE_TESTS) {
+    it(name, async () => {
+      // These tests skip themselves, with exit code 0, on a broker without share groups.
+      expect((await runTest(name)).join('\n'))
+        .to.include(`PASS: ${name} `)
+        .and.not.to.include('SKIP')
     })
   }
 })
