@@ -9,6 +9,7 @@ import { cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
+import { backlogRow } from './backlog-rows.ts'
 import { balanceRow } from './balance-rows.ts'
 import { compactionRow } from './compaction-rows.ts'
 import { consolePagesRow } from './console-page-rows.ts'
@@ -49,6 +50,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   'pause-leader': pauseLeaderRow,
   balance: balanceRow,
   groups: groupsRow,
+  'queue-backlog': backlogRow,
   security: securityRow,
   logins: (harness) => authenticationRow(harness, mainFile),
   'console-open': openConsoleRow,

@@ -30,7 +30,7 @@ const RECORD_BYTES = 16_000
 const APPENDS_AT_ONCE = 2_500
 const READS = 2_000
 
-async function onOneBroker(
+export async function onOneBroker(
   measure: (cluster: LocalCluster, weir: Weir) => Promise<Measurement[]>
 ): Promise<Measurement[]> {
   const cluster = await LocalCluster.start({ controllers: 1, brokers: 1, port: 'free' })

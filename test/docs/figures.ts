@@ -10,6 +10,7 @@ const SECTIONS: readonly (readonly [heading: string, benchmarks: RegExp])[] = [
   ['Many busy partitions', /^keyed-/],
   ['Latency', /^(latency-|end-to-end)/],
   ['Offset commits and transactions', /^(commits|transactions)/],
+  ['Share groups', /^share-/],
   ['Failover', /^kill-/],
   ['Startup, idle load and many partitions', /./]
 ]

@@ -16,6 +16,8 @@
 //       Commits offsets synchronously in a loop, with one thread per group.
 //   transact BOOTSTRAP TOPIC INTERVAL SECONDS PRODUCERS
 //       Commits one transaction per producer every INTERVAL ms.
+//   share BOOTSTRAP TOPIC CONSUMERS SECONDS RECORDS
+//       Accepts records in a new share group for SECONDS, or until nearly all of the topic's RECORDS are accepted.
 //   alter BOOTSTRAP TOPIC [KEY=VALUE…]
 //       Changes topic settings. An empty value restores the default.
 //   check BOOTSTRAP TOPIC FILE
@@ -74,6 +76,8 @@ public class Client {
       case "commit" -> commit(args[1], args[2], Integer.parseInt(args[3]), Integer.parseInt(args[4]));
       case "transact" -> transact(args[1], args[2], Integer.parseInt(args[3]), Integer.parseInt(args[4]),
           Integer.parseInt(args[5]));
+      case "share" -> share(args[1], args[2], Integer.parseInt(args[3]), Integer.parseInt(args[4]),
+          Long.parseLong(args[5]));
       case "alter" -> {
         var changes = settings(args, 3).entrySet().stream().map(one -> new AlterConfigOp(
             new ConfigEntry(one.getKey(), one.getValue()),
@@ -211,6 +215,45 @@ public class Client {
         return rate(warm, seconds, offset -> consumer.commitSync(Map.of(partition, new OffsetAndMetadata(offset))));
       }
     }));
+  }
+
+  /** Counts the records whose acknowledgement the broker has confirmed, once every consumer has received records. */
+  static void share(String bootstrap, String topic, int consumers, int seconds, long records) throws Exception {
+    String group = "share-" + UUID.randomUUID();
+    try (var admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+      var earliest = new AlterConfigOp(new ConfigEntry("share.auto.offset.reset", "earliest"), AlterConfigOp.OpType.SET);
+      admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.GROUP, group), List.of(earliest)))
+          .all().get(30, TimeUnit.SECONDS);
+    }
+    var accepted = new AtomicLong();
+    var failure = new AtomicReference<Exception>();
+    var isOver = new AtomicBoolean();
+    // The last index is not a consumer. It takes the time, and is the only one to report a rate.
+    double rate = together(consumers + 1, (index, warm) -> {
+      if (index == consumers) {
+        warm.await();
+        long began = System.nanoTime(), before = accepted.get();
+        while (System.nanoTime() - began < seconds * 1_000_000_000L && accepted.get() < records * 0.95) Thread.sleep(10);
+        double measured = (accepted.get() - before) / ((System.nanoTime() - began) / 1e9);
+        isOver.set(true);
+        return measured;
+      }
+      var settings = Map.<String, Object>of("bootstrap.servers", bootstrap, "group.id", group);
+      try (var consumer = new KafkaShareConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+        consumer.setAcknowledgementCommitCallback((offsets, error) -> {
+          if (error == null) offsets.values().forEach(some -> accepted.addAndGet(some.size()));
+          else if (!isOver.get()) failure.set(error);
+        });
+        consumer.subscribe(List.of(topic));
+        while (consumer.poll(Duration.ofMillis(100)).isEmpty()) continue;
+        consumer.commitSync();
+        warm.await();
+        while (!isOver.get()) consumer.poll(Duration.ofMillis(100));
+        return 0;
+      }
+    });
+    if (failure.get() != null) throw failure.get();
+    System.out.printf(Locale.ROOT, "{\"acceptedPerSecond\":%.0f}%n", rate);
   }
 
   static void transact(String bootstrap, String topic, int intervalMs, int seconds, int producers) throws Exception {

@@ -12,6 +12,7 @@ import type { Benchmark, Metric, WarmUp } from './benchmark.ts'
 import { keyedBenchmarks } from './keyed-benchmarks.ts'
 import { RUN_SECONDS } from './options.ts'
 import { sdkBenchmark } from './sdk-benchmark.ts'
+import { shareBenchmarks } from './share-benchmarks.ts'
 import { cpuOf, type Durability, type NodeRole, type ComparedCluster } from './compared-cluster.ts'
 import { manyLeaders, manyPartitions, start } from './scale-benchmarks.ts'
 import { flushPageCache, withTopic } from './topics.ts'
@@ -128,6 +129,7 @@ export function benchmarks(clients: KafkaClients): ReadonlyMap<string, Benchmark
     idle: idle(),
     tls: tls(clients),
     ...keyedBenchmarks(clients),
+    ...shareBenchmarks(clients),
     // The kill benchmarks run after the throughput benchmarks, because a restarted node must warm up again, which would
     // penalize Kafka more than Weir.
     'kill-coordinator': killCoordinator(),
