@@ -34,6 +34,7 @@ import type {
   ClassicSyncResponse,
   ClassicSyncRequest
 } from './requests.ts'
+import type { RedrivePosition } from './share/redrive-position.ts'
 import { checkShareHeartbeat, notConsumerGroup } from './share/share-checks.ts'
 import type {
   ShareHeartbeat,
@@ -316,6 +317,28 @@ export class GroupCoordinator {
     return deleted.ok
       ? ok(mergeDenials(topics, faults, deleted.value, (topic, error) => ({ topic, fault: error })))
       : deleted
+  }
+
+  /** `topicId` is that of the dead-letter topic. The caller authorizes the redrive. */
+  redrivePosition(groupId: string, topicId: string, partition: number): Result<RedrivePosition | undefined> {
+    return callShard(
+      this.#findShard(groupId),
+      ({ shares }): Result<RedrivePosition | undefined> => {
+        const found = shares.find(groupId)
+        return found.ok ? ok(found.value.redrives.get(topicId, partition)) : found
+      },
+      errFrom
+    )
+  }
+
+  storeRedrivePosition(
+    group: string,
+    topicId: string,
+    partition: number,
+    value: RedrivePosition
+  ): Promise<Fault | undefined> {
+    const record = { kind: 'shareRedrive', group, topicId, partition, value } as const
+    return callShardAsync(this.#findShard(group), ({ shares }) => shares.storeRedrivePosition(record), asFault)
   }
 
   /** Returns a test of whether `principal` may describe a topic, which checks each topic only once. */

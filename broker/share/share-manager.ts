@@ -115,12 +115,13 @@ export class ShareManager implements Shares {
     principal: Principal,
     groupId: string,
     id: PartitionId,
-    ranges: readonly OffsetRange[]
+    ranges: readonly OffsetRange[],
+    forgotten = 0
   ): Promise<Result<number>> {
     const found = this.#load(principal, groupId, id, 'kafka')
     if (!found.ok) return found
     await found.value.whenLoaded(LOAD_TIMEOUT_MS)
-    const handled = await found.value.requeue(ranges)
+    const handled = await found.value.requeue(ranges, forgotten)
     return handled.ok ? handled : errFrom(asLeadershipFault(handled.fault))
   }
 

@@ -217,7 +217,7 @@ export class SharePartition {
    */
   verify(): void {
     if (this.#loaded === undefined) return
-    void this.#writer.confirm()
+    this.#boundary.spawn(this.#writer.confirm())
     // The group's settings may have changed.
     this.#notify()
   }
@@ -334,7 +334,7 @@ export class SharePartition {
     return this.#writer.confirm()
   }
 
-  async requeue(ranges: readonly OffsetRange[]): Promise<Result<number>> {
+  async requeue(ranges: readonly OffsetRange[], forgotten: number): Promise<Result<number>> {
     const states = this.#loaded
     if (states === undefined) {
       return errFrom(
@@ -342,6 +342,7 @@ export class SharePartition {
       )
     }
     const handled = states.requeue(ranges, this.#partition.log.logStartOffset)
+    states.deadLetters = Math.max(states.deadLetters - forgotten, 0)
     this.#afterChange(true)
     const error = await this.#writer.confirm()
     return error === undefined ? ok(handled) : errFrom(error)

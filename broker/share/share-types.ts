@@ -128,12 +128,14 @@ export interface Shares {
   /**
    * Makes finished records available again with a delivery count of 0, and resolves when that is durable. `ranges` must
    * be in offset order. Offsets that are not finished or no longer in the log are skipped. Resolves with the number of
-   * leading ranges that were handled, which is lower than their count if the partition has no room for more.
+   * leading ranges that were handled, which is lower than their count if the partition has no room for more, or if a
+   * record's dead letter is still pending. The count of dead letters is reduced by the records and by `forgotten`.
    */
   requeue(
     principal: Principal,
     groupId: string,
     id: PartitionId,
-    ranges: readonly OffsetRange[]
+    ranges: readonly OffsetRange[],
+    forgotten?: number
   ): Promise<Result<number>>
 }

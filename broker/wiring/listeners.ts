@@ -13,6 +13,8 @@ import { dataService } from '../listener/grpc/data-service.ts'
 import { groupService } from '../listener/grpc/group-service.ts'
 import { logService } from '../listener/grpc/log-service.ts'
 import { nodeService } from '../listener/grpc/node-service.ts'
+import { queueAdminService } from '../listener/grpc/queue/queue-admin-service.ts'
+import { shareLinks } from '../listener/grpc/queue/share-links.ts'
 import { replicaService } from '../listener/grpc/replica-service.ts'
 import { transactionLinks } from '../listener/grpc/transaction-links.ts'
 import { transactionService } from '../listener/grpc/transaction-service.ts'
@@ -27,6 +29,7 @@ import type { Coordinators } from './coordinators.ts'
 import { measureRequests } from './grpc-request-metrics.ts'
 import type { ClusterMembership } from './membership.ts'
 import type { Security } from './security.ts'
+import { createShareSettings } from './share-settings.ts'
 
 const TLS_MODES: Readonly<Record<SecurityProtocol, TlsMode>> = {
   PLAINTEXT: 'plain',
@@ -202,6 +205,18 @@ function createClientHandlers(config: BrokerConfig, ports: Ports, backends: Requ
       brokerCalls,
       image
     }),
+    ...queueAdminService({
+      access,
+      brokerId,
+      clock,
+      timers,
+      random,
+      groups,
+      internalTopics,
+      brokerCalls,
+      image,
+      settingsOf: createShareSettings(config, image)
+    }),
     ...adminService(adminCalls),
     ...nodeService({
       access,
@@ -262,7 +277,7 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
   const { replicas } = backends
   const { access } = backends.security
   const { brokerId, image, lifecycle, peers } = backends.membership
-  const { groups, transactions } = backends.coordinators
+  const { groups, shares, transactions } = backends.coordinators
   const replication = replicaService({
     brokerId,
     timers,
@@ -282,6 +297,7 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
     ...forNodesOnly('broker', ({ open }: Partial<ReplicaRequest>) => open?.replicaId, [
       ...replication,
       unary(methods.replica.syncShareStates, async (request) => valueOf(await groups.syncShareStates(request))),
+      ...shareLinks({ access, clock, image, onInternalError, replicas, shares, timers }),
       ...transactionLinks({ access, clock, image, replicas, timers, transactions })
     ])
   ]

@@ -69,9 +69,18 @@ export const ACTIONS = {
     'Groups/Join'
   ),
   work: { also: ['fetch'], ...on('GROUP', 'READ', 'ShareFetch', 'ShareAcknowledge', 'Queues/Work') },
+  redriveQueue: { also: ['fetch'], ...on('GROUP', 'READ', 'Queues/RedriveQueue') },
   commitOffsets: {
     also: ['fetch'],
-    ...on('GROUP', 'READ', 'OffsetCommit', 'AlterShareGroupOffsets', 'Groups/CommitOffsets', 'Groups/ResetOffsets')
+    ...on(
+      'GROUP',
+      'READ',
+      'OffsetCommit',
+      'AlterShareGroupOffsets',
+      'Groups/CommitOffsets',
+      'Groups/ResetOffsets',
+      'Queues/ResetQueue'
+    )
   },
   fetchOffsets: {
     also: ['describeTopic'],
@@ -86,9 +95,11 @@ export const ACTIONS = {
     'ConsumerGroupDescribe',
     'ShareGroupDescribe',
     'Groups/ListGroups',
-    'Groups/DescribeGroups'
+    'Groups/DescribeGroups',
+    'Queues/ListQueues',
+    'Queues/DescribeQueue'
   ),
-  deleteGroup: on('GROUP', 'DELETE', 'DeleteGroups', 'Groups/DeleteGroups'),
+  deleteGroup: on('GROUP', 'DELETE', 'DeleteGroups', 'Groups/DeleteGroups', 'Queues/DeleteQueue'),
   describeGroupConfigs: on('GROUP', 'DESCRIBE_CONFIGS', 'DescribeConfigs', 'Admin/DescribeConfigs'),
   alterGroupConfigs: on('GROUP', 'ALTER_CONFIGS', 'AlterConfigs', 'IncrementalAlterConfigs', 'Admin/AlterConfigs'),
   useTransaction: on(
@@ -203,6 +214,8 @@ export const ACTIONS = {
     'Replica/RelayJobs',
     'Replica/WorkerHeartbeat',
     'Replica/ReadCopy',
+    'Replica/InspectShares',
+    'Replica/RequeueShares',
     'Replica/WriteMarkers',
     'Replica/JoinTransaction',
     'Raft/Exchange',

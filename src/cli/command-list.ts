@@ -11,6 +11,7 @@ const LOADERS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   produce: async () => (await import('./commands/produce.ts')).addProduce,
   consume: async () => (await import('./commands/consume.ts')).addConsume,
   group: async () => (await import('./commands/group.ts')).addGroup,
+  queue: async () => (await import('./commands/queue.ts')).addQueue,
   transaction: async () => (await import('./commands/transaction.ts')).addTransaction,
   cluster: async () => (await import('./commands/cluster.ts')).addCluster,
   history: async () => (await import('./commands/history.ts')).addHistory,

@@ -43,13 +43,14 @@ const of = (message: unknown, version?: number): RequestSample => ({
 })
 
 /**
- * The ids of three groups and a transaction that the tenant may describe. They all use both a topic that the tenant may
+ * The ids of four groups and a transaction that the tenant may describe. They all use both a topic that the tenant may
  * access and a topic that it may not access (`PLANTED.topic`).
  */
 export const MIXED = {
   consumer: 'hidden-consumer',
   classic: 'hidden-classic',
   share: 'hidden-share',
+  queue: 'hidden-operated',
   transaction: 'covert-mixed'
 } as const
 
@@ -201,6 +202,7 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'Data/DescribeStaticConfig',
   'Groups/CommitOffsets',
   'Groups/DeleteGroups',
+  'Queues/DeleteQueue',
   'Transactions/InitProducerId',
   'Transactions/EndTransaction',
   'Transactions/AbortTransaction',
@@ -238,6 +240,8 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'BrokerLink/FailReplicas',
   'Replica/FetchStream',
   'Replica/ReadCopy',
+  'Replica/InspectShares',
+  'Replica/RequeueShares',
   'Replica/KnownEpoch',
   'Replica/RelayJobs',
   'Replica/WorkerHeartbeat',
@@ -296,6 +300,10 @@ export function grpcContents(topicId: string): Readonly<Record<string, ExpectedC
         of({ ...reset, group: 'hidden', partitions: [{ topic: 'secret', partition: -1 }] })
       ]
     },
+    'Queues/ListQueues': { filtered: ['topic', 'group'] },
+    'Queues/DescribeQueue': { filtered: ['topic'], probes: [of({ group: MIXED.queue })] },
+    'Queues/ResetQueue': { filtered: ['topic'], probes: [of({ ...reset, group: MIXED.queue, partitions: [] })] },
+    'Queues/RedriveQueue': { probes: [of({ group: MIXED.queue, limit: 0 })] },
     'Transactions/ListTransactions': { filtered: ['transaction'] },
     'Transactions/DescribeTransactions': {
       filtered: ['topic'],

@@ -108,6 +108,13 @@ describe('response contents', () => {
       memberEpoch: 0,
       subscribedTopicNames: ['secret', PLANTED.topic]
     })
+    for (const group of [`${PLANTED.group}-queue`, MIXED.queue]) {
+      await weir.admin.resetQueue(group, 'start', { partitions, execute: true })
+    }
+    await weir.admin.alterConfigs(
+      { scope: 'group', name: MIXED.queue },
+      { set: { 'errors.deadletterqueue.topic.name': 'secret' } }
+    )
     await root.send(consumerGroupHeartbeat, 1, {
       groupId: MIXED.consumer,
       memberId: 'm',
@@ -203,6 +210,13 @@ describe('response contents', () => {
     expect(codesIn(await send('tenant', 'ConsumerGroupDescribe', { groupIds: [MIXED.consumer] }))).to.deep.equal([
       ErrorCode.TOPIC_AUTHORIZATION_FAILED
     ])
+  })
+
+  it('Queues/RedriveQueue needs permission to read every topic of the queue', async () => {
+    const redrive = async (user: string) =>
+      codesIn(await send(user, 'Queues/RedriveQueue', { group: MIXED.queue, limit: 0 }))
+    expect(await redrive('tenant')).to.deep.equal([ErrorCode.TOPIC_AUTHORIZATION_FAILED])
+    expect(await redrive('root')).to.deep.equal([0])
   })
 
   it('ConsumerGroupHeartbeat checks the group before the topics, as Kafka does', async () => {

@@ -107,9 +107,9 @@ function nonEmptyGroupError(groupId: string, members: readonly MemberDescription
   )
 }
 
-function selectPartitions(
+export function selectPartitions(
   { partitions }: OffsetResetRequest,
-  committed: readonly FetchedOffset[],
+  committed: readonly Pick<FetchedOffset, 'topic' | 'partition' | 'offset'>[],
   partitionCount: (topic: string) => number
 ): readonly SelectedPartition[] {
   if (partitions.length === 0) {
@@ -123,7 +123,7 @@ function selectPartitions(
   })
 }
 
-async function planReset(
+export async function planReset(
   selection: readonly SelectedPartition[],
   request: OffsetResetRequest,
   listOffsets: ListOffsets

@@ -10,6 +10,7 @@ import type { GroupRecord } from '../group-records.ts'
 import type { GroupCoordinatorSettings } from '../group-settings.ts'
 import { MemberSessions, type SessionMember } from '../member-sessions.ts'
 import type { ConsumerHeartbeatResponse, GroupClient, GroupListing } from '../requests.ts'
+import { RedrivePositions } from './redrive-position.ts'
 import type { ShareMemberRecord, ShareRecord } from './share-records.ts'
 import type { ShareGroupDescription, ShareHeartbeat } from './share-requests.ts'
 import { StoredStates } from './stored-states.ts'
@@ -27,6 +28,7 @@ interface ShareMember extends SessionMember {
 export class ShareGroup {
   readonly id: string
   readonly states: StoredStates
+  readonly redrives = new RedrivePositions()
   readonly #context: ShardContext<GroupRecord>
   readonly #settings: GroupCoordinatorSettings
   readonly #members = new StringMap<ShareMember>()
@@ -68,6 +70,7 @@ export class ShareGroup {
 
   replay(record: ShareRecord): void {
     if (record.kind === 'shareState') this.states.replay(record)
+    else if (record.kind === 'shareRedrive') this.redrives.replay(record)
     else if (record.kind === 'shareMember') this.#replayMember(record.memberId, record.value)
     else this.#epoch = record.value?.epoch ?? 0
   }

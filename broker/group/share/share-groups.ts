@@ -10,6 +10,7 @@ import { JOIN_EPOCH } from '../consumer/consumer-checks.ts'
 import type { GroupRecord } from '../group-records.ts'
 import type { GroupCoordinatorSettings } from '../group-settings.ts'
 import type { ConsumerHeartbeatResponse, GroupClient, GroupListing, PartitionCommitResult } from '../requests.ts'
+import type { PositionRecord } from './redrive-position.ts'
 import { checkShareGroupsEnabled } from './share-checks.ts'
 import { ShareGroup } from './share-group.ts'
 import type { ShareRecord } from './share-records.ts'
@@ -91,9 +92,10 @@ export class ShareGroups {
   /** The write may fail, so requests also ignore the states of topics that no longer exist. */
   deleteStatesOfDeletedTopics(): void {
     const { topics } = this.#context.image()
-    const tombstones = [...this.#groups.values()].flatMap(({ states }) =>
-      states.topicIds.flatMap((topicId) => (topics.has(topicId) ? [] : states.tombstones(topicId)))
-    )
+    const tombstones = [...this.#groups.values()].flatMap(({ redrives, states }) => [
+      ...states.topicIds.flatMap((topicId) => (topics.has(topicId) ? [] : states.tombstones(topicId))),
+      ...redrives.tombstones((topicId) => !topics.has(topicId))
+    ])
     if (tombstones.length > 0) this.#context.spawn(this.#write(tombstones))
   }
 
@@ -207,11 +209,18 @@ export class ShareGroups {
     return written.ok ? ok(results) : written
   }
 
+  async storeRedrivePosition(record: PositionRecord): Promise<Fault | undefined> {
+    const found = this.find(record.group)
+    const written = found.ok ? await this.#write([record]) : found
+    return written.ok ? undefined : written.fault
+  }
+
   async delete(groupId: string): Promise<Fault | undefined> {
     const found = ifEmpty(this.find(groupId))
     if (!found.ok) return found.fault
-    const { states } = found.value
+    const { redrives, states } = found.value
     const written = await this.#write([
+      ...redrives.tombstones(() => true),
       ...states.topicIds.flatMap((topicId) => states.tombstones(topicId)),
       { kind: 'shareGroup', group: groupId, value: null }
     ])

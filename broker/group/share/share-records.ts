@@ -2,6 +2,7 @@
 // that Kafka does not use. Assignments and member epochs are not stored: a new coordinator computes them again.
 
 import { bool, bytes, int32, int64, list, string, uuid } from '../../../src/kafka/schema.ts'
+import type { PositionRecord } from './redrive-position.ts'
 
 export interface ShareMemberRecord {
   readonly isWorker: boolean
@@ -42,6 +43,7 @@ export type ShareRecord =
       readonly partition: number
       readonly value: ShareStateRecord | null
     }
+  | PositionRecord
 
 const VERSIONS = { latest: 0, written: 0, flexibleFrom: 0 }
 
@@ -66,6 +68,13 @@ export const SHARE_RECORD_FORMATS = [
     key: { group: string, topicId: uuid, partition: int32 },
     ...VERSIONS,
     value: { leaderEpoch: int32, owner: int64, formerOwners: list(int64), sequence: int64, state: bytes }
+  },
+  {
+    kind: 'shareRedrive',
+    keys: [1003],
+    key: { group: string, topicId: uuid, partition: int32 },
+    ...VERSIONS,
+    value: { offset: int64, handled: list(int64) }
   }
 ] as const
 

@@ -63,7 +63,12 @@ export function wireListing(
   return { group: groupId, state: groupState, type: groupType, protocolType, coordinator }
 }
 
-export function wireMember(member: MemberDescription): GroupMember {
+export function wireMember(
+  member: Pick<
+    MemberDescription,
+    'assignment' | 'clientHost' | 'clientId' | 'instanceId' | 'memberId' | 'subscribedTopicNames'
+  >
+): GroupMember {
   const { assignment, clientHost, clientId, instanceId, memberId, subscribedTopicNames } = member
   return {
     memberId,

@@ -17,8 +17,17 @@ export async function serveResetOffsets(
   request: ResetOffsetsRequest,
   callFor: BrokerCaller
 ): Promise<ResetOffsetsResponse> {
-  const listOffsets: ListOffsets = async (partitions, timestamp) => {
-    const responses = await deps.brokerCalls.callLeaders(
+  const listOffsets = offsetLister(deps.brokerCalls, callFor)
+  const { members, partitions } = await resetOffsets(deps, request, callFor.principal, listOffsets)
+  return {
+    partitions: partitions.map(({ fault, ...reset }) => ({ ...reset, status: statusOf(fault) })),
+    members: members.map(wireMember)
+  }
+}
+
+export function offsetLister(brokerCalls: BrokerCalls, callFor: BrokerCaller): ListOffsets {
+  return async (partitions, timestamp) => {
+    const responses = await brokerCalls.callLeaders(
       methods.data.listOffsets,
       partitions.map(({ partition, topic }) => ({ topic, partition, timestamp })),
       callFor
@@ -26,10 +35,5 @@ export async function serveResetOffsets(
     return responses.map((response) =>
       'status' in response ? (faultOf(response.status) ?? response.offset) : response
     )
-  }
-  const { members, partitions } = await resetOffsets(deps, request, callFor.principal, listOffsets)
-  return {
-    partitions: partitions.map(({ fault, ...reset }) => ({ ...reset, status: statusOf(fault) })),
-    members: members.map(wireMember)
   }
 }

@@ -1,4 +1,4 @@
-// `weir explain`: says why a topic, partition, consumer group or broker is in its current state.
+// `weir explain`: says why a topic, partition, consumer group, queue or broker is in its current state.
 
 import type { Command } from 'commander'
 
@@ -15,9 +15,9 @@ interface Options {
 export function addExplain(program: Command, cli: CommandLine): void {
   program
     .command('explain')
-    .argument('<subject>', 'TOPIC or TOPIC:PARTITION; or group, broker or topic, followed by a name')
-    .argument('[name]', 'group id, broker id or topic name')
-    .description('explain why a topic, partition, group or broker is in its state, and what to do next')
+    .argument('<subject>', 'TOPIC or TOPIC:PARTITION; or group, queue, broker or topic, followed by a name')
+    .argument('[name]', 'group id, queue name, broker id or topic name')
+    .description('explain why a topic, partition, group, queue or broker is in its state, and what to do next')
     .option(
       '--watch <duration>',
       'how long to watch the commits of a group that lags, up to 5m (default: 12s)',
@@ -39,7 +39,8 @@ async function explain(run: CommandRun, first: string, name: string | undefined,
 }
 
 function parseSubject(first: string, name: string | undefined): ExplainSubject {
-  const usage = 'run `weir explain TOPIC[:PARTITION]`, `weir explain group NAME` or `weir explain broker ID`'
+  const usage =
+    'run `weir explain TOPIC[:PARTITION]`, `weir explain group NAME`, `weir explain queue NAME` or `weir explain broker ID`'
   if (name === undefined) {
     if (first !== 'group' && first !== 'broker') return parseTopic(first)
     throw new UsageError(
@@ -48,6 +49,7 @@ function parseSubject(first: string, name: string | undefined): ExplainSubject {
     )
   }
   if (first === 'group') return { group: name }
+  if (first === 'queue') return { queue: name }
   if (first === 'broker') return { broker: parseInteger(name, 0, 2 ** 31 - 1) }
   if (first === 'topic' || first === 'partition') return parseTopic(name)
   throw new UsageError(`cannot explain ${quoted(first)} followed by a name`, usage)

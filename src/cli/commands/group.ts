@@ -8,7 +8,7 @@ import { groupText, lagState } from '../output/group-text.ts'
 import { collectText, parseResetTarget, parseTopicPartition } from '../parse.ts'
 import { table } from '../output/table.ts'
 
-interface ResetOptions {
+export interface ResetOptions {
   readonly to: ResetTarget
   readonly topic?: readonly string[]
   readonly execute?: boolean
@@ -88,7 +88,7 @@ async function reset(run: CommandRun, name: string, { execute = false, to, topic
   }
 }
 
-function resetText({ partitions }: GroupReset): string {
+export function resetText({ partitions }: GroupReset): string {
   return table(
     ['topic', 'partition', 'old', 'new', 'error'],
     partitions.map((one) => [
@@ -101,12 +101,12 @@ function resetText({ partitions }: GroupReset): string {
   )
 }
 
-function parseTopicOrPartition(text: string): { readonly topic: string; readonly partition?: number } {
+export function parseTopicOrPartition(text: string): { readonly topic: string; readonly partition?: number } {
   return text.includes(':') ? parseTopicPartition(text) : { topic: text }
 }
 
 /** Converts the `error` property to its JSON form, or omits the property if there is no error. */
-function withError<T extends { readonly error: Error | undefined }>({ error, ...rest }: T) {
+export function withError<T extends { readonly error: Error | undefined }>({ error, ...rest }: T) {
   return error === undefined ? rest : { ...rest, error: errorDocument(toCommandFailure(error)) }
 }
 

@@ -2,6 +2,7 @@
 
 import { weirError } from '../../base/error-code.ts'
 import {
+  ABORT_SIGNAL,
   applyRule,
   BOOLEAN,
   CHECKED_ON_USE,
@@ -34,6 +35,7 @@ import type {
   HistoryQuery,
   NewTopic,
   QuotaEntity,
+  RedriveOptions,
   TopicPartition
 } from '../types.ts'
 
@@ -188,6 +190,11 @@ const RESET_OPTIONS = shape<GroupResetOptions>(
   { aliases: { topic: 'partitions', topics: 'partitions', dryRun: { key: 'execute', harmless: [true] } } }
 )
 
+const REDRIVE_OPTIONS = shape<RedriveOptions>(
+  { limit: INTEGER, stallTimeoutMs: INTEGER, signal: ABORT_SIGNAL, onProgress: FUNCTION },
+  { aliases: { ...NO_DRY_RUN, execute: { harmless: [true] } } }
+)
+
 const HISTORY_QUERY = shape<HistoryQuery>(
   {
     topic: STRING,
@@ -202,8 +209,8 @@ const HISTORY_QUERY = shape<HistoryQuery>(
   { aliases: { since: 'sinceMs', until: 'untilMs', type: 'types', brokerId: 'broker' } }
 )
 
-const EXPLAIN_SUBJECT = shape<{ topic?: string; partition?: number; group?: string; broker?: number }>(
-  { topic: STRING, partition: INTEGER, group: STRING, broker: INTEGER },
+const EXPLAIN_SUBJECT = shape<{ topic?: string; partition?: number; group?: string; queue?: string; broker?: number }>(
+  { topic: STRING, partition: INTEGER, group: STRING, queue: STRING, broker: INTEGER },
   { unknownKeys: 'ignore' }
 )
 
@@ -316,6 +323,18 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
     ['options', RESET_OPTIONS]
   ],
   deleteGroup: [['group', NAME]],
+  listQueues: [],
+  describeQueue: [['group', NAME]],
+  resetQueue: [
+    ['group', NAME],
+    ['to', required(POSITION)],
+    ['options', RESET_OPTIONS]
+  ],
+  redriveQueue: [
+    ['group', NAME],
+    ['options', REDRIVE_OPTIONS]
+  ],
+  deleteQueue: [['group', NAME]],
   listTransactions: [],
   describeTransaction: [['transactionalId', NAME]],
   abortTransaction: [['transactionalId', NAME]],

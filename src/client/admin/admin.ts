@@ -21,6 +21,7 @@ import { listHistory } from './history-admin.ts'
 import { toMovePlan } from './move-plan.ts'
 import { callLeader } from '../cluster/leader-call.ts'
 import { resolvePositions } from '../consumer/offset-lookup.ts'
+import { deleteQueue, describeQueue, listQueues, redriveQueue } from './queue-admin.ts'
 import { QuorumAdmin } from './quorum-admin.ts'
 import { describeReplicas } from './replica-description.ts'
 import { TransactionAdmin } from './transaction-admin.ts'
@@ -70,10 +71,14 @@ import type {
   PartitionOffset,
   PartitionReplicas,
   Position,
+  QueueDescription,
+  QueueSummary,
   QuorumBackup,
   QuorumDescription,
   Quota,
   QuotaEntity,
+  RedriveOptions,
+  RedriveResult,
   ResetTarget,
   TopicDescription,
   TopicListing,
@@ -481,6 +486,26 @@ export class WeirAdmin implements Admin {
 
   deleteGroup(group: string): Promise<void> {
     return this.#groups.delete(group)
+  }
+
+  listQueues(): Promise<readonly QueueSummary[]> {
+    return listQueues(this.#cluster)
+  }
+
+  describeQueue(group: string): Promise<QueueDescription> {
+    return describeQueue(this.#cluster, group)
+  }
+
+  resetQueue(group: string, to: ResetTarget, options?: GroupResetOptions): Promise<GroupReset> {
+    return this.#groups.reset(group, to, options, methods.queues.resetQueue)
+  }
+
+  redriveQueue(group: string, options?: RedriveOptions): Promise<RedriveResult> {
+    return redriveQueue(this.#cluster, group, options)
+  }
+
+  deleteQueue(group: string): Promise<void> {
+    return deleteQueue(this.#cluster, group)
   }
 
   listTransactions(): Promise<readonly TransactionListing[]> {

@@ -68,8 +68,13 @@ export class GroupAdmin {
     }
   }
 
-  async reset(group: string, to: ResetTarget, { execute, partitions }: GroupResetOptions = {}): Promise<GroupReset> {
-    const response = await this.#call(methods.groups.resetOffsets, {
+  async reset(
+    group: string,
+    to: ResetTarget,
+    { execute, partitions }: GroupResetOptions = {},
+    method = methods.groups.resetOffsets
+  ): Promise<GroupReset> {
+    const response = await this.#call(method, {
       group,
       execute: execute ?? false,
       ...toWireTarget(to),

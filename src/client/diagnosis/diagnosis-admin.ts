@@ -10,6 +10,8 @@ import { assessSetup } from './doctor-assessment.ts'
 import { SetupObserver, type ClientSetup } from './doctor-observer.ts'
 import { assessGroup } from './group-assessment.ts'
 import { observeGroup } from './group-observer.ts'
+import { assessQueue } from './queue-assessment.ts'
+import { observeQueue } from './queue-observer.ts'
 import { assessTopic } from './topic-assessment.ts'
 import { observeTopic } from './topic-observer.ts'
 
@@ -22,21 +24,23 @@ export async function explain(
   options: ExplainOptions = {}
 ): Promise<Diagnosis> {
   const watchMs = integerOption(options.watchMs, WATCH_MS)
-  const { broker, group, partition, topic } = subject as {
+  const { broker, group, partition, queue, topic } = subject as {
     topic?: string
     partition?: number
     group?: string
+    queue?: string
     broker?: number
   }
-  const isSingle = [topic, group, broker].filter((value) => value !== undefined).length === 1
+  const isSingle = [topic, group, queue, broker].filter((value) => value !== undefined).length === 1
   if (isSingle && topic !== undefined) return assessTopic(await observeTopic(client, admin, topic, partition))
   if (isSingle && partition === undefined) {
     if (group !== undefined) return assessGroup(await observeGroup(client, admin, group, watchMs))
+    if (queue !== undefined) return assessQueue(await observeQueue(client, admin, queue))
     if (broker !== undefined) return assessBroker(await observeBroker(client, admin, broker))
   }
   throw weirError(
     'INVALID_REQUEST',
-    'explain: subject: expected exactly one of { topic, partition? }, { group } and { broker }'
+    'explain: subject: expected exactly one of { topic, partition? }, { group }, { queue } and { broker }'
   )
 }
 

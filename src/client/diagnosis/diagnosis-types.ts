@@ -4,7 +4,7 @@ import type { HealthProblemCode, HealthWarningCode } from '../admin/health-types
 
 export interface DiagnosisAdmin {
   /**
-   * Explains the state of a topic, partition, group or broker: why it takes no writes, lags or keeps old data. It works
+   * Explains the state of a topic, partition, group, queue or broker: why it takes no writes, lags or keeps old data. It works
    * without a quorum, and lists the checks for which the caller lacks a permission in `skipped`. A subject that does
    * not exist is a finding. Rejects if no broker responds.
    */
@@ -16,10 +16,11 @@ export interface DiagnosisAdmin {
   doctor(): Promise<DoctorReport>
 }
 
-/** What to explain: a topic or one of its partitions, a consumer group, or a broker. */
+/** What to explain: a topic or one of its partitions, a consumer group, a queue, or a broker. */
 export type ExplainSubject =
   | { readonly topic: string; readonly partition?: number | undefined }
   | { readonly group: string }
+  | { readonly queue: string }
   | { readonly broker: number }
 
 export interface ExplainOptions {
@@ -85,6 +86,7 @@ export type FindingCode =
   | PartitionFindingCode
   | StorageFindingCode
   | GroupFindingCode
+  | QueueFindingCode
   | ClusterFindingCode
   | ConnectionFindingCode
   | SettingFindingCode
@@ -143,6 +145,16 @@ export type GroupFindingCode =
   | 'members-timing-out'
   | 'frequent-rebalances'
   | 'last-rebalance'
+
+export type QueueFindingCode =
+  | 'no-workers'
+  | 'all-records-waiting'
+  | 'unfinished-limit-reached'
+  | 'no-dead-letter-topic'
+  | 'dead-letter-topic-missing'
+  | 'dead-letters-blocked'
+  | 'dead-letters'
+  | 'records-expiring'
 
 export type ClusterFindingCode =
   | HealthProblemCode

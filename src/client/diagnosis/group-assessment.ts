@@ -55,7 +55,11 @@ export function assessGroup(observation: GroupObservation): Diagnosis {
   return conclude(subject, summaryOf(description), findings, skipped)
 }
 
-function undescribed({ group, health }: GroupObservation, error: WeirError): Finding[] {
+/** Explains why a consumer group or a queue could not be described. */
+export function undescribed(
+  { group, health }: Pick<GroupObservation, 'group' | 'health'>,
+  error: WeirError
+): Finding[] {
   const finding = (code: Finding['code'], message: string, nextStep: string): Finding => ({
     code,
     severity: 'error',

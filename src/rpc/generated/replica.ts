@@ -1,31 +1,75 @@
 import type * as grpc from '@grpc/grpc-js';
 import type { EnumTypeDefinition, MessageTypeDefinition } from '@grpc/proto-loader';
 
+import type { AssignedPartition as _weir_v1_AssignedPartition, AssignedPartition__Output as _weir_v1_AssignedPartition__Output } from './weir/v1/AssignedPartition.ts';
 import type { BrokerUsage as _weir_v1_BrokerUsage, BrokerUsage__Output as _weir_v1_BrokerUsage__Output } from './weir/v1/BrokerUsage.ts';
+import type { CommitOffsetsRequest as _weir_v1_CommitOffsetsRequest, CommitOffsetsRequest__Output as _weir_v1_CommitOffsetsRequest__Output } from './weir/v1/CommitOffsetsRequest.ts';
+import type { CommitOffsetsResponse as _weir_v1_CommitOffsetsResponse, CommitOffsetsResponse__Output as _weir_v1_CommitOffsetsResponse__Output } from './weir/v1/CommitOffsetsResponse.ts';
+import type { CommittedOffset as _weir_v1_CommittedOffset, CommittedOffset__Output as _weir_v1_CommittedOffset__Output } from './weir/v1/CommittedOffset.ts';
+import type { CommittedPartition as _weir_v1_CommittedPartition, CommittedPartition__Output as _weir_v1_CommittedPartition__Output } from './weir/v1/CommittedPartition.ts';
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from './weir/v1/ConfigEntry.ts';
 import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from './weir/v1/DamagedRange.ts';
+import type { DeleteGroupsRequest as _weir_v1_DeleteGroupsRequest, DeleteGroupsRequest__Output as _weir_v1_DeleteGroupsRequest__Output } from './weir/v1/DeleteGroupsRequest.ts';
+import type { DeleteGroupsResponse as _weir_v1_DeleteGroupsResponse, DeleteGroupsResponse__Output as _weir_v1_DeleteGroupsResponse__Output } from './weir/v1/DeleteGroupsResponse.ts';
+import type { DeleteQueueRequest as _weir_v1_DeleteQueueRequest, DeleteQueueRequest__Output as _weir_v1_DeleteQueueRequest__Output } from './weir/v1/DeleteQueueRequest.ts';
+import type { DeleteQueueResponse as _weir_v1_DeleteQueueResponse, DeleteQueueResponse__Output as _weir_v1_DeleteQueueResponse__Output } from './weir/v1/DeleteQueueResponse.ts';
+import type { DeletedGroup as _weir_v1_DeletedGroup, DeletedGroup__Output as _weir_v1_DeletedGroup__Output } from './weir/v1/DeletedGroup.ts';
+import type { DescribeGroupsRequest as _weir_v1_DescribeGroupsRequest, DescribeGroupsRequest__Output as _weir_v1_DescribeGroupsRequest__Output } from './weir/v1/DescribeGroupsRequest.ts';
+import type { DescribeGroupsResponse as _weir_v1_DescribeGroupsResponse, DescribeGroupsResponse__Output as _weir_v1_DescribeGroupsResponse__Output } from './weir/v1/DescribeGroupsResponse.ts';
 import type { DescribeNodeRequest as _weir_v1_DescribeNodeRequest, DescribeNodeRequest__Output as _weir_v1_DescribeNodeRequest__Output } from './weir/v1/DescribeNodeRequest.ts';
 import type { DescribeNodeResponse as _weir_v1_DescribeNodeResponse, DescribeNodeResponse__Output as _weir_v1_DescribeNodeResponse__Output } from './weir/v1/DescribeNodeResponse.ts';
+import type { DescribeQueueRequest as _weir_v1_DescribeQueueRequest, DescribeQueueRequest__Output as _weir_v1_DescribeQueueRequest__Output } from './weir/v1/DescribeQueueRequest.ts';
+import type { DescribeQueueResponse as _weir_v1_DescribeQueueResponse, DescribeQueueResponse__Output as _weir_v1_DescribeQueueResponse__Output } from './weir/v1/DescribeQueueResponse.ts';
 import type { Divergence as _weir_v1_Divergence, Divergence__Output as _weir_v1_Divergence__Output } from './weir/v1/Divergence.ts';
 import type { FailedSettlement as _weir_v1_FailedSettlement, FailedSettlement__Output as _weir_v1_FailedSettlement__Output } from './weir/v1/FailedSettlement.ts';
+import type { FetchOffsetsRequest as _weir_v1_FetchOffsetsRequest, FetchOffsetsRequest__Output as _weir_v1_FetchOffsetsRequest__Output } from './weir/v1/FetchOffsetsRequest.ts';
+import type { FetchOffsetsResponse as _weir_v1_FetchOffsetsResponse, FetchOffsetsResponse__Output as _weir_v1_FetchOffsetsResponse__Output } from './weir/v1/FetchOffsetsResponse.ts';
+import type { GroupDescription as _weir_v1_GroupDescription, GroupDescription__Output as _weir_v1_GroupDescription__Output } from './weir/v1/GroupDescription.ts';
+import type { GroupLag as _weir_v1_GroupLag, GroupLag__Output as _weir_v1_GroupLag__Output } from './weir/v1/GroupLag.ts';
+import type { GroupListing as _weir_v1_GroupListing, GroupListing__Output as _weir_v1_GroupListing__Output } from './weir/v1/GroupListing.ts';
+import type { GroupMember as _weir_v1_GroupMember, GroupMember__Output as _weir_v1_GroupMember__Output } from './weir/v1/GroupMember.ts';
+import type { GroupPartition as _weir_v1_GroupPartition, GroupPartition__Output as _weir_v1_GroupPartition__Output } from './weir/v1/GroupPartition.ts';
+import type { GroupSelection as _weir_v1_GroupSelection, GroupSelection__Output as _weir_v1_GroupSelection__Output } from './weir/v1/GroupSelection.ts';
+import type { GroupSummary as _weir_v1_GroupSummary, GroupSummary__Output as _weir_v1_GroupSummary__Output } from './weir/v1/GroupSummary.ts';
+import type { GroupsClient as _weir_v1_GroupsClient, GroupsDefinition as _weir_v1_GroupsDefinition } from './weir/v1/Groups.ts';
 import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Output } from './weir/v1/Header.ts';
+import type { InspectSharesRequest as _weir_v1_InspectSharesRequest, InspectSharesRequest__Output as _weir_v1_InspectSharesRequest__Output } from './weir/v1/InspectSharesRequest.ts';
+import type { InspectSharesResponse as _weir_v1_InspectSharesResponse, InspectSharesResponse__Output as _weir_v1_InspectSharesResponse__Output } from './weir/v1/InspectSharesResponse.ts';
+import type { InspectedShare as _weir_v1_InspectedShare, InspectedShare__Output as _weir_v1_InspectedShare__Output } from './weir/v1/InspectedShare.ts';
 import type { Job as _weir_v1_Job, Job__Output as _weir_v1_Job__Output } from './weir/v1/Job.ts';
+import type { JoinGroup as _weir_v1_JoinGroup, JoinGroup__Output as _weir_v1_JoinGroup__Output } from './weir/v1/JoinGroup.ts';
+import type { JoinRequest as _weir_v1_JoinRequest, JoinRequest__Output as _weir_v1_JoinRequest__Output } from './weir/v1/JoinRequest.ts';
+import type { JoinResponse as _weir_v1_JoinResponse, JoinResponse__Output as _weir_v1_JoinResponse__Output } from './weir/v1/JoinResponse.ts';
 import type { JoinStatus as _weir_v1_JoinStatus, JoinStatus__Output as _weir_v1_JoinStatus__Output } from './weir/v1/JoinStatus.ts';
 import type { JoinTransactionRequest as _weir_v1_JoinTransactionRequest, JoinTransactionRequest__Output as _weir_v1_JoinTransactionRequest__Output } from './weir/v1/JoinTransactionRequest.ts';
 import type { JoinTransactionResponse as _weir_v1_JoinTransactionResponse, JoinTransactionResponse__Output as _weir_v1_JoinTransactionResponse__Output } from './weir/v1/JoinTransactionResponse.ts';
 import type { KnownEpochRequest as _weir_v1_KnownEpochRequest, KnownEpochRequest__Output as _weir_v1_KnownEpochRequest__Output } from './weir/v1/KnownEpochRequest.ts';
 import type { KnownEpochResponse as _weir_v1_KnownEpochResponse, KnownEpochResponse__Output as _weir_v1_KnownEpochResponse__Output } from './weir/v1/KnownEpochResponse.ts';
 import type { Leader as _weir_v1_Leader, Leader__Output as _weir_v1_Leader__Output } from './weir/v1/Leader.ts';
+import type { ListGroupsRequest as _weir_v1_ListGroupsRequest, ListGroupsRequest__Output as _weir_v1_ListGroupsRequest__Output } from './weir/v1/ListGroupsRequest.ts';
+import type { ListGroupsResponse as _weir_v1_ListGroupsResponse, ListGroupsResponse__Output as _weir_v1_ListGroupsResponse__Output } from './weir/v1/ListGroupsResponse.ts';
+import type { ListQueuesRequest as _weir_v1_ListQueuesRequest, ListQueuesRequest__Output as _weir_v1_ListQueuesRequest__Output } from './weir/v1/ListQueuesRequest.ts';
+import type { ListQueuesResponse as _weir_v1_ListQueuesResponse, ListQueuesResponse__Output as _weir_v1_ListQueuesResponse__Output } from './weir/v1/ListQueuesResponse.ts';
+import type { LoadedShare as _weir_v1_LoadedShare, LoadedShare__Output as _weir_v1_LoadedShare__Output } from './weir/v1/LoadedShare.ts';
 import type { MarkerResult as _weir_v1_MarkerResult, MarkerResult__Output as _weir_v1_MarkerResult__Output } from './weir/v1/MarkerResult.ts';
 import type { NodeClient as _weir_v1_NodeClient, NodeDefinition as _weir_v1_NodeDefinition } from './weir/v1/Node.ts';
 import type { NodeEndpoint as _weir_v1_NodeEndpoint, NodeEndpoint__Output as _weir_v1_NodeEndpoint__Output } from './weir/v1/NodeEndpoint.ts';
+import type { OffsetToCommit as _weir_v1_OffsetToCommit, OffsetToCommit__Output as _weir_v1_OffsetToCommit__Output } from './weir/v1/OffsetToCommit.ts';
 import type { PingRequest as _weir_v1_PingRequest, PingRequest__Output as _weir_v1_PingRequest__Output } from './weir/v1/PingRequest.ts';
 import type { PingResponse as _weir_v1_PingResponse, PingResponse__Output as _weir_v1_PingResponse__Output } from './weir/v1/PingResponse.ts';
+import type { QueueCounts as _weir_v1_QueueCounts, QueueCounts__Output as _weir_v1_QueueCounts__Output } from './weir/v1/QueueCounts.ts';
+import type { QueuePartition as _weir_v1_QueuePartition, QueuePartition__Output as _weir_v1_QueuePartition__Output } from './weir/v1/QueuePartition.ts';
+import type { QueueSummary as _weir_v1_QueueSummary, QueueSummary__Output as _weir_v1_QueueSummary__Output } from './weir/v1/QueueSummary.ts';
 import type { QueuesClient as _weir_v1_QueuesClient, QueuesDefinition as _weir_v1_QueuesDefinition } from './weir/v1/Queues.ts';
 import type { QuorumHint as _weir_v1_QuorumHint, QuorumHint__Output as _weir_v1_QuorumHint__Output } from './weir/v1/QuorumHint.ts';
 import type { ReadCopyRequest as _weir_v1_ReadCopyRequest, ReadCopyRequest__Output as _weir_v1_ReadCopyRequest__Output } from './weir/v1/ReadCopyRequest.ts';
 import type { ReadCopyResponse as _weir_v1_ReadCopyResponse, ReadCopyResponse__Output as _weir_v1_ReadCopyResponse__Output } from './weir/v1/ReadCopyResponse.ts';
+import type { Rebalance as _weir_v1_Rebalance, Rebalance__Output as _weir_v1_Rebalance__Output } from './weir/v1/Rebalance.ts';
 import type { Record as _weir_v1_Record, Record__Output as _weir_v1_Record__Output } from './weir/v1/Record.ts';
+import type { RedriveCursor as _weir_v1_RedriveCursor, RedriveCursor__Output as _weir_v1_RedriveCursor__Output } from './weir/v1/RedriveCursor.ts';
+import type { RedriveQueueRequest as _weir_v1_RedriveQueueRequest, RedriveQueueRequest__Output as _weir_v1_RedriveQueueRequest__Output } from './weir/v1/RedriveQueueRequest.ts';
+import type { RedriveQueueResponse as _weir_v1_RedriveQueueResponse, RedriveQueueResponse__Output as _weir_v1_RedriveQueueResponse__Output } from './weir/v1/RedriveQueueResponse.ts';
+import type { RedriveRange as _weir_v1_RedriveRange, RedriveRange__Output as _weir_v1_RedriveRange__Output } from './weir/v1/RedriveRange.ts';
 import type { RelayAssignment as _weir_v1_RelayAssignment, RelayAssignment__Output as _weir_v1_RelayAssignment__Output } from './weir/v1/RelayAssignment.ts';
 import type { RelayPartition as _weir_v1_RelayPartition, RelayPartition__Output as _weir_v1_RelayPartition__Output } from './weir/v1/RelayPartition.ts';
 import type { RelayRequest as _weir_v1_RelayRequest, RelayRequest__Output as _weir_v1_RelayRequest__Output } from './weir/v1/RelayRequest.ts';
@@ -38,9 +82,18 @@ import type { ReplicaPush as _weir_v1_ReplicaPush, ReplicaPush__Output as _weir_
 import type { ReplicaRequest as _weir_v1_ReplicaRequest, ReplicaRequest__Output as _weir_v1_ReplicaRequest__Output } from './weir/v1/ReplicaRequest.ts';
 import type { ReplicaResponse as _weir_v1_ReplicaResponse, ReplicaResponse__Output as _weir_v1_ReplicaResponse__Output } from './weir/v1/ReplicaResponse.ts';
 import type { ReplicaSubscribe as _weir_v1_ReplicaSubscribe, ReplicaSubscribe__Output as _weir_v1_ReplicaSubscribe__Output } from './weir/v1/ReplicaSubscribe.ts';
+import type { RequeueResult as _weir_v1_RequeueResult, RequeueResult__Output as _weir_v1_RequeueResult__Output } from './weir/v1/RequeueResult.ts';
+import type { RequeueSharesRequest as _weir_v1_RequeueSharesRequest, RequeueSharesRequest__Output as _weir_v1_RequeueSharesRequest__Output } from './weir/v1/RequeueSharesRequest.ts';
+import type { RequeueSharesResponse as _weir_v1_RequeueSharesResponse, RequeueSharesResponse__Output as _weir_v1_RequeueSharesResponse__Output } from './weir/v1/RequeueSharesResponse.ts';
+import type { RequeuedShare as _weir_v1_RequeuedShare, RequeuedShare__Output as _weir_v1_RequeuedShare__Output } from './weir/v1/RequeuedShare.ts';
+import type { ResetOffsetsRequest as _weir_v1_ResetOffsetsRequest, ResetOffsetsRequest__Output as _weir_v1_ResetOffsetsRequest__Output } from './weir/v1/ResetOffsetsRequest.ts';
+import type { ResetOffsetsResponse as _weir_v1_ResetOffsetsResponse, ResetOffsetsResponse__Output as _weir_v1_ResetOffsetsResponse__Output } from './weir/v1/ResetOffsetsResponse.ts';
+import type { ResetPartition as _weir_v1_ResetPartition, ResetPartition__Output as _weir_v1_ResetPartition__Output } from './weir/v1/ResetPartition.ts';
 import type { Settlement as _weir_v1_Settlement, Settlement__Output as _weir_v1_Settlement__Output } from './weir/v1/Settlement.ts';
+import type { ShareInspection as _weir_v1_ShareInspection, ShareInspection__Output as _weir_v1_ShareInspection__Output } from './weir/v1/ShareInspection.ts';
 import type { ShareStateResult as _weir_v1_ShareStateResult, ShareStateResult__Output as _weir_v1_ShareStateResult__Output } from './weir/v1/ShareStateResult.ts';
 import type { ShareStateUpdate as _weir_v1_ShareStateUpdate, ShareStateUpdate__Output as _weir_v1_ShareStateUpdate__Output } from './weir/v1/ShareStateUpdate.ts';
+import type { SkippedDeadLetter as _weir_v1_SkippedDeadLetter, SkippedDeadLetter__Output as _weir_v1_SkippedDeadLetter__Output } from './weir/v1/SkippedDeadLetter.ts';
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from './weir/v1/Status.ts';
 import type { SuggestVotersResponse as _weir_v1_SuggestVotersResponse, SuggestVotersResponse__Output as _weir_v1_SuggestVotersResponse__Output } from './weir/v1/SuggestVotersResponse.ts';
 import type { SyncShareStatesRequest as _weir_v1_SyncShareStatesRequest, SyncShareStatesRequest__Output as _weir_v1_SyncShareStatesRequest__Output } from './weir/v1/SyncShareStatesRequest.ts';
@@ -62,33 +115,77 @@ type SubtypeConstructor<Constructor extends new (...args: any) => any, Subtype> 
 export interface ProtoGrpcType {
   weir: {
     v1: {
+      AssignedPartition: MessageTypeDefinition<_weir_v1_AssignedPartition, _weir_v1_AssignedPartition__Output>
       BrokerUsage: MessageTypeDefinition<_weir_v1_BrokerUsage, _weir_v1_BrokerUsage__Output>
+      CommitOffsetsRequest: MessageTypeDefinition<_weir_v1_CommitOffsetsRequest, _weir_v1_CommitOffsetsRequest__Output>
+      CommitOffsetsResponse: MessageTypeDefinition<_weir_v1_CommitOffsetsResponse, _weir_v1_CommitOffsetsResponse__Output>
+      CommittedOffset: MessageTypeDefinition<_weir_v1_CommittedOffset, _weir_v1_CommittedOffset__Output>
+      CommittedPartition: MessageTypeDefinition<_weir_v1_CommittedPartition, _weir_v1_CommittedPartition__Output>
       ConfigEntry: MessageTypeDefinition<_weir_v1_ConfigEntry, _weir_v1_ConfigEntry__Output>
       DamagedRange: MessageTypeDefinition<_weir_v1_DamagedRange, _weir_v1_DamagedRange__Output>
+      DeleteGroupsRequest: MessageTypeDefinition<_weir_v1_DeleteGroupsRequest, _weir_v1_DeleteGroupsRequest__Output>
+      DeleteGroupsResponse: MessageTypeDefinition<_weir_v1_DeleteGroupsResponse, _weir_v1_DeleteGroupsResponse__Output>
+      DeleteQueueRequest: MessageTypeDefinition<_weir_v1_DeleteQueueRequest, _weir_v1_DeleteQueueRequest__Output>
+      DeleteQueueResponse: MessageTypeDefinition<_weir_v1_DeleteQueueResponse, _weir_v1_DeleteQueueResponse__Output>
+      DeletedGroup: MessageTypeDefinition<_weir_v1_DeletedGroup, _weir_v1_DeletedGroup__Output>
+      DescribeGroupsRequest: MessageTypeDefinition<_weir_v1_DescribeGroupsRequest, _weir_v1_DescribeGroupsRequest__Output>
+      DescribeGroupsResponse: MessageTypeDefinition<_weir_v1_DescribeGroupsResponse, _weir_v1_DescribeGroupsResponse__Output>
       DescribeNodeRequest: MessageTypeDefinition<_weir_v1_DescribeNodeRequest, _weir_v1_DescribeNodeRequest__Output>
       DescribeNodeResponse: MessageTypeDefinition<_weir_v1_DescribeNodeResponse, _weir_v1_DescribeNodeResponse__Output>
+      DescribeQueueRequest: MessageTypeDefinition<_weir_v1_DescribeQueueRequest, _weir_v1_DescribeQueueRequest__Output>
+      DescribeQueueResponse: MessageTypeDefinition<_weir_v1_DescribeQueueResponse, _weir_v1_DescribeQueueResponse__Output>
       Divergence: MessageTypeDefinition<_weir_v1_Divergence, _weir_v1_Divergence__Output>
       FailedSettlement: MessageTypeDefinition<_weir_v1_FailedSettlement, _weir_v1_FailedSettlement__Output>
+      FetchOffsetsRequest: MessageTypeDefinition<_weir_v1_FetchOffsetsRequest, _weir_v1_FetchOffsetsRequest__Output>
+      FetchOffsetsResponse: MessageTypeDefinition<_weir_v1_FetchOffsetsResponse, _weir_v1_FetchOffsetsResponse__Output>
+      GroupDescription: MessageTypeDefinition<_weir_v1_GroupDescription, _weir_v1_GroupDescription__Output>
+      GroupLag: MessageTypeDefinition<_weir_v1_GroupLag, _weir_v1_GroupLag__Output>
+      GroupListing: MessageTypeDefinition<_weir_v1_GroupListing, _weir_v1_GroupListing__Output>
+      GroupMember: MessageTypeDefinition<_weir_v1_GroupMember, _weir_v1_GroupMember__Output>
+      GroupPartition: MessageTypeDefinition<_weir_v1_GroupPartition, _weir_v1_GroupPartition__Output>
+      GroupSelection: MessageTypeDefinition<_weir_v1_GroupSelection, _weir_v1_GroupSelection__Output>
+      GroupSummary: MessageTypeDefinition<_weir_v1_GroupSummary, _weir_v1_GroupSummary__Output>
+      Groups: SubtypeConstructor<typeof grpc.Client, _weir_v1_GroupsClient> & { service: _weir_v1_GroupsDefinition }
       Header: MessageTypeDefinition<_weir_v1_Header, _weir_v1_Header__Output>
+      InspectSharesRequest: MessageTypeDefinition<_weir_v1_InspectSharesRequest, _weir_v1_InspectSharesRequest__Output>
+      InspectSharesResponse: MessageTypeDefinition<_weir_v1_InspectSharesResponse, _weir_v1_InspectSharesResponse__Output>
+      InspectedShare: MessageTypeDefinition<_weir_v1_InspectedShare, _weir_v1_InspectedShare__Output>
       Isolation: EnumTypeDefinition
       Job: MessageTypeDefinition<_weir_v1_Job, _weir_v1_Job__Output>
       JobOutcome: EnumTypeDefinition
+      JoinGroup: MessageTypeDefinition<_weir_v1_JoinGroup, _weir_v1_JoinGroup__Output>
+      JoinRequest: MessageTypeDefinition<_weir_v1_JoinRequest, _weir_v1_JoinRequest__Output>
+      JoinResponse: MessageTypeDefinition<_weir_v1_JoinResponse, _weir_v1_JoinResponse__Output>
       JoinStatus: MessageTypeDefinition<_weir_v1_JoinStatus, _weir_v1_JoinStatus__Output>
       JoinTransactionRequest: MessageTypeDefinition<_weir_v1_JoinTransactionRequest, _weir_v1_JoinTransactionRequest__Output>
       JoinTransactionResponse: MessageTypeDefinition<_weir_v1_JoinTransactionResponse, _weir_v1_JoinTransactionResponse__Output>
       KnownEpochRequest: MessageTypeDefinition<_weir_v1_KnownEpochRequest, _weir_v1_KnownEpochRequest__Output>
       KnownEpochResponse: MessageTypeDefinition<_weir_v1_KnownEpochResponse, _weir_v1_KnownEpochResponse__Output>
       Leader: MessageTypeDefinition<_weir_v1_Leader, _weir_v1_Leader__Output>
+      ListGroupsRequest: MessageTypeDefinition<_weir_v1_ListGroupsRequest, _weir_v1_ListGroupsRequest__Output>
+      ListGroupsResponse: MessageTypeDefinition<_weir_v1_ListGroupsResponse, _weir_v1_ListGroupsResponse__Output>
+      ListQueuesRequest: MessageTypeDefinition<_weir_v1_ListQueuesRequest, _weir_v1_ListQueuesRequest__Output>
+      ListQueuesResponse: MessageTypeDefinition<_weir_v1_ListQueuesResponse, _weir_v1_ListQueuesResponse__Output>
+      LoadedShare: MessageTypeDefinition<_weir_v1_LoadedShare, _weir_v1_LoadedShare__Output>
       MarkerResult: MessageTypeDefinition<_weir_v1_MarkerResult, _weir_v1_MarkerResult__Output>
       Node: SubtypeConstructor<typeof grpc.Client, _weir_v1_NodeClient> & { service: _weir_v1_NodeDefinition }
       NodeEndpoint: MessageTypeDefinition<_weir_v1_NodeEndpoint, _weir_v1_NodeEndpoint__Output>
+      OffsetToCommit: MessageTypeDefinition<_weir_v1_OffsetToCommit, _weir_v1_OffsetToCommit__Output>
       PingRequest: MessageTypeDefinition<_weir_v1_PingRequest, _weir_v1_PingRequest__Output>
       PingResponse: MessageTypeDefinition<_weir_v1_PingResponse, _weir_v1_PingResponse__Output>
+      QueueCounts: MessageTypeDefinition<_weir_v1_QueueCounts, _weir_v1_QueueCounts__Output>
+      QueuePartition: MessageTypeDefinition<_weir_v1_QueuePartition, _weir_v1_QueuePartition__Output>
+      QueueSummary: MessageTypeDefinition<_weir_v1_QueueSummary, _weir_v1_QueueSummary__Output>
       Queues: SubtypeConstructor<typeof grpc.Client, _weir_v1_QueuesClient> & { service: _weir_v1_QueuesDefinition }
       QuorumHint: MessageTypeDefinition<_weir_v1_QuorumHint, _weir_v1_QuorumHint__Output>
       ReadCopyRequest: MessageTypeDefinition<_weir_v1_ReadCopyRequest, _weir_v1_ReadCopyRequest__Output>
       ReadCopyResponse: MessageTypeDefinition<_weir_v1_ReadCopyResponse, _weir_v1_ReadCopyResponse__Output>
+      Rebalance: MessageTypeDefinition<_weir_v1_Rebalance, _weir_v1_Rebalance__Output>
       Record: MessageTypeDefinition<_weir_v1_Record, _weir_v1_Record__Output>
+      RedriveCursor: MessageTypeDefinition<_weir_v1_RedriveCursor, _weir_v1_RedriveCursor__Output>
+      RedriveQueueRequest: MessageTypeDefinition<_weir_v1_RedriveQueueRequest, _weir_v1_RedriveQueueRequest__Output>
+      RedriveQueueResponse: MessageTypeDefinition<_weir_v1_RedriveQueueResponse, _weir_v1_RedriveQueueResponse__Output>
+      RedriveRange: MessageTypeDefinition<_weir_v1_RedriveRange, _weir_v1_RedriveRange__Output>
       RelayAssignment: MessageTypeDefinition<_weir_v1_RelayAssignment, _weir_v1_RelayAssignment__Output>
       RelayPartition: MessageTypeDefinition<_weir_v1_RelayPartition, _weir_v1_RelayPartition__Output>
       RelayRequest: MessageTypeDefinition<_weir_v1_RelayRequest, _weir_v1_RelayRequest__Output>
@@ -101,9 +198,18 @@ export interface ProtoGrpcType {
       ReplicaRequest: MessageTypeDefinition<_weir_v1_ReplicaRequest, _weir_v1_ReplicaRequest__Output>
       ReplicaResponse: MessageTypeDefinition<_weir_v1_ReplicaResponse, _weir_v1_ReplicaResponse__Output>
       ReplicaSubscribe: MessageTypeDefinition<_weir_v1_ReplicaSubscribe, _weir_v1_ReplicaSubscribe__Output>
+      RequeueResult: MessageTypeDefinition<_weir_v1_RequeueResult, _weir_v1_RequeueResult__Output>
+      RequeueSharesRequest: MessageTypeDefinition<_weir_v1_RequeueSharesRequest, _weir_v1_RequeueSharesRequest__Output>
+      RequeueSharesResponse: MessageTypeDefinition<_weir_v1_RequeueSharesResponse, _weir_v1_RequeueSharesResponse__Output>
+      RequeuedShare: MessageTypeDefinition<_weir_v1_RequeuedShare, _weir_v1_RequeuedShare__Output>
+      ResetOffsetsRequest: MessageTypeDefinition<_weir_v1_ResetOffsetsRequest, _weir_v1_ResetOffsetsRequest__Output>
+      ResetOffsetsResponse: MessageTypeDefinition<_weir_v1_ResetOffsetsResponse, _weir_v1_ResetOffsetsResponse__Output>
+      ResetPartition: MessageTypeDefinition<_weir_v1_ResetPartition, _weir_v1_ResetPartition__Output>
       Settlement: MessageTypeDefinition<_weir_v1_Settlement, _weir_v1_Settlement__Output>
+      ShareInspection: MessageTypeDefinition<_weir_v1_ShareInspection, _weir_v1_ShareInspection__Output>
       ShareStateResult: MessageTypeDefinition<_weir_v1_ShareStateResult, _weir_v1_ShareStateResult__Output>
       ShareStateUpdate: MessageTypeDefinition<_weir_v1_ShareStateUpdate, _weir_v1_ShareStateUpdate__Output>
+      SkippedDeadLetter: MessageTypeDefinition<_weir_v1_SkippedDeadLetter, _weir_v1_SkippedDeadLetter__Output>
       Status: MessageTypeDefinition<_weir_v1_Status, _weir_v1_Status__Output>
       SuggestVotersResponse: MessageTypeDefinition<_weir_v1_SuggestVotersResponse, _weir_v1_SuggestVotersResponse__Output>
       SyncShareStatesRequest: MessageTypeDefinition<_weir_v1_SyncShareStatesRequest, _weir_v1_SyncShareStatesRequest__Output>

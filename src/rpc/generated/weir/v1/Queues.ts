@@ -2,10 +2,65 @@
 
 import type * as grpc from '@grpc/grpc-js'
 import type { MethodDefinition } from '@grpc/proto-loader'
+import type { DeleteQueueRequest as _weir_v1_DeleteQueueRequest, DeleteQueueRequest__Output as _weir_v1_DeleteQueueRequest__Output } from '../../weir/v1/DeleteQueueRequest.ts';
+import type { DeleteQueueResponse as _weir_v1_DeleteQueueResponse, DeleteQueueResponse__Output as _weir_v1_DeleteQueueResponse__Output } from '../../weir/v1/DeleteQueueResponse.ts';
+import type { DescribeQueueRequest as _weir_v1_DescribeQueueRequest, DescribeQueueRequest__Output as _weir_v1_DescribeQueueRequest__Output } from '../../weir/v1/DescribeQueueRequest.ts';
+import type { DescribeQueueResponse as _weir_v1_DescribeQueueResponse, DescribeQueueResponse__Output as _weir_v1_DescribeQueueResponse__Output } from '../../weir/v1/DescribeQueueResponse.ts';
+import type { ListQueuesRequest as _weir_v1_ListQueuesRequest, ListQueuesRequest__Output as _weir_v1_ListQueuesRequest__Output } from '../../weir/v1/ListQueuesRequest.ts';
+import type { ListQueuesResponse as _weir_v1_ListQueuesResponse, ListQueuesResponse__Output as _weir_v1_ListQueuesResponse__Output } from '../../weir/v1/ListQueuesResponse.ts';
+import type { RedriveQueueRequest as _weir_v1_RedriveQueueRequest, RedriveQueueRequest__Output as _weir_v1_RedriveQueueRequest__Output } from '../../weir/v1/RedriveQueueRequest.ts';
+import type { RedriveQueueResponse as _weir_v1_RedriveQueueResponse, RedriveQueueResponse__Output as _weir_v1_RedriveQueueResponse__Output } from '../../weir/v1/RedriveQueueResponse.ts';
+import type { ResetOffsetsRequest as _weir_v1_ResetOffsetsRequest, ResetOffsetsRequest__Output as _weir_v1_ResetOffsetsRequest__Output } from '../../weir/v1/ResetOffsetsRequest.ts';
+import type { ResetOffsetsResponse as _weir_v1_ResetOffsetsResponse, ResetOffsetsResponse__Output as _weir_v1_ResetOffsetsResponse__Output } from '../../weir/v1/ResetOffsetsResponse.ts';
 import type { WorkRequest as _weir_v1_WorkRequest, WorkRequest__Output as _weir_v1_WorkRequest__Output } from '../../weir/v1/WorkRequest.ts';
 import type { WorkResponse as _weir_v1_WorkResponse, WorkResponse__Output as _weir_v1_WorkResponse__Output } from '../../weir/v1/WorkResponse.ts';
 
 export interface QueuesClient extends grpc.Client {
+  DeleteQueue(argument: _weir_v1_DeleteQueueRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DeleteQueueResponse__Output>): grpc.ClientUnaryCall;
+  DeleteQueue(argument: _weir_v1_DeleteQueueRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DeleteQueueResponse__Output>): grpc.ClientUnaryCall;
+  DeleteQueue(argument: _weir_v1_DeleteQueueRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DeleteQueueResponse__Output>): grpc.ClientUnaryCall;
+  DeleteQueue(argument: _weir_v1_DeleteQueueRequest, callback: grpc.requestCallback<_weir_v1_DeleteQueueResponse__Output>): grpc.ClientUnaryCall;
+  deleteQueue(argument: _weir_v1_DeleteQueueRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DeleteQueueResponse__Output>): grpc.ClientUnaryCall;
+  deleteQueue(argument: _weir_v1_DeleteQueueRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DeleteQueueResponse__Output>): grpc.ClientUnaryCall;
+  deleteQueue(argument: _weir_v1_DeleteQueueRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DeleteQueueResponse__Output>): grpc.ClientUnaryCall;
+  deleteQueue(argument: _weir_v1_DeleteQueueRequest, callback: grpc.requestCallback<_weir_v1_DeleteQueueResponse__Output>): grpc.ClientUnaryCall;
+  
+  DescribeQueue(argument: _weir_v1_DescribeQueueRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeQueueResponse__Output>): grpc.ClientUnaryCall;
+  DescribeQueue(argument: _weir_v1_DescribeQueueRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DescribeQueueResponse__Output>): grpc.ClientUnaryCall;
+  DescribeQueue(argument: _weir_v1_DescribeQueueRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeQueueResponse__Output>): grpc.ClientUnaryCall;
+  DescribeQueue(argument: _weir_v1_DescribeQueueRequest, callback: grpc.requestCallback<_weir_v1_DescribeQueueResponse__Output>): grpc.ClientUnaryCall;
+  describeQueue(argument: _weir_v1_DescribeQueueRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeQueueResponse__Output>): grpc.ClientUnaryCall;
+  describeQueue(argument: _weir_v1_DescribeQueueRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DescribeQueueResponse__Output>): grpc.ClientUnaryCall;
+  describeQueue(argument: _weir_v1_DescribeQueueRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeQueueResponse__Output>): grpc.ClientUnaryCall;
+  describeQueue(argument: _weir_v1_DescribeQueueRequest, callback: grpc.requestCallback<_weir_v1_DescribeQueueResponse__Output>): grpc.ClientUnaryCall;
+  
+  ListQueues(argument: _weir_v1_ListQueuesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListQueuesResponse__Output>): grpc.ClientUnaryCall;
+  ListQueues(argument: _weir_v1_ListQueuesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListQueuesResponse__Output>): grpc.ClientUnaryCall;
+  ListQueues(argument: _weir_v1_ListQueuesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListQueuesResponse__Output>): grpc.ClientUnaryCall;
+  ListQueues(argument: _weir_v1_ListQueuesRequest, callback: grpc.requestCallback<_weir_v1_ListQueuesResponse__Output>): grpc.ClientUnaryCall;
+  listQueues(argument: _weir_v1_ListQueuesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListQueuesResponse__Output>): grpc.ClientUnaryCall;
+  listQueues(argument: _weir_v1_ListQueuesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListQueuesResponse__Output>): grpc.ClientUnaryCall;
+  listQueues(argument: _weir_v1_ListQueuesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListQueuesResponse__Output>): grpc.ClientUnaryCall;
+  listQueues(argument: _weir_v1_ListQueuesRequest, callback: grpc.requestCallback<_weir_v1_ListQueuesResponse__Output>): grpc.ClientUnaryCall;
+  
+  RedriveQueue(argument: _weir_v1_RedriveQueueRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RedriveQueueResponse__Output>): grpc.ClientUnaryCall;
+  RedriveQueue(argument: _weir_v1_RedriveQueueRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_RedriveQueueResponse__Output>): grpc.ClientUnaryCall;
+  RedriveQueue(argument: _weir_v1_RedriveQueueRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RedriveQueueResponse__Output>): grpc.ClientUnaryCall;
+  RedriveQueue(argument: _weir_v1_RedriveQueueRequest, callback: grpc.requestCallback<_weir_v1_RedriveQueueResponse__Output>): grpc.ClientUnaryCall;
+  redriveQueue(argument: _weir_v1_RedriveQueueRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RedriveQueueResponse__Output>): grpc.ClientUnaryCall;
+  redriveQueue(argument: _weir_v1_RedriveQueueRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_RedriveQueueResponse__Output>): grpc.ClientUnaryCall;
+  redriveQueue(argument: _weir_v1_RedriveQueueRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RedriveQueueResponse__Output>): grpc.ClientUnaryCall;
+  redriveQueue(argument: _weir_v1_RedriveQueueRequest, callback: grpc.requestCallback<_weir_v1_RedriveQueueResponse__Output>): grpc.ClientUnaryCall;
+  
+  ResetQueue(argument: _weir_v1_ResetOffsetsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ResetOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  ResetQueue(argument: _weir_v1_ResetOffsetsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ResetOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  ResetQueue(argument: _weir_v1_ResetOffsetsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ResetOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  ResetQueue(argument: _weir_v1_ResetOffsetsRequest, callback: grpc.requestCallback<_weir_v1_ResetOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  resetQueue(argument: _weir_v1_ResetOffsetsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ResetOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  resetQueue(argument: _weir_v1_ResetOffsetsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ResetOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  resetQueue(argument: _weir_v1_ResetOffsetsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ResetOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  resetQueue(argument: _weir_v1_ResetOffsetsRequest, callback: grpc.requestCallback<_weir_v1_ResetOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  
   Work(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_WorkRequest, _weir_v1_WorkResponse__Output>;
   Work(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_WorkRequest, _weir_v1_WorkResponse__Output>;
   work(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_WorkRequest, _weir_v1_WorkResponse__Output>;
@@ -14,10 +69,25 @@ export interface QueuesClient extends grpc.Client {
 }
 
 export interface QueuesHandlers extends grpc.UntypedServiceImplementation {
+  DeleteQueue: grpc.handleUnaryCall<_weir_v1_DeleteQueueRequest__Output, _weir_v1_DeleteQueueResponse>;
+  
+  DescribeQueue: grpc.handleUnaryCall<_weir_v1_DescribeQueueRequest__Output, _weir_v1_DescribeQueueResponse>;
+  
+  ListQueues: grpc.handleUnaryCall<_weir_v1_ListQueuesRequest__Output, _weir_v1_ListQueuesResponse>;
+  
+  RedriveQueue: grpc.handleUnaryCall<_weir_v1_RedriveQueueRequest__Output, _weir_v1_RedriveQueueResponse>;
+  
+  ResetQueue: grpc.handleUnaryCall<_weir_v1_ResetOffsetsRequest__Output, _weir_v1_ResetOffsetsResponse>;
+  
   Work: grpc.handleBidiStreamingCall<_weir_v1_WorkRequest__Output, _weir_v1_WorkResponse>;
   
 }
 
 export interface QueuesDefinition extends grpc.ServiceDefinition {
+  DeleteQueue: MethodDefinition<_weir_v1_DeleteQueueRequest, _weir_v1_DeleteQueueResponse, _weir_v1_DeleteQueueRequest__Output, _weir_v1_DeleteQueueResponse__Output>
+  DescribeQueue: MethodDefinition<_weir_v1_DescribeQueueRequest, _weir_v1_DescribeQueueResponse, _weir_v1_DescribeQueueRequest__Output, _weir_v1_DescribeQueueResponse__Output>
+  ListQueues: MethodDefinition<_weir_v1_ListQueuesRequest, _weir_v1_ListQueuesResponse, _weir_v1_ListQueuesRequest__Output, _weir_v1_ListQueuesResponse__Output>
+  RedriveQueue: MethodDefinition<_weir_v1_RedriveQueueRequest, _weir_v1_RedriveQueueResponse, _weir_v1_RedriveQueueRequest__Output, _weir_v1_RedriveQueueResponse__Output>
+  ResetQueue: MethodDefinition<_weir_v1_ResetOffsetsRequest, _weir_v1_ResetOffsetsResponse, _weir_v1_ResetOffsetsRequest__Output, _weir_v1_ResetOffsetsResponse__Output>
   Work: MethodDefinition<_weir_v1_WorkRequest, _weir_v1_WorkResponse, _weir_v1_WorkRequest__Output, _weir_v1_WorkResponse__Output>
 }

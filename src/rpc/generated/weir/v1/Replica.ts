@@ -2,6 +2,8 @@
 
 import type * as grpc from '@grpc/grpc-js'
 import type { MethodDefinition } from '@grpc/proto-loader'
+import type { InspectSharesRequest as _weir_v1_InspectSharesRequest, InspectSharesRequest__Output as _weir_v1_InspectSharesRequest__Output } from '../../weir/v1/InspectSharesRequest.ts';
+import type { InspectSharesResponse as _weir_v1_InspectSharesResponse, InspectSharesResponse__Output as _weir_v1_InspectSharesResponse__Output } from '../../weir/v1/InspectSharesResponse.ts';
 import type { JoinTransactionRequest as _weir_v1_JoinTransactionRequest, JoinTransactionRequest__Output as _weir_v1_JoinTransactionRequest__Output } from '../../weir/v1/JoinTransactionRequest.ts';
 import type { JoinTransactionResponse as _weir_v1_JoinTransactionResponse, JoinTransactionResponse__Output as _weir_v1_JoinTransactionResponse__Output } from '../../weir/v1/JoinTransactionResponse.ts';
 import type { KnownEpochRequest as _weir_v1_KnownEpochRequest, KnownEpochRequest__Output as _weir_v1_KnownEpochRequest__Output } from '../../weir/v1/KnownEpochRequest.ts';
@@ -15,6 +17,8 @@ import type { RelayRequest as _weir_v1_RelayRequest, RelayRequest__Output as _we
 import type { RelayResponse as _weir_v1_RelayResponse, RelayResponse__Output as _weir_v1_RelayResponse__Output } from '../../weir/v1/RelayResponse.ts';
 import type { ReplicaRequest as _weir_v1_ReplicaRequest, ReplicaRequest__Output as _weir_v1_ReplicaRequest__Output } from '../../weir/v1/ReplicaRequest.ts';
 import type { ReplicaResponse as _weir_v1_ReplicaResponse, ReplicaResponse__Output as _weir_v1_ReplicaResponse__Output } from '../../weir/v1/ReplicaResponse.ts';
+import type { RequeueSharesRequest as _weir_v1_RequeueSharesRequest, RequeueSharesRequest__Output as _weir_v1_RequeueSharesRequest__Output } from '../../weir/v1/RequeueSharesRequest.ts';
+import type { RequeueSharesResponse as _weir_v1_RequeueSharesResponse, RequeueSharesResponse__Output as _weir_v1_RequeueSharesResponse__Output } from '../../weir/v1/RequeueSharesResponse.ts';
 import type { SuggestVotersResponse as _weir_v1_SuggestVotersResponse, SuggestVotersResponse__Output as _weir_v1_SuggestVotersResponse__Output } from '../../weir/v1/SuggestVotersResponse.ts';
 import type { SyncShareStatesRequest as _weir_v1_SyncShareStatesRequest, SyncShareStatesRequest__Output as _weir_v1_SyncShareStatesRequest__Output } from '../../weir/v1/SyncShareStatesRequest.ts';
 import type { SyncShareStatesResponse as _weir_v1_SyncShareStatesResponse, SyncShareStatesResponse__Output as _weir_v1_SyncShareStatesResponse__Output } from '../../weir/v1/SyncShareStatesResponse.ts';
@@ -28,6 +32,15 @@ export interface ReplicaClient extends grpc.Client {
   FetchStream(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse__Output>;
   fetchStream(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse__Output>;
   fetchStream(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse__Output>;
+  
+  InspectShares(argument: _weir_v1_InspectSharesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectSharesResponse__Output>): grpc.ClientUnaryCall;
+  InspectShares(argument: _weir_v1_InspectSharesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_InspectSharesResponse__Output>): grpc.ClientUnaryCall;
+  InspectShares(argument: _weir_v1_InspectSharesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectSharesResponse__Output>): grpc.ClientUnaryCall;
+  InspectShares(argument: _weir_v1_InspectSharesRequest, callback: grpc.requestCallback<_weir_v1_InspectSharesResponse__Output>): grpc.ClientUnaryCall;
+  inspectShares(argument: _weir_v1_InspectSharesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectSharesResponse__Output>): grpc.ClientUnaryCall;
+  inspectShares(argument: _weir_v1_InspectSharesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_InspectSharesResponse__Output>): grpc.ClientUnaryCall;
+  inspectShares(argument: _weir_v1_InspectSharesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectSharesResponse__Output>): grpc.ClientUnaryCall;
+  inspectShares(argument: _weir_v1_InspectSharesRequest, callback: grpc.requestCallback<_weir_v1_InspectSharesResponse__Output>): grpc.ClientUnaryCall;
   
   JoinTransaction(argument: _weir_v1_JoinTransactionRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_JoinTransactionResponse__Output>): grpc.ClientUnaryCall;
   JoinTransaction(argument: _weir_v1_JoinTransactionRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_JoinTransactionResponse__Output>): grpc.ClientUnaryCall;
@@ -65,6 +78,15 @@ export interface ReplicaClient extends grpc.Client {
   RelayJobs(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_RelayRequest, _weir_v1_RelayResponse__Output>;
   relayJobs(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_RelayRequest, _weir_v1_RelayResponse__Output>;
   relayJobs(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_RelayRequest, _weir_v1_RelayResponse__Output>;
+  
+  RequeueShares(argument: _weir_v1_RequeueSharesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RequeueSharesResponse__Output>): grpc.ClientUnaryCall;
+  RequeueShares(argument: _weir_v1_RequeueSharesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_RequeueSharesResponse__Output>): grpc.ClientUnaryCall;
+  RequeueShares(argument: _weir_v1_RequeueSharesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RequeueSharesResponse__Output>): grpc.ClientUnaryCall;
+  RequeueShares(argument: _weir_v1_RequeueSharesRequest, callback: grpc.requestCallback<_weir_v1_RequeueSharesResponse__Output>): grpc.ClientUnaryCall;
+  requeueShares(argument: _weir_v1_RequeueSharesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RequeueSharesResponse__Output>): grpc.ClientUnaryCall;
+  requeueShares(argument: _weir_v1_RequeueSharesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_RequeueSharesResponse__Output>): grpc.ClientUnaryCall;
+  requeueShares(argument: _weir_v1_RequeueSharesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RequeueSharesResponse__Output>): grpc.ClientUnaryCall;
+  requeueShares(argument: _weir_v1_RequeueSharesRequest, callback: grpc.requestCallback<_weir_v1_RequeueSharesResponse__Output>): grpc.ClientUnaryCall;
   
   SuggestVoters(argument: _weir_v1_QuorumHint, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SuggestVotersResponse__Output>): grpc.ClientUnaryCall;
   SuggestVoters(argument: _weir_v1_QuorumHint, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_SuggestVotersResponse__Output>): grpc.ClientUnaryCall;
@@ -107,6 +129,8 @@ export interface ReplicaClient extends grpc.Client {
 export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
   FetchStream: grpc.handleBidiStreamingCall<_weir_v1_ReplicaRequest__Output, _weir_v1_ReplicaResponse>;
   
+  InspectShares: grpc.handleUnaryCall<_weir_v1_InspectSharesRequest__Output, _weir_v1_InspectSharesResponse>;
+  
   JoinTransaction: grpc.handleUnaryCall<_weir_v1_JoinTransactionRequest__Output, _weir_v1_JoinTransactionResponse>;
   
   KnownEpoch: grpc.handleUnaryCall<_weir_v1_KnownEpochRequest__Output, _weir_v1_KnownEpochResponse>;
@@ -116,6 +140,8 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
   ReadCopy: grpc.handleUnaryCall<_weir_v1_ReadCopyRequest__Output, _weir_v1_ReadCopyResponse>;
   
   RelayJobs: grpc.handleBidiStreamingCall<_weir_v1_RelayRequest__Output, _weir_v1_RelayResponse>;
+  
+  RequeueShares: grpc.handleUnaryCall<_weir_v1_RequeueSharesRequest__Output, _weir_v1_RequeueSharesResponse>;
   
   SuggestVoters: grpc.handleUnaryCall<_weir_v1_QuorumHint__Output, _weir_v1_SuggestVotersResponse>;
   
@@ -129,11 +155,13 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
 
 export interface ReplicaDefinition extends grpc.ServiceDefinition {
   FetchStream: MethodDefinition<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse, _weir_v1_ReplicaRequest__Output, _weir_v1_ReplicaResponse__Output>
+  InspectShares: MethodDefinition<_weir_v1_InspectSharesRequest, _weir_v1_InspectSharesResponse, _weir_v1_InspectSharesRequest__Output, _weir_v1_InspectSharesResponse__Output>
   JoinTransaction: MethodDefinition<_weir_v1_JoinTransactionRequest, _weir_v1_JoinTransactionResponse, _weir_v1_JoinTransactionRequest__Output, _weir_v1_JoinTransactionResponse__Output>
   KnownEpoch: MethodDefinition<_weir_v1_KnownEpochRequest, _weir_v1_KnownEpochResponse, _weir_v1_KnownEpochRequest__Output, _weir_v1_KnownEpochResponse__Output>
   Ping: MethodDefinition<_weir_v1_PingRequest, _weir_v1_PingResponse, _weir_v1_PingRequest__Output, _weir_v1_PingResponse__Output>
   ReadCopy: MethodDefinition<_weir_v1_ReadCopyRequest, _weir_v1_ReadCopyResponse, _weir_v1_ReadCopyRequest__Output, _weir_v1_ReadCopyResponse__Output>
   RelayJobs: MethodDefinition<_weir_v1_RelayRequest, _weir_v1_RelayResponse, _weir_v1_RelayRequest__Output, _weir_v1_RelayResponse__Output>
+  RequeueShares: MethodDefinition<_weir_v1_RequeueSharesRequest, _weir_v1_RequeueSharesResponse, _weir_v1_RequeueSharesRequest__Output, _weir_v1_RequeueSharesResponse__Output>
   SuggestVoters: MethodDefinition<_weir_v1_QuorumHint, _weir_v1_SuggestVotersResponse, _weir_v1_QuorumHint__Output, _weir_v1_SuggestVotersResponse__Output>
   SyncShareStates: MethodDefinition<_weir_v1_SyncShareStatesRequest, _weir_v1_SyncShareStatesResponse, _weir_v1_SyncShareStatesRequest__Output, _weir_v1_SyncShareStatesResponse__Output>
   WorkerHeartbeat: MethodDefinition<_weir_v1_WorkerHeartbeatRequest, _weir_v1_WorkerHeartbeatResponse, _weir_v1_WorkerHeartbeatRequest__Output, _weir_v1_WorkerHeartbeatResponse__Output>

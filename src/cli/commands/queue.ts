@@ -1,0 +1,142 @@
+// `weir queue`: lists, describes, resets and deletes queues, and sends their dead letters back.
+
+import type { Command } from 'commander'
+
+import {
+  errorDocument,
+  option,
+  toCommandFailure,
+  type CommandLine,
+  type CommandRun,
+  type ExitCode
+} from '../command-run.ts'
+import { startProgress, type ProgressDisplay } from '../output/progress-bar.ts'
+import { queueListText, queueText, redriveText } from '../output/queue-text.ts'
+import { collectText, parseInteger, parseResetTarget } from '../parse.ts'
+import { parseTopicOrPartition, resetText, withError, type ResetOptions } from './group.ts'
+
+interface Confirmable {
+  readonly yes?: boolean
+}
+
+export function addQueue(program: Command, cli: CommandLine): void {
+  const queue = program.command('queue').description('manage queues (share groups)')
+  queue.command('list').description('list queues and their counts').action(cli.action(list))
+  queue
+    .command('describe')
+    .argument('<queue>')
+    .description('show the workers of a queue, and its ready, in-flight, waiting and dead records')
+    .action(cli.action(describe))
+  queue
+    .command('reset')
+    .argument('<queue>')
+    .description('set the start offsets of a queue without workers (a dry run unless --execute is set)')
+    .requiredOption(
+      '--to <position>',
+      'new position: start, end, OFFSET, @TIME, or +N or -N to shift the start offset',
+      option(parseResetTarget)
+    )
+    .option(
+      '--topic <name>',
+      'topic or TOPIC:PARTITION to reset (repeatable; default: all partitions in which the queue has a position)',
+      option(collectText)
+    )
+    .option('--execute', 'apply the new offsets')
+    .action(cli.action(reset))
+  queue
+    .command('redrive')
+    .argument('<queue>')
+    .description('send the dead letters of a queue back to it, starting where the last redrive stopped')
+    .option(
+      '--limit <count>',
+      'maximum number of records to send back',
+      option((text) => parseInteger(text, 1, Number.MAX_SAFE_INTEGER))
+    )
+    .option('-y, --yes', 'skip the confirmation prompt')
+    .action(cli.action(redrive))
+  queue
+    .command('delete')
+    .argument('<queue>')
+    .description('delete a queue without workers, but none of its topics')
+    .option('-y, --yes', 'skip the confirmation prompt')
+    .action(cli.action(remove))
+}
+
+async function list(run: CommandRun): Promise<void> {
+  const { admin } = await run.connect()
+  const queues = await admin.listQueues()
+  await run.print({ queues }, () => queueListText(queues))
+}
+
+async function describe(run: CommandRun, name: string): Promise<void> {
+  const { admin } = await run.connect()
+  const queue = await admin.describeQueue(name)
+  const partitions = queue.partitions.map(({ deadLetterError, ...partition }) => ({
+    ...withError(partition),
+    ...(deadLetterError && { deadLetterError: errorDocument(toCommandFailure(deadLetterError)) })
+  }))
+  await run.print({ ...queue, partitions }, () => queueText(queue))
+}
+
+async function reset(
+  run: CommandRun,
+  name: string,
+  { execute = false, to, topic }: ResetOptions
+): Promise<ExitCode | void> {
+  const { admin } = await run.connect()
+  const done = await admin.resetQueue(name, to, { execute, partitions: (topic ?? []).map(parseTopicOrPartition) })
+  const { members: workers, partitions } = done
+  const document = { group: name, execute, workers, partitions: partitions.map(withError) }
+  const failure = partitions.find(({ error }) => error !== undefined)?.error
+  if (failure !== undefined) return failWith(run, failure, document, resetText(done))
+  await run.print(document, () => resetText(done))
+  if (execute) return
+  run.note('dry run, no offsets were changed; add --execute to apply them')
+  if (workers.length > 0) run.note('the queue must have no workers for a reset; `weir queue describe` lists them')
+}
+
+async function redrive(
+  run: CommandRun,
+  name: string,
+  options: Confirmable & { limit?: number }
+): Promise<ExitCode | void> {
+  const { admin } = await run.connect()
+  const { limit, yes } = options
+  const { dead } = await admin.describeQueue(name)
+  const records = `${limit === undefined ? 'the' : `up to ${limit} of the`} dead letters (${dead})`
+  if (!(await run.confirm(`this delivers ${records} of queue ${name} to its workers again`, yes))) return
+  const { isErrTerminal: terminal, nowMs, note: write } = run.io
+  let display: Promise<ProgressDisplay> | undefined
+  const result = await admin.redriveQueue(name, {
+    ...(limit === undefined ? {} : { limit }),
+    onProgress: ({ redriven, remainingOffsets, totalOffsets: total }) => {
+      display ??= startProgress({ total, what: 'dead letters read', show: String, terminal, nowMs, write })
+      void display.then((shown) => shown.update(total - remainingOffsets, `(${redriven} sent back)`))
+    }
+  })
+  ;(await display)?.stop()
+  const { error, ...counts } = result
+  const [document, text] = [{ group: name, ...counts }, redriveText(name, result)]
+  return error === undefined ? run.print(document, () => text) : failWith(run, error, document, text)
+}
+
+/** Reports a partial result together with its error. In JSON, both are one document. */
+async function failWith(
+  run: CommandRun,
+  error: Error,
+  document: Record<string, unknown>,
+  text: string
+): Promise<ExitCode> {
+  if (!run.json) await run.io.out(text)
+  return run.fail(error, document)
+}
+
+async function remove(run: CommandRun, name: string, { yes }: Confirmable): Promise<void> {
+  const { admin } = await run.connect()
+  const { deadPending, inFlight, ready, waiting } = await admin.describeQueue(name)
+  const unfinished = ready + inFlight + waiting + deadPending
+  const records = `${unfinished} unfinished record${unfinished === 1 ? '' : 's'}`
+  if (!(await run.confirm(`this deletes queue ${name}, which has ${records}`, yes))) return
+  await admin.deleteQueue(name)
+  await run.print({ group: name, unfinished }, () => `deleted queue ${name}\n`)
+}

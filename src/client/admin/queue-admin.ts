@@ -1,0 +1,98 @@
+// The admin operations for queues. A request can go to any broker, which forwards it to the group coordinator.
+
+import { weirError, WeirError } from '../../base/error-code.ts'
+import type { Method } from '../../ports.ts'
+import type { QueueSummary as WireSummary, RedriveCursor } from '../../rpc/messages.ts'
+import { methods } from '../../rpc/protos.ts'
+import { errorOf } from '../../rpc/status-codec.ts'
+import { integerOption, TIMEOUT_MS } from '../arguments/numeric-options.ts'
+import type { ClusterClient } from '../cluster/cluster-client.ts'
+import type { QueueDescription, QueueSummary, RedriveOptions, RedriveResult, SkippedDeadLetter } from './queue-types.ts'
+
+const LIMIT = { name: 'limit', min: 1, max: Number.MAX_SAFE_INTEGER, defaultValue: Number.MAX_SAFE_INTEGER }
+const STEP_RECORDS = 1_000
+const SKIPPED_LISTED_MAX = 1_000
+const STALL_RETRY_MS = 100
+
+export async function listQueues(cluster: ClusterClient): Promise<readonly QueueSummary[]> {
+  return (await call(cluster, methods.queues.listQueues, {})).queues.map(toSummary)
+}
+
+export async function describeQueue(cluster: ClusterClient, group: string): Promise<QueueDescription> {
+  const { deadLetterTopic, partitions, summary, workers } = await call(cluster, methods.queues.describeQueue, { group })
+  return {
+    ...toSummary(summary!),
+    deadLetterTopic: deadLetterTopic ?? undefined,
+    workers,
+    partitions: partitions.map(({ counts, deadLetterStatus, status, ...partition }) => ({
+      ...partition,
+      ...counts!,
+      deadLetterError: errorOf(deadLetterStatus),
+      error: errorOf(status)
+    }))
+  }
+}
+
+export async function deleteQueue(cluster: ClusterClient, group: string): Promise<void> {
+  await call(cluster, methods.queues.deleteQueue, { group })
+}
+
+/** Rejects only if the redrive cannot start. A later error is part of the result, so that the counts are not lost. */
+export async function redriveQueue(
+  cluster: ClusterClient,
+  group: string,
+  options: RedriveOptions = {}
+): Promise<RedriveResult> {
+  const limit = integerOption(options.limit, LIMIT)
+  const stallMs = integerOption(options.stallTimeoutMs, {
+    ...TIMEOUT_MS,
+    name: 'stallTimeoutMs',
+    defaultValue: cluster.timeoutMs
+  })
+  const begin = () => call(cluster, methods.queues.redriveQueue, { group, cursor: null, limit: 0 })
+  const first = await begin()
+  let { cursor } = first
+  const totalOffsets = offsetsIn(cursor)
+  const progress = { redriven: 0, skipped: 0, totalOffsets, remainingOffsets: totalOffsets }
+  const skippedLetters: SkippedDeadLetter[] = []
+  let expiredOffsets = 0
+  let error: WeirError | undefined
+  let progressMs = cluster.nowMs
+  try {
+    while (cursor !== null && progress.redriven < limit && options.signal?.aborted !== true) {
+      const request = { group, cursor, limit: Math.min(limit - progress.redriven, STEP_RECORDS) }
+      const step = await call(cluster, methods.queues.redriveQueue, request)
+      cursor = step.cursor
+      const remainingOffsets = offsetsIn(cursor)
+      const hasProgress = step.redriven + step.skipped.length > 0 || remainingOffsets < progress.remainingOffsets
+      progress.redriven += step.redriven
+      progress.skipped += step.skipped.length
+      progress.remainingOffsets = remainingOffsets
+      expiredOffsets += step.expiredOffsets
+      skippedLetters.push(...step.skipped.slice(0, SKIPPED_LISTED_MAX - skippedLetters.length))
+      options.onProgress?.({ ...progress })
+      if (hasProgress) progressMs = cluster.nowMs
+      else if (cluster.nowMs - progressMs < stallMs) await cluster.lifetime.sleep(STALL_RETRY_MS)
+      else
+        throw errorOf(step.status) ?? weirError('REQUEST_TIMED_OUT', `the redrive made no progress for ${stallMs} ms`)
+    }
+    // A redrive that finds nothing to read removes the skipped and deleted letters from the queue's count.
+    if (cursor === null && totalOffsets > 0) await begin()
+  } catch (caught) {
+    if (!(caught instanceof WeirError)) throw caught
+    error = caught
+  }
+  return { deadLetterTopic: first.deadLetterTopic, ...progress, skippedLetters, expiredOffsets, error }
+}
+
+function offsetsIn(cursor: RedriveCursor | null): number {
+  return (cursor?.ranges ?? []).reduce((sum, { endOffset, offset }) => sum + endOffset - offset, 0)
+}
+
+function toSummary({ counts, ...summary }: WireSummary): QueueSummary {
+  return { ...summary, ...counts! }
+}
+
+function call<Req, Res>(cluster: ClusterClient, method: Method<Req, Res>, request: Req): Promise<Res> {
+  return cluster.callBroker(method, request, cluster.nowMs + cluster.timeoutMs)
+}

@@ -1,0 +1,123 @@
+// The public types of the admin operations for queues.
+
+import type { WeirError } from '../../base/error-code.ts'
+import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { GroupMember, GroupReset, GroupResetOptions, ResetTarget } from '../group/group-types.ts'
+
+/** All methods need feature level 2. */
+export interface QueueAdmin {
+  /** Lists the queues that the caller may describe, with their total counts, sorted by name. */
+  listQueues(): Promise<readonly QueueSummary[]>
+  /** Returns the workers and the counts of a queue. Rejects with GROUP_ID_NOT_FOUND if the queue does not exist. */
+  describeQueue(group: string): Promise<QueueDescription>
+  /**
+   * Sets the start offsets of a queue, and forgets the attempts and backoffs in those partitions. This is a dry run
+   * unless `execute` is set. With `execute`, fails with NON_EMPTY_GROUP if the queue has workers.
+   */
+  resetQueue(group: string, to: ResetTarget, options?: GroupResetOptions): Promise<GroupReset>
+  /**
+   * Sends the queue's dead letters back to it, starting where the last redrive stopped. Other readers of the topic see
+   * no duplicates. Check the `error` of the result, which is set if the redrive stopped early.
+   */
+  redriveQueue(group: string, options?: RedriveOptions): Promise<RedriveResult>
+  /** Deletes a queue that has no workers. Its topics and its dead-letter topic are not changed. */
+  deleteQueue(group: string): Promise<void>
+}
+
+/** The number of records in each state. Offsets without a record count as ready until a worker has passed them. */
+export interface QueueCounts {
+  readonly ready: number
+  /** The records that workers hold. */
+  readonly inFlight: number
+  /** The records that wait for their backoff to end. */
+  readonly waiting: number
+  /** The records that have failed for good, and are yet to be written to the dead-letter topic. */
+  readonly deadPending: number
+  /** The records that were written to the dead-letter topic and have not been redriven. */
+  readonly dead: number
+  /** The unfinished records that retention will delete soon, because they have reached 80% of its time or size limit. */
+  readonly expiring: number
+  /** The age of the oldest unfinished record. It is 0 if there is none, and -1 if that record has no timestamp. */
+  readonly oldestMs: number
+}
+
+export interface QueueSummary extends QueueCounts {
+  readonly group: string
+  /** Empty or Stable. */
+  readonly state: string
+  /** The broker id of the group coordinator. */
+  readonly coordinator: number
+  readonly workerCount: number
+  /** The topics to which the workers subscribe, or in which the queue has a position. */
+  readonly topics: readonly string[]
+  /** The number of partitions whose leaders are unavailable. Their counts are incomplete. */
+  readonly unavailablePartitions: number
+}
+
+export interface QueuePartition extends TopicPartition, QueueCounts {
+  /** The lowest offset that is not finished, or -1 if the queue has no position in the partition yet. */
+  readonly startOffset: number
+  /** The high watermark, or -1 if it is unknown. */
+  readonly endOffset: number
+  /** True if no new record is delivered, because `share.partition.max.record.locks` records are unfinished. */
+  readonly atLimit: boolean
+  /** If `expiring` is not 0, the topic setting that causes it: `retention.ms` or `retention.bytes`. */
+  readonly expiringSetting: string
+  /** Why the last write to the dead-letter topic failed. */
+  readonly deadLetterError: WeirError | undefined
+  /** Set if the leader is unavailable. The counts then cover only the records that have been delivered before. */
+  readonly error: WeirError | undefined
+}
+
+export interface QueueDescription extends QueueSummary {
+  /** Empty if the queue has no dead-letter topic. Undefined if the caller may not describe the group's settings. */
+  readonly deadLetterTopic: string | undefined
+  readonly workers: readonly GroupMember[]
+  readonly partitions: readonly QueuePartition[]
+}
+
+export interface RedriveOptions {
+  /** The maximum number of records to send back. Default: no limit. */
+  readonly limit?: number
+  /**
+   * How long to wait without any progress, for example until workers have made room in the queue. Default: the
+   * connection's `timeoutMs`.
+   */
+  readonly stallTimeoutMs?: number
+  /** Stops the redrive after the current step. The call then resolves with the progress so far. */
+  readonly signal?: AbortSignal
+  /** Called after each step. */
+  readonly onProgress?: (progress: RedriveProgress) => void
+}
+
+export interface RedriveProgress {
+  /** The number of records that were sent back. */
+  readonly redriven: number
+  /** The number of the queue's dead letters that cannot be sent back. Later redrives do not try them again. */
+  readonly skipped: number
+  /** The number of offsets of the dead-letter topic that the redrive covers. They may belong to other queues too. */
+  readonly totalOffsets: number
+  /** The number of those offsets that are left. It is 0 once the redrive is complete. */
+  readonly remainingOffsets: number
+}
+
+export interface RedriveResult extends RedriveProgress {
+  readonly deadLetterTopic: string
+  /** The first 1,000 dead letters that were skipped. */
+  readonly skippedLetters: readonly SkippedDeadLetter[]
+  /** The number of offsets that were deleted from the dead-letter topic before any redrive of this queue read them. */
+  readonly expiredOffsets: number
+  /** Why the redrive stopped early. Another redrive continues where this one stopped. */
+  readonly error: WeirError | undefined
+}
+
+/** A dead letter that cannot be sent back, by its position in the dead-letter topic. */
+export interface SkippedDeadLetter {
+  readonly partition: number
+  readonly offset: number
+  /**
+   * `record-deleted` (by retention or compaction), `topic-deleted` (or re-created), `not-in-queue` (the queue has no
+   * position in the partition) or `invalid-headers`.
+   */
+  readonly reason: string
+}

@@ -1,0 +1,138 @@
+// Tells why a queue makes no progress or may lose records, from what `queue-observer.ts` collects. It performs no I/O.
+
+import { ErrorCode, WeirError } from '../../base/error-code.ts'
+import type { Diagnosis, Finding, QueueDescription, QueuePartition } from '../types.ts'
+import { conclude, mergePartitions } from './findings.ts'
+import { undescribed } from './group-assessment.ts'
+import { partitionName } from './group-observer.ts'
+import type { QueueObservation } from './queue-observer.ts'
+import { command, count, durationText, sentence } from './wording.ts'
+
+export function assessQueue(observation: QueueObservation): Diagnosis {
+  const { description: queue, group, skipped } = observation
+  const subject = `queue ${group}`
+  if (queue instanceof WeirError) {
+    const nextStep = 'Run `weir queue list`. A queue exists from the start of its first worker until it is deleted.'
+    const findings: Finding[] =
+      queue.code === ErrorCode.GROUP_ID_NOT_FOUND
+        ? [{ code: 'not-found', severity: 'error', message: sentence(queue.message), nextStep }]
+        : undescribed(observation, queue)
+    return conclude(subject, 'The queue could not be described.', findings, skipped)
+  }
+  const byPartition = queue.partitions.flatMap((one) =>
+    assessPartition(queue, one).map((finding) => ({ ...finding, topic: one.topic, partitions: [one.partition] }))
+  )
+  const findings = [
+    ...assessWorkers(queue),
+    ...mergePartitions(byPartition),
+    ...assessDeadLetters(queue, observation.isDeadLetterTopicMissing)
+  ]
+  return conclude(subject, summaryOf(queue), findings, skipped)
+}
+
+function summaryOf({ dead, inFlight, oldestMs, ready, waiting, workerCount }: QueueDescription): string {
+  return (
+    `The queue has ${count(workerCount, 'worker')}, ${count(ready, 'ready record')}, ${inFlight} in flight, ` +
+    `${waiting} waiting and ${count(dead, 'dead letter')}.` +
+    (oldestMs > 0 ? ` Its oldest unfinished record is ${durationText(oldestMs)} old.` : '')
+  )
+}
+
+function assessWorkers({ inFlight, ready, waiting, workerCount }: QueueDescription): Finding[] {
+  if (workerCount === 0) {
+    const hasWork = ready + waiting > 0
+    return [
+      {
+        code: 'no-workers',
+        severity: hasWork ? 'error' : 'info',
+        message: `The queue has no workers${hasWork ? ` to process its ${count(ready + waiting, 'record')}` : ''}.`,
+        ...(hasWork && { nextStep: 'Start a worker, or check the logs of the workers that should be running.' })
+      }
+    ]
+  }
+  if (waiting === 0 || ready + inFlight > 0) return []
+  return [
+    {
+      code: 'all-records-waiting',
+      severity: 'warning',
+      message: `The workers are idle, because every unfinished record (${waiting}) is waiting to be retried.`,
+      nextStep: "Check the workers' logs for the errors. `share.retry.backoff.max.ms` limits the backoff."
+    }
+  ]
+}
+
+function assessPartition({ group, workerCount }: QueueDescription, partition: QueuePartition): Finding[] {
+  const { atLimit, deadPending, error, expiring, expiringSetting, inFlight, ready, topic, waiting } = partition
+  const name = partitionName(partition)
+  const findings: Finding[] = []
+  if (error !== undefined) {
+    findings.push({
+      code: error.code === ErrorCode.LEADER_NOT_AVAILABLE ? 'no-leader' : 'leader-unreachable',
+      severity: 'error',
+      message: sentence(`the queue cannot read ${name}, or its counts are unknown: ${error.message}`),
+      nextStep: `Run ${command('explain', name)}.`
+    })
+  }
+  if (atLimit && ready > 0 && workerCount > 0) {
+    const raise = command('config alter group', group, '--set share.partition.max.record.locks=N')
+    findings.push({
+      code: 'unfinished-limit-reached',
+      // Workers that are merely busy also reach the limit.
+      severity: waiting + deadPending > inFlight ? 'warning' : 'info',
+      message:
+        `No new record of ${name} is delivered, because it has reached the limit on unfinished records: ` +
+        `${inFlight} in flight, ${waiting} waiting and ${count(deadPending, 'pending dead letter')}.`,
+      nextStep: `Fix the cause of any failures, add partitions, or raise the limit with ${raise}.`
+    })
+  }
+  if (expiring > 0) {
+    findings.push({
+      code: 'records-expiring',
+      severity: 'warning',
+      message: `Retention (${expiringSetting}) will soon delete ${count(expiring, 'unfinished record')} of ${name}.`,
+      nextStep: `Add workers, or keep records longer with ${command('config alter topic', topic, `--set ${expiringSetting}=N`)}.`
+    })
+  }
+  return findings
+}
+
+function assessDeadLetters(queue: QueueDescription, isTopicMissing: boolean): Finding[] {
+  const { dead, deadLetterTopic, deadPending, group, partitions } = queue
+  const configure = command('config alter group', group, '--set errors.deadletterqueue.topic.name=dlq.NAME')
+  if (deadLetterTopic === '') {
+    const message = 'The queue has no dead-letter topic, so records that are rejected or keep failing are discarded.'
+    return [{ code: 'no-dead-letter-topic', severity: 'info', message, nextStep: `To keep them, run ${configure}.` }]
+  }
+  const held = `The queue holds ${count(deadPending, 'failed record')} until the topic accepts them.`
+  if (deadLetterTopic !== undefined && isTopicMissing) {
+    const create = command('topic create', deadLetterTopic)
+    return [
+      {
+        code: 'dead-letter-topic-missing',
+        severity: deadPending > 0 ? 'error' : 'warning',
+        message: `The dead-letter topic ${deadLetterTopic} does not exist.${deadPending > 0 ? ` ${held}` : ''}`,
+        nextStep: `Run ${create}.`
+      }
+    ]
+  }
+  const error = partitions.find((one) => one.deadPending > 0 && one.deadLetterError !== undefined)?.deadLetterError
+  if (error !== undefined) {
+    return [
+      {
+        code: 'dead-letters-blocked',
+        severity: 'error',
+        message: `${sentence(`dead letters cannot be written: ${error.message}`)} ${held}`,
+        nextStep: `${sentence(error.hint ?? 'fix the topic')} To use another topic, run ${configure}.`
+      }
+    ]
+  }
+  if (dead === 0) return []
+  return [
+    {
+      code: 'dead-letters',
+      severity: 'info',
+      message: `The queue has ${count(dead, 'dead letter')}.`,
+      nextStep: `After fixing the cause, run ${command('queue redrive', group)}.`
+    }
+  ]
+}

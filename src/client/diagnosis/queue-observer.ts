@@ -1,0 +1,48 @@
+// Collects the input of `assessQueue`.
+
+import { ErrorCode, WeirError } from '../../base/error-code.ts'
+import type { ClusterClient } from '../cluster/cluster-client.ts'
+import { failureReason } from '../errors.ts'
+import { methods } from '../../rpc/protos.ts'
+import { errorOf } from '../../rpc/status-codec.ts'
+import type { Admin, HealthReport, QueueDescription, SkippedCheck } from '../types.ts'
+import { OptionalChecks } from './optional-checks.ts'
+
+const DEAD_LETTER_CHECK = 'the dead-letter topic'
+
+export interface QueueObservation {
+  readonly group: string
+  readonly description: QueueDescription | WeirError
+  /** True if the queue names a dead-letter topic that does not exist. */
+  readonly isDeadLetterTopicMissing: boolean
+  /** Collected only if the queue could not be described. */
+  readonly health: HealthReport | undefined
+  readonly skipped: readonly SkippedCheck[]
+}
+
+export async function observeQueue(client: ClusterClient, admin: Admin, group: string): Promise<QueueObservation> {
+  await client.start(client.nowMs + client.timeoutMs)
+  const checks = new OptionalChecks(client)
+  const description = await checks.settle(admin.describeQueue(group))
+  const isDescribed = !(description instanceof WeirError)
+  return {
+    group,
+    description,
+    isDeadLetterTopicMissing: isDescribed && (await isMissing(client, checks, description.deadLetterTopic)),
+    health: !isDescribed && description.retriable ? await checks.health() : undefined,
+    skipped: checks.skipped
+  }
+}
+
+/** Asks a broker instead of the controller, so that the check works without a quorum. */
+async function isMissing(client: ClusterClient, checks: OptionalChecks, topic: string | undefined): Promise<boolean> {
+  if (topic === undefined) checks.skip(DEAD_LETTER_CHECK, 'not authorized to describe the settings of the group')
+  if (topic === undefined || topic === '') return false
+  const metadata = await checks.run(DEAD_LETTER_CHECK, () =>
+    client.callBroker(methods.data.getMetadata, { topics: [topic] }, client.nowMs + client.timeoutMs)
+  )
+  const error = errorOf(metadata?.topics[0]?.status)
+  if (error?.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return true
+  if (error !== undefined) checks.skip(DEAD_LETTER_CHECK, failureReason(error))
+  return false
+}

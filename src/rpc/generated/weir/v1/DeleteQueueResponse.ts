@@ -1,0 +1,8 @@
+// Original file: proto/queues.proto
+
+
+export interface DeleteQueueResponse {
+}
+
+export interface DeleteQueueResponse__Output {
+}

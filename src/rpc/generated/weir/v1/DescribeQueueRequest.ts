@@ -1,0 +1,10 @@
+// Original file: proto/queues.proto
+
+
+export interface DescribeQueueRequest {
+  'group'?: (string);
+}
+
+export interface DescribeQueueRequest__Output {
+  'group': (string);
+}

@@ -1,0 +1,21 @@
+// Original file: proto/replica.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface InspectedShare {
+  'group'?: (string);
+  'topic'?: (string);
+  'topicId'?: (string);
+  'partition'?: (number);
+  'startOffset'?: (number | string | Long);
+  'resume'?: (boolean);
+}
+
+export interface InspectedShare__Output {
+  'group': (string);
+  'topic': (string);
+  'topicId': (string);
+  'partition': (number);
+  'startOffset': (number);
+  'resume': (boolean);
+}

@@ -1,0 +1,22 @@
+// Original file: proto/replica.proto
+
+import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from '../../weir/v1/Status.ts';
+import type { Long } from '@grpc/proto-loader';
+
+export interface LoadedShare {
+  'ready'?: (number | string | Long);
+  'inFlight'?: (number | string | Long);
+  'waiting'?: (number | string | Long);
+  'deadPending'?: (number | string | Long);
+  'deadLetters'?: (number | string | Long);
+  'deadLetterStatus'?: (_weir_v1_Status | null);
+}
+
+export interface LoadedShare__Output {
+  'ready': (number);
+  'inFlight': (number);
+  'waiting': (number);
+  'deadPending': (number);
+  'deadLetters': (number);
+  'deadLetterStatus': (_weir_v1_Status__Output | null);
+}

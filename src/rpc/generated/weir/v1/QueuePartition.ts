@@ -1,0 +1,29 @@
+// Original file: proto/queues.proto
+
+import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from '../../weir/v1/Status.ts';
+import type { QueueCounts as _weir_v1_QueueCounts, QueueCounts__Output as _weir_v1_QueueCounts__Output } from '../../weir/v1/QueueCounts.ts';
+import type { Long } from '@grpc/proto-loader';
+
+export interface QueuePartition {
+  'topic'?: (string);
+  'partition'?: (number);
+  'status'?: (_weir_v1_Status | null);
+  'startOffset'?: (number | string | Long);
+  'endOffset'?: (number | string | Long);
+  'counts'?: (_weir_v1_QueueCounts | null);
+  'atLimit'?: (boolean);
+  'deadLetterStatus'?: (_weir_v1_Status | null);
+  'expiringSetting'?: (string);
+}
+
+export interface QueuePartition__Output {
+  'topic': (string);
+  'partition': (number);
+  'status': (_weir_v1_Status__Output | null);
+  'startOffset': (number);
+  'endOffset': (number);
+  'counts': (_weir_v1_QueueCounts__Output | null);
+  'atLimit': (boolean);
+  'deadLetterStatus': (_weir_v1_Status__Output | null);
+  'expiringSetting': (string);
+}

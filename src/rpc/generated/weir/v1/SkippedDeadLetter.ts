@@ -1,0 +1,15 @@
+// Original file: proto/queues.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface SkippedDeadLetter {
+  'partition'?: (number);
+  'offset'?: (number | string | Long);
+  'reason'?: (string);
+}
+
+export interface SkippedDeadLetter__Output {
+  'partition': (number);
+  'offset': (number);
+  'reason': (string);
+}
