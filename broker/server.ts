@@ -27,6 +27,7 @@ import { createCoordinators, type Coordinators } from './wiring/coordinators.ts'
 import { createFilePublication } from './wiring/file-publication.ts'
 import { GroupLagMetrics } from './wiring/group-lag.ts'
 import { openListeners, type BrokerListeners } from './wiring/listeners.ts'
+import { createQueueMetrics } from './wiring/queue-metrics.ts'
 import { followFeatureLevel } from './wiring/feature-level.ts'
 import { createLoadReporter } from './wiring/create-load-reporter.ts'
 import { openLogs } from './wiring/logs.ts'
@@ -157,7 +158,8 @@ async function createComponents(
   const logEndReports = new LogEndReports({ brokerId, timers, logger, link, metadata, replicas, brokerEpoch })
   const loadReporter = createLoadReporter(config, ports, membership, logs, replicas)
   const { groups } = coordinators
-  const groupLag = new GroupLagMetrics({ clock, timers, metrics, onInternalError, groups, brokerCalls })
+  const queues = createQueueMetrics(config, ports, membership, security.access, groups)
+  const groupLag = new GroupLagMetrics({ clock, timers, metrics, onInternalError, groups, brokerCalls, queues })
   sampleBrokerMetrics(config, ports, replicas, coordinators)
   const directory = new DataDirectoryMonitor({
     dir: config['data.dir'],

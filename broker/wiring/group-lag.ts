@@ -24,6 +24,8 @@ export interface GroupLagDependencies extends BoundaryDependencies {
   readonly metrics: Metrics
   readonly groups: GroupCoordinator
   readonly brokerCalls: BrokerCalls
+  /** The gauges of queues, which are measured at the same times. */
+  readonly queues?: { measure(): Promise<void> }
 }
 
 interface LagLabels extends Readonly<Record<string, string>> {
@@ -51,7 +53,7 @@ export class GroupLagMetrics {
   start(): void {
     this.#timer = this.#boundary.after(INTERVAL_MS, () => {
       this.#boundary.spawn(
-        this.measure().finally(() => {
+        Promise.all([this.measure(), this.#deps.queues?.measure()]).finally(() => {
           if (!this.#closed) this.start()
         })
       )

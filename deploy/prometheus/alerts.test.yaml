@@ -301,6 +301,59 @@ tests:
         exp_samples:
           - { labels: '{job="bad", group="billing", topic="orders"}', value: 1 }
 
+  - name: WeirQueueLagging
+    interval: 1m
+    input_series:
+      - series: 'weir_queue_oldest_ms{job="bad", instance="a", group="mail", topic="jobs"}'
+        values: 400000x40
+      - series: 'weir_queue_jobs{job="bad", instance="a", group="mail", topic="jobs", state="ready"}'
+        values: 5x40
+      - series: 'weir_queue_oldest_ms{job="healthy", instance="a", group="mail", topic="jobs"}'
+        values: 290000x40
+      - series: 'weir_queue_jobs{job="healthy", instance="a", group="mail", topic="jobs", state="ready"}'
+        values: 5x40
+      - series: 'weir_queue_oldest_ms{job="retrying", instance="a", group="mail", topic="jobs"}'
+        values: 400000x40
+      - series: 'weir_queue_jobs{job="retrying", instance="a", group="mail", topic="jobs", state="ready"}'
+        values: 0x40
+      - series: 'weir_queue_jobs{job="retrying", instance="a", group="mail", topic="jobs", state="waiting"}'
+        values: 5x40
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirQueueLagging", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad", group="mail", topic="jobs"}', value: 1 }
+
+  - name: WeirQueueRecordsExpiring
+    interval: 1m
+    input_series:
+      - series: 'weir_queue_expiring_jobs{job="bad", instance="a", group="mail", topic="jobs"}'
+        values: 3x40
+      - series: 'weir_queue_expiring_jobs{job="healthy", instance="a", group="mail", topic="jobs"}'
+        values: 0x40
+      - series: 'weir_queue_expiring_jobs{job="brief", instance="a", group="mail", topic="jobs"}'
+        values: 0x29 3 0x9
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirQueueRecordsExpiring", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad", group="mail", topic="jobs"}', value: 1 }
+
+  - name: WeirDeadLettersBlocked
+    interval: 1m
+    input_series:
+      - series: 'weir_queue_blocked_dead_letters{job="bad", instance="a", group="mail", topic="jobs"}'
+        values: 3x40
+      - series: 'weir_queue_blocked_dead_letters{job="healthy", instance="a", group="mail", topic="jobs"}'
+        values: 0x40
+      - series: 'weir_queue_blocked_dead_letters{job="brief", instance="a", group="mail", topic="jobs"}'
+        values: 0x29 3 0x9
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirDeadLettersBlocked", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad", group="mail", topic="jobs"}', value: 1 }
+
   - name: WeirCoordinatorsUnavailable
     interval: 1m
     input_series:

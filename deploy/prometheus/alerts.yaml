@@ -237,6 +237,39 @@ groups:
           next_step: Run `weir explain group GROUP` to see whether the group is stuck or slow.
           runbook: docs/troubleshooting.md#consumers-are-stuck-or-lagging
 
+      - alert: WeirQueueLagging
+        # A record that only waits for its retry is no backlog, so some records must also be ready.
+        expr: >-
+          max by (job, group, topic) (weir_queue_oldest_ms) / 1000 > 300
+          and max by (job, group, topic) (weir_queue_jobs{state="ready"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A queue has ready records, and its oldest record is more than 5 minutes old.
+          description: Queue {{ $labels.group }} is {{ $value | humanizeDuration }} behind on {{ $labels.topic }}.
+          next_step: Run `weir explain queue QUEUE`.
+          runbook: docs/queues.md#operating-queues
+
+      - alert: WeirQueueRecordsExpiring
+        expr: max by (job, group, topic) (weir_queue_expiring_jobs) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Retention will soon delete records that a queue has not processed.
+          description: Queue {{ $labels.group }} is about to lose {{ $value }} records of {{ $labels.topic }}.
+          next_step: Add workers, or raise the topic's retention.
+          runbook: docs/queues.md#retention
+
+      - alert: WeirDeadLettersBlocked
+        expr: max by (job, group, topic) (weir_queue_blocked_dead_letters) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A queue cannot write to its dead-letter topic.
+          description: Queue {{ $labels.group }} holds {{ $value }} failed records of {{ $labels.topic }}.
+          next_step: Run `weir explain queue QUEUE` to see why the topic rejects them.
+          runbook: docs/queues.md#dead-letters
+
       - alert: WeirCoordinatorsUnavailable
         expr: weir_coordinators_unavailable > 0
         for: 5m

@@ -95,7 +95,26 @@ export const BROKER_METRICS: readonly MetricRow[] = [
     'The longest time for which a transaction has held the last stable offset of a partition that this broker ' +
       'leads, in milliseconds since the first scrape that saw it. Includes hanging transactions.'
   ),
-  gauge('weir_transaction_max_timeout_ms', 'The value of transaction.max.timeout.ms.')
+  gauge('weir_transaction_max_timeout_ms', 'The value of transaction.max.timeout.ms.'),
+  gauge(
+    'weir_queue_jobs',
+    'Number of records of a queue in the state ready, in_flight, waiting, dead_pending or dead. The group coordinator ' +
+      'measures the gauges of queues every 10 seconds.',
+    ['group', 'topic', 'state']
+  ),
+  gauge('weir_queue_oldest_ms', 'Age of the oldest unfinished record of a queue in milliseconds, or 0.', [
+    'group',
+    'topic'
+  ]),
+  gauge('weir_queue_expiring_jobs', 'Number of unfinished records that have reached 80% of a retention limit.', [
+    'group',
+    'topic'
+  ]),
+  gauge('weir_queue_blocked_dead_letters', 'Number of failed records that the dead-letter topic does not accept.', [
+    'group',
+    'topic'
+  ]),
+  gauge('weir_queue_workers', 'Number of workers and share consumers of a queue.', ['group'])
 ]
 
 export const SAMPLED_METRICS: readonly MetricRow[] = [...NODE_METRICS, ...ACTIVE_CONTROLLER_METRICS, ...BROKER_METRICS]

@@ -132,11 +132,12 @@ describe('Prometheus', () => {
   })
 })
 
-/** Runs transactions, a consumer group and failing Kafka requests until `signal` is aborted. */
+/** Runs transactions, a consumer group, a queue and failing Kafka requests until `signal` is aborted. */
 async function runLoad(weir: Weir, kafkaAddress: string, signal: AbortSignal): Promise<void> {
   const kafka = await KafkaClient.connect(kafkaAddress)
   const producer = weir.producer({ transactionalId: 'load' })
   const consumer = weir.consumer({ group: 'billing', topics: ['orders'], autoCommit: false })
+  const worker = weir.worker({ group: 'mail', topics: ['orders'] }, () => undefined)
   try {
     while (!signal.aborted) {
       await producer.transaction(async (transaction) => {
@@ -148,6 +149,6 @@ async function runLoad(weir: Weir, kafkaAddress: string, signal: AbortSignal): P
     }
   } finally {
     kafka.close()
-    await Promise.all([producer.close(), consumer.close()])
+    await Promise.all([producer.close(), consumer.close(), worker.close()])
   }
 }

@@ -1,0 +1,110 @@
+// Exports the counts of the queues that this broker coordinates, and warns before retention deletes unfinished records.
+
+import type { Access } from '../../src/access/authorizer.ts'
+import { WeirError } from '../../src/base/error-code.ts'
+import { NODE } from '../../src/base/principal.ts'
+import type { BrokerConfig } from '../../src/config/keys.ts'
+import type { Logger, Metrics, Ports } from '../../src/ports.ts'
+import type { QueuePartition } from '../../src/rpc/messages.ts'
+import { faultOf } from '../../src/rpc/status-codec.ts'
+import { totalOf } from '../listener/grpc/queue/queue-counts.ts'
+import {
+  inspectQueues,
+  type InspectedQueue,
+  type QueueDescriptionDependencies
+} from '../listener/grpc/queue/queue-description.ts'
+import { readQueues, type ShareGroupReader } from '../listener/grpc/queue/stored-queue.ts'
+import type { ClusterMembership } from './membership.ts'
+import { createShareSettings } from './share-settings.ts'
+
+const TIMEOUT_MS = 10_000
+/** The maximum number of queues in one measurement, which limits the number of time series. */
+const QUEUES_MAX = 1_000
+const WARN_EVERY_MS = 60_000
+
+export interface QueueMetricsDependencies extends QueueDescriptionDependencies {
+  readonly logger: Logger
+  readonly metrics: Metrics
+}
+
+type Sample = readonly [name: string, value: number, labels: Readonly<Record<string, string>>]
+
+export function createQueueMetrics(
+  config: BrokerConfig,
+  { clock, logger, metrics, timers }: Ports,
+  { brokerCalls, brokerId, image }: ClusterMembership,
+  access: Access,
+  groups: ShareGroupReader
+): QueueMetrics {
+  const settingsOf = createShareSettings(config, image)
+  return new QueueMetrics({ access, brokerCalls, brokerId, clock, groups, logger, metrics, settingsOf, timers })
+}
+
+export class QueueMetrics {
+  readonly #deps: QueueMetricsDependencies
+  #samples: readonly Sample[] = []
+  #warnedMs = -Infinity
+
+  constructor(deps: QueueMetricsDependencies) {
+    this.#deps = deps
+    deps.metrics.onScrape((samples) => {
+      for (const [name, value, labels] of this.#samples) samples.add(name, value, labels)
+    })
+  }
+
+  async measure(): Promise<void> {
+    const deps = this.#deps
+    const listed = deps.groups.listShareGroups(NODE)
+    try {
+      const stored = await readQueues(
+        deps,
+        listed.ok ? listed.value.slice(0, QUEUES_MAX).map(({ groupId }) => groupId) : [],
+        NODE
+      )
+      const queues = await inspectQueues(deps, stored, TIMEOUT_MS)
+      this.#samples = queues.flatMap(samplesOf)
+      this.#warnAboutRetention(queues)
+    } catch (error) {
+      // A queue has moved to another coordinator. The next measurement no longer lists it.
+      if (!(error instanceof WeirError)) throw error
+    }
+  }
+
+  #warnAboutRetention(queues: readonly InspectedQueue[]): void {
+    const { clock, logger } = this.#deps
+    if (clock.monotonicMs() - this.#warnedMs < WARN_EVERY_MS) return
+    for (const { partitions, summary } of queues) {
+      const first = partitions.find(({ counts }) => counts!.expiring > 0)
+      if (first === undefined) continue
+      this.#warnedMs = clock.monotonicMs()
+      const fields = {
+        group: summary.group,
+        records: summary.counts!.expiring,
+        topic: first.topic,
+        setting: first.expiringSetting
+      }
+      logger.warn('retention will soon delete unprocessed records of a queue', fields)
+    }
+  }
+}
+
+function samplesOf({ partitions, summary: { group, workerCount } }: InspectedQueue): readonly Sample[] {
+  const byTopic = new Map<string, QueuePartition[]>()
+  for (const one of partitions) (byTopic.get(one.topic) ?? byTopic.set(one.topic, []).get(one.topic)!).push(one)
+  const samples: Sample[] = [['weir_queue_workers', workerCount, { group }]]
+  for (const [topic, all] of byTopic) {
+    const { dead, deadPending, expiring, inFlight, oldestMs, ready, waiting } = totalOf(
+      all.map(({ counts }) => counts!)
+    )
+    const blocked = all.filter(({ deadLetterStatus }) => faultOf(deadLetterStatus) !== undefined)
+    const states = { ready, in_flight: inFlight, waiting, dead_pending: deadPending, dead }
+    for (const [state, value] of Object.entries(states))
+      samples.push(['weir_queue_jobs', value, { group, topic, state }])
+    samples.push(
+      ['weir_queue_oldest_ms', Math.max(oldestMs, 0), { group, topic }],
+      ['weir_queue_expiring_jobs', expiring, { group, topic }],
+      ['weir_queue_blocked_dead_letters', totalOf(blocked.map(({ counts }) => counts!)).deadPending, { group, topic }]
+    )
+  }
+  return samples
+}
