@@ -34,6 +34,8 @@ export const paths = {
   groups: '/console/groups',
   group: (id: string, tab?: string, query?: Query) =>
     withQuery(tabPath(`/console/groups/${toSegment(id)}`, tab), query),
+  queues: '/console/queues',
+  queue: (id: string, tab?: string) => tabPath(`/console/queues/${toSegment(id)}`, tab),
   transactions: '/console/transactions',
   transaction: (id: string) => `/console/transactions/${toSegment(id)}`,
   moves: '/console/moves',

@@ -9,6 +9,7 @@ import { diagnosisRoutes } from './diagnosis.ts'
 import { groupRoutes } from './groups.ts'
 import { historyRoutes } from './history.ts'
 import { moveRoutes } from './moves.ts'
+import { queueRoutes } from './queues.ts'
 import { recordRoutes } from './records.ts'
 import { settingRoutes } from './settings.ts'
 import { topicRoutes } from './topics.ts'
@@ -21,6 +22,7 @@ export const AREAS: readonly Hono<ConsoleEnv>[] = [
   groupRoutes,
   historyRoutes,
   moveRoutes,
+  queueRoutes,
   recordRoutes,
   settingRoutes,
   topicRoutes,

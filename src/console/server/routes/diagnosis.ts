@@ -1,4 +1,4 @@
-// The routes that explain a topic, partition, group or broker, and that check the cluster.
+// The routes that explain a topic, partition, group, queue or broker, and that check the cluster.
 
 import { Hono } from 'hono'
 
@@ -15,17 +15,19 @@ export const diagnosisRoutes = new Hono<ConsoleEnv>()
   .get('/doctor', async (c) => c.json(await c.var.weir.admin.doctor()))
 
 function subjectOf(c: ConsoleContext): ExplainSubject {
-  const { broker, group, partition, topic } = queryOf(c, {
+  const { broker, group, partition, queue, topic } = queryOf(c, {
     topic: optional(text(249, 1)),
     partition: ID,
     group: optional(text(GROUP_ID_CHARS_MAX)),
+    queue: optional(text(GROUP_ID_CHARS_MAX, 1)),
     broker: ID
   })
   const subjects = [
     ...(topic === undefined ? [] : [{ topic, partition }]),
     ...(group === undefined ? [] : [{ group }]),
+    ...(queue === undefined ? [] : [{ queue }]),
     ...(broker === undefined ? [] : [{ broker }])
   ]
-  if (subjects.length !== 1) throw badRequest('expected exactly one of topic, group and broker')
+  if (subjects.length !== 1) throw badRequest('expected exactly one of topic, group, queue and broker')
   return subjects[0]!
 }

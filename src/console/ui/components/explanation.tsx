@@ -110,7 +110,7 @@ export function ExplanationBody({ subject, revision, showNotes = false }: Props 
   )
 }
 
-/** A card that explains a topic, partition, group or broker. It loads and refreshes itself. */
+/** A card that explains a topic, partition, group, queue or broker. It loads and refreshes itself. */
 export function Explanation(props: Props) {
   return (
     <section class="card explanation-card" aria-label="Explanation">

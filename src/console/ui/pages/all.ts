@@ -11,6 +11,8 @@ import { GroupPage } from './groups/group-page.tsx'
 import { HistoryPage } from './history/history-page.tsx'
 import { MovesPage } from './moves/moves-page.tsx'
 import { OverviewPage } from './overview/overview-page.tsx'
+import { QueuesPage } from './queues/queue-list.tsx'
+import { QueuePage } from './queues/queue-page.tsx'
 import { TopicPage } from './topic/topic-page.tsx'
 import { TopicsPage } from './topics/topics-page.tsx'
 import { TransactionsPage } from './transactions/transaction-list.tsx'
@@ -32,6 +34,8 @@ export const PAGES: readonly PageRoute[] = [
   // Clients and administration.
   { path: '/console/groups', component: GroupsPage },
   { path: '/console/groups/:id/:tab?', component: GroupPage },
+  { path: '/console/queues', component: QueuesPage },
+  { path: '/console/queues/:id/:tab?', component: QueuePage },
   { path: '/console/transactions', component: TransactionsPage },
   { path: '/console/transactions/:id', component: TransactionPage },
   { path: '/console/moves/:tab?', component: MovesPage },
@@ -42,6 +46,7 @@ export const NAVIGATION: readonly { readonly label: string; readonly href: strin
   { label: 'Overview', href: paths.overview, icon: 'overview' },
   { label: 'Topics', href: paths.topics, icon: 'topic' },
   { label: 'Groups', href: paths.groups, icon: 'group' },
+  { label: 'Queues', href: paths.queues, icon: 'queue' },
   { label: 'Transactions', href: paths.transactions, icon: 'transaction' },
   { label: 'Moves', href: paths.moves, icon: 'move' },
   { label: 'Access', href: paths.access, icon: 'lock' },

@@ -1,0 +1,119 @@
+// The page of one queue: its counts over time, the explanation of its state, its tabs and its actions.
+
+import { useState } from 'preact/hooks'
+
+import type { QueueOverview } from '../../../api/queues.ts'
+import { Button } from '../../components/button.tsx'
+import { Explanation } from '../../components/explanation.tsx'
+import { Card, Page, Stat, Stats, Tabs } from '../../components/page.tsx'
+import { Settings } from '../../components/settings.tsx'
+import { Loaded } from '../../components/states.tsx'
+import { TimeChart } from '../../components/time-chart.tsx'
+import { useQuery, type QueryState } from '../../data/use-query.ts'
+import { useSamples } from '../../data/use-samples.ts'
+import { formatCount, formatNumber } from '../../format.ts'
+import { paths } from '../../paths.ts'
+import { DeleteDialog, RedriveDialog } from './queue-dialogs.tsx'
+import { formatAge } from './queue-parts.tsx'
+import { PartitionsTab, WorkersTab } from './queue-tabs.tsx'
+
+const POLL_MS = 3000
+const SERIES = [
+  ['ready', 'Ready'],
+  ['inFlight', 'In flight'],
+  ['waiting', 'Waiting'],
+  ['dead', 'Dead']
+] as const
+
+export function QueuePage({ id, tab = '' }: { readonly id: string; readonly tab?: string }) {
+  const query = useQuery<QueueOverview>('/queue', { id }, { intervalMs: POLL_MS })
+  const [dialog, setDialog] = useState<'redrive' | 'delete'>()
+  const close = () => setDialog(undefined)
+  const actions = query.data && (
+    <>
+      <Button icon="refresh" writes disabled={query.data.deadLetterTopic === ''} onClick={() => setDialog('redrive')}>
+        Redrive
+      </Button>
+      <Button icon="trash" writes onClick={() => setDialog('delete')}>
+        Delete
+      </Button>
+    </>
+  )
+  return (
+    <Page title={id} parent={{ label: 'Queues', href: paths.queues }} actions={actions}>
+      <Loaded query={query}>
+        {(queue) => (
+          <>
+            <Figures queue={queue} />
+            <Explanation subject={{ queue: id }} revision={revisionOf(queue)} />
+            <CountChart id={id} query={query} />
+            <Tabs
+              label="Queue"
+              current={tab}
+              tabs={[
+                { id: '', label: 'Partitions', count: queue.partitionCount },
+                { id: 'workers', label: 'Workers', count: queue.workerCount },
+                { id: 'settings', label: 'Settings' }
+              ].map((one) => ({ ...one, href: paths.queue(id, one.id) }))}
+            />
+            {tab === 'workers' ? (
+              <WorkersTab id={id} />
+            ) : tab === 'settings' ? (
+              <Settings scope="group" name={id} />
+            ) : (
+              <PartitionsTab id={id} />
+            )}
+            {dialog === 'redrive' && <RedriveDialog queue={queue} onClose={close} />}
+            {dialog === 'delete' && <DeleteDialog queue={queue} onClose={close} />}
+          </>
+        )}
+      </Loaded>
+    </Page>
+  )
+}
+
+function revisionOf({ dead, deadLetterTopic, expiring, ready, workerCount }: QueueOverview): string {
+  return [workerCount, ready === 0, dead === 0, expiring === 0, deadLetterTopic].join()
+}
+
+function Figures({ queue }: { readonly queue: QueueOverview }) {
+  const { dead, deadLetterTopic, expiring, inFlight, ready, unavailablePartitions, waiting, workerCount } = queue
+  const isIncomplete = unavailablePartitions > 0
+  const deadDetail = deadLetterTopic ? (
+    <a href={paths.topic(deadLetterTopic, 'records')}>{deadLetterTopic}</a>
+  ) : (
+    deadLetterTopic === '' && 'no dead-letter topic'
+  )
+  return (
+    <Stats>
+      <Stat
+        label="Ready"
+        value={formatNumber(ready)}
+        tone={isIncomplete ? 'warn' : undefined}
+        detail={isIncomplete ? `unknown for ${formatCount(unavailablePartitions, 'partition')}` : 'records'}
+      />
+      <Stat label="In flight" value={formatNumber(inFlight)} detail={formatCount(workerCount, 'worker')} />
+      <Stat label="Waiting" value={formatNumber(waiting)} detail="for a retry" />
+      <Stat label="Dead" value={formatNumber(dead)} detail={deadDetail} />
+      <Stat
+        label="Oldest"
+        value={formatAge(queue)}
+        tone={expiring > 0 ? 'warn' : undefined}
+        detail={expiring > 0 ? `${formatNumber(expiring)} close to retention` : 'unfinished record'}
+      />
+    </Stats>
+  )
+}
+
+function CountChart({ id, query }: { readonly id: string; readonly query: QueryState<QueueOverview> }) {
+  // Incomplete counts are a gap in the chart, because they would look like progress.
+  const samples = useSamples(`queue:${id}`, query, ({ dead, inFlight, ready, unavailablePartitions, waiting }) =>
+    unavailablePartitions > 0 ? undefined : { ready, inFlight, waiting, dead }
+  )
+  const series = SERIES.map(([key, label]) => ({ label, values: samples.map(({ value }) => value?.[key] ?? null) }))
+  return (
+    <Card title="Records over time" description="Sampled while this page is open.">
+      <TimeChart label="Records over time" timesMs={samples.map(({ timeMs }) => timeMs)} series={series} height={120} />
+    </Card>
+  )
+}
