@@ -109,7 +109,7 @@ export class ShareGroup {
     if (member.subscription.size === 0) this.#subscriptions.delete(member.subscription.key)
   }
 
-  #nextEpoch(): ShareRecord {
+  nextEpoch(): ShareRecord {
     return { kind: 'shareGroup', group: this.id, value: { epoch: this.#epoch + 1 } }
   }
 
@@ -152,7 +152,7 @@ export class ShareGroup {
     const isChanged = sent === undefined || !samePartitions(sent.assignment, assignment)
     // A new assignment always comes with a new epoch, so the next heartbeat shows whether the response has arrived.
     const needsEpoch = (isChanged && sent?.epoch === this.#epoch) || (haveTopicsChanged && written === undefined)
-    const bumped = needsEpoch ? this.#context.write([this.#nextEpoch()]) : undefined
+    const bumped = needsEpoch ? this.#context.write([this.nextEpoch()]) : undefined
     if (bumped?.isAppended === false) return (await bumped.replication) as Result<never>
     const epoch = this.#epoch
     // The member's own epoch remains valid until it has sent the new one.
@@ -199,7 +199,7 @@ export class ShareGroup {
     }
     const record: ShareRecord = { kind: 'shareMember', group: this.id, memberId: request.memberId, value }
     if (before?.isWorker !== value.isWorker || (names !== undefined && !areSame(names, before.subscribedTopicNames))) {
-      return [this.#nextEpoch(), record]
+      return [this.nextEpoch(), record]
     }
     return (['rackId', 'clientId', 'clientHost'] as const).some((field) => before[field] !== value[field])
       ? [record]
@@ -208,7 +208,7 @@ export class ShareGroup {
 
   #remove(memberId: string): Promise<Result<undefined>> {
     const tombstone: ShareRecord = { kind: 'shareMember', group: this.id, memberId, value: null }
-    return this.#context.write([tombstone, this.#nextEpoch()]).replication
+    return this.#context.write([tombstone, this.nextEpoch()]).replication
   }
 
   #expire(member: ShareMember): void {

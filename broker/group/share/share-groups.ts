@@ -139,6 +139,7 @@ export class ShareGroups {
       if (topics.get(topicId)?.partitions[partition] === undefined) {
         return err('UNKNOWN_TOPIC_ID', `partition ${partition} of topic id ${topicId.slice(0, 100)} does not exist`)
       }
+      if (sequence === 0) this.#addMissing(found.value, topicId, changed)
       const key = `${topicId} ${partition}`
       const before = changed.get(key)?.value ?? found.value.states.get(topicId, partition)
       const after = afterUpdate(before, update)
@@ -150,6 +151,15 @@ export class ShareGroups {
     // Errors wait too, because a leader gives up its locks when it is fenced.
     const written = await this.#write([...changed.values()])
     return written.ok ? ok(results) : written
+  }
+
+  /** See `StoredStates.missing`. The keys of `records` consist of the topic id and the partition. */
+  #addMissing({ states }: ShareGroup, topicId: string, records: Map<string, ShareRecord>): void {
+    const { length } = this.#context.image().topics.get(topicId)!.partitions
+    if (records.has(`${topicId} ${length - 1}`)) return
+    for (const [partition, value] of states.missing(topicId, length)) {
+      records.set(`${topicId} ${partition}`, states.record(topicId, partition, value))
+    }
   }
 
   // ---- administration ---------------------------------------------------------------------------------------
@@ -178,12 +188,12 @@ export class ShareGroups {
     if (!found.ok) return found
     const { states } = found.value
     const image = this.#context.image()
-    const records = new Map<string, ShareRecord>()
-    if (!this.has(groupId)) records.set('', { kind: 'shareGroup', group: groupId, value: { epoch: 0 } })
+    const records = new Map<string, ShareRecord>([['', found.value.nextEpoch()]])
     const results = positions.map(({ offset, partition, topic }) => {
       const error = checkPartitionExists(image, { topic, partition }) ?? checkOffset(offset)
       if (error === undefined) {
         const topicId = image.topicIdByName.get(topic)!
+        this.#addMissing(found.value, topicId, records)
         const value = afterReset(states.get(topicId, partition), offset)
         records.set(`${topicId} ${partition}`, states.record(topicId, partition, value))
       }

@@ -9,6 +9,7 @@ const FORMER_OWNERS_MAX = 4
 const NO_OWNER = 0
 export const NO_STATE = new Uint8Array(0)
 const UNOPENED: ShareStateRecord = { leaderEpoch: 0, owner: NO_OWNER, formerOwners: [], sequence: 0, state: NO_STATE }
+const AT_START: ShareStateRecord = { ...UNOPENED, state: encodeDeliveryState(stateStartingAt(0)) }
 
 export class StoredStates {
   readonly #groupId: string
@@ -40,6 +41,21 @@ export class StoredStates {
 
   record(topicId: string, partition: number, value: ShareStateRecord | null): ShareRecord {
     return { kind: 'shareState', group: this.#groupId, topicId, partition, value }
+  }
+
+  /**
+   * Returns the records to write before a state in the topic is opened or reset. The topic's last partition always gets
+   * one, so that partitions that are added later can be recognized. Those start at offset 0, because starting at the
+   * latest offset would skip the records that were written before the members found the new partition.
+   */
+  missing(topicId: string, partitionCount: number): readonly (readonly [partition: number, ShareStateRecord])[] {
+    const ofTopic = this.#byTopic.get(topicId)
+    if (ofTopic === undefined) return [[partitionCount - 1, UNOPENED]]
+    const added: [number, ShareStateRecord][] = []
+    for (let partition = partitionCount - 1; partition >= 0 && !ofTopic.has(partition); partition--) {
+      added.push([partition, AT_START])
+    }
+    return added
   }
 
   tombstones(topicId: string): readonly ShareRecord[] {
