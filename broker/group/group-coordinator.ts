@@ -236,7 +236,7 @@ export class GroupCoordinator {
   /** A member whose client uses gRPC is a worker. */
   shareHeartbeat(request: ShareHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatResponse>> {
     return this.#ifMaySubscribe(request, client.principal, async () => {
-      const invalid = checkShareHeartbeat(request, client.clientId)
+      const invalid = checkShareHeartbeat(request, client)
       if (invalid !== undefined) return errFrom(invalid)
       return this.#whenLoaded(client.principal, 'joinGroup', request.groupId, (shard) =>
         callShardAsync(shard, ({ shares }) => shares.heartbeat(request, client), errFrom)

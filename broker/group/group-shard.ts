@@ -294,7 +294,7 @@ export class GroupShard implements Shard<GroupRecord> {
     partitions,
     requireStable = false
   }: OffsetFetchRequest): Promise<Result<readonly FetchedOffset[]>> {
-    if (this.shares.has(groupId)) return errFrom(notConsumerGroup(groupId))
+    // As in Kafka, a share group has no offsets here. Monitoring tools ask for the offsets of every listed group.
     const error = this.groups.get(groupId)?.checkFetch({ groupId, memberId, memberEpoch })
     if (error !== undefined) return errFrom(error)
     const requested = partitions ?? this.#offsets.of(groupId).filter(({ committed }) => this.#topicExists(committed))

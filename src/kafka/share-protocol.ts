@@ -6,3 +6,5 @@ export const ShareSessionEpoch = { OPEN: 0, CLOSE: -1 } as const
 export const AcknowledgeTypeCode = { GAP: 0, ACCEPT: 1, RELEASE: 2, REJECT: 3, RENEW: 4 } as const
 /** The values of `shareAcquireMode` (KIP-1206). */
 export const ShareAcquireMode = { BATCH_OPTIMIZED: 0, RECORD_LIMIT: 1 } as const
+/** The maximum length of a member id in the requests of a share group. */
+export const MEMBER_ID_LENGTH_MAX = 36

@@ -1,8 +1,10 @@
 // The checks of share group requests that do not depend on the group's state, with Kafka's error codes.
 
 import { ErrorCode, fault, type Fault } from '../../../src/base/error-code.ts'
+import { MEMBER_ID_LENGTH_MAX } from '../../../src/kafka/share-protocol.ts'
 import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
 import { checkStoredStrings, JOIN_EPOCH, LEAVE_EPOCH } from '../consumer/consumer-checks.ts'
+import type { GroupClient } from '../requests.ts'
 import type { ShareHeartbeat } from './share-requests.ts'
 
 const SHARE_FEATURE_LEVEL = 2
@@ -13,10 +15,14 @@ export function checkShareGroupsEnabled(image: { readonly featureLevel: number }
   return error && { ...error, code: ErrorCode.UNSUPPORTED_VERSION }
 }
 
-export function checkShareHeartbeat(request: ShareHeartbeat, clientId: string): Fault | undefined {
+export function checkShareHeartbeat(request: ShareHeartbeat, { clientId, protocol }: GroupClient): Fault | undefined {
   const { groupId, memberEpoch, memberId, rackId, subscribedTopicNames } = request
   const invalid = (message: string) => fault('INVALID_REQUEST', message)
   if (memberId.trim() === '') return invalid('memberId must not be empty')
+  // Such a Kafka client could join, but not fetch.
+  if (protocol === 'kafka' && memberId.length > MEMBER_ID_LENGTH_MAX) {
+    return invalid(`invalid member id length of ${memberId.length}: expected 1 to ${MEMBER_ID_LENGTH_MAX}`)
+  }
   if (groupId.trim() === '') return invalid('groupId must not be empty')
   if (rackId?.trim() === '') return invalid('rackId must not be empty')
   if (memberEpoch < LEAVE_EPOCH) return invalid(`invalid member epoch ${memberEpoch}: expected at least ${LEAVE_EPOCH}`)

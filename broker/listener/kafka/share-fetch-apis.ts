@@ -6,7 +6,7 @@ import { getOrCreate } from '../../../src/base/maps.ts'
 import type { BrokerConfig } from '../../../src/config/keys.ts'
 import { shareAcknowledge, shareFetch } from '../../../src/kafka/messages/share-fetch-messages.ts'
 import type { Received, Sent } from '../../../src/kafka/schema.ts'
-import { ShareAcquireMode, ShareSessionEpoch } from '../../../src/kafka/share-protocol.ts'
+import { MEMBER_ID_LENGTH_MAX, ShareAcquireMode, ShareSessionEpoch } from '../../../src/kafka/share-protocol.ts'
 import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
 import type { Timers } from '../../../src/ports.ts'
 import { GROUP_ID_BYTES_MAX } from '../../group/group-coordinator.ts'
@@ -36,8 +36,6 @@ interface Outcome extends PartitionId {
   acknowledgeFault?: Fault | undefined
   acquisition?: Acquisition | undefined
 }
-
-const MEMBER_ID_LENGTH_MAX = 36
 
 export function shareFetchHandlers(deps: ShareFetchDependencies): readonly ApiHandler[] {
   const sessions = new ShareSessions(deps)
