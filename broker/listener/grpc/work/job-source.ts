@@ -197,9 +197,12 @@ export class JobSource {
       deliveries.push(this.#deliver(key, jobs, acquisition))
     }
     // If a size limit ended the round, keep the unused slots until the jobs are sent. That bounds the memory in use.
-    if (left > 0 && this.#ready.size === 0) this.#respond().slots += left
-    else if (left > 0) deliveries.push(Promise.all(deliveries).then(() => void (this.#respond().slots += left)))
-    for (const delivery of deliveries) this.#boundary.spawn(delivery)
+    const returnUnused = () => {
+      if (left > 0) this.#respond().slots += left
+    }
+    const delivered = Promise.all(deliveries)
+    if (this.#ready.size === 0) returnUnused()
+    this.#boundary.spawn(this.#ready.size === 0 ? delivered : delivered.then(returnUnused))
   }
 
   /** Returns the jobs to send, and acknowledges all other acquired offsets. */

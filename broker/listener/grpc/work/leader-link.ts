@@ -191,7 +191,10 @@ export class LeaderLink {
 
   #deliver(job: Job, isIsolated: boolean): void {
     const id = this.#names.has(nameOf(job)) ? this.#owner.deliver(this, job, isIsolated) : undefined
-    if (id !== undefined) return void this.#jobs.set(job.id, { id, topic: job.topic, partition: job.partition })
+    if (id !== undefined) {
+      this.#jobs.set(job.id, { id, topic: job.topic, partition: job.partition })
+      return
+    }
     const delay = isIsolated ? { delayMs: ISOLATION_DELAY_MS } : {}
     this.#unconfirmed.set(job.id, NO_ID)
     this.#settlements.push({ id: job.id, outcome: JobOutcome.RETURN, reason: '', ...delay })
