@@ -53,6 +53,7 @@ export const GENERATED_SECTIONS: Readonly<Record<string, () => string>> = {
     ),
   'data-methods': () => methods('data.proto', 'Data'),
   'groups-methods': () => methods('groups.proto', 'Groups'),
+  'queues-methods': () => methods('queues.proto', 'Queues'),
   'admin-methods': () => methods('admin.proto', 'Admin'),
   'node-methods': () => methods('node.proto', 'Node'),
   'transactions-methods': () => methods('transactions.proto', 'Transactions'),
