@@ -32,7 +32,7 @@ NODE_BINARIES = $(foreach version,$(NODES),.cache/node-$(version)/node_modules/$
 # The drills that `make drill-smoke` runs, and the number of trials of each.
 DRILLS := kill-leader kill-follower kill-controller kill-leader-and-controller pause-leader kill-all disk-full \
 	replace-controllers scale-out \
-	isolate-leader kill-coordinator group-churn transactions bit-rot
+	isolate-leader kill-coordinator group-churn queue transactions bit-rot
 TRIALS ?= 3
 WEIR := node dist/src/cli/main.js
 

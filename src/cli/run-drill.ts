@@ -7,12 +7,13 @@ import { weirError } from '../base/error-code.ts'
 import { nearest } from '../base/spelling.ts'
 import { chooseVolume } from '../drill/disk-full.ts'
 import { runDrill, type DrillOptions, type DrillReport } from '../drill/drill-runner.ts'
+import type { QueueVerdict } from '../drill/queue-trials.ts'
 import { DRILLS, type DrillScript } from '../drill/scripts.ts'
 import type { Spread } from '../drill/statistics.ts'
 import { nodeDisk } from '../os/node-disk.ts'
 import { systemClock, systemTimers } from '../os/system.ts'
 import { BrokerProxies } from './local/broker-proxies.ts'
-import { startDrillMember } from './drill-member/start.ts'
+import { startDrillMember, startDrillWorker } from './drill-member/start.ts'
 import { LocalCluster } from './local/local-cluster.ts'
 import { UsageError } from './parse.ts'
 import { olderRelease, runSeparateTrials, upgradableNodes, UPGRADE_CONTROLLER_CONFIG } from './run-upgrade-drill.ts'
@@ -136,6 +137,7 @@ async function runOnTemporaryCluster(
       ...(options.from !== undefined && { upgradable: upgradableNodes(cluster, options.from) }),
       ...(proxies && { network: proxies }),
       startMember: (topic, group, report) => startDrillMember(cluster.bootstrap, topic, group, report),
+      startWorker: (topic, group, report) => startDrillWorker(cluster.bootstrap, topic, group, report),
       ...(volume === undefined ? {} : { volume })
     })
     return await Promise.race([trials, interrupted])
@@ -165,9 +167,24 @@ function measurementName({ replacement, rot }: DrillReport): string {
   return rot === undefined ? 'unavailable' : 'time from restart to repair'
 }
 
+function formatSpread({ p50, p99, max }: Spread): string {
+  return `p50 ${p50}, p99 ${p99}, max ${max} ms`
+}
+
+function queueRows(queue: QueueVerdict): readonly (readonly [string, string])[] {
+  return [
+    ['never processed', String(queue.unprocessed)],
+    ['processed again', String(queue.processedAgain)],
+    ['accepted twice', String(queue.acceptedTwice)],
+    ['crashed workers', String(queue.crashed)],
+    ['redelivery after a worker was killed', formatSpread(queue.workerKillMs)],
+    ['stall after a leader was killed', formatSpread(queue.leaderKillMs)],
+    ['stall after the coordinator was killed', formatSpread(queue.coordinatorKillMs)]
+  ]
+}
+
 function reportText(report: DrillReport): string {
   const { unavailableMs, metadataCommitMs, restartMs } = report
-  const formatSpread = ({ p50, p99, max }: Spread) => `p50 ${p50}, p99 ${p99}, max ${max} ms`
   return keyValueTable([
     ['drill', report.drill],
     ['trials', String(report.trials)],
@@ -186,6 +203,7 @@ function reportText(report: DrillReport): string {
           ['crashed members', String(report.group.crashed)] as const,
           ['committed offset regressions', String(report.group.wentBack)] as const
         ]),
+    ...(report.queue === undefined ? [] : queueRows(report.queue)),
     ...(report.copy === undefined
       ? []
       : [

@@ -14,6 +14,8 @@ import { IsolationDrill, type BrokerNetwork, type IsolationVerdict } from './iso
 import { isGreen, hasNoViolations, Ledger, type LedgerVerdict } from './ledger.ts'
 import type { DrillMember, GroupVerdict, StartMember } from './group-readers.ts'
 import { DRILL_GROUP, GroupDrill } from './group-trials.ts'
+import { DRILL_QUEUE, QueueDrill, queueFailures, type QueueVerdict } from './queue-trials.ts'
+import type { StartWorker } from './queue-workers.ts'
 import { removeBrokers, scaleFailures, ScaleOutDrill, type ScaleVerdict } from './scale-out.ts'
 import type { DrillScript, ClusterRoles, FaultAction } from './scripts.ts'
 import type { ViolationCounts } from './read-back.ts'
@@ -67,12 +69,15 @@ export interface DrillOptions {
   readonly upgradable?: readonly UpgradableNode[]
   /** Starts a process that consumes `topic` as a member of `group`. Required by the consumer group drills. */
   readonly startMember?: (topic: string, group: string, ...report: Parameters<StartMember>) => DrillMember
+  /** Starts a process that works on `topic` in the queue `group`. Required by the `queue` drill. */
+  readonly startWorker?: (topic: string, group: string, ...report: Parameters<StartWorker>) => DrillMember
   /** Called after each trial. */
   onTrial(trial: number, unavailableMs: number): void
 }
 
 interface DrillFindings extends LedgerVerdict {
   readonly group?: GroupVerdict
+  readonly queue?: QueueVerdict
   /** The violations found in the transactional copy of the topic. */
   readonly copy?: ViolationCounts
   readonly replacement?: ReplacementVerdict
@@ -115,6 +120,7 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   const producer = weir.producer({ acks: 'all', lingerMs: 1 })
   const workload = new Workload({ topic: TOPIC, producer, ledger, rate, clock, timers })
   const group = groupOf(options)
+  const queue = queueOf(options)
   const copiers = options.script.copies === true ? await startCopiers(options) : undefined
   const replacing =
     options.replaceable && new ReplacementDrill({ ...options, cluster: options.replaceable, topic: TOPIC })
@@ -126,6 +132,7 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   const upgrading = upgradeDrill(options, ledger)
   try {
     await group?.start()
+    await queue?.start()
     await bitRot?.start()
     const measured = await runTrials(
       options,
@@ -135,6 +142,7 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
         bitRot ??
         scaling ??
         isolating ??
+        queue ??
         (group && {
           runTrial: (random) => group.runTrial(options.script.groupTarget!, random)
         })
@@ -143,6 +151,7 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
     await workload.stop()
     await producer.close()
     const groupVerdict = await group?.evaluate()
+    const queueVerdict = await queue?.evaluate()
     const found = await ledger.evaluate(weir.consumer({ topics: [TOPIC], from: 'start', until: 'end' }))
     await copiers?.finish()
     const copy =
@@ -153,6 +162,7 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
     const all = {
       ...found,
       ...(groupVerdict && { group: groupVerdict }),
+      ...(queueVerdict && { queue: queueVerdict }),
       ...(copy && { copy }),
       ...(replacing && { replacement: replacing.verdict }),
       ...(upgrading && { upgrade: upgrading.verdict }),
@@ -163,6 +173,7 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
     return buildReport(options, all, measured, workload.failure)
   } finally {
     group?.end()
+    queue?.end()
     await copiers?.stop()
   }
 }
@@ -248,6 +259,7 @@ function buildReport(
     ...((found.group?.unread ?? 0) === 0 ? [] : ['some records were never consumed']),
     ...((found.group?.crashed ?? 0) === 0 ? [] : ['group members exited unexpectedly']),
     ...((found.group?.wentBack ?? 0) === 0 ? [] : ['committed offsets moved backwards']),
+    ...(found.queue === undefined ? [] : queueFailures(found.queue)),
     ...((found.replacement?.wrongVoters ?? 0) === 0 ? [] : ['the quorum did not have the expected members']),
     ...((found.replacement?.metadataLost ?? 0) === 0 ? [] : ['acknowledged metadata changes were lost']),
     ...(found.upgrade?.finalized === 0 ? ['the feature level did not rise'] : []),
@@ -337,14 +349,30 @@ function groupOf(options: DrillOptions): GroupDrill | undefined {
     topic: TOPIC,
     partitions: Array.from({ length: PARTITIONS }, (_, index) => index),
     startMember: (report) => startMember(TOPIC, DRILL_GROUP, report),
-    killBroker: async (id, whileDown) => {
-      const fault: FaultAction = { kind: 'broker', id, signal: 'SIGKILL' }
-      const node = nodeOf(options, 'broker', id)
-      node.kill('SIGKILL')
-      await whileDown()
-      await recover(node, fault)
-    }
+    killBroker: (id, whileDown) => killBroker(options, id, whileDown)
   })
+}
+
+function queueOf(options: DrillOptions): QueueDrill | undefined {
+  const { clock, script, startWorker, timers, weir } = options
+  if (script.usesQueue !== true) return undefined
+  if (startWorker === undefined) throw new Error(`${script.name} needs startWorker`)
+  return new QueueDrill({
+    weir,
+    clock,
+    timers,
+    topic: TOPIC,
+    partitions: Array.from({ length: PARTITIONS }, (_, index) => index),
+    startWorker: (report) => startWorker(TOPIC, DRILL_QUEUE, report),
+    killBroker: (id, whileDown) => killBroker(options, id, whileDown)
+  })
+}
+
+async function killBroker(options: DrillOptions, id: number, whileDown: () => Promise<void>): Promise<void> {
+  const node = nodeOf(options, 'broker', id)
+  node.kill('SIGKILL')
+  await whileDown()
+  await recover(node, { kind: 'broker', id, signal: 'SIGKILL' })
 }
 
 /** Restarts all killed nodes, and resolves with the milliseconds until all of them are ready. */

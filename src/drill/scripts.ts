@@ -39,6 +39,8 @@ export interface DrillScript {
    * being read. For 'coordinator', it measures how long a partition goes without an offset commit.
    */
   readonly groupTarget?: 'member' | 'coordinator'
+  /** Processes the records with queue workers, and kills a worker, a leader and the coordinator in each trial. */
+  readonly usesQueue?: true
   /** Copies the records to another topic in transactions, and checks that each record is copied exactly once. */
   readonly copies?: true
   /** Flips bits in the brokers' segment files, and measures the time until the files are repaired. */
@@ -158,6 +160,13 @@ export const DRILLS: readonly DrillScript[] = [
     about: 'kill -9 a consumer group member, then add a new one, and measure how long consumption stalls',
     limitMs: 800,
     groupTarget: 'member',
+    faults: () => []
+  },
+  {
+    name: 'queue',
+    about: "kill -9 a queue's worker, a partition leader and its coordinator, and measure how long jobs stall",
+    limitMs: 1_000,
+    usesQueue: true,
     faults: () => []
   },
   {

@@ -1,23 +1,22 @@
-// The entry point of a consumer group member in a drill. The process consumes a topic, commits after every poll, and
-// reports reads and commits on stdout. It leaves the group when stdin is closed.
+// The entry point of a consumer group member or a queue worker in a drill. The process reports its progress on stdout,
+// and leaves the group when stdin is closed.
+
+import { setTimeout as sleep } from 'node:timers/promises'
 
 import { WeirError } from '../../base/error-code.ts'
 import { connect } from '../../client/index.ts'
 import type { MemberReport } from '../../drill/group-readers.ts'
+import type { WorkerReport } from '../../drill/queue-workers.ts'
 
-const [bootstrap = '', topic = '', group = ''] = process.argv.slice(2)
+const CONCURRENCY = 200
+/** Each job takes this long, so that a killed worker has unfinished ones. */
+const JOB_MS = 20
+/** One job in this many fails its first attempt, so that some jobs are waiting whenever a broker is killed. */
+const FAILS_EVERY = 100
+
+const [role, bootstrap = '', topic = '', group = ''] = process.argv.slice(2)
 
 const weir = await connect({ bootstrap: bootstrap.split(','), timeoutMs: 30_000 })
-const consumer = weir.consumer({
-  topics: [topic],
-  group,
-  autoCommit: false,
-  onAssigned: (partitions) => {
-    for (const { partition } of partitions) {
-      report({ kind: 'began', partition, offset: consumer.position(topic, partition)! })
-    }
-  }
-})
 const stop = new AbortController()
 process.stdin
   .once('end', () => {
@@ -25,31 +24,68 @@ process.stdin
   })
   .resume()
 
-while (!stop.signal.aborted) {
-  const ends = new Map<number, number>()
-  const read: { kind: 'read'; partition: number; offset: number; end: number }[] = []
-  for (const { offset, partition } of await consumer.poll(100)) {
-    const last = read.at(-1)
-    // Merge consecutive records into one report.
-    if (last?.partition === partition && last.end === offset) last.end++
-    else read.push({ kind: 'read', partition, offset, end: offset + 1 })
-    ends.set(partition, offset + 1)
-  }
-  for (const what of read) report(what)
-  if (ends.size === 0) continue
-  try {
-    await consumer.commit()
-  } catch (error) {
-    // The commit fails if a partition was reassigned. The partition's new owner then reads these records again.
-    if (!(error instanceof WeirError)) throw error
-    continue
-  }
-  const held = new Set(consumer.assignment.map(({ partition }) => partition))
-  for (const [partition, offset] of ends) if (held.has(partition)) report({ kind: 'committed', partition, offset })
-}
-await consumer.close()
+await (role === 'worker' ? work() : consume())
 await weir.close()
 
-function report(what: MemberReport): void {
+async function work(): Promise<void> {
+  const worker = weir.worker(
+    {
+      topics: [topic],
+      group,
+      concurrency: CONCURRENCY,
+      onSettled: ({ error, job: { offset, partition }, outcome }) => {
+        if (outcome === 'accept' && error === undefined) report({ kind: 'accepted', partition, offset })
+      }
+    },
+    async ({ attempt, offset, partition }) => {
+      report({ kind: 'started', partition, offset })
+      await sleep(JOB_MS)
+      const fails = attempt === 1 && offset % FAILS_EVERY === 0
+      report({ kind: fails ? 'failed' : 'processed', partition, offset })
+      if (fails) throw new Error('a planned failure')
+    }
+  )
+  stop.signal.addEventListener('abort', () => void worker.close())
+  await worker.closed
+}
+
+/** Commits after every poll. */
+async function consume(): Promise<void> {
+  const consumer = weir.consumer({
+    topics: [topic],
+    group,
+    autoCommit: false,
+    onAssigned: (partitions) => {
+      for (const { partition } of partitions) {
+        report({ kind: 'began', partition, offset: consumer.position(topic, partition)! })
+      }
+    }
+  })
+  while (!stop.signal.aborted) {
+    const ends = new Map<number, number>()
+    const read: { kind: 'read'; partition: number; offset: number; end: number }[] = []
+    for (const { offset, partition } of await consumer.poll(100)) {
+      const last = read.at(-1)
+      // Merge consecutive records into one report.
+      if (last?.partition === partition && last.end === offset) last.end++
+      else read.push({ kind: 'read', partition, offset, end: offset + 1 })
+      ends.set(partition, offset + 1)
+    }
+    for (const what of read) report(what)
+    if (ends.size === 0) continue
+    try {
+      await consumer.commit()
+    } catch (error) {
+      // The commit fails if a partition was reassigned. The partition's new owner then reads these records again.
+      if (!(error instanceof WeirError)) throw error
+      continue
+    }
+    const held = new Set(consumer.assignment.map(({ partition }) => partition))
+    for (const [partition, offset] of ends) if (held.has(partition)) report({ kind: 'committed', partition, offset })
+  }
+  await consumer.close()
+}
+
+function report(what: MemberReport | WorkerReport): void {
   process.stdout.write(`${JSON.stringify(what)}\n`)
 }

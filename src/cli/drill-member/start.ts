@@ -1,10 +1,11 @@
-// Starts a consumer group member for a drill as a child process.
+// Starts a consumer group member or a queue worker for a drill as a child process.
 
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 
 import type { DrillMember, MemberReport } from '../../drill/group-readers.ts'
+import type { WorkerReport } from '../../drill/queue-workers.ts'
 
 const ENTRY = fileURLToPath(new URL('./main.js', import.meta.url))
 /** The time allowed for a stopping member to leave the consumer group. After this time, its process is killed. */
@@ -16,7 +17,21 @@ export function startDrillMember(
   group: string,
   report: (what: MemberReport) => void
 ): DrillMember {
-  const child = spawn(process.execPath, [ENTRY, bootstrap.join(','), topic, group], {
+  return startProcess(['consumer', bootstrap.join(','), topic, group], report)
+}
+
+export function startDrillWorker(
+  bootstrap: readonly string[],
+  topic: string,
+  group: string,
+  report: (what: WorkerReport) => void
+): DrillMember {
+  return startProcess(['worker', bootstrap.join(','), topic, group], report)
+}
+
+/** `report` must accept the reports of the role in `args`. */
+function startProcess(args: readonly string[], report: (what: MemberReport & WorkerReport) => void): DrillMember {
+  const child = spawn(process.execPath, [ENTRY, ...args], {
     // The child is detached, so that Ctrl-C reaches only the parent. When the parent exits, the child's stdin closes,
     // which stops the child.
     stdio: ['pipe', 'pipe', 'inherit'],
@@ -37,7 +52,7 @@ export function startDrillMember(
   })
   createInterface({ input: child.stdout }).on('line', (line) => {
     // The last line from a killed process may be truncated.
-    if (line.endsWith('}')) report(JSON.parse(line) as MemberReport)
+    if (line.endsWith('}')) report(JSON.parse(line) as MemberReport & WorkerReport)
   })
   return {
     kill: () => {
