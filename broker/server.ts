@@ -87,6 +87,7 @@ export interface BrokerOptions {
     readonly logs: LogManager
     readonly replicas: ReplicaManager
     readonly metadata: MetadataLoader
+    readonly shares: Coordinators['shares']
   }) => void
 }
 
@@ -172,7 +173,7 @@ async function createComponents(
       void exitAfterDirectoryLoss(path, ports, membership, replicas)
     }
   })
-  options.observe?.({ logs, replicas, metadata })
+  options.observe?.({ logs, replicas, metadata, shares: coordinators.shares })
   try {
     const listeners = await openListeners(
       config,

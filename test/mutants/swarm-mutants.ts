@@ -154,5 +154,75 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     tool: 'swarm',
     budget: 200,
     edits: [{ file: 'broker/replica/topic-configs.ts', find: 'this.#cache = new WeakMap()', replace: '' }]
+  },
+  {
+    id: 111,
+    title: 'a dead record is dropped when its dead letter cannot be written',
+    breaks: 'Q1',
+    tool: 'swarm',
+    budget: 100,
+    edits: [
+      {
+        file: 'broker/share/dead-records.ts',
+        find: 'failures = this.fault === undefined ? 0 : failures + 1',
+        replace: 'if (this.fault !== undefined) states.finishDead(states.dead); failures = 1'
+      }
+    ]
+  },
+  {
+    id: 112,
+    title: 'the stored state of a queue omits the records that are in flight',
+    breaks: 'Q1',
+    tool: 'swarm',
+    budget: 100,
+    edits: [
+      {
+        file: 'broker/share/record-states.ts',
+        find: 'const unfinished = this.#runs.map(',
+        replace: 'const unfinished = this.#runs.filter(({ lock }) => lock === undefined).map('
+      }
+    ]
+  },
+  {
+    id: 113,
+    title: 'a member that closes also releases the records of the other members',
+    breaks: 'Q2',
+    tool: 'swarm',
+    budget: 100,
+    edits: [
+      {
+        file: 'broker/share/share-partition.ts',
+        find: 'this.#abandon((lock) => lock.holder === holder)',
+        replace: 'this.#abandon(() => true)'
+      }
+    ]
+  },
+  {
+    id: 114,
+    title: 'an accept is not stored until the delivery state changes for another reason',
+    breaks: 'Q3',
+    tool: 'swarm',
+    budget: 100,
+    edits: [
+      {
+        file: 'broker/share/share-partition.ts',
+        find: 'this.#afterChange(renewals < acks.length)',
+        replace: 'this.#afterChange(failed > 0)'
+      }
+    ]
+  },
+  {
+    id: 115,
+    title: 'an accept is confirmed before the coordinator has stored it',
+    breaks: 'Q3',
+    tool: 'swarm',
+    budget: 100,
+    edits: [
+      {
+        file: 'broker/share/share-partition.ts',
+        find: 'return this.#writer.confirm()',
+        replace: 'return Promise.resolve(undefined)'
+      }
+    ]
   }
 ]

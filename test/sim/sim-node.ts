@@ -4,6 +4,7 @@ import type { MetadataLoader } from '../../broker/cluster/metadata-loader.ts'
 import type { LogManager } from '../../broker/log/log-manager.ts'
 import type { ReplicaManager } from '../../broker/replica/replica-manager.ts'
 import { startBroker, type RunningBroker } from '../../broker/server.ts'
+import type { Shares } from '../../broker/share/share-types.ts'
 import type { ActiveController } from '../../controller/active-controller.ts'
 import type { BrokerSessions } from '../../controller/broker-sessions.ts'
 import type { RaftDriver } from '../../controller/raft-driver.ts'
@@ -34,6 +35,7 @@ export interface BrokerInternals {
   readonly logs: LogManager
   readonly replicas: ReplicaManager
   readonly metadata: MetadataLoader
+  readonly shares: Shares
 }
 export interface ControllerInternals {
   readonly controller: ActiveController

@@ -37,7 +37,8 @@ export const FEATURES = [
   'removed controller',
   'replaced controllers',
   'backup',
-  'restore'
+  'restore',
+  'queues'
 ] as const
 export type Feature = (typeof FEATURES)[number]
 

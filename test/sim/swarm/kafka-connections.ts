@@ -13,6 +13,7 @@ export class KafkaConnections {
   readonly #timeoutMs: number
   /** The idle connections, keyed by broker id. Each request checks one out, so concurrent requests never share one. */
   readonly #idle = new Map<number, KafkaClient>()
+  readonly #busy = new Set<KafkaClient>()
 
   /** `host` is also used as the client id. */
   constructor(swarm: Swarm, host: string, timeoutMs = 3_000) {
@@ -31,15 +32,26 @@ export class KafkaConnections {
     const idle = this.#idle.get(brokerId)
     this.#idle.delete(brokerId)
     const client = idle ?? (await this.#connect(brokerId))
-    const response = await client.send(api, request, this.#timeoutMs, version)
-    this.#idle.get(brokerId)?.close()
-    this.#idle.set(brokerId, client)
-    return response
+    this.#busy.add(client)
+    try {
+      const response = await client.send(api, request, this.#timeoutMs, version)
+      this.#idle.get(brokerId)?.close()
+      this.#idle.set(brokerId, client)
+      return response
+    } finally {
+      this.#busy.delete(client)
+    }
   }
 
   closeIdle(): void {
     for (const client of this.#idle.values()) client.close()
     this.#idle.clear()
+  }
+
+  /** Also closes the connections that have a request in flight. */
+  closeAll(): void {
+    for (const client of this.#busy) client.close()
+    this.closeIdle()
   }
 
   #connect(brokerId: number): Promise<KafkaClient> {

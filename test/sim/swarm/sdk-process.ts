@@ -24,6 +24,8 @@ export interface SdkProcess {
   own<T extends { close(): Promise<void> }>(resource: T): T
   /** Simulates record processing. It usually returns at once, but sometimes it waits or blocks the event loop. */
   work(): Promise<void>
+  /** Kills the process. The program must return at once, because nothing that it waits for will happen. */
+  kill(): void
 }
 
 /** Creates a lazy client, which does not contact any node until it is used. */
@@ -86,14 +88,21 @@ export async function runProcesses(
         script.trace(step, `${isBlocking ? 'blocks' : 'works'} for ${ms} ms`)
         if (isBlocking) lifetime.pausedUntilMs = world.nowMs + ms
         await world.sleep(ms)
+      },
+      kill: () => {
+        script.trace(step, 'is killed')
+        swarm.cluster.network.kill(lifetime)
+        lifetime.alive = false
       }
     }).catch((error: unknown) => {
       script.trace(step, `fails: ${String(error)}`)
       swarm.note(error)
     })
     signal.cancelled = true
-    await closing
-    await weir.close().catch(swarm.note)
+    if (lifetime.alive) {
+      await closing
+      await weir.close().catch(swarm.note)
+    }
     await world.sleep(300)
   }
 }

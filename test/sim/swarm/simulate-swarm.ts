@@ -18,6 +18,7 @@ import { findDueMove } from './move-operations.ts'
 import { Operations } from './operations.ts'
 import { keepReplicaAway, runOutage } from './outage.ts'
 import { Prober } from './prober.ts'
+import { Queue } from './queue.ts'
 import { consumeAlone, consumeInGroup, copyExactlyOnce, produceRecords } from './sdk-programs.ts'
 import { CODEC_NAMES, drawSwarmPlan } from './swarm-plan.ts'
 import { Swarm } from './swarm.ts'
@@ -124,6 +125,11 @@ async function runPhases(swarm: Swarm, nemesis: Nemesis): Promise<void> {
   for (const [name, feature, run] of CLIENTS) {
     if (feature === undefined || swarm.has(feature)) start(name, () => run(swarm))
   }
+  if (swarm.has('queues')) {
+    const queue = new Queue(swarm)
+    start('queue-admin', () => queue.operate())
+    start('queue', () => queue.consume())
+  }
   await world.sleep(plan.warmupMs)
   if (script.take('outage 0')) await runOutage(swarm, prober, script.randomFor('outage'))
   if (swarm.has('absent replica')) start('absence', () => keepReplicaAway(swarm, script.randomFor('absence')))
@@ -134,7 +140,7 @@ async function runPhases(swarm: Swarm, nemesis: Nemesis): Promise<void> {
   swarm.phase = 'draining'
   swarm.writes.check()
   await swarm.expectNo('all admin operations have finished', CAUGHT_UP_WITHIN_MS, () =>
-    running.has('admin') ? '' : undefined
+    ['admin', 'queue-admin'].find((name) => running.has(name))
   )
   await expectSettled(swarm)
   await operations.afterFaults()

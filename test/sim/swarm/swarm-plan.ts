@@ -1,6 +1,8 @@
 // Extends the plan of a regular simulation for swarm mode, by adding random features and the settings that they
 // require.
 
+import { GROUP_KEYS, GROUP_RANGES, type GroupKeyName } from '../../../src/config/group-keys.ts'
+import { DAY_MS } from '../../../src/config/key.ts'
 import { TOPIC_KEYS, type Key } from '../../../src/config/keys.ts'
 import { defaultsOf } from '../../../src/config/topic-default-keys.ts'
 import type { Random } from '../../../src/ports.ts'
@@ -68,6 +70,7 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number, for
     controllerConfig: {
       ...base.controllerConfig,
       ...access,
+      ...(features.has('queues') && widestShareLimits()),
       ...(features.has('finalized upgrade') && { 'initial.feature.level': '1' }),
       ...(features.has('automatic balancing') && { 'balance.interval.ms': '300', 'balance.broker.timeout.ms': '2000' }),
       'move.max.concurrent': pick(script.randomFor('concurrent moves'), ['1', '1', '2'])
@@ -82,6 +85,48 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number, for
       }
     })
   }
+}
+
+/** Returns the controller settings that allow the whole range of every setting of a share group. */
+function widestShareLimits(): Record<string, string> {
+  return Object.fromEntries(
+    [...GROUP_RANGES].flatMap(([name, [minName, maxName]]) => {
+      const key: Key = GROUP_KEYS[name as GroupKeyName]
+      return name.startsWith('share.') && 'min' in key
+        ? [
+            [minName, String(key.min)],
+            [maxName, String(key.max)]
+          ]
+        : []
+    })
+  )
+}
+
+/**
+ * Returns settings for a share group, including both ends of each range. A backoff never exceeds a few seconds. If
+ * `needsRebalances` is true, the partitions of a crashed member are soon reassigned.
+ */
+export function drawQueueSettings(random: Random, needsRebalances: boolean): Record<string, string> {
+  const [backoffMs, backoffMaxMs] = pick(random, [
+    [-1, 2_000],
+    [0, DAY_MS],
+    [100, 1_000],
+    [DAY_MS, 0],
+    [DAY_MS, 2_000]
+  ])
+  const longMs = needsRebalances ? 3_000 : DAY_MS
+  const settings = {
+    'share.record.lock.duration.ms': pick(random, [1_000, 1_000, 3_000, 3_600_000]),
+    'share.delivery.count.limit': pick(random, [1, 2, 5, 1_000]),
+    'share.partition.max.record.locks': pick(random, [1, 5, 100, 10_000]),
+    'share.renew.acknowledge.enable': random.below(4) > 0,
+    'share.retry.backoff.ms': backoffMs,
+    'share.retry.backoff.max.ms': backoffMaxMs,
+    'share.session.timeout.ms': pick(random, [1_000, 3_000, longMs]),
+    'share.heartbeat.interval.ms': pick(random, [100, 500, 500, DAY_MS]),
+    'share.assignment.interval.ms': pick(random, [0, 1_000, longMs])
+  } satisfies Partial<Record<GroupKeyName, unknown>>
+  return Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, String(value)]))
 }
 
 /** Renames topic settings to the broker settings that provide their defaults. */
