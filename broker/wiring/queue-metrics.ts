@@ -1,7 +1,6 @@
 // Exports the counts of the queues that this broker coordinates, and warns before retention deletes unfinished records.
 
 import type { Access } from '../../src/access/authorizer.ts'
-import { WeirError } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
 import type { Logger, Metrics, Ports } from '../../src/ports.ts'
@@ -55,19 +54,12 @@ export class QueueMetrics {
   async measure(): Promise<void> {
     const deps = this.#deps
     const listed = deps.groups.listShareGroups(NODE)
-    try {
-      const stored = await readQueues(
-        deps,
-        listed.ok ? listed.value.slice(0, QUEUES_MAX).map(({ groupId }) => groupId) : [],
-        NODE
-      )
-      const queues = await inspectQueues(deps, stored, TIMEOUT_MS)
-      this.#samples = queues.flatMap(samplesOf)
-      this.#warnAboutRetention(queues)
-    } catch (error) {
-      // A queue has moved to another coordinator. The next measurement no longer lists it.
-      if (!(error instanceof WeirError)) throw error
-    }
+    const groupIds = listed.ok ? listed.value.slice(0, QUEUES_MAX).map(({ groupId }) => groupId) : []
+    // A queue whose coordinator is unavailable has no series, and does not affect the others.
+    const stored = (await readQueues(deps, groupIds, NODE)).flatMap((found) => (found.ok ? [found.value] : []))
+    const queues = await inspectQueues(deps, stored, TIMEOUT_MS)
+    this.#samples = queues.flatMap(samplesOf)
+    this.#warnAboutRetention(queues)
   }
 
   #warnAboutRetention(queues: readonly InspectedQueue[]): void {

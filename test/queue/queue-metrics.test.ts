@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { stateStartingAt, type DeliveryState } from '../../broker/group/share/delivery-state.ts'
 import { forecastRetention } from '../../broker/replica/retention-forecast.ts'
 import { QueueMetrics, type QueueMetricsDependencies } from '../../broker/wiring/queue-metrics.ts'
-import { fault, ok } from '../../src/base/error-code.ts'
+import { err, fault, ok } from '../../src/base/error-code.ts'
 import { createMetrics } from '../../src/observe/metrics.ts'
 import type { InspectedShare } from '../../src/rpc/messages.ts'
 import { okStatus, statusOf } from '../../src/rpc/status-codec.ts'
@@ -21,7 +21,7 @@ describe('the gauges of queues', () => {
       { ...failed, first: 4, last: 4, notBeforeMs: time.wallMs() + 60_000 }
     ]
     const states: DeliveryState[] = [{ ...stateStartingAt(6, 7), unfinished }, stateStartingAt(9)]
-    const groupIds = ['mail']
+    const groupIds = ['moved', 'mail']
     const resumed: boolean[] = []
     const inspect = ({ resume, startOffset }: InspectedShare) => {
       resumed.push(resume)
@@ -37,7 +37,8 @@ describe('the gauges of queues', () => {
       settingsOf: () => ({ maxRecordLocks: 100 }),
       groups: {
         listShareGroups: () => ok(groupIds.map((groupId) => ({ groupId }))),
-        describeShareGroup: (groupId: string) => ok({ groupId, members: [] }),
+        describeShareGroup: (groupId: string) =>
+          groupId === 'moved' ? err('NOT_COORDINATOR', 'moved') : ok({ groupId, members: [] }),
         readShareStates: () => Promise.resolve(ok(states.map((state, partition) => ({ topic: 't', partition, state }))))
       },
       brokerCalls: { callLeaders: (_method: unknown, shares: InspectedShare[]) => Promise.resolve(shares.map(inspect)) }

@@ -2,12 +2,15 @@
 
 import { expect } from 'chai'
 
+import { requeueFound } from '../../broker/listener/grpc/queue/share-links.ts'
+import { err, ok, type Result } from '../../src/base/error-code.ts'
 import { useCluster } from '../support/cluster-fixture.ts'
 import { failureOf } from '../support/failures.ts'
-import { range, TestQueue } from './test-queue.ts'
+import { until } from '../support/ledger.ts'
+import { range, TestQueue, WAIT_MS } from './test-queue.ts'
 
 describe('redrive', () => {
-  const fixture = useCluster({ controllers: 1, brokers: 3 })
+  const fixture = useCluster({ controllers: 1, brokers: 3, brokerConfig: { 'log.cleaner.backoff.ms': '100' } })
   const queueOf = (group: string, topic?: string, deadLetterTopic?: string) =>
     new TestQueue(fixture.weir, group, topic, deadLetterTopic)
   const redrive: typeof fixture.weir.admin.redriveQueue = (...args) => fixture.weir.admin.redriveQueue(...args)
@@ -159,6 +162,28 @@ describe('redrive', () => {
     expect(await queue.work(5)).to.deep.equal(range(5, 10))
   })
 
+  it('skips a record that compaction has removed from a compressed batch', async () => {
+    const { weir } = fixture
+    const configs = { 'cleanup.policy': 'compact', 'segment.ms': '100', 'min.cleanable.dirty.ratio': '0' }
+    const queue = await queueOf('compacted').create({ configs })
+    const { topic } = queue
+    const producer = weir.producer({ compression: 'gzip' })
+    await Promise.all(range(0, 3).map((id) => producer.send({ topic, key: `k${id}`, value: String(id) })))
+    await queue.reject(3)
+    await until(async () => {
+      await producer.send({ topic, key: 'k1', value: '100' })
+      const offsets = []
+      for await (const { offset } of weir.consumer({ topics: [topic], from: 'start', until: 'end' }))
+        offsets.push(offset)
+      return offsets.includes(1) ? 'offset 1 has not been compacted' : undefined
+    }, WAIT_MS)
+    await producer.close()
+    const { redriven, skippedLetters } = await redrive('compacted')
+    expect(skippedLetters).to.deep.equal([{ partition: 0, offset: 1, reason: 'record-deleted' }])
+    expect(redriven).to.equal(2)
+    expect((await queue.work(3)).filter((id) => id < 100)).to.deep.equal([0, 2])
+  })
+
   it('skips forged letters, and sends a duplicated one back once', async () => {
     const queue = await queueOf('forged').create()
     await queue.produce(2)
@@ -190,5 +215,23 @@ describe('redrive', () => {
     await queue.produce(1)
     await queue.work(1)
     expect(String(await failureOf(redrive('plain')))).to.contain('has no dead-letter topic')
+  })
+})
+
+describe("a leader's response to a redrive", () => {
+  const share = { group: 'g', topic: 't', topicId: '', partition: 0, offsets: [1, 2, 3, 4], forgotten: 0 }
+  const respond = async (exists: readonly boolean[], requeued: Result<number>) => {
+    const { status, ...result } = await requeueFound({ requeue: () => Promise.resolve(requeued) }, share, { exists })
+    return { ...result, error: status?.name }
+  }
+
+  it('stops at the first record that cannot be requeued yet', async () => {
+    const expected = { handled: 2, missing: [2], error: 'REQUEST_TIMED_OUT' }
+    expect(await respond([true, false, true, false], ok(1))).to.deep.equal(expected)
+  })
+
+  it('reports no record as missing if the leader is deposed', async () => {
+    const expected = { handled: 0, missing: [], error: 'NOT_LEADER_OR_FOLLOWER' }
+    expect(await respond([false, false], err('NOT_LEADER_OR_FOLLOWER', 'fenced'))).to.deep.equal(expected)
   })
 })

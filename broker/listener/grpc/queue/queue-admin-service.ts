@@ -1,6 +1,6 @@
 // The admin methods of the gRPC Queues service. Each request is routed to the coordinator of its share group.
 
-import { valueOf, WeirError, weirError, type Fault } from '../../../../src/base/error-code.ts'
+import { ErrorCode, valueOf, WeirError, weirError, type Fault } from '../../../../src/base/error-code.ts'
 import { NODE } from '../../../../src/base/principal.ts'
 import { OFFSETS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import { unary, type Caller, type Handler, type Method } from '../../../../src/ports.ts'
@@ -68,7 +68,11 @@ async function listQueues(
     const groupIds = valueOf(deps.groups.listShareGroups(principal))
       .map(({ groupId }) => groupId)
       .filter((groupId) => deps.access.isAuthorized(principal, 'describeGroup', groupId))
-    const inspected = await inspectQueues(deps, await readQueues(deps, groupIds, principal), timeoutMs)
+    // A queue may have been deleted since it was listed.
+    const stored = (await readQueues(deps, groupIds, principal))
+      .filter((found) => found.ok || found.fault.code !== ErrorCode.GROUP_ID_NOT_FOUND)
+      .map(valueOf)
+    const inspected = await inspectQueues(deps, stored, timeoutMs)
     return { queues: inspected.map(({ summary }) => summary) }
   }
   if (caller.forwarded !== undefined) return local()

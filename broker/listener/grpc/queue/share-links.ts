@@ -50,7 +50,7 @@ export function shareLinks(deps: ShareLinkDependencies): readonly Handler[] {
       // Look up one partition at a time, which bounds the memory, but let the writes to the coordinator overlap.
       for (const one of partitions) {
         const found = await findRecords(deps, one, deadlineMs)
-        results.push(requeue(deps, one, found))
+        results.push(requeueFound(deps.shares, one, found))
       }
       return { partitions: await Promise.all(results) }
     })
@@ -138,23 +138,27 @@ async function findRecords(
   }
 }
 
-async function requeue(deps: ShareLinkDependencies, share: RequeuedShare, found: FoundRecords): Promise<RequeueResult> {
+export async function requeueFound(
+  shares: Pick<Shares, 'requeue'>,
+  share: RequeuedShare,
+  found: FoundRecords
+): Promise<RequeueResult> {
   const { forgotten, group, offsets, partition, topic, topicId } = share
+  if (found.exists.length === 0 && forgotten <= 0) return { status: statusOf(found.fault), handled: 0, missing: [] }
   const present = offsets.filter((_offset, index) => found.exists[index] === true)
   const ranges = present.map((offset) => ({ first: offset, last: offset }))
-  const done =
-    ranges.length === 0 && forgotten <= 0
-      ? undefined
-      : await deps.shares.requeue(NODE, group, { topicId, partition }, ranges, Math.max(forgotten, 0))
-  const count = done?.ok === true ? done.value : 0
-  const handled = count < present.length ? offsets.indexOf(present[count]!) : found.exists.length
+  // Even without ranges, this confirms the leadership. A deposed leader would report its successor's records as missing.
+  const done = await shares.requeue(NODE, group, { topicId, partition }, ranges, Math.max(forgotten, 0))
+  if (!done.ok) return { status: statusOf(done.fault), handled: 0, missing: [] }
+  const firstLeft = present[done.value]
+  const handled = firstLeft === undefined ? found.exists.length : offsets.indexOf(firstLeft)
   const mustWait = fault(
     'REQUEST_TIMED_OUT',
     `${topic}-${partition} has too many unfinished records, or is still writing a dead letter of the same record`,
     'let the workers catch up, and then redrive again'
   )
   return {
-    status: statusOf(done?.ok === false ? done.fault : count < present.length ? mustWait : found.fault),
+    status: statusOf(firstLeft === undefined ? found.fault : mustWait),
     handled,
     missing: offsets.slice(0, handled).filter((_offset, index) => !found.exists[index])
   }

@@ -1,7 +1,7 @@
 // Reads the members and the delivery states of share groups from the coordinator on this broker.
 
 import { yieldToEventLoop } from '../../../../src/base/async.ts'
-import { ErrorCode, ok, valueOf, type Result } from '../../../../src/base/error-code.ts'
+import { ok, type Result } from '../../../../src/base/error-code.ts'
 import type { Principal } from '../../../../src/base/principal.ts'
 import type { Timers } from '../../../../src/ports.ts'
 import type { GroupMember } from '../../../../src/rpc/messages.ts'
@@ -38,19 +38,16 @@ export async function readQueue(
   return ok({ ...group.value, partitions })
 }
 
-/** Omits the queues that are deleted in the meantime. Throws a WeirError if a coordinator has moved. */
 export async function readQueues(
   { groups, timers }: { readonly groups: ShareGroupReader; readonly timers: Timers },
   groupIds: readonly string[],
   principal: Principal
-): Promise<readonly StoredQueue[]> {
-  const queues: StoredQueue[] = []
+): Promise<readonly Result<StoredQueue>[]> {
+  const queues: Result<StoredQueue>[] = []
   for (let start = 0; start < groupIds.length; start += QUEUES_PER_TURN) {
     if (start > 0) await yieldToEventLoop(timers)
     const part = groupIds.slice(start, start + QUEUES_PER_TURN)
-    for (const found of await Promise.all(part.map((groupId) => readQueue(groups, groupId, principal)))) {
-      if (found.ok || found.fault.code !== ErrorCode.GROUP_ID_NOT_FOUND) queues.push(valueOf(found))
-    }
+    queues.push(...(await Promise.all(part.map((groupId) => readQueue(groups, groupId, principal)))))
   }
   return queues
 }
