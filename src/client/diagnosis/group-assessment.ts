@@ -67,7 +67,8 @@ export function undescribed(
     nextStep
   })
   if (error.code === ErrorCode.GROUP_ID_NOT_FOUND) {
-    const nextStep = 'Run `weir group list`. A group exists from its first join or commit until its offsets expire.'
+    const nextStep =
+      'Run `weir group list`, or `weir queue list` for queues. A group exists from its first join or commit until its offsets expire.'
     return [finding('not-found', error.message, nextStep)]
   }
   if (error.code === ErrorCode.GROUP_AUTHORIZATION_FAILED) {
