@@ -2,7 +2,6 @@
 
 import { WeirError } from '../base/error-code.ts'
 import type { Weir } from '../client/types.ts'
-import { OFFSETS_TOPIC } from '../metadata/topic-name.ts'
 import type { Clock, Random, Timers } from '../ports.ts'
 import { until, untilSteady } from './polling.ts'
 import { QueueWorkers, type JobCounts, type StartWorker } from './queue-workers.ts'
@@ -10,6 +9,7 @@ import { spread, type Spread } from './statistics.ts'
 
 export const DRILL_QUEUE = 'drill'
 const WORKERS = 3
+const OFFSETS_TOPIC = '__consumer_offsets'
 
 export interface QueueDrillDependencies {
   readonly weir: Weir
