@@ -5,6 +5,7 @@ import type { Access } from '../../src/access/authorizer.ts'
 import { mergeDenials } from '../../src/access/batch-authorization.ts'
 import { yieldToEventLoop } from '../../src/base/async.ts'
 import { err, errFrom, ErrorCode, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
+import { pacer } from '../../src/base/pacer.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import { StringMap } from '../../src/base/string-map.ts'
@@ -43,7 +44,7 @@ import type {
   ShareTopicResult,
   VisibleShareGroup
 } from './share/share-requests.ts'
-import { NO_STATE } from './share/stored-states.ts'
+import { decodePartition, NO_STATE } from './share/stored-states.ts'
 import { visibleDescription, visibleShareGroup, type VisibleDescription } from './visible-description.ts'
 
 /** The maximum length of a string in Kafka's record format, in bytes. */
@@ -53,6 +54,8 @@ const ADMIN_REASON = 'member was removed by an admin'
 const AUDIT_LINES_PER_TURN = 1_000
 const TOPICS_PER_TURN = 5_000
 const SHARE_UPDATES_MAX = 1_000
+/** For pacing, decoding this many bytes of a delivery state counts as one item. */
+const STATE_BYTES_PER_ITEM = 256
 const MOVED = fault(
   'NOT_COORDINATOR',
   'the group has moved to another coordinator',
@@ -279,7 +282,15 @@ export class GroupCoordinator {
       callShardAsync(found, ({ shares }) => shares.read(groupId), errFrom)
     )
     const isVisible = this.#topicFilter(principal)
-    return read.ok ? ok(read.value.filter(({ topic }) => isVisible(topic))) : read
+    if (!read.ok) return read
+    const visible = read.value.filter(({ topic }) => isVisible(topic))
+    return ok(
+      await pacer(this.#timers)(
+        visible,
+        decodePartition,
+        ({ record }) => 1 + (record?.state.length ?? 0) / STATE_BYTES_PER_ITEM
+      )
+    )
   }
 
   /** Sets the positions of a share group without members. Its unfinished records and delivery counts are forgotten. */

@@ -109,6 +109,12 @@ export class ShareGroup {
     if (member.subscription.size === 0) this.#subscriptions.delete(member.subscription.key)
   }
 
+  /** Yields the tombstones of everything that the group stores about the selected topics. */
+  *tombstones(isSelected: (topicId: string) => boolean): Generator<ShareRecord> {
+    yield* this.states.tombstones(isSelected)
+    yield* this.redrives.tombstones(isSelected)
+  }
+
   nextEpoch(): ShareRecord {
     return { kind: 'shareGroup', group: this.id, value: { epoch: this.#epoch + 1 } }
   }
@@ -151,7 +157,8 @@ export class ShareGroup {
     const assignment = subscription.assignmentOf(member)
     const isChanged = sent === undefined || !samePartitions(sent.assignment, assignment)
     // A new assignment always comes with a new epoch, so the next heartbeat shows whether the response has arrived.
-    const needsEpoch = (isChanged && sent?.epoch === this.#epoch) || (haveTopicsChanged && written === undefined)
+    const needsEpoch =
+      (isChanged && (sent?.epoch ?? memberEpoch) === this.#epoch) || (haveTopicsChanged && written === undefined)
     const bumped = needsEpoch ? this.#context.write([this.nextEpoch()]) : undefined
     if (bumped?.isAppended === false) return (await bumped.replication) as Result<never>
     const epoch = this.#epoch

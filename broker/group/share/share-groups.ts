@@ -14,13 +14,15 @@ import type { PositionRecord } from './redrive-position.ts'
 import { checkShareGroupsEnabled } from './share-checks.ts'
 import { ShareGroup } from './share-group.ts'
 import type { ShareRecord } from './share-records.ts'
-import type { ShareHeartbeat, SharePartitionState, SharePosition, ShareTopicResult } from './share-requests.ts'
-import { afterReset, afterUpdate, NO_STATE, stateOf } from './stored-states.ts'
+import type { ShareHeartbeat, SharePosition, ShareTopicResult } from './share-requests.ts'
+import { afterUpdate, NO_STATE, type StoredPartition } from './stored-states.ts'
 
 /** The approximate size at which a write is split into several batches. */
 const BATCH_BYTES = 256 * 1024
 /** An upper bound on the size of a record without its group id and its delivery state. */
 const RECORD_BYTES = 128
+/** Every record contains the group id, so a small request with a long id could write hundreds of MiB. */
+const RESET_ID_BYTES_MAX = 8 * 1024 * 1024
 
 /** The other kinds of groups in the shard, with which share groups have the ids and the limit in common. */
 export interface OtherGroups {
@@ -55,9 +57,7 @@ export class ShareGroups {
   find(groupId: string): Result<ShareGroup> {
     const group = this.#groups.get(groupId)
     if (group !== undefined) return ok(group)
-    return this.#others.has(groupId)
-      ? errFrom(notShareGroup(groupId))
-      : err('GROUP_ID_NOT_FOUND', `queue ${groupId} does not exist`, 'run `weir queue list` to see all queues')
+    return errFrom(this.#others.has(groupId) ? notShareGroup(groupId) : unknownGroup(groupId))
   }
 
   /** A new group is added to the shard when its first record is written. */
@@ -91,12 +91,36 @@ export class ShareGroups {
 
   /** The write may fail, so requests also ignore the states of topics that no longer exist. */
   deleteStatesOfDeletedTopics(): void {
-    const { topics } = this.#context.image()
-    const tombstones = [...this.#groups.values()].flatMap(({ redrives, states }) => [
-      ...states.topicIds.flatMap((topicId) => (topics.has(topicId) ? [] : states.tombstones(topicId))),
-      ...redrives.tombstones((topicId) => !topics.has(topicId))
-    ])
-    if (tombstones.length > 0) this.#context.spawn(this.#write(tombstones))
+    const isDeleted = (topicId: string) => !this.#context.image().topics.has(topicId)
+    const affected = [...this.#groups.values()].filter((group) => group.tombstones(isDeleted).next().done !== true)
+    const deleteAll = async () => {
+      for (const group of affected) await this.#writeInSteps(group.tombstones(isDeleted))
+    }
+    this.#context.spawn(deleteAll())
+  }
+
+  /**
+   * Writes any number of records, and waits for each batch before it takes the next record. `records` should therefore
+   * compute them from the current state. If `emptyGroup` is given, the write stops when it is deleted or gets a member.
+   */
+  async #writeInSteps(records: Iterable<ShareRecord>, emptyGroup?: ShareGroup): Promise<Result<undefined>> {
+    let batch: ShareRecord[] = []
+    let bytes = 0
+    for (const record of records) {
+      batch.push(record)
+      bytes += sizeOf(record)
+      // Once the group's tombstone is written, there is no group left to check.
+      if (bytes < BATCH_BYTES || record.kind === 'shareGroup') continue
+      const written = await this.#write(batch)
+      if (!written.ok) return written
+      if (emptyGroup !== undefined && this.#groups.get(emptyGroup.id) !== emptyGroup) {
+        return errFrom(unknownGroup(emptyGroup.id))
+      }
+      if (emptyGroup?.isEmpty === false) return errFrom(hasMembers(emptyGroup))
+      batch = []
+      bytes = 0
+    }
+    return this.#write(batch)
   }
 
   /**
@@ -165,41 +189,46 @@ export class ShareGroups {
   // ---- administration ---------------------------------------------------------------------------------------
 
   /** Returns all partitions of the topics that have a stored state or a subscriber, once the states are replicated. */
-  async read(groupId: string): Promise<Result<readonly SharePartitionState[]>> {
+  async read(groupId: string): Promise<Result<readonly StoredPartition[]>> {
     const found = this.find(groupId)
     if (!found.ok) return found
     const { states, subscribedTopics } = found.value
     const { topicIdByName, topics } = this.#context.image()
     const topicIds = new Set([...states.topicIds, ...subscribedTopics.map((name) => topicIdByName.get(name) ?? '')])
-    const read = [...topicIds].flatMap((topicId) => {
+    const stored = [...topicIds].flatMap((topicId) => {
       const topic = topics.get(topicId)
-      return (topic?.partitions ?? []).map((_partition, partition): SharePartitionState => {
-        const stored = states.get(topicId, partition)
-        return { topic: topic!.name, topicId, partition, leaderEpoch: stored?.leaderEpoch ?? 0, state: stateOf(stored) }
-      })
+      return (topic?.partitions ?? []).map((_partition, partition) => ({
+        topic: topic!.name,
+        topicId,
+        partition,
+        record: states.get(topicId, partition)
+      }))
     })
     const replicated = await this.#context.readBarrier()
-    return replicated.ok ? ok(read) : replicated
+    return replicated.ok ? ok(stored) : replicated
   }
 
   /** Sets the positions of an empty group, and creates the group if it does not exist. */
   async reset(groupId: string, positions: readonly SharePosition[]): Promise<Result<readonly PartitionCommitResult[]>> {
+    const idBytes = Buffer.byteLength(groupId)
+    if (idBytes * positions.length > RESET_ID_BYTES_MAX) {
+      const limit = `limit ${Math.floor(RESET_ID_BYTES_MAX / idBytes)} for a group id of ${idBytes} bytes`
+      return err('INVALID_REQUEST', `too many partitions in one request: ${positions.length} (${limit})`, 'split the request')
+    }
     const found = ifEmpty(this.#findOrPrepare(groupId))
     if (!found.ok) return found
-    const { states } = found.value
+    const { isAppended, replication } = this.#context.write([found.value.nextEpoch()])
+    if (!isAppended) return (await replication) as Result<never>
+    this.#context.spawn(replication)
+    const group = this.#groups.get(groupId)!
     const image = this.#context.image()
-    const records = new Map<string, ShareRecord>([['', found.value.nextEpoch()]])
-    const results = positions.map(({ offset, partition, topic }) => {
-      const error = checkPartitionExists(image, { topic, partition }) ?? checkOffset(offset)
-      if (error === undefined) {
-        const topicId = image.topicIdByName.get(topic)!
-        this.#addMissing(found.value, topicId, records)
-        const value = afterReset(states.get(topicId, partition), offset)
-        records.set(`${topicId} ${partition}`, states.record(topicId, partition, value))
-      }
-      return { topic, partition, fault: error }
-    })
-    const written = await this.#write([...records.values()])
+    const results = positions.map(({ offset, partition, topic }) => ({
+      topic,
+      partition,
+      fault: checkPartitionExists(image, { topic, partition }) ?? checkOffset(offset)
+    }))
+    const valid = positions.filter((_position, at) => results[at]!.fault === undefined)
+    const written = await this.#writeInSteps(group.states.resets(valid, image), group)
     return written.ok ? ok(results) : written
   }
 
@@ -215,7 +244,10 @@ export class ShareGroups {
       const problem = `the group has no position in topic ${topic.slice(0, 249)}`
       return { topic, fault: states.has(topicId) ? undefined : fault('UNKNOWN_TOPIC_OR_PARTITION', problem) }
     })
-    const written = await this.#write([...topicIds].flatMap((topicId) => states.tombstones(topicId)))
+    const written = await this.#writeInSteps(
+      states.tombstones((topicId) => topicIds.has(topicId)),
+      found.value
+    )
     return written.ok ? ok(results) : written
   }
 
@@ -228,12 +260,12 @@ export class ShareGroups {
   async delete(groupId: string): Promise<Fault | undefined> {
     const found = ifEmpty(this.find(groupId))
     if (!found.ok) return found.fault
-    const { redrives, states } = found.value
-    const written = await this.#write([
-      ...redrives.tombstones(() => true),
-      ...states.topicIds.flatMap((topicId) => states.tombstones(topicId)),
-      { kind: 'shareGroup', group: groupId, value: null }
-    ])
+    const group = found.value
+    function* records(): Generator<ShareRecord> {
+      yield* group.tombstones(() => true)
+      yield { kind: 'shareGroup', group: groupId, value: null }
+    }
+    const written = await this.#writeInSteps(records(), group)
     return written.ok ? undefined : written.fault
   }
 }
@@ -246,9 +278,16 @@ function notShareGroup(groupId: string): Fault {
   )
 }
 
+function unknownGroup(groupId: string): Fault {
+  return fault('GROUP_ID_NOT_FOUND', `queue ${groupId} does not exist`, 'run `weir queue list` to see all queues')
+}
+
+function hasMembers({ id }: ShareGroup): Fault {
+  return fault('NON_EMPTY_GROUP', `queue ${id} has active members`, 'stop its workers and consumers first')
+}
+
 function ifEmpty(found: Result<ShareGroup>): Result<ShareGroup> {
-  if (!found.ok || found.value.isEmpty) return found
-  return err('NON_EMPTY_GROUP', `queue ${found.value.id} has active members`, 'stop its workers and consumers first')
+  return !found.ok || found.value.isEmpty ? found : errFrom(hasMembers(found.value))
 }
 
 function checkOffset(offset: number): Fault | undefined {

@@ -1,15 +1,21 @@
 // The delivery states that the coordinator stores for one share group, and the rules by which they may be overwritten.
 
 import { err, errFrom, ok, type Result } from '../../../src/base/error-code.ts'
+import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { ShareStateUpdate } from '../../../src/rpc/messages.ts'
 import { decodeDeliveryState, encodeDeliveryState, stateStartingAt, type DeliveryState } from './delivery-state.ts'
 import type { ShareRecord, ShareStateRecord } from './share-records.ts'
+import type { SharePartitionState, SharePosition } from './share-requests.ts'
 
 const FORMER_OWNERS_MAX = 4
 const NO_OWNER = 0
 export const NO_STATE = new Uint8Array(0)
 const UNOPENED: ShareStateRecord = { leaderEpoch: 0, owner: NO_OWNER, formerOwners: [], sequence: 0, state: NO_STATE }
 const AT_START: ShareStateRecord = { ...UNOPENED, state: encodeDeliveryState(stateStartingAt(0)) }
+
+export interface StoredPartition extends Pick<SharePartitionState, 'topic' | 'topicId' | 'partition'> {
+  readonly record: ShareStateRecord | undefined
+}
 
 export class StoredStates {
   readonly #groupId: string
@@ -58,8 +64,25 @@ export class StoredStates {
     return added
   }
 
-  tombstones(topicId: string): readonly ShareRecord[] {
-    return Array.from(this.#byTopic.get(topicId)?.keys() ?? [], (partition) => this.record(topicId, partition, null))
+  /** Yields the records that set `positions`. Each is computed from the states at the time that it is taken. */
+  *resets(positions: readonly SharePosition[], image: MetadataImage): Generator<ShareRecord> {
+    for (const name of new Set(positions.map(({ topic }) => topic))) {
+      const { id, partitions } = topicByName(image, name)!
+      for (const [partition, value] of this.missing(id, partitions.length).toReversed()) {
+        if (this.get(id, partition) === undefined) yield this.record(id, partition, value)
+      }
+    }
+    for (const { offset, partition, topic } of positions) {
+      const topicId = image.topicIdByName.get(topic)!
+      yield this.record(topicId, partition, afterReset(this.get(topicId, partition), offset))
+    }
+  }
+
+  /** The iteration includes states that are added while it is paused. */
+  *tombstones(isSelected: (topicId: string) => boolean): Generator<ShareRecord> {
+    for (const [topicId, ofTopic] of this.#byTopic) {
+      if (isSelected(topicId)) for (const partition of ofTopic.keys()) yield this.record(topicId, partition, null)
+    }
   }
 }
 
@@ -85,12 +108,16 @@ export function afterUpdate(stored: ShareStateRecord | undefined, update: ShareS
 }
 
 /** Returns the record after an administrator has set the position. The leader's copy can no longer be written. */
-export function afterReset(stored: ShareStateRecord | undefined, offset: number): ShareStateRecord {
+function afterReset(stored: ShareStateRecord | undefined, offset: number): ShareStateRecord {
   const state = offset < 0 ? NO_STATE : encodeDeliveryState(stateStartingAt(offset, stateOf(stored)?.deadLetters))
   return { ...ownedBy(stored ?? UNOPENED, NO_OWNER), state }
 }
 
-export function stateOf(stored: ShareStateRecord | undefined): DeliveryState | undefined {
+export function decodePartition({ record, ...partition }: StoredPartition): SharePartitionState {
+  return { ...partition, leaderEpoch: record?.leaderEpoch ?? 0, state: stateOf(record) }
+}
+
+function stateOf(stored: ShareStateRecord | undefined): DeliveryState | undefined {
   if (stored === undefined || stored.state.length === 0) return undefined
   const decoded = decodeDeliveryState(stored.state)
   return decoded.ok ? decoded.value : undefined
