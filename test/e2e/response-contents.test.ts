@@ -219,6 +219,47 @@ describe('response contents', () => {
     expect(await redrive('root')).to.deep.equal([0])
   })
 
+  it('the share offset APIs check each topic, and hide the id of a forbidden one', async () => {
+    const topicName = PLANTED.topic
+    const groupId = 'hidden-offsets'
+    const responses = [
+      await send('tenant', 'AlterShareGroupOffsets', {
+        groupId,
+        topics: [{ topicName, partitions: [{ partitionIndex: 0, startOffset: 0 }] }]
+      }),
+      await send('tenant', 'DescribeShareGroupOffsets', {
+        groups: [{ groupId, topics: [{ topicName, partitions: [0] }] }]
+      }),
+      await send('tenant', 'DeleteShareGroupOffsets', { groupId, topics: [{ topicName }] }),
+      await send('tenant', 'ShareGroupHeartbeat', {
+        groupId,
+        memberId: 'm',
+        memberEpoch: 0,
+        subscribedTopicNames: [topicName]
+      })
+    ]
+    for (const response of responses) {
+      expect(codesIn(response)).to.include(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+      expect(JSON.stringify(response)).not.to.include(topicId)
+    }
+  })
+
+  it('a dead-letter topic can be named only with permission to write to it', async () => {
+    const name = 'errors.deadletterqueue.topic.name'
+    const resource = { resourceType: 32, resourceName: 'hidden-dead' }
+    for (const api of ['AlterConfigs', 'IncrementalAlterConfigs']) {
+      const set = async (value: string) =>
+        codesIn(
+          await send('tenant', api, {
+            resources: [{ ...resource, configs: [{ name, configOperation: 0, value }] }],
+            validateOnly: false
+          })
+        ).filter((code) => code !== 0)
+      expect(await set(PLANTED.topic)).to.deep.equal([ErrorCode.TOPIC_AUTHORIZATION_FAILED])
+      expect([await set('secret-dead'), await set('')]).to.deep.equal([[], []])
+    }
+  })
+
   it('ConsumerGroupHeartbeat checks the group before the topics, as Kafka does', async () => {
     const join = async (groupId: string) =>
       codesIn(

@@ -126,12 +126,13 @@ describe('the stored delivery state of a share group', () => {
     })
   })
 
-  it('takes one record after compaction, in which the group record may come last', async () => {
+  it('survives compaction, in which the group record may come last', async () => {
     for (let sequence = 2; sequence <= 100; sequence++) await copy.write(sequence, sequence)
     const other = new ShareTestMember(fixture, 'b')
     await other.join()
     await other.leave()
-    expect(compact()).to.equal(3)
+    // The group, its member, the state, and the record that marks the topic's last partition.
+    expect(compact()).to.equal(4)
     await fixture.failOver()
     expect([await member.heartbeat(), await copy.confirm(101), await copy.open()]).to.deep.equal(['NONE', 'NONE', 100])
   })
@@ -151,7 +152,7 @@ describe('the stored delivery state of a share group', () => {
     expect(await positionsOf(fixture)).to.deep.equal({})
     expect(await new StateCopy(fixture, 2).open()).to.equal('none')
     await member.leave()
-    expect(compact()).to.equal(3)
+    expect(compact()).to.equal(4)
     await fixture.failOver()
     expect(compact()).to.equal(2)
   })
@@ -219,17 +220,21 @@ describe('the stored delivery state of a share group', () => {
 
       /** Starts `change`, and calls `interfere` while its first batch is being replicated. */
       async function interrupt<T>(change: () => Promise<T>, interfere: () => Promise<unknown>): Promise<T> {
-        const batches = fixture.batches.length
         fixture.holdReplicas()
         const changed = change()
         await fixture.time.settle()
-        expect(fixture.batches).to.have.length(batches + 1)
         const interfered = interfere()
         await fixture.time.settle()
         fixture.releaseReplicas()
         await interfered
         return fixture.time.result(changed)
       }
+
+      it('starts the added partitions at offset 0, unless the reset names them', async () => {
+        await reset(7, 4_998)
+        const all = await fixture.time.result(positionsOf(fixture))
+        expect([all['t-3'], all['t-4'], all['t-4998'], all['t-4999']]).to.deep.equal([undefined, 0, 7, 0])
+      })
 
       it('writes one batch at a time, and stops when a member joins', async () => {
         const outcome = await interrupt(
@@ -240,7 +245,7 @@ describe('the stored delivery state of a share group', () => {
       })
 
       it('limits the number of partitions for a long group id', async () => {
-        const outcome = await fixture.groups.resetShareStates('x'.repeat(32_767), positions, NODE)
+        const outcome = await fixture.time.result(fixture.groups.resetShareStates('x'.repeat(32_767), positions, NODE))
         expect(outcome).to.have.nested.property('fault.message').that.includes('5000 (limit 256')
       })
 

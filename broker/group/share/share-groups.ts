@@ -213,7 +213,11 @@ export class ShareGroups {
     const idBytes = Buffer.byteLength(groupId)
     if (idBytes * positions.length > RESET_ID_BYTES_MAX) {
       const limit = `limit ${Math.floor(RESET_ID_BYTES_MAX / idBytes)} for a group id of ${idBytes} bytes`
-      return err('INVALID_REQUEST', `too many partitions in one request: ${positions.length} (${limit})`, 'split the request')
+      return err(
+        'INVALID_REQUEST',
+        `too many partitions in one request: ${positions.length} (${limit})`,
+        'split the request'
+      )
     }
     const found = ifEmpty(this.#findOrPrepare(groupId))
     if (!found.ok) return found
