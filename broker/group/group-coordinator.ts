@@ -11,8 +11,6 @@ import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts
 import { StringMap } from '../../src/base/string-map.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { Timers } from '../../src/ports.ts'
-import type { SyncShareStatesRequest, SyncShareStatesResponse } from '../../src/rpc/messages.ts'
-import { statusOf } from '../../src/rpc/status-codec.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import { asFault, callShard, callShardAsync, type ShardHandle } from '../coordinator/shard-calls.ts'
 import { joinErrorResponse } from './classic/classic-join.ts'
@@ -41,10 +39,11 @@ import type {
   ShareHeartbeat,
   SharePartitionState,
   SharePosition,
+  ShareStateUpdate,
   ShareTopicResult,
   VisibleShareGroup
 } from './share/share-requests.ts'
-import { decodePartition, NO_STATE } from './share/stored-states.ts'
+import { decodePartition } from './share/stored-states.ts'
 import { visibleDescription, visibleShareGroup, type VisibleDescription } from './visible-description.ts'
 
 /** The maximum length of a string in Kafka's record format, in bytes. */
@@ -247,18 +246,15 @@ export class GroupCoordinator {
     })
   }
 
-  /** Opens, updates or confirms delivery states for a partition leader. The caller must be a broker. */
-  async syncShareStates({ group, partitions }: SyncShareStatesRequest): Promise<Result<SyncShareStatesResponse>> {
-    if (partitions.length > SHARE_UPDATES_MAX) {
-      return err('INVALID_REQUEST', `the request has ${partitions.length} updates, the limit is ${SHARE_UPDATES_MAX}`)
+  /** Opens, writes or confirms delivery states for a partition leader. The caller must be a broker. */
+  async syncShareStates(
+    groupId: string,
+    updates: readonly ShareStateUpdate[]
+  ): Promise<Result<readonly Result<Uint8Array>[]>> {
+    if (updates.length > SHARE_UPDATES_MAX) {
+      return err('INVALID_REQUEST', `the request has ${updates.length} updates, the limit is ${SHARE_UPDATES_MAX}`)
     }
-    const synced = await callShardAsync(this.#findShard(group), ({ shares }) => shares.sync(group, partitions), errFrom)
-    if (!synced.ok) return synced
-    return ok({
-      partitions: synced.value.map((one) =>
-        one.ok ? { status: null, state: one.value } : { status: statusOf(one.fault), state: NO_STATE }
-      )
-    })
+    return callShardAsync(this.#findShard(groupId), ({ shares }) => shares.sync(groupId, updates), errFrom)
   }
 
   listShareGroups(principal: Principal): Result<readonly GroupListing[]> {

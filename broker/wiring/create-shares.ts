@@ -4,6 +4,7 @@ import type { Access } from '../../src/access/authorizer.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
 import type { Ports } from '../../src/ports.ts'
 import type { GroupCoordinator } from '../group/group-coordinator.ts'
+import { syncShareStates } from '../listener/grpc/share-state-sync.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import { ShareManager } from '../share/share-manager.ts'
 import { createStateClient } from '../share/state-client.ts'
@@ -37,7 +38,7 @@ export function createShares(
       brokerId,
       brokerCalls,
       image,
-      syncLocally: (request) => groups.syncShareStates(request)
+      syncLocally: (request) => syncShareStates(groups, request)
     })
   })
 }

@@ -16,6 +16,7 @@ import { nodeService } from '../listener/grpc/node-service.ts'
 import { queueAdminService } from '../listener/grpc/queue/queue-admin-service.ts'
 import { shareLinks } from '../listener/grpc/queue/share-links.ts'
 import { replicaService } from '../listener/grpc/replica-service.ts'
+import { syncShareStates } from '../listener/grpc/share-state-sync.ts'
 import { transactionLinks } from '../listener/grpc/transaction-links.ts'
 import { transactionService } from '../listener/grpc/transaction-service.ts'
 import { workService, type WorkService } from '../listener/grpc/work/work-service.ts'
@@ -296,7 +297,7 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
     ...forNodesOnly('controller', () => undefined, [peers.votersHandler]),
     ...forNodesOnly('broker', ({ open }: Partial<ReplicaRequest>) => open?.replicaId, [
       ...replication,
-      unary(methods.replica.syncShareStates, async (request) => valueOf(await groups.syncShareStates(request))),
+      unary(methods.replica.syncShareStates, async (request) => valueOf(await syncShareStates(groups, request))),
       ...shareLinks({ access, clock, image, onInternalError, replicas, shares, timers }),
       ...transactionLinks({ access, clock, image, replicas, timers, transactions })
     ])

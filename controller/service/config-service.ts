@@ -2,8 +2,11 @@
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { runAuthorized } from '../../src/access/batch-authorization.ts'
-import { authorizeConfigs, authorizeDeadLetterTopic } from '../../src/access/config-access.ts'
+import { authorizeConfigs } from '../../src/access/config-access.ts'
+import type { Fault } from '../../src/base/error-code.ts'
+import type { Principal } from '../../src/base/principal.ts'
 import { ADMIN_SCOPES, adminResource, resourceNames } from '../../src/config/admin-resources.ts'
+import { DEAD_LETTER_TOPIC_KEY } from '../../src/config/group-keys.ts'
 import { checkItemCount } from '../../src/metadata/item-limit.ts'
 import type { Handler } from '../../src/ports.ts'
 import type { AlterConfigsRequest, AlterConfigsResponse } from '../../src/rpc/messages.ts'
@@ -58,6 +61,20 @@ export function configService(deps: ConfigServiceDependencies): readonly Handler
       return { resources }
     })
   ]
+}
+
+/** Brokers write dead letters with their own permissions, so whoever names the topic must be allowed to write to it. */
+function authorizeDeadLetterTopic(
+  access: Access,
+  principal: Principal,
+  set: readonly { readonly key: string; readonly value: string }[]
+): Fault | undefined {
+  for (const { key, value } of set) {
+    const topic = key === DEAD_LETTER_TOPIC_KEY ? value.trim() : ''
+    const denied = topic === '' ? undefined : access.authorize(principal, 'produce', topic)
+    if (denied !== undefined) return denied
+  }
+  return undefined
 }
 
 async function alterConfigs(

@@ -113,10 +113,10 @@ describe('the stored delivery state of a share group', () => {
         owner: 2
       }))
       for (const sequence of [0, 1]) {
-        await fixture.groups.syncShareStates({
-          group: 'g',
-          partitions: partitions.map((one) => ({ ...one, sequence, state }))
-        })
+        await fixture.groups.syncShareStates(
+          'g',
+          partitions.map((one) => ({ ...one, sequence, state }))
+        )
       }
       expect(state.length * 20).to.be.above(2 * MIB)
       expect(Math.max(...fixture.batches.map(({ length }) => length))).to.be.below(MIB)

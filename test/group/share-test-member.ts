@@ -7,6 +7,7 @@ import type { GroupClient } from '../../broker/group/requests.ts'
 import { decodeDeliveryState, encodeDeliveryState, stateStartingAt } from '../../broker/group/share/delivery-state.ts'
 import type { ShareHeartbeat } from '../../broker/group/share/share-requests.ts'
 import type { ShareMembershipSettings } from '../../broker/group/share/share-settings.ts'
+import { syncShareStates } from '../../broker/listener/grpc/share-state-sync.ts'
 import { CoordinatorFixture, SHARE_SETTINGS, TestClient } from './coordinator-fixture.ts'
 
 /** Starts a coordinator at feature level 2, with the topic `t` of four partitions. `settings` may be changed later. */
@@ -99,7 +100,7 @@ export class StateCopy {
 
   async send(sequence: number, state: Uint8Array): Promise<{ code: string; state: Uint8Array }> {
     const partitions = [{ ...this.#identity, partition: 0, sequence, state }]
-    const response = await this.#fixture.groups.syncShareStates({ group: 'g', partitions })
+    const response = await syncShareStates(this.#fixture.groups, { group: 'g', partitions })
     if (!response.ok) return { code: codeOf(response), state: new Uint8Array(0) }
     const result = response.value.partitions[0]!
     return { code: errorName(result.status?.code ?? ErrorCode.NONE), state: result.state }

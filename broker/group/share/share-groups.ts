@@ -3,7 +3,6 @@
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
-import type { ShareStateUpdate } from '../../../src/rpc/messages.ts'
 import { checkPartitionExists } from '../../coordinator/partition-check.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
 import { JOIN_EPOCH } from '../consumer/consumer-checks.ts'
@@ -14,7 +13,7 @@ import type { PositionRecord } from './redrive-position.ts'
 import { checkShareGroupsEnabled } from './share-checks.ts'
 import { ShareGroup } from './share-group.ts'
 import type { ShareRecord } from './share-records.ts'
-import type { ShareHeartbeat, SharePosition, ShareTopicResult } from './share-requests.ts'
+import type { ShareHeartbeat, SharePosition, ShareStateUpdate, ShareTopicResult } from './share-requests.ts'
 import { afterUpdate, NO_STATE, type StoredPartition } from './stored-states.ts'
 
 /** The approximate size at which a write is split into several batches. */

@@ -42,6 +42,16 @@ export interface SharePartitionState extends TopicPartition {
   readonly state: DeliveryState | undefined
 }
 
+/** A partition leader's request to open, write or confirm a state. proto/replica.proto describes the fields. */
+export interface ShareStateUpdate {
+  readonly topicId: string
+  readonly partition: number
+  readonly leaderEpoch: number
+  readonly owner: number
+  readonly sequence: number
+  readonly state: Uint8Array
+}
+
 export interface SharePosition extends TopicPartition {
   /** The first offset to deliver, or -1 to start again as `share.auto.offset.reset` specifies. */
   readonly offset: number

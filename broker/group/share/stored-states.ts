@@ -2,10 +2,9 @@
 
 import { err, errFrom, ok, type Result } from '../../../src/base/error-code.ts'
 import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
-import type { ShareStateUpdate } from '../../../src/rpc/messages.ts'
 import { decodeDeliveryState, encodeDeliveryState, stateStartingAt, type DeliveryState } from './delivery-state.ts'
 import type { ShareRecord, ShareStateRecord } from './share-records.ts'
-import type { SharePartitionState, SharePosition } from './share-requests.ts'
+import type { SharePartitionState, SharePosition, ShareStateUpdate } from './share-requests.ts'
 
 const FORMER_OWNERS_MAX = 4
 const NO_OWNER = 0

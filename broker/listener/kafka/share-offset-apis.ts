@@ -2,20 +2,18 @@
 
 import { yieldToEventLoop } from '../../../src/base/async.ts'
 import { errFrom, ErrorCode, fault, type Fault } from '../../../src/base/error-code.ts'
-import { NODE, type Principal } from '../../../src/base/principal.ts'
+import type { Principal } from '../../../src/base/principal.ts'
 import {
   alterShareGroupOffsets,
   deleteShareGroupOffsets,
   describeShareGroupOffsets
 } from '../../../src/kafka/messages/share-group-messages.ts'
 import { NO_UUID } from '../../../src/kafka/schema.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { faultOf } from '../../../src/rpc/status-codec.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
+import { fetchHighWatermarks } from '../../cluster/high-watermarks.ts'
 import { lagOf, startOffsetOf } from '../../group/share/delivery-state.ts'
 import { checkShareGroupsEnabled } from '../../group/share/share-checks.ts'
 import type { SharePartitionState } from '../../group/share/share-requests.ts'
-import { LATEST } from '../../replica/list-offsets.ts'
 import { errorFields } from './admin-requests.ts'
 import { handler, type ApiHandler } from './dispatch.ts'
 import { faultResponse } from './error-responses.ts'
@@ -32,8 +30,6 @@ interface RequestedGroup {
   readonly topics: readonly { readonly topicName: string; readonly partitions: readonly number[] }[] | null
 }
 
-const END_OFFSETS_CALLER = { principal: NODE, timeoutMs: 2_000 }
-const END_OFFSETS_PER_CALL = 1_000
 const RESPONSE_PARTITIONS_MAX = 100_000
 const RESPONSE_FULL = fault(
   'INVALID_REQUEST',
@@ -118,7 +114,7 @@ async function describeOffsets(
     const ofTopic = states.get(topicName)
     return partitions.flatMap((index) => (ofTopic?.[index]?.state === undefined ? [] : [ofTopic[index]]))
   })
-  const ends = await endOffsetsOf(deps, withLag ? found : [])
+  const ends = await fetchHighWatermarks(deps.brokerCalls, withLag ? found : [])
   const describe = (stored: SharePartitionState | undefined, denied: Fault | undefined) => {
     if (stored?.state === undefined) return { ...NO_POSITION, ...errorFields(denied) }
     const end = ends.get(stored)
@@ -138,24 +134,4 @@ async function describeOffsets(
     }),
     ...errorFields(undefined)
   }
-}
-
-/** Returns the high watermarks. A partition whose leader does not respond is left out, and its lag is unknown. */
-async function endOffsetsOf(
-  { brokerCalls }: ShareOffsetDependencies,
-  partitions: readonly SharePartitionState[]
-): Promise<ReadonlyMap<SharePartitionState, number>> {
-  const ends = new Map<SharePartitionState, number>()
-  for (let at = 0; at < partitions.length; at += END_OFFSETS_PER_CALL) {
-    const slice = partitions.slice(at, at + END_OFFSETS_PER_CALL)
-    const results = await brokerCalls.callLeaders(
-      methods.data.listOffsets,
-      slice.map(({ partition, topic, topicId }) => ({ topic, topicId, partition, timestamp: LATEST })),
-      END_OFFSETS_CALLER
-    )
-    for (const [index, result] of results.entries()) {
-      if ('status' in result && faultOf(result.status) === undefined) ends.set(slice[index]!, result.offset)
-    }
-  }
-  return ends
 }

@@ -1,0 +1,20 @@
+// Serves Replica.SyncShareStates, with which a partition leader stores delivery states on a share group's coordinator.
+
+import { ok, type Result } from '../../../src/base/error-code.ts'
+import type { SyncShareStatesRequest, SyncShareStatesResponse } from '../../../src/rpc/messages.ts'
+import { statusOf } from '../../../src/rpc/status-codec.ts'
+import type { GroupCoordinator } from '../../group/group-coordinator.ts'
+import { NO_STATE } from '../../group/share/stored-states.ts'
+
+export async function syncShareStates(
+  groups: GroupCoordinator,
+  { group, partitions }: SyncShareStatesRequest
+): Promise<Result<SyncShareStatesResponse>> {
+  const synced = await groups.syncShareStates(group, partitions)
+  if (!synced.ok) return synced
+  return ok({
+    partitions: synced.value.map((one) =>
+      one.ok ? { status: null, state: one.value } : { status: statusOf(one.fault), state: NO_STATE }
+    )
+  })
+}
