@@ -4,7 +4,14 @@
 
 export { BROKER_KEYS, type BrokerConfig } from './broker-keys.ts'
 export { CONTROLLER_KEYS, type ControllerConfig } from './controller-keys.ts'
-export { GROUP_KEYS, GROUP_RANGES, groupDefaultsOf, type GroupKeyName, type GroupLimits } from './group-keys.ts'
+export {
+  DEAD_LETTER_TOPIC_KEY,
+  GROUP_KEYS,
+  GROUP_RANGES,
+  groupDefaultsOf,
+  type GroupKeyName,
+  type GroupLimits
+} from './group-keys.ts'
 export { formatValue, lookup, parseValue, unknownKey } from './key.ts'
 export type { ConfigOf, FixedKey, Key, KeyTable, NodeAddress, ValueOf } from './key.ts'
 export { TOPIC_KEYS, type TopicConfig } from './topic-keys.ts'
