@@ -67,7 +67,7 @@ export class RecordStates<Holder> {
   /** In offset order. */
   #runs: Run<Holder>[]
   #endOffset: number
-  /** The number of unfinished records that have been delivered at least once. */
+  /** The number of unfinished records that have failed, are acquired, or were returned with a delay. */
   #started = 0
   #nextDeadlineMs = Infinity
   #hasDead = false
@@ -356,7 +356,7 @@ export class RecordStates<Holder> {
     this.#hasDead = false
     for (const run of this.#runs) {
       if (run.isFinished) continue
-      if (run.failures > 0 || run.lock !== undefined) this.#started += sizeOf(run)
+      if (run.failures > 0 || !isAvailable(run)) this.#started += sizeOf(run)
       this.#nextDeadlineMs = Math.min(this.#nextDeadlineMs, run.lock?.expiresAtMs ?? (run.notBeforeMs || Infinity))
       this.#hasDead ||= run.isDead
       const previous = runs.at(-1)

@@ -104,6 +104,18 @@ describe('RecordStates', () => {
     expect(acquire('a', 1)).to.deep.equal([[0, 1]])
   })
 
+  it('counts a record that was returned with a delay toward the limit on unfinished records', () => {
+    for (let offset = 0; offset < unfinishedMax; offset++) {
+      expect(offsets('a', 1)).to.deep.equal([offset])
+      ack('a', 'return', offset, offset, { delayMs: 100 + offset })
+    }
+    expect(offsets('a', 1)).to.deep.equal([])
+    reload()
+    expect(offsets('a', 1)).to.deep.equal([])
+    states.endBackoffs(nowMs + 101)
+    expect(offsets('a', 5)).to.deep.equal([0, 1])
+  })
+
   it('gives up only on the record that crashes its consumers', () => {
     const accepted = new Set<number>()
     while (!states.hasDead) {
