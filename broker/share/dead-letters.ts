@@ -8,11 +8,11 @@ import { NO_CONFIGS, topicByName, type MetadataImage } from '../../src/metadata/
 import type { Clock } from '../../src/ports.ts'
 import { baseOffset, batchBytes, codecOf, isControl, lastOffset } from '../../src/records/batch.ts'
 import { buildBatch, recordSizeUpperBound, type NewRecord } from '../../src/records/builder.ts'
-import { recordsOf, type StoredRecord } from '../../src/records/record.ts'
+import { recordsOf } from '../../src/records/record.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { errorOf } from '../../src/rpc/status-codec.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
-import type { RecompressBatch } from '../replica/batch-recompression.ts'
+import { compressionFault, type RecompressBatch } from '../replica/batch-recompression.ts'
 import type { FetchOutcome } from '../replica/partition-read.ts'
 import type { DeadRange } from './record-states.ts'
 import type { PartitionId } from './share-types.ts'
@@ -54,6 +54,8 @@ interface Target {
 }
 
 const BATCH_BYTES = 256 * 1024
+/** Letters are views of their source batches, and keep them in memory. They are sent once those reach this size. */
+const SOURCE_BYTES_MAX = 4 * 1024 * 1024
 const PRODUCE_TIMEOUT_MS = 5_000
 const TOO_LARGE: ReadonlySet<number> = new Set([ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE])
 const NO_CONTENT = { key: null, value: null, headers: [] }
@@ -65,6 +67,7 @@ export class DeadLetterWriter {
   readonly #task: DeadLetterTask
   #letters: Letter[] = []
   #bytes = 0
+  #sourceBytes = 0
   /** The error of a record that is too large for the topic. It does not hold up the others. */
   #oversized: Fault | undefined
 
@@ -127,18 +130,25 @@ export class DeadLetterWriter {
     while ((dead[index]?.offset ?? Infinity) <= lastOffset(batch)) index++
     const wanted = new Map(dead.slice(from, index).map((one) => [one.offset, one]))
     const hasRecords = !isControl(batch) && dead[index - 1]!.offset >= baseOffset(batch)
-    for (const record of hasRecords ? await this.#decode(batch) : []) {
+    const plain = hasRecords && codecOf(batch) !== 0 ? await this.#recompress(batch, 'none') : batch
+    for (const record of hasRecords ? recordsOf(plain, 0) : []) {
       const one = wanted.get(record.offset)
       if (one === undefined) continue
       wanted.delete(record.offset)
       await this.#add(one, this.#task.copiesRecords ? record : NO_CONTENT)
     }
     if (wanted.size > 0) this.#task.onDone([...wanted.keys()], 0)
+    this.#sourceBytes += plain.length
+    if (this.#sourceBytes >= SOURCE_BYTES_MAX) await this.#flush()
     return index
   }
 
-  async #decode(batch: Uint8Array): Promise<Iterable<StoredRecord>> {
-    return recordsOf(codecOf(batch) === 0 ? batch : await this.#deps.recompress(batch, 'none'), 0)
+  async #recompress(batch: Uint8Array, codec: 'gzip' | 'none'): Promise<Uint8Array> {
+    try {
+      return await this.#deps.recompress(batch, codec)
+    } catch (error) {
+      throw new WeirError(compressionFault(error), error)
+    }
   }
 
   async #add({ deliveryCount, offset, reason }: DeadOffset, content: Omit<NewRecord, 'timestamp'>): Promise<void> {
@@ -166,6 +176,7 @@ export class DeadLetterWriter {
     const letters = this.#letters
     this.#letters = []
     this.#bytes = 0
+    this.#sourceBytes = 0
     if (letters.length > 0) await this.#send(letters)
   }
 
@@ -177,7 +188,7 @@ export class DeadLetterWriter {
       await this.#send(letters.slice(0, letters.length >> 1))
       return this.#send(letters.slice(letters.length >> 1))
     }
-    if (error !== undefined) error = await this.#produce(await this.#deps.recompress(batch, 'gzip'))
+    if (error !== undefined) error = await this.#produce(await this.#recompress(batch, 'gzip'))
     if (error !== undefined) this.#oversized = error
     else
       this.#task.onDone(
