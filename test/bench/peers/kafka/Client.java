@@ -225,6 +225,10 @@ public class Client {
       admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.GROUP, group), List.of(earliest)))
           .all().get(30, TimeUnit.SECONDS);
     }
+    try (var offsets = consumer(bootstrap, topic)) {
+      long stored = offsets.endOffsets(offsets.assignment()).get(new TopicPartition(topic, 0));
+      if (stored < records) throw new IllegalStateException(topic + " has " + stored + " of " + records + " records");
+    }
     var accepted = new AtomicLong();
     var failure = new AtomicReference<Exception>();
     var isOver = new AtomicBoolean();

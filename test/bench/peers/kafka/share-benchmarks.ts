@@ -11,7 +11,7 @@ const TOPIC = 'share-backlog'
 const BACKLOG = { records: 6_000_000, bytes: 100, properties: ['acks=all'] }
 /** The topic in which Kafka stores delivery states. */
 const STATE_TOPIC = '__share_group_state'
-const WARM_UP_RUN_SECONDS = 20
+const WARM_UP_RUN_SECONDS = 12
 
 export function shareBenchmarks(clients: KafkaClients): Record<string, Benchmark> {
   const filled = new Set<ComparedCluster>()
