@@ -84,4 +84,18 @@ describe('a share group during failures', () => {
     })
     await expectRecovered(queue)
   })
+
+  it('writes a pending dead letter from the next leader, without a consumer', async () => {
+    const { weir } = queues.base
+    const queue = await queues.create({ 'errors.deadletterqueue.topic.name': 'later' })
+    await queue.write(['rejected'])
+    const member = await queue.member()
+    await member.take(1)
+    expect(await member.acknowledge([reject(0)])).to.equal('NONE')
+    const leader = await queues.base.cluster.leaderOf(queue.name, 0)
+    await queues.base.cluster.broker(leader).kill()
+    await weir.admin.createTopic({ name: 'later', assignment: [othersOf(leader)] })
+    await queue.untilStartOffset(1)
+    expect((await weir.admin.offsets('later', 'end'))[0]!.offset).to.be.at.least(1)
+  })
 })

@@ -137,12 +137,13 @@ describe('failed records of a share group', () => {
     })
 
     /**
-     * Rejects a record while its dead letter cannot be written. The record must stay unfinished without holding up the
+     * Rejects a record whose dead letter fails with `cause`. The record must stay unfinished without holding up the
      * next one, and must reach `topic` after `repair`.
      */
     async function expectPending(
       queue: TestQueue,
       topic: string,
+      cause: string,
       repair: () => Promise<unknown>,
       damage?: () => Promise<void>
     ) {
@@ -153,7 +154,12 @@ describe('failed records of a share group', () => {
       expect(await member.acknowledge([reject(0)])).to.equal('NONE')
       expect(summaryOf(await member.take(1))).to.equal('1#1')
       expect(await member.acknowledge([accept(1)])).to.equal('NONE')
-      expect((await member.fetch({ maxWaitMs: 300 })).deliveries).to.deep.equal([])
+      await until(async () => {
+        const { partitions } = await queues.base.weir.admin.describeQueue(queue.name)
+        const message = partitions[0]?.deadLetterError?.message ?? 'no write has failed'
+        return message.includes(cause) ? undefined : message
+      })
+      expect((await member.fetch()).deliveries).to.deep.equal([])
       await queue.untilStartOffset(0)
       await repair()
       await queue.untilStartOffset(2)
@@ -161,7 +167,7 @@ describe('failed records of a share group', () => {
     }
 
     it('wait while their topic is missing', async () => {
-      await expectPending(await queues.create({ [DEAD_LETTER_TOPIC]: 'missing' }), 'missing', () =>
+      await expectPending(await queues.create({ [DEAD_LETTER_TOPIC]: 'missing' }), 'missing', 'does not exist', () =>
         createTopic('missing')
       )
     })
@@ -172,7 +178,9 @@ describe('failed records of a share group', () => {
       await queue.configure({ [DEAD_LETTER_TOPIC]: queue.name })
       // The leader of the new topic also knows the setting.
       await queue.recreateTopic()
-      await expectPending(queue, 'other', () => queue.configure({ [DEAD_LETTER_TOPIC]: 'other' }))
+      await expectPending(queue, 'other', 'the source topic itself', () =>
+        queue.configure({ [DEAD_LETTER_TOPIC]: 'other' })
+      )
       expect(await readLetters(queue.name)).to.have.length(2)
     })
 
@@ -182,7 +190,7 @@ describe('failed records of a share group', () => {
     ] as const) {
       it(`wait while their topic has ${key}=${value}`, async () => {
         await createTopic(name, { configs: { [key]: value } })
-        await expectPending(await queues.create({ [DEAD_LETTER_TOPIC]: name }), name, () =>
+        await expectPending(await queues.create({ [DEAD_LETTER_TOPIC]: name }), name, value, () =>
           queues.base.weir.admin.alterConfigs({ scope: 'topic', name }, { unset: [key] })
         )
       })
@@ -203,7 +211,7 @@ describe('failed records of a share group', () => {
           (await weir.admin.describeCluster()).brokers[other - 1]!.full ? undefined : 'not full yet'
         )
       }
-      await expectPending(queue, 'full', () => Promise.resolve(disk.setCapacity(Infinity)), fill)
+      await expectPending(queue, 'full', 'log.min.free.bytes', () => Promise.resolve(disk.setCapacity(Infinity)), fill)
     })
   })
 })

@@ -135,7 +135,7 @@ export class TestQueue {
     return until(async () => {
       const client = await this.#connect(await this.coordinator())
       return ask(client).finally(() => client.close())
-    })
+    }, 60_000)
   }
 
   async #connect(broker: number): Promise<KafkaClient> {
