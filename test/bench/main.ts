@@ -21,6 +21,7 @@ import { isMet, formatMeasurements, type Measurement, type RowMeasurement } from
 import { fetchRow, latencyRow, partitionsRow, produceRow, soakRow } from './load-rows.ts'
 import { AUTHENTICATION_LOAD, runAuthenticationLoad } from './authentication-load.ts'
 import { DISK_LOOP, diskLimits, loopbackMbPerSecond, runDiskLoop, runTcpSink, TCP_SINK } from './machine.ts'
+import { bullMqRow } from './worker-rows.ts'
 import { authenticationRow, securityRow } from './security-rows.ts'
 import { growthRow, largeLogRow } from './size-rows.ts'
 import { Harness, type HardwareLimits } from './harness.ts'
@@ -51,6 +52,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   balance: balanceRow,
   groups: groupsRow,
   'queue-backlog': backlogRow,
+  bullmq: bullMqRow,
   security: securityRow,
   logins: (harness) => authenticationRow(harness, mainFile),
   'console-open': openConsoleRow,
@@ -62,9 +64,10 @@ const ROWS: Readonly<Record<string, Row>> = {
   'large-log': largeLogRow
 }
 /**
- * The benchmarks that run only when BENCH selects them. They take many minutes, and `large-log` needs 41 GB of disk.
+ * The benchmarks that run only when BENCH selects them. They take many minutes, `bullmq` needs Redis, and `large-log`
+ * needs 41 GB of disk.
  */
-const ON_REQUEST = new Set(['console-cpu', 'console-pages', 'growth', 'large-log'])
+const ON_REQUEST = new Set(['bullmq', 'console-cpu', 'console-pages', 'growth', 'large-log'])
 
 async function limitsRow(harness: Harness): Promise<Measurement[]> {
   const { disk, loopbackMbPerSecond: tcp } = await harness.limits()
