@@ -68,13 +68,13 @@ class LockObserver {
     let isClosed = false
     return {
       acquire: async (principal, id, limits) => {
-        const [acquiredMs, earliestExpiry] = [world.nowMs, expiry()]
+        const acquiredMs = world.nowMs
         const leaderEpoch = leaderEpochOf(id)
         const result = await consumer.acquire(principal, id, limits)
         if (!result.ok || result.value.count === 0) return result
         const { confirmed, ranges } = result.value
         const log = this.#logOf(id)
-        const expiresMs = isClosed ? 0 : Math.min(earliestExpiry, expiry())
+        const expiresMs = isClosed ? 0 : expiry()
         const added = offsetsIn(ranges).map((offset) => {
           const lock = { member, leaderEpoch, acquiredMs, expiresMs }
           locks.set(keyOf(id, offset), lock)
@@ -84,8 +84,9 @@ class LockObserver {
         void confirmed.then((isConfirmed) => {
           if (!isConfirmed) this.#trace(member, `loses ${log.name} ${JSON.stringify(ranges)}`)
           for (const { confirm, lock } of added) {
+            // The lock's duration is read at the confirmation, and may have been reduced since the acquisition.
+            lock.expiresMs = isConfirmed ? Math.min(lock.expiresMs, expiry()) : 0
             if (isConfirmed) confirm()
-            else lock.expiresMs = 0
           }
         })
         return result
