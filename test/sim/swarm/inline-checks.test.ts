@@ -72,6 +72,25 @@ describe('inline checks of the swarm clients and the log recorder', function () 
     ).to.match(/W1: a leader is missing a batch below its high watermark/)
   })
 
+  it('record a committed batch even if the log of its leader has failed since the last event', async () => {
+    expect(
+      await violationOf(async ({ swarm, weir, write }) => {
+        const { cluster, recorder, world } = swarm
+        await write()
+        const leader = cluster.node(`b${swarm.stateOf(recorder.logs[0]!)!.leader}`)
+        const replica = [...leader.broker!.replicas.partitions()].find(({ topic }) => topic === 't')!
+        leader.disk.failNext('write', /[.]log$/, 'EIO')
+        world.onSettled = () => {
+          if (!replica.log.offline) return
+          recorder.observe(leader)
+          swarm.fail(`${recorder.logs[0]!.endOffset} recorded`)
+        }
+        // This record is too large for a write-behind buffer.
+        await weir.producer().send({ topic: 't', value: 'x'.repeat(20_000) })
+      })
+    ).to.match(/\b1 recorded/)
+  })
+
   it('report a record of the denied client in a log', async () => {
     expect(
       await violationOf((fixture) => {

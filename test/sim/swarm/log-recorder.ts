@@ -53,10 +53,12 @@ export class LogRecorder {
     if (node.kind === 'controller') return this.#followMetadata()
     for (const replica of node.broker?.replicas.partitions() ?? []) {
       const log = this.#byTopicId.get(replica.topicId)?.[replica.index]
-      if (log === undefined || replica.log.offline) continue
-      const isLeader = replica.role === 'leader'
-      if (isLeader && replica.log.highWatermark > log.endOffset) this.#readNewBatches(node, replica, log)
-      if (replica.log.logStartOffset > log.startOffset) this.#moveStart(log, replica.log.logStartOffset)
+      if (log === undefined) continue
+      const { highWatermark, logStartOffset, offline } = replica.log
+      // A leader's log can fail in the same event in which its high watermark advanced and a write was acknowledged.
+      const mayHaveLed = replica.role === 'leader' || offline
+      if (mayHaveLed && highWatermark > log.endOffset) this.#readNewBatches(node, replica, log)
+      if (!offline && logStartOffset > log.startOffset) this.#moveStart(log, logStartOffset)
     }
   }
 
@@ -109,7 +111,7 @@ export class LogRecorder {
         this.#append(log, batch)
       }
     }
-    if (log.endOffset >= highWatermark) return
+    if (log.endOffset >= highWatermark || replica.log.offline) return
     this.#cluster.world.fail(
       'swarm',
       `W1: a leader is missing a batch below its high watermark: ${node.name} ${log.name}@` + String(log.endOffset)
