@@ -1,6 +1,6 @@
 // The client side of Queues.Work. It keeps a stream open to one broker, and opens another if that one fails or is silent.
 
-import { backoffMs, deferred } from '../../base/async.ts'
+import { backoffMs, deferred, noop } from '../../base/async.ts'
 import { weirError, type WeirError } from '../../base/error-code.ts'
 import type { MessageStream } from '../../ports.ts'
 import type { Settlement, WorkOpen, WorkRequest, WorkResponse } from '../../rpc/messages.ts'
@@ -15,7 +15,7 @@ const RETRY_BACKOFF = { firstMs: 10, maxMs: 250 }
 const LOOKUP_TIMEOUT_MS = 2_000
 /** Counting heartbeats instead of time means that a blocked event loop does not look like a silent broker. */
 const UNANSWERED_HEARTBEATS_MAX = 5
-/** The maximum time to wait for the broker to confirm that the worker has left its group. */
+/** The maximum time that a closing worker waits for its last jobs, and then for the broker to confirm that it has left. */
 const LEAVE_TIMEOUT_MS = 1_000
 
 type WorkStream = MessageStream<WorkRequest, WorkResponse>
@@ -41,7 +41,10 @@ export class WorkConnection {
   #address = ''
   /** The limit that the broker was last told. */
   #concurrency = 0
+  /** The heartbeats since the last response of any kind, and those that have not received their own, empty response. */
   #unanswered = 0
+  #pendingHeartbeats = 0
+  #onCaughtUp = noop
   #failures = 0
   #lastFailure = 'no response'
   #cancelOutageWarning: (() => void) | undefined
@@ -75,6 +78,16 @@ export class WorkConnection {
 
   stopReconnecting(): void {
     this.#reconnects = false
+  }
+
+  /** Resolves when everything has arrived that the broker sent before it read the last message, or after a timeout. */
+  async catchUp(): Promise<void> {
+    if (this.#stream === undefined) return
+    const caughtUp = deferred<void>()
+    this.#onCaughtUp = caughtUp.resolve
+    this.#sendHeartbeat()
+    this.#lifetime.after(LEAVE_TIMEOUT_MS, caughtUp.resolve)
+    await this.#lifetime.within(caughtUp.promise)
   }
 
   /** Ends the stream. Resolves when the broker has released the unsettled jobs and left the group, or after a timeout. */
@@ -116,6 +129,7 @@ export class WorkConnection {
     this.#stream = stream
     this.#address = address
     this.#unanswered = 0
+    this.#pendingHeartbeats = 0
     this.#concurrency = this.#events.freeSlots()
     stream.handle({
       message: (response) => {
@@ -143,6 +157,7 @@ export class WorkConnection {
       this.#cancelOutageWarning?.()
       this.#cancelOutageWarning = undefined
     }
+    if (isEmpty(response) && --this.#pendingHeartbeats === 0) this.#onCaughtUp()
     this.#events.response(response)
   }
 
@@ -160,6 +175,7 @@ export class WorkConnection {
 
   #onLost(error: WeirError): void {
     this.#stream = undefined
+    this.#onCaughtUp()
     this.#left.resolve()
     // Whatever ended the stream, the outcomes of its unconfirmed settlements are unknown.
     this.#events.lost(error)
@@ -185,14 +201,23 @@ export class WorkConnection {
     })
   }
 
+  #sendHeartbeat(): void {
+    this.#pendingHeartbeats++
+    this.#stream?.send({ open: null, settle: [] })
+  }
+
   #scheduleHeartbeat(): void {
     this.#lifetime.after(HEARTBEAT_MS, () => {
       this.#scheduleHeartbeat()
       if (this.#stream === undefined || this.#hasEnded) return
-      if (this.#unanswered++ < UNANSWERED_HEARTBEATS_MAX) return void this.#stream.send({ open: null, settle: [] })
+      if (this.#unanswered++ < UNANSWERED_HEARTBEATS_MAX) return this.#sendHeartbeat()
       this.#cluster.markSuspect(this.#address)
       const silenceMs = UNANSWERED_HEARTBEATS_MAX * HEARTBEAT_MS
       this.#abort(weirError('REQUEST_TIMED_OUT', `${this.#address} did not respond within ${silenceMs} ms`))
     })
   }
+}
+
+function isEmpty({ confirmed, failed, jobs, lost, memberId, warnings }: WorkResponse): boolean {
+  return memberId === '' && confirmed.length + failed.length + jobs.length + lost.length + warnings.length === 0
 }

@@ -110,6 +110,9 @@ export class WeirWorker implements Worker {
       const timedOut = weirError('REQUEST_TIMED_OUT', `the job outlasted closeTimeoutMs=${this.#closeTimeoutMs}`)
       this.#loseRunning(timedOut)
       this.#flush()
+      // Jobs may still be on their way. Unless they are returned, their attempts count.
+      await this.#connection.catchUp()
+      this.#flush()
       await this.#connection.leave()
     } catch (error) {
       // `closed` reports that the worker has failed or was aborted.
