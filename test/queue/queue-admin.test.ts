@@ -6,6 +6,7 @@ import { diagnosed, finding } from '../diagnosis/verdicts.ts'
 import { useCluster } from '../support/cluster-fixture.ts'
 import { failureOf } from '../support/failures.ts'
 import { until } from '../support/ledger.ts'
+import { RawWorker } from '../worker/queue-fixture.ts'
 import { idOf, range, TestQueue, WAIT_MS } from './test-queue.ts'
 
 const HOUR_MS = 3_600_000
@@ -51,6 +52,28 @@ describe('the administration of queues', () => {
     const listed = await weir.admin.listQueues()
     expect(listed.map(({ group }) => group)).to.deep.equal(['counted'])
     expect(listed[0]).to.deep.include({ ready: 4, waiting: 2, dead: 3, state: 'Empty', topics: [queue.topic] })
+  })
+
+  it('counts and resets the records of a partition that was added while no worker was running', async () => {
+    const { admin } = fixture.weir
+    const queue = await queueOf('grown').create()
+    await queue.produce(1)
+    await queue.work(1)
+    await admin.addPartitions(queue.topic, 2)
+    await queue.produce(6, { partitions: 2 })
+    await queue.reaches({ ready: 6 })
+    await admin.resetQueue('grown', 'end', { execute: true })
+    await queue.produce(2, { from: 6, partitions: 2 })
+    expect(await queue.work(2)).to.deep.equal([6, 7])
+  })
+
+  it('counts the records of partitions for which the worker has had no free slot', async () => {
+    const queue = await queueOf('busy').create({ partitions: 3 })
+    await queue.produce(9, { partitions: 3 })
+    const open = { group: 'busy', topics: [queue.topic], concurrency: 0 }
+    using worker = new RawWorker(fixture.cluster.bootstrap[0]!, open)
+    await queue.reaches({ ready: 9, workerCount: 1 })
+    expect(worker.all('jobs')).to.deep.equal([])
   })
 
   it('leaves consumer groups alone', async () => {

@@ -196,11 +196,15 @@ export class ShareGroups {
     const topicIds = new Set([...states.topicIds, ...subscribedTopics.map((name) => topicIdByName.get(name) ?? '')])
     const stored = [...topicIds].flatMap((topicId) => {
       const topic = topics.get(topicId)
-      return (topic?.partitions ?? []).map((_partition, partition) => ({
+      const partitions = topic?.partitions ?? []
+      const firstAdded =
+        partitions.length - (states.has(topicId) ? states.missing(topicId, partitions.length).length : 0)
+      return partitions.map((_partition, partition) => ({
         topic: topic!.name,
         topicId,
         partition,
-        record: states.get(topicId, partition)
+        record: states.get(topicId, partition),
+        ...(partition >= firstAdded && { isAdded: true })
       }))
     })
     const replicated = await this.#context.readBarrier()

@@ -40,6 +40,8 @@ export interface SharePartitionState extends TopicPartition {
   readonly leaderEpoch: number
   /** Undefined if the group has no position in the partition yet. */
   readonly state: DeliveryState | undefined
+  /** True if the partition has no position yet, but will start at offset 0, because it was added to the topic later. */
+  readonly isAdded?: boolean
 }
 
 /** A partition leader's request to open, write or confirm a state. proto/replica.proto describes the fields. */

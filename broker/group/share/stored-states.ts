@@ -12,7 +12,7 @@ export const NO_STATE = new Uint8Array(0)
 const UNOPENED: ShareStateRecord = { leaderEpoch: 0, owner: NO_OWNER, formerOwners: [], sequence: 0, state: NO_STATE }
 const AT_START: ShareStateRecord = { ...UNOPENED, state: encodeDeliveryState(stateStartingAt(0)) }
 
-export interface StoredPartition extends Pick<SharePartitionState, 'topic' | 'topicId' | 'partition'> {
+export interface StoredPartition extends Pick<SharePartitionState, 'topic' | 'topicId' | 'partition' | 'isAdded'> {
   readonly record: ShareStateRecord | undefined
 }
 

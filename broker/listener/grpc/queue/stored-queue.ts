@@ -6,6 +6,7 @@ import type { Principal } from '../../../../src/base/principal.ts'
 import type { Timers } from '../../../../src/ports.ts'
 import type { GroupMember } from '../../../../src/rpc/messages.ts'
 import type { GroupCoordinator } from '../../../group/group-coordinator.ts'
+import { stateStartingAt } from '../../../group/share/delivery-state.ts'
 import type {
   ShareGroupDescription,
   ShareMemberDescription,
@@ -32,9 +33,9 @@ export async function readQueue(
   if (!group.ok) return group
   const states = await groups.readShareStates(groupId, principal)
   if (!states.ok) return states
-  const partitions = states.value.toSorted((a, b) =>
-    a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1
-  )
+  const partitions = states.value
+    .map((one) => (one.isAdded === true ? { ...one, state: stateStartingAt(0) } : one))
+    .sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1))
   return ok({ ...group.value, partitions })
 }
 

@@ -32,6 +32,7 @@ const RENEWAL_CHECK_MS = 1_000
 const RETRY_MS = 50
 /** The number of partitions that one acquisition round tries, which bounds the time that it blocks the event loop. */
 const PARTITIONS_PER_ROUND = 200
+const NO_RECORDS = { maxRecords: 0, isStrict: true, maxBytes: 0, atLeastOneBatch: false }
 
 const ACKNOWLEDGE_TYPES: Readonly<Record<number, Acknowledgement['type']>> = {
   [JobOutcome.ACCEPT]: 'accept',
@@ -149,7 +150,20 @@ export class JobSource {
       this.#reportLost(jobs)
       this.#acknowledge(jobs.map((job) => ({ job, type: 'return' })))
     }
-    for (const key of this.#partitions.keys()) if (!previous.has(key)) this.#markReady(key)
+    const added = [...this.#partitions.keys()].filter((key) => !previous.has(key))
+    for (const key of added) this.#markReady(key)
+    this.#load(added)
+  }
+
+  /** Gives the queue a position in each partition even if the worker has no free slot, so that its backlog is counted. */
+  #load(keys: readonly string[]): void {
+    if (this.#isClosed) return
+    for (const key of keys.slice(0, PARTITIONS_PER_ROUND)) {
+      const partition = this.#partitions.get(key)
+      // After an error, the first acquisition loads the partition.
+      if (partition !== undefined) this.#boundary.spawn(this.#consumer.acquire(this.#principal, partition, NO_RECORDS))
+    }
+    if (keys.length > PARTITIONS_PER_ROUND) this.#boundary.soon(() => this.#load(keys.slice(PARTITIONS_PER_ROUND)))
   }
 
   #markReady(key: string): void {
