@@ -15,6 +15,8 @@ while True:
         for response in queues.Work(iter(outbox.get, None)):
             if response.status.code and not response.status.retriable:
                 sys.exit(f"{response.status.name}: {response.status.message}")
+            for warning in response.warnings:
+                print("warning:", warning.message, file=sys.stderr)
             for job in response.jobs:
                 try:
                     handle(job)

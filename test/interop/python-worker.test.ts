@@ -47,6 +47,13 @@ describe('interop: the Python example of a worker', function () {
     expect([...worker.values]).to.have.members([...numbers(30), 'after'])
   })
 
+  it('prints the warning about a missing topic', async () => {
+    using worker = start('group', 'missing')
+    let printed = ''
+    worker.child.stderr!.on('data', (chunk: Buffer) => (printed += chunk.toString()))
+    await waitFor('the warning', () => printed.includes('topic "missing" does not exist'))
+  })
+
   it('exits after an error that is not retriable', async () => {
     using worker = start('group', 'not a topic')
     expect(await once(worker.child, 'exit')).to.deep.equal([1, null])
