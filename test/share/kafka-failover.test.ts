@@ -73,6 +73,30 @@ describe('a share group during failures', () => {
     await queue.untilStartOffset(2)
   })
 
+  it('delivers the records that reuse accepted offsets after an unclean election', async () => {
+    const { cluster, weir } = queues.base
+    const queue = await queues.create()
+    const [leader, stale] = othersOf(await queue.coordinator()).map((id) => cluster.broker(id))
+    await queue.recreateTopic({ assignment: [[leader!.id, stale!.id]], configs: { 'min.insync.replicas': '1' } })
+    await queue.write(['kept'])
+    await stale!.kill()
+    await queue.write(['lost', 'lost'])
+    const member = await queue.member()
+    await member.take(3)
+    expect(await member.acknowledge([accept(0, 2)])).to.equal('NONE')
+    await leader!.kill()
+    await stale!.restart()
+    await until(async () => {
+      await weir.admin.electLeaders([{ topic: queue.name, partition: 0 }], { unclean: true })
+      const { partitions } = await weir.admin.describeTopic(queue.name)
+      return partitions[0]!.leader === stale!.id ? undefined : 'no election'
+    })
+    await leader!.restart()
+    await queue.write(['a', 'b', 'c'])
+    const deliveries = await (await queue.member()).take(3)
+    expect(deliveries.map(({ value }) => value)).to.deep.equal(['a', 'b', 'c'])
+  })
+
   it('keeps every confirmed acknowledgement when all brokers lose power', async () => {
     const { cluster } = queues.base
     const { queue } = await inEveryState()

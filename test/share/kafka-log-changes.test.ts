@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { abortAfter, compact, EAGER_COMPACTION, FAST_CLEANER } from '../support/compacted-topics.ts'
 import { until } from '../support/ledger.ts'
-import { accept, release, summaryOf, type ShareMember } from '../support/share-member.ts'
+import { accept, reject, release, summaryOf, type ShareMember } from '../support/share-member.ts'
 import { numbers, useQueues } from './queue-fixture.ts'
 
 describe('a share group on a changing log', () => {
@@ -73,6 +73,35 @@ describe('a share group on a changing log', () => {
     const { offset } = await send('end', 'end')
     expect(await acceptUntil(member, 'end')).to.deep.equal(['kept', 'latest', 'end'])
     await queue.untilStartOffset(offset + 1)
+  })
+
+  it('writes the pending dead letters of compressed batches that were compacted or trimmed meanwhile', async () => {
+    const { cluster, weir } = queues.base
+    const queue = await queues.create(
+      { 'errors.deadletterqueue.topic.name': 'dlq' },
+      { configs: { ...EAGER_COMPACTION, 'cleanup.policy': 'compact,delete', 'compression.type': 'gzip' } }
+    )
+    // Compaction keeps the last batch of each producer, even if it is empty.
+    const send = async (...keys: string[]) => {
+      await using producer = weir.producer({ lingerMs: 60_000 })
+      await Promise.all([...keys.map((key) => producer.send({ topic: queue.name, key, value: key })), producer.flush()])
+    }
+    await send('trimmed')
+    await send('emptied')
+    await send('kept', 'replaced')
+    const member = await queue.member()
+    await member.take(4)
+    expect(await member.acknowledge([reject(0, 3)])).to.equal('NONE')
+    await send('emptied', 'replaced')
+    await compact(cluster, weir, queue.name)
+    await weir.admin.trimPartition({ topic: queue.name, partition: 0 }, 1)
+    await weir.admin.createTopic({ name: 'dlq', partitions: 1, replicationFactor: 1 })
+    await queue.untilStartOffset(4)
+    const values = []
+    for await (const { value } of weir.consumer({ topics: ['dlq'], from: 'start', until: 'end' })) {
+      values.push(value && Buffer.from(value).toString())
+    }
+    expect(values).to.deep.equal([null, 'kept'])
   })
 
   it('continues at the log start offset after a trim, and accepts late acknowledgements', async () => {
