@@ -1,14 +1,15 @@
 // Copies the dead records of a share partition to the group's dead-letter topic. A record is reported as done only
 // after all in-sync replicas have stored its dead letter, so a dead letter may be written twice but is never lost.
 
+import { yieldToEventLoop } from '../../src/base/async.ts'
 import { ErrorCode, fault, weirError, WeirError, type Fault } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
 import { publishedLayers, topicConfig, topicLayers } from '../../src/config/resolver.ts'
 import { NO_CONFIGS, topicByName, type MetadataImage } from '../../src/metadata/image.ts'
-import type { Clock } from '../../src/ports.ts'
+import type { Clock, Timers } from '../../src/ports.ts'
 import { baseOffset, batchBytes, codecOf, isControl, lastOffset } from '../../src/records/batch.ts'
 import { buildBatch, recordSizeUpperBound, type NewRecord } from '../../src/records/builder.ts'
-import { recordsOf } from '../../src/records/record.ts'
+import { RecordWalker } from '../../src/records/record.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { errorOf } from '../../src/rpc/status-codec.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
@@ -19,6 +20,7 @@ import type { PartitionId } from './share-types.ts'
 
 export interface DeadLetterDependencies {
   readonly clock: Clock
+  readonly timers: Timers
   readonly brokerCalls: Pick<BrokerCalls, 'call'>
   readonly recompress: RecompressBatch
   image(): MetadataImage
@@ -56,6 +58,8 @@ interface Target {
 const BATCH_BYTES = 256 * 1024
 /** Letters are views of their source batches, and keep them in memory. They are sent once those reach this size. */
 const SOURCE_BYTES_MAX = 4 * 1024 * 1024
+/** A compressed batch can have millions of records. */
+const RECORDS_PER_TICK = 20_000
 const PRODUCE_TIMEOUT_MS = 5_000
 const TOO_LARGE: ReadonlySet<number> = new Set([ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE])
 const NO_CONTENT = { key: null, value: null, headers: [] }
@@ -68,6 +72,7 @@ export class DeadLetterWriter {
   #letters: Letter[] = []
   #bytes = 0
   #sourceBytes = 0
+  #recordsWalked = 0
   /** The error of a record that is too large for the topic. It does not hold up the others. */
   #oversized: Fault | undefined
 
@@ -131,11 +136,13 @@ export class DeadLetterWriter {
     const wanted = new Map(dead.slice(from, index).map((one) => [one.offset, one]))
     const hasRecords = !isControl(batch) && dead[index - 1]!.offset >= baseOffset(batch)
     const plain = hasRecords && codecOf(batch) !== 0 ? await this.#recompress(batch, 'none') : batch
-    for (const record of hasRecords ? recordsOf(plain, 0) : []) {
-      const one = wanted.get(record.offset)
+    const walker = hasRecords ? new RecordWalker(plain, 0) : undefined
+    while (wanted.size > 0 && walker?.next() === true) {
+      if (++this.#recordsWalked % RECORDS_PER_TICK === 0) await yieldToEventLoop(this.#deps.timers)
+      const one = wanted.get(walker.offset)
       if (one === undefined) continue
-      wanted.delete(record.offset)
-      await this.#add(one, this.#task.copiesRecords ? record : NO_CONTENT)
+      wanted.delete(walker.offset)
+      await this.#add(one, this.#task.copiesRecords ? walker.record() : NO_CONTENT)
     }
     if (wanted.size > 0) this.#task.onDone([...wanted.keys()], 0)
     this.#sourceBytes += plain.length
