@@ -122,7 +122,8 @@ export class LeaderLink {
   /** Closes the link to a broker that leads none of the partitions, after it has confirmed its settlements. */
   retire(): void {
     this.#isRetired = true
-    if (this.#unconfirmed.size === 0) return this.#disconnect(this.#fault('it is no longer the leader'))
+    if (this.#isIdle && this.#jobs.size === 0) return this.#disconnect(this.#fault('it is no longer the leader'))
+    // The broker may not know yet that it has been replaced. It would count the attempts if the link just closed.
     this.assign([])
     this.#timer = this.#owner.boundary.after(RETIREMENT_MS, () => {
       this.#onFailure('it is no longer the leader')
