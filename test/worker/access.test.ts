@@ -1,5 +1,7 @@
 // Tests workers on a secure cluster. Each topic has a partition on both brokers, so some jobs are always relayed.
 
+import { once } from 'node:events'
+
 import { expect } from 'chai'
 
 import { noop } from '../../src/base/async.ts'
@@ -68,6 +70,21 @@ describe('workers on a secure cluster', () => {
       expect(await failureOf(alice.worker(options, noop).closed)).to.include(denial)
     })
   }
+
+  it('reconnects when the session ends, without counting the attempts of the running jobs', async () => {
+    const name = 'interrupted'
+    await admin.admin.addAcls([readAcl('GROUP', name), readAcl('TOPIC', name)])
+    await admin.admin.createTopic({ name, assignment: [[1], [2]] })
+    const producer = admin.producer()
+    await Promise.all([0, 1].map((partition) => producer.send({ topic: name, partition, value: 'a' })))
+    const attempts: number[] = []
+    const options = { topics: [name], group: name, concurrency: 2, closeTimeoutMs: 0 }
+    await using worker = alice.worker(options, ({ attempt, signal }) => (attempts.push(attempt), once(signal, 'abort')))
+    await waitFor('two jobs', () => attempts.length === 2)
+    await admin.admin.setUser('alice', PASSWORD)
+    await Promise.race([worker.closed, waitFor('both jobs again', () => attempts.length >= 4)])
+    expect(attempts.slice(0, 4)).to.deep.equal([1, 1, 1, 1])
+  })
 
   it('does not reveal that an unauthorized topic is missing', async () => {
     const { closed } = alice.worker({ topics: ['absent'], group: 'allowed' }, noop)

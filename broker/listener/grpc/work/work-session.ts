@@ -5,7 +5,7 @@
 import type { Access } from '../../../../src/access/authorizer.ts'
 import type { Quotas } from '../../../../src/access/quotas.ts'
 import { fault, type Fault } from '../../../../src/base/error-code.ts'
-import { hostOf } from '../../../../src/base/principal.ts'
+import { AUTHENTICATION_ENDED, hostOf } from '../../../../src/base/principal.ts'
 import type { ErrorBoundary } from '../../../../src/error-boundary.ts'
 import { topicByName, type MetadataImage } from '../../../../src/metadata/image.ts'
 import type { Caller, MessageStream, Timer } from '../../../../src/ports.ts'
@@ -19,7 +19,7 @@ import type {
   WorkResponse
 } from '../../../../src/rpc/messages.ts'
 import { statusOf } from '../../../../src/rpc/status-codec.ts'
-import { HEARTBEAT_MS, RESPONSE_BYTES_MAX, truncateReason } from '../../../../src/rpc/work-protocol.ts'
+import { HEARTBEAT_MS, JobOutcome, RESPONSE_BYTES_MAX, truncateReason } from '../../../../src/rpc/work-protocol.ts'
 import { FIRST_BATCH_BYTES } from '../../../replica/record-decoder.ts'
 import { payloadBytes } from './job-decoder.ts'
 import type { RelayDependencies } from './job-relay.ts'
@@ -153,6 +153,10 @@ export class WorkSession implements LinkOwner {
 
   /** Releases the worker's jobs and leaves the group. */
   close(): void {
+    // An expired token or a new password is no fault of the running jobs, so their attempts do not count.
+    if (this.#state !== 'closed' && this.#caller.signal.reason === AUTHENTICATION_ENDED) {
+      for (const id of [...this.#jobs.keys()]) this.#settle({ id, outcome: JobOutcome.RETURN, reason: '' })
+    }
     this.boundary.spawn(this.#close())
   }
 
