@@ -173,12 +173,12 @@ export class ShareGroup {
   }
 
   #checkMember(member: ShareMember | undefined, { memberEpoch, memberId }: ShareHeartbeat): Fault | undefined {
-    if (memberEpoch === JOIN_EPOCH) {
-      const { membersMax } = this.#settings.shareSettingsOf(this.id)
-      if (member !== undefined || this.#members.size < membersMax) return undefined
+    const { membersMax } = this.#settings.shareSettingsOf(this.id)
+    if (member === undefined && memberEpoch !== LEAVE_EPOCH && this.#members.size >= membersMax) {
       const limit = `group.share.max.size=${membersMax}`
       return fault('GROUP_MAX_SIZE_REACHED', `group ${this.id} has reached its maximum size (${limit})`)
     }
+    if (memberEpoch === JOIN_EPOCH) return undefined
     if (member === undefined) {
       const problem = `unknown member ${memberId.slice(0, 100)} in group ${this.id}`
       return fault('UNKNOWN_MEMBER_ID', problem, 'rejoin the group')

@@ -224,9 +224,11 @@ export class ShareGroups {
     }
     const found = ifEmpty(this.#findOrPrepare(groupId))
     if (!found.ok) return found
-    const { isAppended, replication } = this.#context.write([found.value.nextEpoch()])
-    if (!isAppended) return (await replication) as Result<never>
-    this.#context.spawn(replication)
+    if (!this.has(groupId)) {
+      const { isAppended, replication } = this.#context.write([found.value.nextEpoch()])
+      if (!isAppended) return (await replication) as Result<never>
+      this.#context.spawn(replication)
+    }
     const group = this.#groups.get(groupId)!
     const image = this.#context.image()
     const results = positions.map(({ offset, partition, topic }) => ({
