@@ -1,5 +1,7 @@
-// Generates the content of bytes fields that a node parses further: record batches, subscriptions and assignments.
+// Generates the content of bytes fields that a node parses further: record batches, subscriptions, assignments and
+// delivery states.
 
+import { encodeDeliveryState } from '../../broker/group/share/delivery-state.ts'
 import type { SeededRandom } from '../../src/base/seeded-random.ts'
 import { writeConsumerAssignment, writeConsumerSubscription } from '../../src/kafka/consumer-protocol.ts'
 import { BATCH_HEADER_BYTES, seal } from '../../src/records/batch.ts'
@@ -43,7 +45,19 @@ export function embeddedContent(fieldName: string, content: EmbeddedContentOptio
     const assignedPartitions = topics().map((name) => ({ topic: name, partitions: [0] }))
     return corrupt(writeConsumerAssignment({ assignedPartitions }), corruptions)
   }
+  if (fieldName === 'state') return corrupt(deliveryState(content), corruptions)
   return corrupt(Buffer.alloc(count === 1 ? KEY_BYTES : bytes, 1), corruptions)
+}
+
+/** Encodes a share group's delivery state with `count` ranges. Every second range is dead. */
+function deliveryState({ bytes, count }: EmbeddedContentOptions): Uint8Array {
+  const reason = 'r'.repeat(Math.min(bytes, STRING_BYTES_MAX))
+  const length = Math.min(count, Math.floor(RECORD_BYTES_MAX / (reason.length + 20)))
+  const unfinished = Array.from({ length }, (_, offset) => {
+    const isDead = offset % 2 === 1
+    return { first: offset, last: offset, deliveryCount: 1, notBeforeMs: 0, isDead, reason: isDead ? reason : '' }
+  })
+  return encodeDeliveryState({ endOffset: length, leaderEpoch: 0, deadLetters: 0, unfinished })
 }
 
 /**

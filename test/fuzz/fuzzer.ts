@@ -154,7 +154,8 @@ export class Fuzzer {
     this.#clusters.set(isSecure, running)
     const { cluster } = running
     const { protocol } = listener
-    const context = { subject: cluster.subject(seed), issued: new IssuedValues(), elementsMax: protocol.elementsMax }
+    const [issued, accepted] = [new IssuedValues(), new Set<string>()]
+    const context = { subject: cluster.subject(seed), issued, accepted, elementsMax: protocol.elementsMax }
     const session = protocol.connect(cluster.endpoint(listener, identity))
     const violations: Required<PropertyViolation>[] = []
     const add = (more: readonly PropertyViolation[], cause: string) => {
@@ -167,7 +168,9 @@ export class Fuzzer {
       const result = await awaitReply(cluster, sent, IDLE_POLLS[kind], report)
       report.requests++
       report.outcomes[step.message]![result.reply?.outcome ?? 'unanswered']++
-      context.issued.learn(result.reply?.response)
+      issued.learn(result.reply?.response)
+      if (result.reply?.outcome === 'accepted') accepted.add(step.message)
+      else if (result.reply !== undefined) accepted.delete(step.message)
       add(result.violations, step.message)
       if (violations.some(needsNewCluster)) break
     }

@@ -17,12 +17,14 @@ const LIST_BYTES_MAX = 15 * 1024 * 1024
 const SPARE_ELEMENTS = 10
 /** Matches the list fields that are usually empty in a valid request, because they conflict with other fields. */
 const USUALLY_EMPTY =
-  /(topics\.assignments?|join\.partitions|topicPartitions|forgottenTopicsData|unset|remove|deletions)$/
+  /(topics\.assignments?|join\.partitions|topicPartitions|forgottenTopicsData|Fetch:.*Batches|unset|remove|deletions)$/
 
 export interface BuildContext {
   readonly subject: ConversationResources
   readonly issued: IssuedValues
   readonly elementsMax: number
+  /** The messages whose latest request was accepted. If such a message belongs to a stream, that stream is open. */
+  readonly accepted: ReadonlySet<string>
 }
 
 export function buildRequest(step: FuzzStep, fields: readonly FuzzField[], context: BuildContext): FuzzStruct {
@@ -64,6 +66,10 @@ class RequestBuilder {
     const changes = this.#step.edits.filter((edit) => edit.path === path).map(({ change }) => change)
     if (changes.some(({ to }) => to === 'null')) return null
     if (field.optional === true && !this.#isEdited(path) && this.#isLeftOut(field)) return null
+    // Only the first message of a queue's stream opens it, and only later ones have jobs to settle.
+    const misplaced = this.#context.accepted.has(this.#step.message) ? 'open' : 'settle'
+    if (path === misplaced && field.oneof === undefined && !this.#isEdited(path)) return null
+    if (`${this.#step.message}:${path}` === 'Queues/RedriveQueue:cursor' && !this.#isEdited(path)) return null
     const change = changes.find(({ to }) => to !== 'list' && to !== 'wrong length')
     const item = this.#item(field, path, change)
     const list = changes.find((one) => one.to === 'list')

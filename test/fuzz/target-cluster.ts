@@ -18,9 +18,10 @@ import { LISTENERS, type FuzzListener } from './listeners.ts'
 import type { FuzzEndpoint, ClientIdentity } from './protocol.ts'
 import { AUDIENCE, ISSUER, PASSWORD, USER } from './protocols/credentials.ts'
 import { buildRequest } from './request-builder.ts'
-import { IssuedValues, type ConversationResources } from './vocabulary.ts'
+import { IssuedValues, SHARED_QUEUE, type ConversationResources } from './vocabulary.ts'
 import { WatchedNode, type PropertyViolation } from './watched-node.ts'
 
+const DEAD_LETTER_TOPIC = 'topic-dead'
 const TOPICS = [{ name: 'topic' }, { name: 'topic-compacted', configs: { 'cleanup.policy': 'compact' } }]
 /**
  * If a cluster has more partitions than this, the fuzzer starts a new cluster, which is faster than deleting the
@@ -154,7 +155,12 @@ export class TargetCluster {
     const [fields] = listener.protocol.messages.find(({ name }) => name === step.message)!.versions
     const issued = new IssuedValues()
     const session = listener.protocol.connect(this.endpoint(listener, 'open'))
-    const request = buildRequest(step, fields!, { subject: this.subject(0), issued, elementsMax: 0 })
+    const request = buildRequest(step, fields!, {
+      subject: this.subject(0),
+      issued,
+      accepted: new Set(),
+      elementsMax: 0
+    })
     const timeout = sleep(CALL_TIMEOUT_MS, undefined, { ref: false })
     issued.learn((await Promise.race([session.send(step, request), timeout]))?.response)
     session.disconnect()
@@ -172,6 +178,11 @@ export class TargetCluster {
         const { partitions, topicId } = await admin.describeTopic(topic.name)
         return { topicId, leaderEpoch: partitions[0]!.leaderEpoch }
       })
+    )
+    await admin.createTopic({ name: DEAD_LETTER_TOPIC, assignment: [[1]] })
+    await admin.alterConfigs(
+      { scope: 'group', name: SHARED_QUEUE },
+      { set: { 'errors.deadletterqueue.topic.name': DEAD_LETTER_TOPIC } }
     )
     const producer = weir.producer({ deliveryTimeoutMs: CALL_TIMEOUT_MS })
     await Promise.all(

@@ -104,6 +104,9 @@ const CONFIG_VALUES = [
   'ERROR'
 ]
 
+/** The queue that has a dead-letter topic. Unlike other groups, it is shared by all request sequences. */
+export const SHARED_QUEUE = 't-queue'
+
 type SampleRule = readonly [
   path: RegExp,
   samples: readonly Sample[] | ((subject: ConversationResources) => readonly Sample[])
@@ -118,8 +121,11 @@ const STRINGS: readonly SampleRule[] = [
   [/clusterId$/, ({ clusterId }) => [clusterId]],
   [/(incarnation|directory)Id$/i, ['f'.repeat(32), 'e'.repeat(32)]],
   [/Produce:transactionalId$/, ({ fresh }) => [null, fresh]],
+  [/Queues\/Work:open\.group$|RedriveQueue:group$/, ({ fresh }) => [SHARED_QUEUE, fresh]],
   [/(group|groupIds?|groups|groupsNames|transactionalIds?|:key|coordinatorKeys)$/i, ({ fresh }) => [fresh]],
-  [/ConsumerGroupHeartbeat:memberId$/, ['member', 'other']],
+  [/(ConsumerGroupHeartbeat|Share\w+):memberId$|(RelayJobs|WorkerHeartbeat):.*memberId$/, ['member', 'other']],
+  [/principalType$/, ['User']],
+  [/principalName$/, ['admin', 'bob']],
   [/(memberId|requestId)$/, ['']],
   [/instanceId$/i, [null, null, 'instance']],
   [/regex$/i, [null, null, 't.*', '.*']],
@@ -160,6 +166,13 @@ const NUMBERS: readonly SampleRule[] = [
   [/snapshot\.position$/, [0, 10]],
   [/snapshot\.totalBytes$/, [10, 20]],
   [/(sessionTimeout|transactionTimeout|InitProducerId:timeout)Ms$/, [10_000, 6_000]],
+  [/ShareFetch:maxWaitMs$/, [100, 0]],
+  [/ShareFetch:(maxRecords|batchSize)$/, [500, 1]],
+  [/(concurrency|slots)$/, [10, 1, 0]],
+  [/ResetQueue:execute$|partitions\.owner$/, [1, 2, 0]],
+  [/settle\.id$/, [1, 2, 0]],
+  [/max(Job|Response)Bytes$/, [1024 * 1024, 65_536]],
+  [/acknowledgeTypes$/, [1, 2, 3, 0, 4]],
   [/maxWaitMs$/, [0, 10]],
   [/timeoutMs$/i, [5_000, 100]],
   [/(maxBytes|creditBytes|Limit|replicasMax)$/i, [1024 * 1024, 100]],
@@ -215,5 +228,6 @@ export class IssuedValues {
 function issuedKey(name: string): string | undefined {
   if (/generationId|memberEpoch/.test(name)) return 'generation'
   if (name === 'number' || name === 'confirm') return 'assignment'
+  if (/^(shareSessionEpoch|firstOffset|lastOffset)$/.test(name)) return name
   return /(memberId|producerId|producerEpoch|sessionId|brokerEpoch|protocolName)$/i.exec(name)?.[0].toLowerCase()
 }

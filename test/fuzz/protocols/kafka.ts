@@ -28,6 +28,10 @@ export const KAFKA: Protocol = {
     ['JoinGroup', 'JoinGroup'],
     ['JoinGroup', 'JoinGroup', 'SyncGroup'],
     ['ConsumerGroupHeartbeat'],
+    ['ShareGroupHeartbeat'],
+    ['AlterShareGroupOffsets'],
+    // The group starts at offset 0, and the first ShareFetch opens a session and acquires records.
+    ['AlterShareGroupOffsets', 'ShareFetch'],
     ['OffsetCommit'],
     ['InitProducerId'],
     ['InitProducerId', 'AddOffsetsToTxn', 'AddPartitionsToTxn'],
@@ -40,6 +44,12 @@ export const KAFKA: Protocol = {
 
 function body(api: Api, version: number): FuzzField[] {
   return [...kafkaFields(api.request, version), UNKNOWN_TAG]
+}
+
+/** A share session's next epoch is not part of the response, so this adds it for later requests to use. */
+function withNextEpoch({ shareSessionEpoch }: FuzzStruct, response: object): object {
+  const isAccepted = typeof shareSessionEpoch === 'bigint' && 'errorCode' in response && response.errorCode === 0
+  return isAccepted ? { ...response, shareSessionEpoch: Number(shareSessionEpoch) + 1 } : response
 }
 
 /** Encodes a valid request without its length prefix. */
@@ -77,7 +87,7 @@ export class KafkaSession implements Session {
     const { response } = readResponse(api, version, frame.payload)
     // After a handshake the connection expects SASL messages, which protocols/sasl.ts sends.
     if (api.key === saslHandshake.key) this.#isSynchronized = false
-    return { outcome: hasError(response) ? 'rejected' : 'accepted', response }
+    return { outcome: hasError(response) ? 'rejected' : 'accepted', response: withNextEpoch(request, response) }
   }
 
   /** Sends a framed message. Returns the broker's next frame, or undefined if the broker closes the connection. */

@@ -42,6 +42,7 @@ const RAFT_ITEMS_MAX = 100
 const SERVED_BY: Readonly<Record<string, 'broker' | 'controller'>> = {
   Data: 'broker',
   Groups: 'broker',
+  Queues: 'broker',
   Transactions: 'broker',
   Replica: 'broker',
   BrokerLink: 'controller',
@@ -117,7 +118,11 @@ function fieldsOf(message: protobuf.Type): FuzzField[] {
 
 function typeOf({ name, resolvedType, type }: protobuf.Field): Omit<FuzzField, 'name'> {
   if (resolvedType instanceof protobuf.Type) return { kind: 'struct', fields: fieldsOf(resolvedType) }
-  if (resolvedType instanceof protobuf.Enum) return { kind: 'integer', samples: Object.values(resolvedType.values) }
+  if (resolvedType instanceof protobuf.Enum) {
+    const values = Object.values(resolvedType.values)
+    // The first sample is the usual one, and a job's outcome 0 is invalid.
+    return { kind: 'integer', samples: name === 'outcome' ? [...values.slice(1), 0] : values }
+  }
   if (type === 'string') return { kind: type, samples: STANDARD_SAMPLES[name] }
   if (type === 'bytes' || type === 'bool') return { kind: type }
   if (type === 'double') return { kind: 'float' }
@@ -162,6 +167,10 @@ function writeVarint(out: ByteWriter, value: bigint): void {
 const OPENINGS = [
   ['Groups/Join'],
   ['Groups/CommitOffsets'],
+  ['Queues/Work'],
+  ['Queues/ResetQueue'],
+  ['Replica/WorkerHeartbeat', 'Replica/RelayJobs'],
+  ['Replica/WorkerHeartbeat', 'Replica/SyncShareStates'],
   ['Transactions/InitProducerId'],
   ['Transactions/InitProducerId', 'Data/Produce'],
   ['Data/Produce', 'Data/FetchStream'],
