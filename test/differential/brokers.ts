@@ -30,8 +30,12 @@ const READY_MS = 120_000
 const SHARED = {
   'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512',
   'log.retention.check.interval.ms': '86400000',
-  'log.cleaner.backoff.ms': '86400000'
+  'log.cleaner.backoff.ms': '86400000',
+  'group.share.assignment.interval.ms': '0',
+  'group.share.max.size': '3'
 }
+/** In Weir, this is a setting of the controllers. */
+const SHORT_LOCKS = { 'group.share.min.record.lock.duration.ms': '1000' }
 
 /**
  * Starts Kafka on `port`, with internal listeners on `port + 10` and `port + 20`. Throws if Java or Maven is missing.
@@ -52,6 +56,7 @@ export async function startKafka(port: number): Promise<Broker> {
     settings: {
       ...KAFKA_SETTINGS,
       ...SHARED,
+      ...SHORT_LOCKS,
       listeners,
       'advertised.listeners': listeners,
       // The node's internal connections use the ANONYMOUS principal.
@@ -65,6 +70,12 @@ export async function startKafka(port: number): Promise<Broker> {
       'log.initial.task.delay.ms': '86400000',
       'controller.quorum.append.linger.ms': '0',
       'group.coordinator.append.linger.ms': '0',
+      'group.share.assignor.offload.enable': 'false',
+      'share.coordinator.append.linger.ms': '0',
+      'share.coordinator.state.topic.min.isr': '1',
+      'share.coordinator.state.topic.num.partitions': '1',
+      'share.coordinator.state.topic.replication.factor': '1',
+      'errors.deadletterqueue.topic.name.prefix': '',
       'connection.failed.authentication.delay.ms': '0',
       // A long session timeout keeps the only broker from being fenced on a busy machine.
       'broker.session.timeout.ms': '120000'
@@ -100,7 +111,8 @@ export async function startWeir(): Promise<Broker> {
         ...SHARED,
         'kafka.listen': `CLIENT://${address}`,
         'kafka.security': 'CLIENT:SASL_PLAINTEXT'
-      }
+      },
+      SHORT_LOCKS
     )
   })
 }

@@ -34,9 +34,9 @@ export const CONFIG_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here:
-      'Groups have only the [settings](configuration.md#groups) `consumer.session.timeout.ms` and ' +
-      '`consumer.heartbeat.interval.ms`. Client metrics subscriptions (resource type 16) cannot be described or changed',
-    kafka: 'Also has settings for assignors, share groups, streams groups and client metrics',
+      'Groups have only [these settings](configuration.md#groups). Client metrics subscriptions (resource ' +
+      'type 16) cannot be described or changed',
+    kafka: 'Also has settings for assignors, streams groups and client metrics',
     why: 'Weir does not have these features',
     cost: 'Other group settings get `INVALID_CONFIG`, and resource type 16 gets `INVALID_REQUEST`'
   }

@@ -23,7 +23,7 @@ import {
   listsGrantedTopics,
   sortedAssignment
 } from './coordinator-history.ts'
-import { errorAt, hasErrors } from './difference-patterns.ts'
+import { callsOf, errorAt, hasErrors, structsIn } from './difference-patterns.ts'
 import { FIRST_EPOCH_SYMBOL, NOW } from './fields.ts'
 import { RECORD_TIME } from './generators/setup.ts'
 import type { IntendedDifference } from './difference-entry.ts'
@@ -193,7 +193,7 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     allows: (one) => one.api === 'OffsetFetch' && hasErrors(one, 'UNSTABLE_OFFSET_COMMIT', 'NONE') && isSuperseded(one)
   },
   {
-    here: 'ConsumerGroupDescribe omits subscribed topics that the caller is not authorized to describe',
+    here: 'ConsumerGroupDescribe and ShareGroupDescribe omit subscribed topics that the caller is not authorized to describe',
     kafka: 'Only the assigned topics are checked for authorization',
     why: 'A subscription also reveals the topic name',
     cost: 'Such a caller sees an incomplete subscription',
@@ -292,11 +292,11 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     cost:
       'None: Java reads the field only after `UNKNOWN_PRODUCER_ID`, and franz-go only outside transactions. ' +
       'librdkafka, kafkajs and Sarama ignore it',
-    allows: ({ api, path, kafka, weir, kafkaParents, request }) =>
+    allows: ({ api, path, kafka, weir, kafkaParents, request, history }) =>
       api === 'Produce' &&
       path.endsWith('logStartOffset') &&
       kafka === -1 &&
-      weir === 0 &&
+      (weir === 0 || structsIn(callsOf(history, 'DeleteRecords')).some(({ lowWatermark }) => lowWatermark === weir)) &&
       typeof request['transactionalId'] === 'string' &&
       COORDINATOR_ERRORS.has(errorAt(kafkaParents))
   },

@@ -32,12 +32,15 @@ export function writeCorpus(name: CorpusName, conversations: readonly StoredConv
 
 /**
  * Returns the coverage goals that a conversation reaches. There is one goal for each pair of API and error code, one
- * for each API version that succeeded, and one for each topic setting that was accepted.
+ * for each API version that succeeded, one for each topic setting that was accepted, and one for each delivery count in
+ * a share group.
  */
 function goalsOf({ exchanges }: StoredConversation): Set<string> {
-  const settings = structsIn(exchanges.map(({ outcome }) => outcome)).filter((one) => one['configSource'] === 1)
+  const structs = structsIn(exchanges.map(({ outcome }) => outcome))
+  const settings = structs.filter((one) => one['configSource'] === 1)
   return new Set([
     ...settings.map(({ name }) => String(name)),
+    ...structs.filter((one) => 'deliveryCount' in one).map(({ deliveryCount }) => `delivery ${String(deliveryCount)}`),
     ...cellsOf(exchanges).map(({ api, version, error }) => `${api} ${error === 'NONE' ? version : error}`)
   ])
 }

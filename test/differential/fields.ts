@@ -37,6 +37,17 @@ export const PRODUCER_IDS: SymbolKind = {
 
 export const FIRST_EPOCH_SYMBOL = 9_000_000
 
+/**
+ * Brokers may skip generations and epochs. The comparison therefore ignores the actual numbers, and checks only which
+ * of them are equal to each other.
+ */
+export const GROUP_EPOCHS: SymbolKind = {
+  fields: ['generationId', 'memberEpoch', 'groupEpoch', 'assignmentEpoch', 'generationIdOrMemberEpoch'],
+  isGenerated: isPositive,
+  symbol: (number) => FIRST_EPOCH_SYMBOL + number,
+  scope: 'group'
+}
+
 export const SYMBOL_KINDS: readonly SymbolKind[] = [
   PRODUCER_IDS,
   { fields: ['topicId'], isGenerated: (value) => value !== NO_UUID, symbol: (n) => String(n).padStart(32, 'f') },
@@ -46,14 +57,7 @@ export const SYMBOL_KINDS: readonly SymbolKind[] = [
     isGenerated: (value) => typeof value === 'string' && value !== '',
     symbol: (number) => `member-${number}`
   },
-  // Brokers may skip generations and epochs. The comparison therefore ignores the actual numbers, and checks only which
-  // of them are equal to each other.
-  {
-    fields: ['generationId', 'memberEpoch', 'groupEpoch', 'assignmentEpoch', 'generationIdOrMemberEpoch'],
-    isGenerated: isPositive,
-    symbol: (number) => FIRST_EPOCH_SYMBOL + number,
-    scope: 'group'
-  }
+  GROUP_EPOCHS
 ]
 
 /**
@@ -88,7 +92,12 @@ export const MASKED_IN: Readonly<Record<string, Struct>> = {
 }
 
 /** Human-readable text fields, which are removed from responses. */
-export const REMOVED: ReadonlySet<string> = new Set(['errorMessage', 'batchIndexErrorMessage', 'documentation'])
+export const REMOVED: ReadonlySet<string> = new Set([
+  'errorMessage',
+  'acknowledgeErrorMessage',
+  'batchIndexErrorMessage',
+  'documentation'
+])
 
 /**
  * Timestamp fields. A value near the current time is replaced by `NOW`. Generators use timestamps that are years away.

@@ -22,12 +22,14 @@ import {
 } from './difference-patterns.ts'
 import { NOW } from './fields.ts'
 import { isStruct, toJson, type Struct } from './script.ts'
+import { SHARE_DIFFERENCES } from './share-differences.ts'
 import { UNAUTHENTICATED } from './users.ts'
 import type { IntendedDifference } from './difference-entry.ts'
 
 const DEDUPLICATING_APIS = new Set([
   'DescribeGroups',
   'ConsumerGroupDescribe',
+  'ShareGroupDescribe',
   'DescribeTransactions',
   'DescribeProducers',
   'ElectLeaders',
@@ -87,14 +89,16 @@ function hasEpochOfDeletedTopic({ api, request, history, weir, weirParents }: Di
   if (api !== 'Fetch' || Number(request['sessionEpoch']) <= 0) return false
   const structs = [...structsIn(weir), ...weirParents.slice(0, -1)]
   const [topic, partition] = [structs.find((one) => 'topic' in one)?.['topic'], structs.find(isFenced)]
-  const deleted = history.findLastIndex((one) =>
-    callsOf([one], 'DeleteTopics').some(({ response }) =>
-      structsIn(response).some(({ name, errorCode }) => name === topic && errorCode === 0)
+  const [deleted, created] = ['DeleteTopics', 'CreateTopics'].map((change) =>
+    history.findLastIndex((one) =>
+      callsOf([one], change).some(({ response }) =>
+        structsIn(response).some(({ name, errorCode }) => name === topic && errorCode === 0)
+      )
     )
-  )
+  ) as [number, number]
   const sentSince = [
     request,
-    ...callsOf(history.slice(deleted), api)
+    ...callsOf(history.slice(Math.max(deleted, created)), api)
       .filter(({ response }) => response['errorCode'] === 0)
       .map((call) => call.request)
   ].flatMap(({ topics }) => structsIn(topics))
@@ -192,6 +196,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   },
   ...CONFIG_DIFFERENCES,
   ...COORDINATOR_DIFFERENCES,
+  ...SHARE_DIFFERENCES,
   {
     here:
       'A broker rejects new groups beyond `max.groups` with `GROUP_MAX_SIZE_REACHED`, new transactional ids beyond ' +
@@ -203,7 +208,8 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here:
-      'DescribeGroups, ConsumerGroupDescribe, DescribeTransactions, DescribeProducers, ElectLeaders, OffsetFetch ' +
+      'DescribeGroups, ConsumerGroupDescribe, ShareGroupDescribe, ' +
+      'DescribeTransactions, DescribeProducers, ElectLeaders, OffsetFetch ' +
       'and ListOffsets return a single entry for an item that is listed several times in the request. OffsetFetch ' +
       'returns at most two entries for a partition',
     kafka: 'The response may repeat the entry',
@@ -461,11 +467,13 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here:
-      'ApiVersions lists [fewer APIs and versions](#supported-apis-and-versions), and only two features: ' +
-      '`transaction.version`, and `weir.version` for the [feature level](deployment.md#feature-levels)',
-    kafka: 'Also lists share groups, streams groups, delegation tokens and the KRaft features',
+      'ApiVersions lists [fewer APIs and versions](#supported-apis-and-versions), and only three features: ' +
+      '`transaction.version`, `share.version`, and `weir.version` for the [feature level](deployment.md#feature-levels)',
+    kafka: 'Also lists the APIs and features that Weir [does not support](kafka.md#unsupported-features)',
     why: 'A broker advertises only what it supports',
-    cost: 'Clients use the newest version that both sides support. `kafka-features upgrade` needs `--feature weir.version=N` instead of `--release-version`',
+    cost:
+      'Clients use the newest version that both sides support. `kafka-features upgrade` needs `--feature ' +
+      'weir.version=N` instead of `--release-version`',
     allows: ({ api, path, kafka, weir }) =>
       api === 'ApiVersions' &&
       (path === 'apiKeys.maxVersion'
@@ -474,12 +482,12 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
           ? isStruct(weir) && nameOf(weir) === 'weir.version'
           : weir === undefined &&
             isStruct(kafka) &&
-            nameOf(kafka) !== 'transaction.version' &&
+            !['transaction.version', 'share.version'].includes(String(nameOf(kafka))) &&
             APIS.every(({ key }) => key !== kafka['apiKey']))
   },
   {
     here: 'UpdateFeatures cannot lower a feature, and returns `INVALID_UPDATE_VERSION`',
-    kafka: 'Lowers `transaction.version` if the request asks for a downgrade',
+    kafka: 'Lowers `transaction.version` or `share.version` if the request asks for a downgrade',
     why: 'Brokers always serve clients of all transaction versions, and a finalized feature level is permanent',
     cost: '`kafka-features downgrade` and `disable` fail',
     allows: (one) =>

@@ -5,6 +5,7 @@ import { randomInt } from 'node:crypto'
 
 import { decodeBatches, withProducerIds } from './batches.ts'
 import {
+  GROUP_EPOCHS,
   identityOf,
   LEADER_EPOCHS,
   MASKED,
@@ -19,6 +20,7 @@ import {
   type SymbolKind
 } from './fields.ts'
 import { apiNamed, inVersion, isStruct, OWN, toJson, type RequestStep, type Struct } from './script.ts'
+import { deliveriesOf } from './share-deliveries.ts'
 
 const ANY_PREFIX = /qz[0-9a-z]{6}-/
 const DAY_MS = 86_400_000
@@ -43,6 +45,11 @@ export class Normalizer {
    */
   readonly #firstEpochs = new Map<string, number>()
   #bindings: SymbolBinding[] = []
+  /**
+   * Kafka skips more epochs in a share group than Weir does, so they are unrelated to those of an earlier or later
+   * group with the same id. This kind is replaced whenever a group has been deleted.
+   */
+  #shareEpochs = { ...GROUP_EPOCHS }
 
   /**
    * Records the first leader epoch of a partition. `name` and `topicId` are the broker's actual values, not symbols.
@@ -64,7 +71,7 @@ export class Normalizer {
           ? withProducerIds(value, (id) => this.#actual(PRODUCER_IDS, id, scope) as number)
           : replaceInBytes(value, OWN, this.prefix)
       }
-      const kind = KINDS.get(field)
+      const kind = this.#kindOf(api, field)
       const actual = kind === undefined ? this.#shiftEpoch(value, field, scope, 1) : this.#actual(kind, value, scope)
       return typeof actual === 'string' ? actual.replaceAll(OWN, this.prefix) : actual
     }) as Struct
@@ -74,20 +81,31 @@ export class Normalizer {
    * Normalizes a response. Each broker-generated value that appears for the first time gets a new symbol, which is
    * derived from the step's `id`.
    */
-  response(id: number, { api, request }: RequestStep, response: Struct): Struct {
+  response(id: number, step: RequestStep, response: Struct): Struct {
+    const { api, request } = step
+    if (api === 'DeleteGroups' && (response['results'] as Struct[]).some(({ errorCode }) => errorCode === 0)) {
+      this.#shareEpochs = { ...GROUP_EPOCHS }
+    }
     const scope = scopeOf(request)
-    const comparable = api === 'Fetch' ? withMergedTopics(response) : masked(response, MASKED_IN[api])
+    const comparable =
+      api === 'Fetch'
+        ? withMergedTopics(response)
+        : api === 'ShareFetch'
+          ? deliveriesOf(response, this.request(step))
+          : masked(response, MASKED_IN[api])
     const own = this.#own(comparable, '', toJson(request))
     // Broker-generated values are replaced with symbols (placeholders) that are numbered in order of appearance. Sort
     // the lists first, so that Kafka and Weir get the same numbering. The sort ignores values that have no symbol yet.
     const known: LeafMapper = (value, field, within) => {
-      const kind = KINDS.get(field)
+      const kind = this.#kindOf(api, field)
       return kind?.isGenerated(value) === true ? (this.#find(kind, within, 'actual', value)?.symbol ?? '?') : value
     }
     const ordered = sorted(own, '', (element, field) => walk(element, field, scope, known))
     let count = 0
     return walk(ordered, '', scope, (value, field, within) => {
-      const kind = KINDS.get(field)
+      // This API reports leader epoch 0 for a position that no leader has written.
+      if (api === 'DescribeShareGroupOffsets' && value === 0) return value
+      const kind = this.#kindOf(api, field)
       if (kind?.isGenerated(value) !== true) return this.#shiftEpoch(value, field, within, -1)
       const binding = this.#find(kind, within, 'actual', value)
       return (binding ?? this.#bind(kind, within, value, kind.symbol(id * 100 + count++))).symbol
@@ -102,6 +120,11 @@ export class Normalizer {
     return normalized
   }
 
+  #kindOf(api: string, field: string): SymbolKind | undefined {
+    const kind = KINDS.get(field)
+    return kind === GROUP_EPOCHS && api.startsWith('ShareGroup') ? this.#shareEpochs : kind
+  }
+
   /** Removes the items that belong to other test cases, and masks the values that cannot be compared. */
   #own(value: unknown, field: string, request: string): unknown {
     // Do not treat a null `records` field as an empty one, because librdkafka cannot parse null there.
@@ -110,7 +133,8 @@ export class Normalizer {
     if (field === 'abortedTransactions' && value === null) return []
     if (value instanceof Uint8Array) return replaceInBytes(value, this.prefix, OWN)
     if (Array.isArray(value)) {
-      return value.filter((one) => !this.#isForeign(one, request)).map((one) => this.#own(one, field, request))
+      const own = field === 'headers' ? value : value.filter((one) => !this.#isForeign(one, request))
+      return own.map((one) => this.#own(one, field, request))
     }
     if (isStruct(value)) {
       return Object.fromEntries(

@@ -17,7 +17,7 @@ export interface SecureCluster {
   /**
    * Restarts both nodes with the settings of `weir secure` plus the given ones, and waits until the broker is active.
    */
-  restart(settings?: Settings, brokerSettings?: Settings): Promise<void>
+  restart(settings?: Settings, brokerSettings?: Settings, controllerSettings?: Settings): Promise<void>
   asAdmin(): Promise<Weir>
 }
 
@@ -41,10 +41,10 @@ export async function secureCluster(dir: string): Promise<SecureCluster> {
     ca,
     adminCert,
     asAdmin,
-    restart: async (settings = {}, brokerSettings = {}) => {
+    restart: async (settings = {}, brokerSettings = {}, controllerSettings = {}) => {
       await broker.stop()
       await controller.stop()
-      options.controllerConfig = { ...clusterId, ...nodes.get('controller-1'), ...settings }
+      options.controllerConfig = { ...clusterId, ...nodes.get('controller-1'), ...settings, ...controllerSettings }
       options.brokerConfig = { ...clusterId, ...nodes.get('broker-1'), ...settings, ...brokerSettings }
       await controller.start()
       await broker.start()

@@ -8,6 +8,9 @@ import { AUTHENTICATION, CLUSTER } from './connections.ts'
 import { COORDINATORS } from './coordinators.ts'
 import { FETCH_SESSIONS, IDEMPOTENCE, RECORDS } from './records.ts'
 import { REGEX_SUBSCRIPTIONS } from './regex-subscriptions.ts'
+import { SHARE_DELIVERY } from './share-delivery.ts'
+import { SHARE_GROUPS } from './share-groups.ts'
+import { SHARE_LOCKS } from './share-locks.ts'
 import { TOPICS } from './topics.ts'
 
 export const GENERATORS: readonly Generator[] = [
@@ -23,5 +26,8 @@ export const GENERATORS: readonly Generator[] = [
   CLUSTER,
   AUTHENTICATION,
   REGEX_SUBSCRIPTIONS,
+  SHARE_GROUPS,
+  SHARE_DELIVERY,
+  SHARE_LOCKS,
   ...COORDINATORS
 ]

@@ -50,10 +50,16 @@ export class ScriptedTransactionalProducer {
     ]
   }
 
-  recordActions(): WeightedAction[] {
+  writeActions(): WeightedAction[] {
     return [
       [7, () => this.#produce()],
-      [3, () => this.#end()],
+      [3, () => this.#end()]
+    ]
+  }
+
+  recordActions(): WeightedAction[] {
+    return [
+      ...this.writeActions(),
       [1, () => this.#reinitialize()],
       [1, () => this.#addPartitions()],
       [4, () => this.#read()],

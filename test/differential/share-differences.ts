@@ -1,0 +1,400 @@
+// The intended differences in share groups. They are part of the list in intended-differences.ts.
+
+import { ErrorCode } from '../../src/base/error-code.ts'
+import { NO_UUID } from '../../src/kafka/schema.ts'
+import type { Difference } from './compare.ts'
+import type { IntendedDifference } from './difference-entry.ts'
+import { callsOf, errorAt, hasErrors, structsIn } from './difference-patterns.ts'
+import { isStruct, toJson, type Struct } from './script.ts'
+
+const OFFSETS = 'DescribeShareGroupOffsets'
+/** An offset that no conversation reaches. */
+const BEYOND_LOG = 1_000
+
+function namesShareGroup({ history, request }: Difference): boolean {
+  return callsOf(history, 'ShareGroupHeartbeat', 'AlterShareGroupOffsets').some(
+    (call) => call.request['groupId'] === request['groupId'] && call.response['errorCode'] === 0
+  )
+}
+
+/** True if only one broker lists a topic or a partition, and the group has no position in it. */
+function listsNoPosition(one: Difference): boolean {
+  const { api, kafka, path, weir } = one
+  const element = kafka ?? weir
+  return (
+    api === OFFSETS &&
+    /\.(topics|partitions)$/.test(path) &&
+    (kafka === undefined || weir === undefined) &&
+    structsIn(element)
+      .filter((partition) => 'startOffset' in partition)
+      .every(
+        (partition) => partition['startOffset'] === -1 || (weir === undefined && isUnread(one, partition, element))
+      )
+  )
+}
+
+/** True if Kafka reports offset 0 for a partition that the conversation has neither fetched nor reset. */
+function isUnread({ history, kafkaParents }: Difference, partition: Struct, element?: unknown): boolean {
+  const { topicId } = [element, ...kafkaParents].filter(isStruct).find((parent) => 'topicId' in parent)!
+  const sinceDeletion = history.slice(
+    history.findLastIndex(
+      (exchange) =>
+        callsOf([exchange], 'DeleteGroups').some(({ response }) => structsIn(response).some(isSuccess)) ||
+        callsOf([exchange], 'DeleteShareGroupOffsets').some(({ response }) =>
+          itemsOf(response, topicId).some(isSuccess)
+        )
+    ) + 1
+  )
+  const groupId = kafkaParents.find((parent) => 'groupId' in parent)!['groupId']
+  return (
+    partition['startOffset'] === 0 &&
+    !callsOf(sinceDeletion, 'AlterShareGroupOffsets', 'ShareFetch')
+      .filter(({ request }) => request['groupId'] === groupId)
+      .flatMap(({ response }) => itemsOf(response, topicId))
+      .some((item) => item['partitionIndex'] === partition['partitionIndex'] && isSuccess(item))
+  )
+}
+
+const isUnreadable = (item: Struct) =>
+  ['UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_ID', 'TOPIC_AUTHORIZATION_FAILED'].includes(errorAt([item])!)
+const isSuccess = ({ errorCode }: Struct) => errorCode === 0
+
+/** Returns the structs that a message has for one topic. */
+function itemsOf(message: Struct, topicId: unknown): Struct[] {
+  return structsIn(structsIn(message).filter((one) => one['topicId'] === topicId))
+}
+
+/**
+ * True if Kafka's start offset was set by a reset, and its lag is the distance from there back to the end of the log.
+ */
+function isBeyondLog({ history, kafka, kafkaParents: [partition] }: Difference): boolean {
+  const startOffset = Number(partition!['startOffset'])
+  const resets = structsIn(callsOf(history, 'AlterShareGroupOffsets').map(({ request }) => request))
+  return startOffset + Number(kafka) >= 0 && resets.some((reset) => reset['startOffset'] === startOffset)
+}
+
+function omitsDeleted({ history, kafka, path, weir }: Difference): boolean {
+  return (
+    path.endsWith('.lag') &&
+    Number(weir) >= 0 &&
+    Number(weir) < Number(kafka) &&
+    callsOf(history, 'DeleteRecords').length > 0
+  )
+}
+
+/** True if the member has joined again since it was given the epoch in its request. */
+function hasRejoined({ history, request: { memberEpoch, memberId } }: Difference): boolean {
+  const accepted = callsOf(history, 'ShareGroupHeartbeat').filter(({ response }) => response['memberId'] === memberId)
+  const last = accepted.findLastIndex(({ response }) => response['memberEpoch'] === memberEpoch)
+  return last >= 0 && accepted.slice(last + 1).some(({ request }) => request['memberEpoch'] === 0)
+}
+
+function acknowledgesTwice({ request }: Difference): boolean {
+  return structsIn(request).some((partition) => {
+    const [first, second] = structsIn(partition['acknowledgementBatches'])
+    return second !== undefined && first!['lastOffset'] === second['firstOffset']
+  })
+}
+
+/** True if Weir's response lacks only the error of a partition that cannot be read. */
+function omitsFetchError({ kafka, kafkaParents, path, weir }: Difference): boolean {
+  if (path === 'responses.partitions.errorCode') return weir === 0 && isUnreadable(kafkaParents[0]!)
+  const partitions = structsIn(kafka).filter((item) => 'errorCode' in item)
+  return (
+    weir === undefined &&
+    partitions.length > 0 &&
+    partitions.every((item) => isUnreadable(item) && item['acknowledgeErrorCode'] === 0)
+  )
+}
+
+/** True if Weir has delivered as much as the request allows. */
+function reachesLimit({ request: { maxBytes, maxRecords }, weirParents }: Difference): boolean {
+  const count = structsIn(weirParents.at(-1))
+    .filter((range) => 'deliveryCount' in range)
+    .reduce((sum, { firstOffset, lastOffset }) => sum + Number(lastOffset) - Number(firstOffset) + 1, 0)
+  // Every batch is larger than one byte.
+  return count >= Number(maxRecords) || Number(maxBytes) <= Math.min(count, 1)
+}
+
+/**
+ * True if Weir reports a position that is ahead of Kafka's, but not beyond the offsets that have been written. The lag
+ * may differ only if Kafka reports no position.
+ */
+function isAhead({ history, kafka, kafkaParents: [partition], path, weir }: Difference): boolean {
+  // A transaction marker takes one offset, and the generators write no more than four records in a batch.
+  const written = 4 * callsOf(history, 'Produce', 'EndTxn').length
+  return (
+    (path.endsWith('.startOffset') || (path.endsWith('.lag') && partition!['startOffset'] === -1)) &&
+    callsOf(history, 'ShareFetch').length > 0 &&
+    Number(kafka) < Number(weir) &&
+    Number(weir) <= written
+  )
+}
+
+/** True if the broker has delivered a record often enough for one of the two to deliver it in smaller portions. */
+function isNearLimit({ history, kafkaParents, weirParents }: Difference): boolean {
+  const setting = structsIn(callsOf(history, 'IncrementalAlterConfigs')).find(
+    ({ name }) => name === 'share.delivery.count.limit'
+  )
+  const limit = Number(setting?.['value'] ?? 5)
+  const counts = (response: unknown) => structsIn(response).map(({ deliveryCount }) => Number(deliveryCount ?? 0))
+  const [kafka, weir] = [counts(kafkaParents.at(-1)), counts(weirParents.at(-1))]
+  const threshold = Math.min(limit, Math.max(2, Math.ceil(limit / 2)) + 1)
+  return [...kafka, ...weir].some((count) => count >= threshold) && weir.every((count) => count <= limit)
+}
+
+/** True if the conversation may have given the group a position in the topic that differs. */
+function mayHavePosition({ history, kafkaParents: [topic], request }: Difference): boolean {
+  const last = callsOf(history, 'AlterShareGroupOffsets', 'DeleteShareGroupOffsets', 'DeleteGroups').findLast((call) =>
+    call.api === 'DeleteGroups'
+      ? structsIn(call.response).some((result) => result['groupId'] === request['groupId'] && isSuccess(result))
+      : call.request['groupId'] === request['groupId'] && itemsOf(call.response, topic!['topicId']).some(isSuccess)
+  )
+  return last?.api === 'AlterShareGroupOffsets'
+}
+
+export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
+  {
+    here: "A share group's first heartbeat response already contains the assignment",
+    kafka: 'Assigns a partition in a later heartbeat, after it has created the delivery state',
+    why: 'The delivery state is created by the first fetch',
+    cost: 'None: a new share consumer receives records one heartbeat interval sooner'
+  },
+  {
+    here:
+      'DescribeShareGroupOffsets for all topics lists every partition of the topics that the group subscribes to or ' +
+      'has a position in. DeleteShareGroupOffsets returns `UNKNOWN_TOPIC_OR_PARTITION` for a topic that has never ' +
+      'been fetched or reset',
+    kafka: 'Both requests cover the partitions that have ever been assigned or reset',
+    why: 'The delivery state is created by the first fetch',
+    cost:
+      '`kafka-share-groups` shows other partitions without a start offset, and reports that there is ' +
+      'nothing to delete',
+    allows: (one) =>
+      (listsNoPosition(one) && structsIn(one.request).some(({ topics }) => topics === null)) ||
+      (one.api === 'DeleteShareGroupOffsets' &&
+        /^responses\.(errorCode|topicId)$/.test(one.path) &&
+        hasErrors(one, 'NONE', 'UNKNOWN_TOPIC_OR_PARTITION') &&
+        !mayHavePosition(one))
+  },
+  {
+    here:
+      'A partition that was added to a topic of a share group gets start offset 0 when it is first fetched. After a ' +
+      'reset of only some partitions of a new topic, the others follow `share.auto.offset.reset`',
+    kafka: 'In both cases, the partition gets start offset 0 when it is first assigned',
+    why: 'Resetting one partition must not deliver the whole backlog of the others',
+    cost: 'Reset all partitions of a topic to get the same result with both',
+    allows: (one) =>
+      one.api === OFFSETS &&
+      /\.(startOffset|lag)$/.test(one.path) &&
+      one.weir === -1 &&
+      isUnread(one, one.kafkaParents[0]!)
+  },
+  {
+    here: "A share group's start offset is its lowest unfinished offset, and its lag is never negative",
+    kafka:
+      'The reported start offset can be one acknowledgement behind, and is -1 before the first one. The lag is ' +
+      'negative after a reset beyond the end of the log, and includes deleted records until the next acknowledgement',
+    why: 'The whole delivery state is stored with each change',
+    cost: 'Tools show more recent values',
+    allows: (one) =>
+      one.api === OFFSETS &&
+      (isAhead(one) ||
+        omitsDeleted(one) ||
+        (one.path.endsWith('.lag') && Number(one.kafka) < 0 && one.weir === 0 && isBeyondLog(one)))
+  },
+  {
+    here: 'AlterShareGroupOffsets rejects an offset below -1 with `INVALID_REQUEST`',
+    kafka: 'Stores the offset',
+    why: 'No record has such an offset',
+    cost: 'A script that sends such an offset gets an error',
+    allows: (one) =>
+      one.api === 'AlterShareGroupOffsets' &&
+      hasErrors(one, 'NONE', 'INVALID_REQUEST') &&
+      structsIn(one.request).some(({ startOffset }) => Number(startOffset) < -1),
+    changesState: true
+  },
+  {
+    here:
+      'A record is delivered on its own only in its last attempt. With `share.delivery.count.limit=2`, that happens ' +
+      'only if the first attempt ended without an acknowledgement',
+    kafka: 'Also halves the number of records per fetch from half of the limit on. With a limit of 2, it does neither',
+    why: 'One attempt on its own is enough to separate a record that crashes its consumer from its neighbors',
+    cost: 'A fetch returns a different number of redelivered records',
+    allows: (one) =>
+      one.api === 'ShareFetch' &&
+      /\.(records|acquiredRecords(\.(firstOffset|lastOffset))?)$/.test(one.path) &&
+      (typeof one.weir !== 'number' || one.weir < BEYOND_LOG) &&
+      isNearLimit(one),
+    changesState: true
+  },
+  {
+    here: 'A ShareFetch that has reached `MaxRecords` or `MaxBytes`, which may be 0, does not check further partitions',
+    kafka: 'Always reports the partitions that do not exist or may not be read',
+    why: 'The cost of a fetch does not grow with the number of partitions',
+    cost: 'None: the partitions take turns, so a later fetch reports the error',
+    allows: (one) => one.api === 'ShareFetch' && reachesLimit(one) && omitsFetchError(one)
+  },
+  {
+    here: 'The partitions of a deleted topic that remain in a share session get `UNKNOWN_TOPIC_ID`',
+    kafka:
+      'Checks the name that the topic had. The result is `UNKNOWN_TOPIC_OR_PARTITION`, `TOPIC_AUTHORIZATION_FAILED`, ' +
+      'or no error if the topic has been re-created',
+    why: 'A session identifies topics only by id',
+    cost: 'None: clients refresh their metadata after this error',
+    allows: (one) =>
+      one.api === 'ShareFetch' &&
+      callsOf(one.history, 'DeleteTopics').length > 0 &&
+      (one.kafka === undefined
+        ? structsIn(one.weir).some((item) => 'errorCode' in item) &&
+          structsIn(one.weir).every((item) => !('errorCode' in item) || errorAt([item]) === 'UNKNOWN_TOPIC_ID')
+        : one.path === 'responses.partitions.errorCode' &&
+          (one.kafka === 0 || isUnreadable(one.kafkaParents[0]!)) &&
+          errorAt(one.weirParents) === 'UNKNOWN_TOPIC_ID')
+  },
+  {
+    here: 'A request that acknowledges an offset twice always gets `INVALID_RECORD_STATE`',
+    kafka: 'The request succeeds if the offset is below the start offset',
+    why: 'Overlapping ranges are rejected before the state is read',
+    cost: 'None: clients send each offset once',
+    allows: (one) =>
+      /errorCode$/i.test(one.path) &&
+      one.kafka === 0 &&
+      one.weir === ErrorCode.INVALID_RECORD_STATE &&
+      acknowledgesTwice(one)
+  },
+  {
+    here: 'An acknowledgement beyond the last delivered offset gets `INVALID_RECORD_STATE` if all records are finished',
+    kafka: 'Returns `INVALID_REQUEST` while it still caches finished or deleted records',
+    why: 'Finished records are forgotten at once',
+    cost: 'None: the acknowledgement fails with both',
+    allows: ({ kafka, path, request, weir }) =>
+      /errorCode$/i.test(path) &&
+      kafka === ErrorCode.INVALID_REQUEST &&
+      weir === ErrorCode.INVALID_RECORD_STATE &&
+      structsIn(request).some(({ lastOffset }) => Number(lastOffset) >= BEYOND_LOG)
+  },
+  {
+    here: 'AlterShareGroupOffsets omits the id of a topic that the caller is not authorized to describe',
+    kafka: 'Returns the id together with `TOPIC_AUTHORIZATION_FAILED`',
+    why: 'The response does not reveal that the topic exists',
+    cost: 'None',
+    allows: ({ api, kafkaParents: [topic], path, weir }) =>
+      api === 'AlterShareGroupOffsets' &&
+      path === 'responses.topicId' &&
+      weir === NO_UUID &&
+      structsIn(topic!['partitions']).every((partition) => errorAt([partition]) === 'TOPIC_AUTHORIZATION_FAILED')
+  },
+  {
+    here: "A ShareGroupHeartbeat with the member's previous epoch gets the assignment again",
+    kafka: 'Sends the assignment once',
+    why: 'The member has missed a response, which may have contained the assignment',
+    cost: 'None: clients ignore an assignment that has not changed',
+    allows: ({ api, history, kafka, kafkaParents: [response], path, request, weir }) =>
+      api === 'ShareGroupHeartbeat' &&
+      path === 'assignment' &&
+      kafka === null &&
+      request['memberEpoch'] !== response!['memberEpoch'] &&
+      toJson(weir) ===
+        toJson(
+          callsOf(history, api).findLast(
+            (call) => call.response['memberId'] === request['memberId'] && call.response['assignment'] !== null
+          )?.response['assignment']
+        )
+  },
+  {
+    here: 'After a member of a share group has joined again, its earlier epochs get `FENCED_MEMBER_EPOCH`',
+    kafka: 'The previous epoch is still accepted',
+    why: 'The accepted previous epoch is the last one that the member has sent',
+    cost: 'None: a member that joins again discards its epoch',
+    allows: (one) =>
+      one.api === 'ShareGroupHeartbeat' && hasErrors(one, 'NONE', 'FENCED_MEMBER_EPOCH') && hasRejoined(one),
+    changesState: true
+  },
+  {
+    here:
+      'A ShareFetch for an unknown topic id gets `UNKNOWN_TOPIC_ID`, an acknowledgement beyond the end of a finished ' +
+      'partition gets `INVALID_RECORD_STATE`, and a reset of a negative partition gets `UNKNOWN_TOPIC_OR_PARTITION`',
+    kafka: 'The whole request fails with `UNKNOWN_SERVER_ERROR`',
+    why: 'These are internal errors in Kafka',
+    cost: 'None',
+    allows: (one) =>
+      /^(ShareFetch|ShareAcknowledge|AlterShareGroupOffsets)$/.test(one.api) &&
+      one.path === 'errorCode' &&
+      hasErrors(one, 'UNKNOWN_SERVER_ERROR', 'NONE'),
+    changesState: true
+  },
+  {
+    here: 'DescribeShareGroupOffsets reports no position for a partition that does not exist, or for an empty group id',
+    kafka:
+      'The group gets `UNKNOWN_SERVER_ERROR`. For a partition beyond the last one, there is no response ' +
+      'for at least 20 s',
+    why: 'These are internal errors in Kafka',
+    cost: 'None',
+    allows: (one) =>
+      one.api === OFFSETS &&
+      hasErrors(one, 'UNKNOWN_SERVER_ERROR', 'NONE') &&
+      structsIn(one.request).some(
+        ({ groupId, partitions }) => groupId === '' || (Array.isArray(partitions) && partitions.includes(-1))
+      )
+  },
+  {
+    here:
+      'TxnOffsetCommit, and OffsetCommit before version 9, return `ILLEGAL_GENERATION` if the group id belongs to a ' +
+      'share group',
+    kafka: 'Returns `GROUP_ID_NOT_FOUND`',
+    why: 'These versions report every unknown consumer group in this way',
+    cost: 'The commit fails with both. Java throws `CommitFailedException` instead of a general `KafkaException`',
+    allows: (one) =>
+      one.path.endsWith('errorCode') &&
+      (one.api === 'TxnOffsetCommit' || (one.api === 'OffsetCommit' && one.version < 9)) &&
+      hasErrors(one, 'GROUP_ID_NOT_FOUND', 'ILLEGAL_GENERATION') &&
+      namesShareGroup(one)
+  },
+  {
+    here: 'A share session belongs to its principal, has at most 10,000 partitions, and ignores `MinBytes`',
+    kafka: 'Any user who may read the group can use a session. A fetch waits for `MinBytes`',
+    why: "A user must not be able to acknowledge another user's records. Locks would be running during the wait",
+    cost: 'With a high `fetch.min.bytes`, responses are smaller and more frequent'
+  },
+  {
+    here: 'The partitions of a share group are assigned separately for each distinct subscription',
+    kafka: 'The `simple` assignor balances all members together',
+    why: 'Several members can read a partition at the same time',
+    cost: 'Members with different subscriptions may share more partitions'
+  },
+  {
+    here: '`share.partition.max.record.locks` limits the number of unfinished records',
+    kafka: 'Limits the span from the oldest unfinished offset to the newest delivered one',
+    why: 'One slow record must not stall its partition',
+    cost: 'None'
+  },
+  {
+    here:
+      'A record is finished only after its [dead letter](queues.md#dead-letters) has been written. Whoever sets the ' +
+      'dead-letter topic needs permission to write to it',
+    kafka:
+      'The record is dropped if the write fails. The topic needs a name prefix and ' +
+      '`errors.deadletterqueue.group.enable=true`',
+    why: 'Dead letters must not be lost',
+    cost: 'While the topic cannot be written, dead records count toward `share.partition.max.record.locks`'
+  },
+  {
+    here: 'In ShareFetch and ShareAcknowledge responses, `CurrentLeader` is -1 unless it names a new leader',
+    kafka: 'The id and the epoch are 0',
+    why: 'After an error, franz-go takes any other id for the new leader',
+    cost: 'None',
+    allows: ({ api, kafka, path, weir }) =>
+      api.startsWith('Share') && path.includes('.currentLeader.') && kafka === 0 && weir === -1
+  },
+  {
+    here:
+      'A dead letter has the headers of the original record, and the additional header `__dlq.errors.topic.id`. Its ' +
+      'key and value are copied by default',
+    kafka: 'The original headers are dropped. `errors.deadletterqueue.copy.record.enable` is false by default',
+    why: 'A dead letter must be usable after the original record has been deleted',
+    cost: 'Dead letters are larger',
+    allows: ({ api, kafka, weir }) =>
+      api === 'Fetch' && kafka === undefined && isStruct(weir) && weir['key'] === '__dlq.errors.topic.id'
+  }
+]
