@@ -1,7 +1,7 @@
 // Performs one acquisition: reads the batches that contain available records, and locks those records.
 
 import type { Fault } from '../../src/base/error-code.ts'
-import { baseOffset, batchBytes, lastOffset } from '../../src/records/batch.ts'
+import { baseOffset, batchBytes, isControl, lastOffset, recordCount } from '../../src/records/batch.ts'
 import { batchesIn } from '../../src/records/record.ts'
 import { withoutAborted } from '../replica/committed-batches.ts'
 import type { FetchOutcome } from '../replica/partition-read.ts'
@@ -104,7 +104,7 @@ export class AcquisitionBuilder<Holder> {
       this.hasMore = !fits || room <= 0 || (next.isIsolated && this.count > 0)
       if (this.hasMore) break
       const range = { first: next.first, last: Math.min(next.last, end, next.first + room - 1) }
-      const deliveryCount = this.#source.states.acquire(range, this.#lock)
+      const deliveryCount = this.#source.states.acquire(range, this.#lock, isControl(batch) || recordCount(batch) === 0)
       this.#addRange({ ...range, deliveryCount }, this.count === countBefore)
       this.#position = range.last + 1
       this.isIsolated = next.isIsolated

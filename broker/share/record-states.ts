@@ -23,6 +23,8 @@ interface Run<Holder> {
   notBeforeMs: number
   /** True if the last delivery ended without an acknowledgement, for example because the record crashed its consumer. */
   wasAbandoned: boolean
+  /** True for a transaction marker or an empty batch. Each acquisition sets it, so it is not stored. */
+  isGap: boolean
   isDead: boolean
   reason: string
   /** Marks the run for removal by `#normalize`. */
@@ -158,10 +160,11 @@ export class RecordStates<Holder> {
   }
 
   /** Locks records that the finder has just returned, and returns their delivery count. Call `commit` afterward. */
-  acquire(range: OffsetRange, lock: Lock<Holder>): number {
+  acquire(range: OffsetRange, lock: Lock<Holder>, isGap = false): number {
     const run = this.#take(range)
     if (run.failures === 0) this.#started += sizeOf(run)
     run.lock = lock
+    run.isGap = isGap
     return run.failures + 1
   }
 
@@ -383,6 +386,7 @@ function newRun<Holder>(first: number, last: number): Run<Holder> {
     lock: undefined,
     notBeforeMs: 0,
     wasAbandoned: false,
+    isGap: false,
     isDead: false,
     reason: '',
     isFinished: false
@@ -396,6 +400,8 @@ function isAvailable({ isDead, lock, notBeforeMs }: Run<unknown>): boolean {
 function fail(run: Run<unknown>, deliveryCountLimit: number, reason: string): void {
   run.failures++
   run.isDead = run.failures >= deliveryCountLimit
+  // If a gap stayed dead until retention deletes it, it would get a dead letter like a deleted record.
+  run.isFinished = run.isDead && run.isGap
   if (run.isDead) run.reason = reason.slice(0, REASON_LENGTH_MAX) || LIMIT_REACHED
 }
 
@@ -405,6 +411,7 @@ function hasSameState(a: Run<unknown>, b: Run<unknown>): boolean {
     a.failures === b.failures &&
     a.notBeforeMs === b.notBeforeMs &&
     a.wasAbandoned === b.wasAbandoned &&
+    a.isGap === b.isGap &&
     a.isDead === b.isDead &&
     a.reason === b.reason
   )

@@ -104,6 +104,20 @@ describe('a share group on a changing log', () => {
     expect(values).to.deep.equal([null, 'kept'])
   })
 
+  it('writes no dead letter for a transaction marker that has failed and is then trimmed', async () => {
+    const { weir } = queues.base
+    const queue = await queues.create({ 'errors.deadletterqueue.topic.name': 'marker-dlq' })
+    await using producer = weir.producer({ transactionalId: 'failing' })
+    await producer.transaction((transaction) => transaction.send({ topic: queue.name, value: 'x' }))
+    const member = await queue.member()
+    await member.take(2)
+    expect(await member.acknowledge([reject(0, 1)])).to.equal('NONE')
+    await weir.admin.trimPartition({ topic: queue.name, partition: 0 }, 2)
+    await weir.admin.createTopic({ name: 'marker-dlq', partitions: 1, replicationFactor: 1 })
+    await queue.untilStartOffset(2)
+    expect((await weir.admin.offsets('marker-dlq', 'end'))[0]!.offset).to.equal(1)
+  })
+
   it('continues at the log start offset after a trim, and accepts late acknowledgements', async () => {
     const queue = await queues.create()
     await queue.write(numbers(10))
