@@ -8,7 +8,9 @@ import { flushPageCache } from './topics.ts'
 
 const CONSUMER_COUNTS = [1, 8, 64]
 const TOPIC = 'share-backlog'
-const BACKLOG = { records: 6_000_000, bytes: 100, properties: ['acks=all'] }
+const BACKLOG_RECORDS = 6_000_000
+/** The backlog is written in parts, because one command for all of it can time out on a busy machine. */
+const PART = { records: 1_000_000, bytes: 100, properties: ['acks=all'] }
 /** The topic in which Kafka stores delivery states. */
 const STATE_TOPIC = '__share_group_state'
 const WARM_UP_RUN_SECONDS = 12
@@ -21,7 +23,8 @@ export function shareBenchmarks(clients: KafkaClients): Record<string, Benchmark
       if (filled.has(side)) return
       await side.createTopic(TOPIC, { partitions: 1, replicas: 3, durability: 'page cache' })
       filled.add(side)
-      await clients.produce(side.bootstrap, TOPIC, BACKLOG)
+      for (let sent = 0; sent < BACKLOG_RECORDS; sent += PART.records)
+        await clients.produce(side.bootstrap, TOPIC, PART)
       await flushPageCache()
     },
     tearDown: async (side) => {
@@ -29,7 +32,7 @@ export function shareBenchmarks(clients: KafkaClients): Record<string, Benchmark
     }
   }
   const rateOf = async (side: ComparedCluster, consumers: number, seconds: number) => {
-    const numbers = [consumers, seconds, BACKLOG.records].map(String)
+    const numbers = [consumers, seconds, BACKLOG_RECORDS].map(String)
     return (await clients.client('share', side.bootstrap, TOPIC, ...numbers))['acceptedPerSecond']!
   }
   const warmUp: WarmUp = async (side, seconds) => {
