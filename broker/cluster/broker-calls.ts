@@ -63,11 +63,14 @@ export class BrokerCalls {
     topicPartitions: readonly P[],
     caller: BrokerCaller
   ): Promise<readonly (R | Fault)[]> {
-    const results: (R | Fault)[] = topicPartitions.map(({ partition, topic }) =>
-      topicByName(this.#deps.image(), topic)?.partitions[partition] === undefined
-        ? fault('UNKNOWN_TOPIC_OR_PARTITION', `partition ${topic.slice(0, 249)}-${partition} does not exist`)
-        : fault('LEADER_NOT_AVAILABLE', `${topic}-${partition} currently has no leader`, 'retry')
-    )
+    const results: (R | Fault)[] = topicPartitions.map(({ partition, topic }) => {
+      const partitions = topicByName(this.#deps.image(), topic)?.partitions
+      if (partitions?.[partition] !== undefined) {
+        return fault('LEADER_NOT_AVAILABLE', `${topic}-${partition} currently has no leader`, 'retry')
+      }
+      const missing = partitions === undefined ? `topic ${topic.slice(0, 249)}` : `partition ${topic}-${partition}`
+      return fault('UNKNOWN_TOPIC_OR_PARTITION', `${missing} does not exist`)
+    })
     await Promise.all(
       [...this.#byLeader(topicPartitions)].map(async ([leader, indices]) => {
         try {

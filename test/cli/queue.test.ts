@@ -74,6 +74,11 @@ describe('weir queue', () => {
     expect(json()).to.include(progress).and.to.have.property('error')
   })
 
+  it('names the topic of a reset that does not exist', async () => {
+    const { err, out } = await weir('queue', 'reset', 'mail', '--topic', 'nope', '--to', 'start')
+    expect(out + err).to.contain('topic nope does not exist')
+  })
+
   it('resets only with --execute, and deletes only after a confirmation', async () => {
     const ready = async () => (await fixture.weir.admin.describeQueue('mail')).ready
     const before = await ready()
