@@ -4,7 +4,9 @@ import { expect } from 'chai'
 
 import { deferred, noop } from '../../src/base/async.ts'
 import { connect, type Job } from '../../src/client/index.ts'
-import type { Settlement, WorkOpen, WorkRequest } from '../../src/rpc/messages.ts'
+import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
+import type { RelayRequest, Settlement, WorkOpen, WorkRequest } from '../../src/rpc/messages.ts'
+import { methods } from '../../src/rpc/protos.ts'
 import { JobOutcome } from '../../src/rpc/work-protocol.ts'
 import { othersOf, useCluster } from '../support/cluster-fixture.ts'
 import { failureOf } from '../support/failures.ts'
@@ -35,6 +37,29 @@ describe('the Queues.Work stream', () => {
     using worker = new RawWorker(fixture.cluster.broker(1).address)
     worker.send({ settle: [accept(1)] })
     expect(await worker.error()).to.contain('expected `open` in the first message')
+  })
+
+  it('limits the lists in the calls between brokers', async () => {
+    const peer = grpcNetwork({ direct: new Map() }).dial(fixture.cluster.broker(1).address)
+    const worker = { group: 'g', memberId: 'm', principalType: 'User', principalName: 'u', host: '', maxJobBytes: 1 }
+    const partitions = numbers(100_001).map((_, partition) => ({ topic: 't', topicId: 't', partition }))
+    const empty = { open: worker, assignment: null, settle: [], slots: 0, maxBytes: 0, ping: true, isAlive: true }
+    const respondsTo = (request: Partial<RelayRequest>) =>
+      new Promise((resolve) => {
+        const relay = peer.open(methods.replica.relayJobs)
+        relay.handle({ message: () => resolve(true), close: () => resolve(false) })
+        relay.send({ ...empty, ...request })
+      })
+    try {
+      expect(await respondsTo({})).to.equal(true)
+      expect(await respondsTo({ settle: numbers(20_001).map(() => accept(1)) })).to.equal(false)
+      expect(await respondsTo({ assignment: { partitions } })).to.equal(false)
+      const heartbeat = { worker, memberEpoch: 0, topics: numbers(1_001), clientId: '' }
+      const error = await failureOf(peer.call(methods.replica.workerHeartbeat, heartbeat, 60_000))
+      expect(String(error)).to.contain('too many topics: 1001 (limit 1000)')
+    } finally {
+      peer.close()
+    }
   })
 
   const BAD_REQUESTS: readonly (readonly [Partial<WorkRequest>, string])[] = [

@@ -5,11 +5,15 @@ import { streamBoundary, type BoundaryDependencies, type ErrorBoundary } from '.
 import type { MessageStream, Random } from '../../../../src/ports.ts'
 import type { RelayedWorker, RelayRequest, RelayResponse } from '../../../../src/rpc/messages.ts'
 import { methods } from '../../../../src/rpc/protos.ts'
+import { CONCURRENCY_MAX } from '../../../../src/rpc/work-protocol.ts'
 import type { BrokerCalls } from '../../../cluster/broker-calls.ts'
 import { JobSource, type JobSourceDependencies } from './job-source.ts'
 
 /** A leader closes a stream after one or two periods of this length without a request. An idle link pings more often. */
 const SILENCE_MS = 10_000
+/** A worker has at most half as many unsettled jobs. */
+const SETTLEMENTS_MAX = 2 * CONCURRENCY_MAX
+const PARTITIONS_MAX = 100_000
 
 export interface RelayDependencies extends JobSourceDependencies, BoundaryDependencies {
   readonly brokerId: number
@@ -80,6 +84,8 @@ export function serveRelay(deps: RelayDependencies, incoming: MessageStream<Rela
       if ((source === undefined) === (request.open === null)) {
         return incoming.destroy('expected `open` in the first message, and in no other')
       }
+      const excess = findExcess(request)
+      if (excess !== undefined) return incoming.destroy(excess)
       source ??= new JobSource(deps, boundary, request.open!, (response) => {
         if (!incoming.send(response)) incoming.pause()
       })
@@ -95,4 +101,12 @@ export function serveRelay(deps: RelayDependencies, incoming: MessageStream<Rela
       source?.close()
     }
   })
+}
+
+function findExcess({ assignment, settle }: RelayRequest): string | undefined {
+  const partitions = assignment?.partitions.length ?? 0
+  if (partitions > PARTITIONS_MAX) return `too many partitions for one worker: ${partitions} (limit ${PARTITIONS_MAX})`
+  return settle.length > SETTLEMENTS_MAX
+    ? `too many settlements: ${settle.length} (limit ${SETTLEMENTS_MAX})`
+    : undefined
 }

@@ -18,6 +18,7 @@ import type { ErrorBoundary } from '../../../../src/error-boundary.ts'
 import type { Clock, Random, Timer } from '../../../../src/ports.ts'
 import type { WorkerHeartbeatRequest, WorkerHeartbeatResponse } from '../../../../src/rpc/messages.ts'
 import { methods } from '../../../../src/rpc/protos.ts'
+import { WORKER_TOPICS_MAX } from '../../../../src/rpc/work-protocol.ts'
 import { JOIN_EPOCH, LEAVE_EPOCH } from '../../../group/consumer/consumer-checks.ts'
 import type { GroupCoordinator } from '../../../group/group-coordinator.ts'
 import type { CoordinatorRouting } from '../coordinator-routing.ts'
@@ -127,6 +128,9 @@ export async function serveWorkerHeartbeat(
   { clientId, memberEpoch, topics, worker }: WorkerHeartbeatRequest
 ): Promise<WorkerHeartbeatResponse> {
   if (worker === null) throw weirError('INVALID_REQUEST', '`worker` is missing')
+  if (topics.length > WORKER_TOPICS_MAX) {
+    throw weirError('INVALID_REQUEST', `too many topics: ${topics.length} (limit ${WORKER_TOPICS_MAX})`)
+  }
   const { group: groupId, host, memberId } = worker
   const response = valueOf(
     await groups.shareHeartbeat(
