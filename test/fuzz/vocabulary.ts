@@ -172,6 +172,7 @@ const NUMBERS: readonly SampleRule[] = [
   [/ResetQueue:execute$|partitions\.owner$/, [1, 2, 0]],
   [/settle\.id$/, [1, 2, 0]],
   [/max(Job|Response)Bytes$/, [1024 * 1024, 65_536]],
+  [/isRenewAck$/, [0, 0, 0, 1]],
   [/acknowledgeTypes$/, [1, 2, 3, 0, 4]],
   [/maxWaitMs$/, [0, 10]],
   [/timeoutMs$/i, [5_000, 100]],

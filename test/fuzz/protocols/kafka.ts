@@ -1,5 +1,6 @@
 // Fuzzes the Kafka protocol: every version of every API in src/kafka/messages.
 
+import { ErrorCode } from '../../../src/base/error-code.ts'
 import { readResponse, writeRequest, type Api } from '../../../src/kafka/api.ts'
 import { ELEMENTS_MAX } from '../../../src/kafka/message-codec.ts'
 import { saslAuthenticate, saslHandshake } from '../../../src/kafka/messages/cluster-messages.ts'
@@ -48,8 +49,9 @@ function body(api: Api, version: number): FuzzField[] {
 
 /** A share session's next epoch is not part of the response, so this adds it for later requests to use. */
 function withNextEpoch({ shareSessionEpoch }: FuzzStruct, response: object): object {
-  const isAccepted = typeof shareSessionEpoch === 'bigint' && 'errorCode' in response && response.errorCode === 0
-  return isAccepted ? { ...response, shareSessionEpoch: Number(shareSessionEpoch) + 1 } : response
+  if (typeof shareSessionEpoch !== 'bigint' || !('errorCode' in response)) return response
+  if (response.errorCode === ErrorCode.SHARE_SESSION_NOT_FOUND) return { ...response, shareSessionEpoch: 0 }
+  return response.errorCode === 0 ? { ...response, shareSessionEpoch: Number(shareSessionEpoch) + 1 } : response
 }
 
 /** Encodes a valid request without its length prefix. */
