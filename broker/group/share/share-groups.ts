@@ -224,18 +224,20 @@ export class ShareGroups {
     }
     const found = ifEmpty(this.#findOrPrepare(groupId))
     if (!found.ok) return found
-    if (!this.has(groupId)) {
-      const { isAppended, replication } = this.#context.write([found.value.nextEpoch()])
-      if (!isAppended) return (await replication) as Result<never>
-      this.#context.spawn(replication)
-    }
-    const group = this.#groups.get(groupId)!
     const image = this.#context.image()
     const results = positions.map(({ offset, partition, topic }) => ({
       topic,
       partition,
       fault: checkPartitionExists(image, { topic, partition }) ?? checkOffset(offset)
     }))
+    if (!this.has(groupId)) {
+      // As in Kafka, a request that names no existing topic does not create the group.
+      if (!positions.some(({ topic }) => image.topicIdByName.has(topic))) return ok(results)
+      const { isAppended, replication } = this.#context.write([found.value.nextEpoch()])
+      if (!isAppended) return (await replication) as Result<never>
+      this.#context.spawn(replication)
+    }
+    const group = this.#groups.get(groupId)!
     const valid = positions.filter((_position, at) => results[at]!.fault === undefined)
     const written = await this.#writeInSteps(group.states.resets(valid, image), group)
     return written.ok ? ok(results) : written
