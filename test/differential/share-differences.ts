@@ -2,6 +2,7 @@
 
 import { ErrorCode } from '../../src/base/error-code.ts'
 import { NO_UUID } from '../../src/kafka/schema.ts'
+import { AcknowledgeTypeCode, ShareSessionEpoch } from '../../src/kafka/share-protocol.ts'
 import type { Difference } from './compare.ts'
 import type { IntendedDifference } from './difference-entry.ts'
 import { callsOf, errorAt, hasErrors, structsIn } from './difference-patterns.ts'
@@ -78,8 +79,29 @@ function omitsDeleted({ history, kafka, path, weir }: Difference): boolean {
     path.endsWith('.lag') &&
     Number(weir) >= 0 &&
     Number(weir) < Number(kafka) &&
-    callsOf(history, 'DeleteRecords').length > 0
+    callsOf(history, 'DeleteRecords', 'EndTxn').some(({ request }) => request['committed'] !== true)
   )
+}
+
+/** True if the responses differ in the records that they deliver, and not in an error or a delivery count. */
+function isAboutDeliveries({ kafka, path, weir }: Difference): boolean {
+  if (!/^responses(\.partitions)?$/.test(path))
+    return /\.(records|acquiredRecords(\.(firstOffset|lastOffset))?)$/.test(path)
+  return structsIn(kafka ?? weir).every(
+    ({ acknowledgeErrorCode = 0, errorCode = 0 }) => errorCode === 0 && acknowledgeErrorCode === 0
+  )
+}
+
+/** True if Kafka has delivered nothing after a member may have released records that had been deleted. */
+function stallsAtDeleted({ history, kafkaParents }: Difference): boolean {
+  const deletion = history.findLastIndex((exchange) => callsOf([exchange], 'DeleteRecords').length > 0)
+  const sent = callsOf(history.slice(deletion), 'ShareFetch', 'ShareAcknowledge').map(({ request }) => request)
+  const mayHaveReleased = structsIn(sent).some(
+    ({ acknowledgeTypes: types, shareSessionEpoch }) =>
+      shareSessionEpoch === ShareSessionEpoch.CLOSE ||
+      (Array.isArray(types) && types.includes(AcknowledgeTypeCode.RELEASE))
+  )
+  return deletion >= 0 && mayHaveReleased && !structsIn(kafkaParents.at(-1)).some((range) => 'deliveryCount' in range)
 }
 
 /** True if the member has joined again since it was given the epoch in its request. */
@@ -194,7 +216,8 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
     here: "A share group's start offset is its lowest unfinished offset, and its lag is never negative",
     kafka:
       'The reported start offset can be one acknowledgement behind, and is -1 before the first one. The lag is ' +
-      'negative after a reset beyond the end of the log, and includes deleted records until the next acknowledgement',
+      'negative after a reset beyond the end of the log, and includes deleted and aborted records ' +
+      'until the next acknowledgement',
     why: 'The whole delivery state is stored with each change',
     cost: 'Tools show more recent values',
     allows: (one) =>
@@ -216,17 +239,38 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here:
-      'A record is delivered on its own only in its last attempt. With `share.delivery.count.limit=2`, that happens ' +
+      'A record is delivered on its own only in its last attempt, and a member holds one such record per ' +
+      'partition. With `share.delivery.count.limit=2`, that happens ' +
       'only if the first attempt ended without an acknowledgement',
     kafka: 'Also halves the number of records per fetch from half of the limit on. With a limit of 2, it does neither',
     why: 'One attempt on its own is enough to separate a record that crashes its consumer from its neighbors',
     cost: 'A fetch returns a different number of redelivered records',
     allows: (one) =>
       one.api === 'ShareFetch' &&
-      /\.(records|acquiredRecords(\.(firstOffset|lastOffset))?)$/.test(one.path) &&
+      isAboutDeliveries(one) &&
       (typeof one.weir !== 'number' || one.weir < BEYOND_LOG) &&
       isNearLimit(one),
     changesState: true
+  },
+  {
+    here: 'A ShareFetch skips a released record that has been deleted from the log, and delivers the next ones',
+    kafka: 'That fetch delivers nothing',
+    why: 'Deleted records are removed from the state before each read',
+    cost: 'None: records arrive one fetch sooner',
+    allows: (one) =>
+      one.api === 'ShareFetch' && one.kafka === undefined && isAboutDeliveries(one) && stallsAtDeleted(one),
+    changesState: true
+  },
+  {
+    here: 'A ShareGroupHeartbeat with an invalid member id and a forbidden topic gets `TOPIC_AUTHORIZATION_FAILED`',
+    kafka: 'Returns `INVALID_REQUEST`',
+    why: 'Permissions are checked first',
+    cost: 'None: clients generate valid member ids',
+    allows: (one) =>
+      one.api === 'ShareGroupHeartbeat' &&
+      hasErrors(one, 'INVALID_REQUEST', 'TOPIC_AUTHORIZATION_FAILED') &&
+      one.path === 'errorCode' &&
+      !/^.{1,36}$/.test(String(one.request['memberId']))
   },
   {
     here: 'A ShareFetch that has reached `MaxRecords` or `MaxBytes`, which may be 0, does not check further partitions',
