@@ -33,7 +33,6 @@ const REMOVED_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.FENCED_MEMBER_EPOCH,
   ErrorCode.GROUP_ID_NOT_FOUND
 ])
-const NEVER_ABORTED = new AbortController().signal
 
 export interface MembershipDependencies {
   readonly clock: Clock
@@ -146,7 +145,8 @@ export async function serveWorkerHeartbeat(
         principal: principalOf(worker),
         clientId,
         host,
-        signal: NEVER_ABORTED,
+        // It is never aborted. A shared signal would keep its members, and with them a stopped broker, in memory.
+        signal: new AbortController().signal,
         hasReconnected: () => false
       }
     )
