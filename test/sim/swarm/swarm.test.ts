@@ -1,5 +1,8 @@
 // Runs a few swarm simulations as part of the test suite, and tests the swarm components that need no cluster.
 
+import { setImmediate } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { expect } from 'chai'
 
 import { buildBatch, buildControlBatch } from '../../../src/records/builder.ts'
@@ -22,6 +25,21 @@ describe('swarm seeds', function () {
   it('produces the same run for the same seed', async () => {
     const { hash } = await simulateSwarm(5, { totalMs: 5_000 })
     expect((await simulateSwarm(5, { totalMs: 5_000 })).hash).to.equal(hash)
+  })
+
+  it('keeps nothing of a finished run with a queue in memory', async () => {
+    const run = async () => {
+      // Every simulated node refers to the world, whose trace refers to this function.
+      const onEvent = () => undefined
+      await simulateSwarm(94, { features: 'queues', onEvent })
+      return new WeakRef(onEvent)
+    }
+    const reference = await run()
+    await simulateSwarm(5, { totalMs: 1_000, features: '-queues' })
+    await setImmediate()
+    setFlagsFromString('--expose-gc')
+    ;(runInNewContext('gc') as () => void)()
+    expect(reference.deref()).to.equal(undefined)
   })
 })
 
