@@ -122,7 +122,8 @@ export class QuorumOperations implements OperationGroup {
   }
 
   /** Removes a member. It is shut down a little later, and must not disturb the quorum until then. */
-  async #remove(node: SimNode, { random, trace }: OperationStep): Promise<void> {
+  async #remove(node: SimNode, step: OperationStep): Promise<void> {
+    const { random, trace } = step
     const { cluster, world } = this.#swarm
     trace(`remove ${node.name}`)
     await this.#operator.retryUntilSuccess(() =>
@@ -138,7 +139,9 @@ export class QuorumOperations implements OperationGroup {
       broker.start()
     }
     await world.sleep(pick(random, [0, 0, 300, 2_000]))
-    if (!node.isRetired) cluster.retire(node)
+    // An attempt to add the member that timed out may take effect only now.
+    if (cluster.voterSets.flat().includes(node.name)) await this.#remove(node, step)
+    else if (!node.isRetired) cluster.retire(node)
   }
 
   #expectVoter({ id, name }: SimNode, isVoter: boolean): void {
