@@ -63,7 +63,10 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number, for
       ...base.brokerConfig,
       ...access,
       ...(features.has('topic defaults') && asDefaults(drawTopic('', features, script.randomFor('defaults')).configs)),
-      ...(features.has('throttled moves') && { 'move.max.bytes.per.second': '50000' }),
+      // Delivery states make `__consumer_offsets` several times larger, and moves have the same deadline either way.
+      ...(features.has('throttled moves') && {
+        'move.max.bytes.per.second': features.has('queues') ? '200000' : '50000'
+      }),
       'log.retention.check.interval.ms': '700',
       'log.scrub.bytes.per.second': '0'
     },
