@@ -57,6 +57,17 @@ describe('write progress checker', () => {
     expect(failures).to.deep.equal([])
   })
 
+  it('expects no write from a restarted broker that has left the ISR', () => {
+    const isolated = ['b1|c1', 'b1|c2', 'b1|c3']
+    const both = { replicas: ['b1', 'b2'], isr: ['b1', 'b2'], minIsr: 1 }
+    progress.succeeded(both)
+    failWrites(0, 500, topologyWith('b2', ...isolated), both)
+    failWrites(500, 3 * WITHIN_MS, topologyWith(...isolated), { ...both, isr: ['b1'] })
+    expect(failures).to.deep.equal([])
+    failWrites(3 * WITHIN_MS, 5 * WITHIN_MS, topologyWith(...isolated), both)
+    expect(failures[0]).to.match(/^L6: .* b2 reach each other/)
+  })
+
   it('needs a majority of every voter set that may take effect', () => {
     const voterSets = [
       ['c1', 'c2', 'c3'],

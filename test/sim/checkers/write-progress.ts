@@ -34,6 +34,8 @@ export class WriteProgress {
    * rejoins the ISR.
    */
   readonly #deleted = new Set<string>()
+  /** The brokers that have been down since the last successful write. Such a broker rightly leaves the ISR. */
+  readonly #crashed = new Set<string>()
   /** The start time of the first write in the current series of failures. */
   #failingSinceMs: number | undefined
   /** The time at which writes started failing even though enough nodes were available. */
@@ -70,6 +72,7 @@ export class WriteProgress {
   succeeded({ isr }: PartitionState): void {
     this.#eligible = isr
     this.#deleted.clear()
+    this.#crashed.clear()
     this.#failingSinceMs = undefined
     this.#overdueSinceMs = undefined
     this.#healthyAtMs = undefined
@@ -85,7 +88,12 @@ export class WriteProgress {
     this.#hasFailedSinceHealthy = write.beganMs >= (this.#healthyAtMs ?? Infinity)
     this.#eligible ??= state.isr
     this.replicasChanged(state)
-    const isr = this.#eligible.filter((broker) => !this.#deleted.has(broker))
+    for (const broker of this.#eligible) {
+      if (deadline?.topology.canCommunicate(broker, broker) === false) this.#crashed.add(broker)
+    }
+    const isr = this.#eligible.filter(
+      (broker) => state.isr.includes(broker) || !(this.#deleted.has(broker) || this.#crashed.has(broker))
+    )
     const able = deadline && findWritableSet({ ...state, isr }, deadline.topology)
     this.#overdueSinceMs = able && (this.#overdueSinceMs ?? write.beganMs)
     if (deadline === undefined || able === undefined || write.endedMs - this.#overdueSinceMs! <= deadline.withinMs)
