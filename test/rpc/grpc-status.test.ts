@@ -34,6 +34,8 @@ describe('gRPC status conversion', () => {
     expect(of(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)).to.equal(status.NOT_FOUND)
     expect(of(ErrorCode.TOPIC_ALREADY_EXISTS)).to.equal(status.ALREADY_EXISTS)
     expect(of(ErrorCode.NOT_ENOUGH_REPLICAS)).to.equal(status.UNAVAILABLE)
+    expect(of(ErrorCode.INVALID_RECORD_STATE)).to.equal(status.FAILED_PRECONDITION)
+    expect(of(ErrorCode.FENCED_STATE_EPOCH)).to.equal(status.FAILED_PRECONDITION)
     expect(of(ErrorCode.UNKNOWN_SERVER_ERROR)).to.equal(status.INTERNAL)
   })
 
