@@ -8,6 +8,7 @@ import { ACTIONS, type Action } from '../../src/access/actions.ts'
 import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type NewAcl, type Weir } from '../../src/client/index.ts'
 import { consumerGroupHeartbeat, offsetCommit } from '../../src/kafka/messages/group-messages.ts'
+import { shareGroupHeartbeat } from '../../src/kafka/messages/share-group-messages.ts'
 import { RequestSender, codesIn, METHODS, PASSWORD, SETTINGS } from '../access/callers.ts'
 import { scratch } from '../support/scratch.ts'
 
@@ -127,6 +128,44 @@ const GROUP_STEPS: readonly Step[] = [
     'LeaveGroup',
     { groupId: 'busy', members: [{ memberId: '', groupInstanceId: 'static' }] },
     'changed RemoveMembers GROUP:busy'
+  ]
+]
+
+const shareReset = (groupId: string, partitionIndex: number) => ({
+  groupId,
+  topics: [{ topicName: 't', partitions: [{ partitionIndex, startOffset: 3 }] }]
+})
+const shareDeletion = (groupId: string, ...names: readonly string[]) => ({
+  groupId,
+  topics: names.map((topicName) => ({ topicName }))
+})
+
+const QUEUE_STEPS: readonly Step[] = [
+  ['Queues/ResetQueue', { ...reset, group: 'q', execute: false }],
+  ['Queues/ResetQueue', { ...reset, group: 'q', execute: true }, 'changed ResetOffsets GROUP:q'],
+  [
+    'Queues/ResetQueue',
+    { ...reset, group: 'working', execute: true },
+    'failed ResetOffsets GROUP:working NON_EMPTY_GROUP'
+  ],
+  ['AlterShareGroupOffsets', shareReset('s', 0), 'changed ResetOffsets GROUP:s'],
+  ['AlterShareGroupOffsets', shareReset('s', 9), 'failed ResetOffsets GROUP:s UNKNOWN_TOPIC_OR_PARTITION'],
+  ['AlterShareGroupOffsets', shareReset('working', 0), 'failed ResetOffsets GROUP:working NON_EMPTY_GROUP'],
+  [
+    'DeleteShareGroupOffsets',
+    shareDeletion('s', 't', 'denied'),
+    'refused READ TOPIC:denied',
+    'changed DeleteOffsets GROUP:s'
+  ],
+  ['DeleteShareGroupOffsets', shareDeletion('working', 't'), 'failed DeleteOffsets GROUP:working NON_EMPTY_GROUP'],
+  ['Queues/DeleteQueue', { group: 'q' }, 'changed DeleteGroups GROUP:q'],
+  ['Queues/DeleteQueue', { group: 'working' }, 'failed DeleteGroups GROUP:working NON_EMPTY_GROUP'],
+  ['Queues/DeleteQueue', { group: 'q' }, 'failed DeleteGroups GROUP:q GROUP_ID_NOT_FOUND'],
+  [
+    'DeleteGroups',
+    { groupsNames: ['s', 'working'] },
+    'changed DeleteGroups GROUP:s',
+    'failed DeleteGroups GROUP:working NON_EMPTY_GROUP'
   ]
 ]
 
@@ -261,7 +300,7 @@ const CLUSTER_STEPS: readonly Step[] = [
   ['Admin/ResumeBroker', { id: 1, ...id }, 'changed ResumeBroker BROKER:1']
 ]
 
-const STEPS = [...TOPIC_STEPS, ...GROUP_STEPS, ...TRANSACTION_STEPS, ...CLUSTER_STEPS]
+const STEPS = [...TOPIC_STEPS, ...GROUP_STEPS, ...QUEUE_STEPS, ...TRANSACTION_STEPS, ...CLUSTER_STEPS]
 
 describe('the audit log of a cluster', () => {
   const newDir = scratch('audit')
@@ -280,7 +319,11 @@ describe('the audit log of a cluster', () => {
       secure: true,
       logLevel: 'info',
       controllerConfig: SETTINGS,
-      brokerConfig: { ...SETTINGS, 'group.consumer.session.timeout.ms': '600000' }
+      brokerConfig: {
+        ...SETTINGS,
+        'group.consumer.session.timeout.ms': '600000',
+        'group.share.session.timeout.ms': '600000'
+      }
     })
     callers = new RequestSender(cluster)
     weir = await connect(readClientFile(cluster.clientFile!))
@@ -311,6 +354,9 @@ describe('the audit log of a cluster', () => {
       topicPartitions: [],
       subscribedTopicNames: ['t']
     })
+    await weir.admin.resetQueue('working', 'start', { partitions: [partition], execute: true })
+    const worker = { groupId: 'working', memberId: 'm', memberEpoch: 0, subscribedTopicNames: ['t'] }
+    expect(await member.send(shareGroupHeartbeat, 1, worker)).to.include({ errorCode: 0 })
     for (const transactionalId of ['x', 'y']) {
       const producer = (await send('Transactions/InitProducerId', { transactionalId, timeoutMs: 600_000 })) as object
       const records = [{ key: null, value: Buffer.from('v'), headers: [], timestamp: 0, offset: 0 }]

@@ -45,7 +45,11 @@ export function queueAdminService(deps: QueueAdminDependencies): readonly Handle
     routed(methods.queues.deleteQueue, async ({ group }, { principal }) => {
       throwIf(access.authorize(principal, 'deleteGroup', group))
       // `delete` would also delete a consumer group with this id.
-      valueOf(groups.describeShareGroup(group, NODE))
+      const found = groups.describeShareGroup(group, NODE)
+      if (!found.ok && found.fault.code === ErrorCode.GROUP_ID_NOT_FOUND) {
+        access.audit(principal, { method: 'DeleteGroups', resource: `GROUP:${group}`, request: {}, fault: found.fault })
+      }
+      valueOf(found)
       throwIf(await groups.delete(group, principal))
       return {}
     })
