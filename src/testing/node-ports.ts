@@ -29,6 +29,8 @@ export interface NodeControl {
   readonly ports: Ports
   /** Crashes the node. Resolves once its network ports and file handles are released, so that it can be restarted. */
   crash(): Promise<void>
+  /** After a crash, resolves once the changes to files and directories that were in progress have ended. */
+  diskIdle(): Promise<void>
   /** Drops all messages to and from the node. Connections stay open but carry no traffic. */
   isolate(): void
   /** Ends the isolation. Connections that lost traffic are reset, and new connections work normally. */
@@ -41,6 +43,7 @@ class FaultState {
   isolated = false
   readonly onCrash = new Set<() => Promise<void> | void>()
   readonly onHeal = new Set<() => void>()
+  readonly diskChanges = new Set<Promise<unknown>>()
   readonly onUse: () => void
 
   constructor(onUse: () => void) {
@@ -59,6 +62,16 @@ class FaultState {
         }
       )
     })
+  }
+
+  /** Like `guard`, for a change on the disk. A crashed node starts none, but one in progress cannot be cancelled. */
+  changeDisk<T>(start: () => Promise<T>): Promise<T> {
+    if (this.crashed) return new Promise(noop)
+    const change = start()
+    const forget = () => this.diskChanges.delete(change)
+    this.diskChanges.add(change)
+    change.then(forget, forget)
+    return this.guard(change)
   }
 }
 
@@ -112,6 +125,9 @@ export function nodePorts(
       )
       faults.onCrash.clear()
     },
+    diskIdle: async () => {
+      await Promise.allSettled(faults.diskChanges)
+    },
     isolate: () => {
       faults.isolated = true
     },
@@ -127,7 +143,7 @@ export function nodePorts(
 function guardedDisk(disk: Disk, faults: FaultState): Disk {
   const guard = <T>(promise: Promise<T>) => faults.guard(promise)
   return {
-    open: async (path, options) => guardedFile(await guard(disk.open(path, options)), path, faults),
+    open: async (path, options) => guardedFile(await faults.changeDisk(() => disk.open(path, options)), path, faults),
     createNow: (path) => {
       if (faults.crashed) throw crashedError(path)
       return guardedFile(disk.createNow(path), path, faults)
@@ -143,11 +159,11 @@ function guardedDisk(disk: Disk, faults: FaultState): Disk {
       ? {}
       : {
           modifiedMs: (path) => guard(disk.modifiedMs!(path)),
-          setModifiedMs: (path, ms) => guard(disk.setModifiedMs!(path, ms))
+          setModifiedMs: (path, ms) => faults.changeDisk(() => disk.setModifiedMs!(path, ms))
         }),
-    makeDir: (dir) => guard(disk.makeDir(dir)),
-    rename: (from, to) => guard(disk.rename(from, to)),
-    remove: (path) => guard(disk.remove(path)),
+    makeDir: (dir) => faults.changeDisk(() => disk.makeDir(dir)),
+    rename: (from, to) => faults.changeDisk(() => disk.rename(from, to)),
+    remove: (path) => faults.changeDisk(() => disk.remove(path)),
     syncDir: (dir) => guard(disk.syncDir(dir)),
     space: (dir) => guard(disk.space(dir)),
     openFilesMax: () => disk.openFilesMax(),

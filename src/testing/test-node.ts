@@ -74,6 +74,8 @@ export class TestNode {
   #incarnation: NodeIncarnation | undefined
   #console: ServedConsole | undefined
   #failure: string | undefined
+  /** The most recent crash. It may still be in progress, because nobody waits for the one after a fatal error. */
+  #crashed: Promise<void> | undefined
 
   /** `seeds` is set for a controller that joins a running cluster. */
   constructor(kind: TestNode['kind'], id: number, shared: SharedClusterState, seeds?: readonly TestNode[]) {
@@ -162,7 +164,7 @@ export class TestNode {
     } catch (error) {
       this.#incarnation = undefined
       this.#state = 'stopped'
-      await control.crash()
+      await this.#crash(control)
       throw error
     }
   }
@@ -201,13 +203,20 @@ export class TestNode {
 
   /**
    * Simulates kill -9. The node stops without flushing, transferring leadership or responding to requests. Written data
-   * survives, as it would in the page cache.
+   * survives, as it would in the page cache. Once this resolves, the node no longer changes its directory.
    */
   async kill(): Promise<void> {
     const incarnation = this.#incarnation
     this.#incarnation = undefined
     if (this.#state === 'running') this.#state = 'killed'
-    await Promise.all([incarnation?.control.crash(), this.#closeConsole()])
+    if (incarnation !== undefined) this.#crashed = this.#crash(incarnation.control)
+    await Promise.all([this.#crashed, this.#closeConsole()])
+  }
+
+  async #crash(control: NodeControl): Promise<void> {
+    await control.crash()
+    // A real disk works on other threads. An in-memory disk does not, and a test may have made it hang.
+    if (this.#shared.options.directory !== undefined) await control.diskIdle()
   }
 
   async #closeConsole(): Promise<void> {
@@ -239,7 +248,7 @@ export class TestNode {
     await Promise.all([incarnation.server.close(), this.#closeConsole()])
     this.#incarnation = undefined
     this.#state = 'stopped'
-    await incarnation.control.crash()
+    await this.#crash(incarnation.control)
   }
 
   /** Restarts the node with the same ports and data. A running node is killed first. */
