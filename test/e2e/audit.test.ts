@@ -9,7 +9,9 @@ import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type NewAcl, type Weir } from '../../src/client/index.ts'
 import { consumerGroupHeartbeat, offsetCommit } from '../../src/kafka/messages/group-messages.ts'
 import { shareGroupHeartbeat } from '../../src/kafka/messages/share-group-messages.ts'
+import type { RedriveQueueResponse } from '../../src/rpc/messages.ts'
 import { RequestSender, codesIn, METHODS, PASSWORD, SETTINGS } from '../access/callers.ts'
+import { until } from '../support/ledger.ts'
 import { scratch } from '../support/scratch.ts'
 
 /**
@@ -409,6 +411,23 @@ describe('the audit log of a cluster', () => {
       expect(await linesDuring(() => send(request, message))).to.have.members(lines)
     })
   }
+
+  it('records a redrive that sends a job back to its queue, but not one that finds no dead letter', async () => {
+    const { admin } = weir
+    for (const name of ['jobs', 'dead']) await admin.createTopic({ name, partitions: 1, replicationFactor: 1 })
+    await admin.alterConfigs({ scope: 'group', name: 'r' }, { set: { 'errors.deadletterqueue.topic.name': 'dead' } })
+    await weir.producer().send({ topic: 'jobs', value: 'v' })
+    await admin.resetQueue('r', 'start', { partitions: [{ topic: 'jobs', partition: 0 }], execute: true })
+    const worker = weir.worker({ topics: ['jobs'], group: 'r' }, (job) => job.reject('invalid'))
+    await until(async () => ((await admin.describeQueue('r')).dead === 1 ? undefined : 'no dead letter'))
+    await worker.close()
+    const redrive = async () => {
+      const { cursor } = (await send('Queues/RedriveQueue', { group: 'r', limit: 0 })) as RedriveQueueResponse
+      expect(codesIn(await send('Queues/RedriveQueue', { group: 'r', limit: 0, cursor }))).to.deep.equal([0])
+    }
+    expect(await linesDuring(redrive)).to.deep.equal(['changed RedriveQueue GROUP:r'])
+    expect(await linesDuring(redrive)).to.deep.equal([])
+  })
 
   it('records the first commit and each rewind of a standalone Kafka consumer, but not its progress', async () => {
     const counts = []
