@@ -194,7 +194,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Replica/RequeueShares': of({ partitions: [] }),
   'Replica/KnownEpoch': of({ topicId: '', partition: 0 }),
   'Replica/RelayJobs': of({ open: { group: 'hidden-queue', memberId: 'relayed' }, ping: true }),
-  'Replica/WorkerHeartbeat': of({ memberEpoch: -1, topics: [], clientId: '' }),
+  'Replica/WorkerHeartbeat': of({ memberEpoch: -1, topics: [], clientId: '', streamId: '' }),
   'Replica/Ping': of({ brokerId: 1 }),
   'Replica/SyncShareStates': of({ group: 'g', partitions: [] }),
   'Replica/SuggestVoters': of({ clusterId: '', voters: [] }),

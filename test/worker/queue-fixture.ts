@@ -133,6 +133,12 @@ export class RawWorker implements Disposable {
     return this.all('jobs')
   }
 
+  /** Half-closes the stream, and resolves when the broker has left the group and ended it. */
+  async end(): Promise<void> {
+    this.#stream.end()
+    await waitFor('the end of the stream', () => this.isClosed)
+  }
+
   /** Resolves with the name and message of the error that ends the stream. */
   async error(): Promise<string> {
     await waitFor('the end of the stream', () => this.isClosed)

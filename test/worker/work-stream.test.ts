@@ -54,12 +54,30 @@ describe('the Queues.Work stream', () => {
       expect(await respondsTo({})).to.equal(true)
       expect(await respondsTo({ settle: numbers(20_001).map(() => accept(1)) })).to.equal(false)
       expect(await respondsTo({ assignment: { partitions } })).to.equal(false)
-      const heartbeat = { worker, memberEpoch: 0, topics: numbers(1_001), clientId: '' }
+      const heartbeat = { worker, memberEpoch: 0, topics: numbers(1_001), clientId: '', streamId: '' }
       const error = await failureOf(peer.call(methods.replica.workerHeartbeat, heartbeat, 60_000))
       expect(String(error)).to.contain('too many topics: 1001 (limit 1000)')
     } finally {
       peer.close()
     }
+  })
+
+  it('keeps the member of a new stream when an older stream with the same id ends', async () => {
+    const queue = await createQueue()
+    const members = async () => (await fixture.weir.admin.describeQueue(queue.name)).workers.length
+    const join = async (broker: number) => {
+      const worker = openAt(broker, queue, { memberId: 'same' })
+      await waitFor('the join', () => worker.responses.length > 0)
+      return worker
+    }
+    using atOtherBroker = await join(2)
+    using atSameBroker = await join(1)
+    using latest = await join(1)
+    await atOtherBroker.end()
+    await atSameBroker.end()
+    expect(await members()).to.equal(1)
+    await latest.end()
+    expect(await members()).to.equal(0)
   })
 
   const BAD_REQUESTS: readonly (readonly [Partial<WorkRequest>, string])[] = [

@@ -23,6 +23,8 @@ interface ShareMember extends SessionMember {
   subscription: Subscription<ShareMember>
   /** What this coordinator last told the member. Undefined until its first heartbeat here. */
   sent: { readonly epoch: number; readonly previousEpoch: number; readonly assignment: Partitions } | undefined
+  /** The stream of a worker that joined last. It is not stored, so after a failover it is the first one to be heard. */
+  streamId: string | undefined
 }
 
 export class ShareGroup {
@@ -135,13 +137,14 @@ export class ShareGroup {
 
   /** Updates the group synchronously. Only the response waits for replication. */
   async heartbeat(request: ShareHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatResponse>> {
-    const { memberEpoch, memberId, subscribedTopicNames } = request
+    const { memberEpoch, memberId, streamId, subscribedTopicNames } = request
     const { assignmentIntervalMs, heartbeatIntervalMs, sessionTimeoutMs } = this.#settings.shareSettingsOf(this.id)
     const known = this.#members.get(memberId)
     const error = this.#checkMember(known, request)
     if (error !== undefined) return errFrom(error)
     if (memberEpoch === LEAVE_EPOCH) {
-      const left = await this.#remove(memberId)
+      const isReplaced = known!.streamId !== undefined && known!.streamId !== streamId
+      const left = await (isReplaced ? this.#context.awaitReplication() : this.#remove(memberId))
       return left.ok ? ok({ memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null }) : left
     }
     const records = this.#changesOf(known?.metadata, request, client)
@@ -149,6 +152,7 @@ export class ShareGroup {
     if (written?.isAppended === false) return (await written.replication) as Result<never>
     const member = this.#members.get(memberId)!
     member.sessionTimeoutMs = sessionTimeoutMs
+    if (memberEpoch === JOIN_EPOCH || member.streamId === undefined) member.streamId = streamId
     this.#sessions.onRequest(member, client)
 
     const { sent, subscription } = member
@@ -239,7 +243,14 @@ export class ShareGroup {
   }
 }
 
-const NEW_MEMBER = { instanceId: null, sessionTimeoutMs: 0, session: undefined, connection: undefined, sent: undefined }
+const NEW_MEMBER = {
+  instanceId: null,
+  sessionTimeoutMs: 0,
+  session: undefined,
+  connection: undefined,
+  sent: undefined,
+  streamId: undefined
+}
 
 function areSame(one: readonly string[], other: readonly string[]): boolean {
   return one.length === other.length && one.every((name, at) => name === other[at])

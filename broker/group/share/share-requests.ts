@@ -13,6 +13,8 @@ export interface ShareHeartbeat {
   readonly memberEpoch: number
   readonly rackId: string | null
   readonly subscribedTopicNames: readonly string[] | null
+  /** Set only for a worker. The streams of a worker have the same member id, and may overlap. */
+  readonly streamId?: string
 }
 
 export interface ShareMemberDescription

@@ -19,7 +19,7 @@ import { serveWorkerHeartbeat } from './worker-membership.ts'
 /** Each worker needs a connection to every other leader, and those count toward grpc.max.connections.per.ip. */
 const WORKERS_MAX = 5_000
 
-export type WorkServiceDependencies = Omit<WorkSessionDependencies, 'routing' | 'scheduler'> &
+export type WorkServiceDependencies = Omit<WorkSessionDependencies, 'routing' | 'scheduler' | 'nextStreamId'> &
   CoordinatorRoutingDependencies
 
 export interface WorkService {
@@ -29,8 +29,10 @@ export interface WorkService {
 }
 
 export function workService(given: WorkServiceDependencies): WorkService {
+  let streams = 0
   const deps: WorkSessionDependencies = {
     ...given,
+    nextStreamId: () => `${given.brokerId}-${++streams}`,
     routing: new CoordinatorRouting(given, OFFSETS_TOPIC),
     scheduler: new DecodeScheduler(given.timers)
   }

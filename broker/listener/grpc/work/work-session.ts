@@ -43,6 +43,7 @@ export interface WorkSessionDependencies extends RelayDependencies, MembershipDe
   image(): MetadataImage
   /** False if this broker is starting, shutting down, or cut off from the controller. */
   isReady(): boolean
+  nextStreamId(): string
 }
 
 export class WorkSession implements LinkOwner {
@@ -104,7 +105,7 @@ export class WorkSession implements LinkOwner {
     this.#membership = new WorkerMembership(
       deps,
       boundary,
-      { worker: this.open, topics: this.#topics, clientId },
+      { worker: this.open, topics: this.#topics, clientId, streamId: deps.nextStreamId() },
       {
         joined: () => this.#onJoined(),
         failed: (error) => this.fail(error)

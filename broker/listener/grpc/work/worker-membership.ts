@@ -28,6 +28,7 @@ const CALLER = { principal: NODE, timeoutMs: 2_000 }
 const RETRY_BACKOFF = { firstMs: 10, maxMs: 250 }
 /** If the coordinator cannot be reached for this long, the stream ends, so that the worker tries another broker. */
 const OUTAGE_MS = 10_000
+const STREAM_ID_LENGTH_MAX = 64
 const REMOVED_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_MEMBER_ID,
   ErrorCode.FENCED_MEMBER_EPOCH,
@@ -124,11 +125,17 @@ export class WorkerMembership {
 /** Runs on the coordinator. */
 export async function serveWorkerHeartbeat(
   groups: GroupCoordinator,
-  { clientId, memberEpoch, topics, worker }: WorkerHeartbeatRequest
+  { clientId, memberEpoch, streamId, topics, worker }: WorkerHeartbeatRequest
 ): Promise<WorkerHeartbeatResponse> {
   if (worker === null) throw weirError('INVALID_REQUEST', '`worker` is missing')
   if (topics.length > WORKER_TOPICS_MAX) {
     throw weirError('INVALID_REQUEST', `too many topics: ${topics.length} (limit ${WORKER_TOPICS_MAX})`)
+  }
+  if (streamId.length > STREAM_ID_LENGTH_MAX) {
+    throw weirError(
+      'INVALID_REQUEST',
+      `the stream id has ${streamId.length} characters (limit ${STREAM_ID_LENGTH_MAX})`
+    )
   }
   const { group: groupId, host, memberId } = worker
   const response = valueOf(
@@ -137,6 +144,7 @@ export async function serveWorkerHeartbeat(
         groupId,
         memberId,
         memberEpoch,
+        streamId,
         rackId: null,
         subscribedTopicNames: memberEpoch === JOIN_EPOCH ? topics : null
       },

@@ -7,6 +7,7 @@ export interface WorkerHeartbeatRequest {
   'memberEpoch'?: (number);
   'topics'?: (string)[];
   'clientId'?: (string);
+  'streamId'?: (string);
 }
 
 export interface WorkerHeartbeatRequest__Output {
@@ -14,4 +15,5 @@ export interface WorkerHeartbeatRequest__Output {
   'memberEpoch': (number);
   'topics': (string)[];
   'clientId': (string);
+  'streamId': (string);
 }
