@@ -280,21 +280,23 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
     allows: (one) => one.api === 'ShareFetch' && reachesLimit(one) && omitsFetchError(one)
   },
   {
-    here: 'The partitions of a deleted topic that remain in a share session get `UNKNOWN_TOPIC_ID`',
+    here: 'The partitions of a deleted topic that remain in a share session always get `UNKNOWN_TOPIC_OR_PARTITION`',
     kafka:
-      'Checks the name that the topic had. The result is `UNKNOWN_TOPIC_OR_PARTITION`, `TOPIC_AUTHORIZATION_FAILED`, ' +
+      'Checks the name that the topic had, so the result can also be `TOPIC_AUTHORIZATION_FAILED`, ' +
       'or no error if the topic has been re-created',
     why: 'A session identifies topics only by id',
-    cost: 'None: clients refresh their metadata after this error',
+    cost: 'None: clients retry until the partition is no longer assigned',
     allows: (one) =>
       one.api === 'ShareFetch' &&
       callsOf(one.history, 'DeleteTopics').length > 0 &&
       (one.kafka === undefined
         ? structsIn(one.weir).some((item) => 'errorCode' in item) &&
-          structsIn(one.weir).every((item) => !('errorCode' in item) || errorAt([item]) === 'UNKNOWN_TOPIC_ID')
+          structsIn(one.weir).every(
+            (item) => !('errorCode' in item) || errorAt([item]) === 'UNKNOWN_TOPIC_OR_PARTITION'
+          )
         : one.path === 'responses.partitions.errorCode' &&
-          (one.kafka === 0 || isUnreadable(one.kafkaParents[0]!)) &&
-          errorAt(one.weirParents) === 'UNKNOWN_TOPIC_ID')
+          (one.kafka === 0 || errorAt(one.kafkaParents) === 'TOPIC_AUTHORIZATION_FAILED') &&
+          errorAt(one.weirParents) === 'UNKNOWN_TOPIC_OR_PARTITION')
   },
   {
     here: 'A request that acknowledges an offset twice always gets `INVALID_RECORD_STATE`',

@@ -20,7 +20,13 @@ import { faultResponse } from './error-responses.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
 import { acknowledge, requestedPartitions, type RequestedPartition } from './share-acknowledgements.ts'
 import { ShareFetch } from './share-fetch.ts'
-import { partitionKey, ShareSessions, type ShareMember, type ShareSession } from './share-sessions.ts'
+import {
+  partitionKey,
+  ShareSessions,
+  type SessionPartition,
+  type ShareMember,
+  type ShareSession
+} from './share-sessions.ts'
 
 export interface ShareFetchDependencies extends FetchDependencies {
   readonly shares: Shares
@@ -190,9 +196,18 @@ function fetchOutcomes({ partitions }: ShareSession, { acquisitions, faults }: S
     if (acquisition === undefined && fault === undefined && entry.sentCode === 0) continue
     entry.sentCode = fault?.code ?? 0
     const { partition, topicId } = entry
-    outcomes.set(key, { topicId, partition, acquisition, fault: fault && sharePartitionFault(fault, 'fetch') })
+    outcomes.set(key, { topicId, partition, acquisition, fault: fault && fetchFault(entry, fault) })
   }
   return outcomes
+}
+
+/**
+ * As in Kafka, a topic that is deleted during the session gets UNKNOWN_TOPIC_OR_PARTITION. franz-go retries that error
+ * silently, but passes a repeated UNKNOWN_TOPIC_ID on to the application.
+ */
+function fetchFault({ wasKnown }: SessionPartition, fault: Fault): Fault {
+  const isDeleted = wasKnown && fault.code === ErrorCode.UNKNOWN_TOPIC_ID
+  return sharePartitionFault(isDeleted ? { ...fault, code: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION } : fault, 'fetch')
 }
 
 function fetchResponse(

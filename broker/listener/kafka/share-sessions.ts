@@ -6,6 +6,7 @@ import { principalText } from '../../../src/base/principal.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import type { BrokerConfig } from '../../../src/config/keys.ts'
 import { ShareSessionEpoch } from '../../../src/kafka/share-protocol.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Metrics } from '../../../src/ports.ts'
 import type { OffsetRange, PartitionId, ShareConsumer, Shares } from '../../share/share-types.ts'
 import type { ConnectionContext } from './dispatch.ts'
@@ -25,6 +26,8 @@ export interface ShareMember {
 export interface SessionPartition extends PartitionId {
   /** The fetch error code in the partition's last response. Undefined if no response has included it yet. */
   sentCode: number | undefined
+  /** True if this broker knew the topic id when the partition was added to the session. */
+  readonly wasKnown: boolean
 }
 
 /** The fetch that is in progress in a session. */
@@ -65,9 +68,9 @@ export class ShareSession {
     })
   }
 
-  add({ partition, topicId }: PartitionId): void {
+  add({ partition, topicId }: PartitionId, wasKnown: boolean): void {
     const key = partitionKey({ partition, topicId })
-    const added = this.partitions.get(key) ?? { topicId, partition, sentCode: undefined }
+    const added = this.partitions.get(key) ?? { topicId, partition, sentCode: undefined, wasKnown }
     this.partitions.set(key, added)
     this.ready.add(added)
   }
@@ -86,6 +89,7 @@ export interface ShareSessionsDependencies {
   readonly shares: Shares
   readonly metrics: Metrics
   readonly config: Pick<BrokerConfig, 'group.share.max.share.sessions'>
+  image(): MetadataImage
 }
 
 type SessionClient = Pick<ConnectionContext, 'principal' | 'signal'>
@@ -146,7 +150,8 @@ export class ShareSessions {
   /** Adds and then removes partitions. Closes the session if it would exceed a limit. */
   update(session: ShareSession, added: Iterable<PartitionId>, removed: Iterable<PartitionId>): Result<ShareSession> {
     const before = session.partitions.size
-    for (const id of added) session.add(id)
+    const { topics } = this.#deps.image()
+    for (const id of added) session.add(id, topics.has(id.topicId))
     for (const id of removed) session.remove(id)
     const { size } = session.partitions
     const total = (this.#partitionCount += size - before)
