@@ -84,7 +84,9 @@ export class ShareManager implements Shares {
       acknowledge: async (principal, id, acks) => {
         const found = this.#findLeader(principal, id)
         if (!found.ok) return found.fault
-        const error = await (attached.get(keyOf(id))?.acknowledge(holder, acks) ?? notHeld())
+        // As in Kafka, any member may acknowledge the offsets below the start offset, which changes nothing.
+        const share = protocol === 'kafka' ? this.#partitions.get(keyOf(id, groupId)) : attached.get(keyOf(id))
+        const error = await (share?.acknowledge(holder, acks) ?? notHeld())
         return error && asLeadershipFault(error)
       },
       forget: (id) => {

@@ -177,6 +177,15 @@ describe('a share group on the Kafka port', () => {
       expect(await other.acknowledge([accept(0)])).to.equal('INVALID_RECORD_STATE')
     })
 
+    it('succeed below the start offset, even if the session has not read the partition', async () => {
+      const { member, queue } = await holding(2)
+      expect(await member.acknowledge([accept(0)])).to.equal('NONE')
+      const other = await queue.member()
+      await other.fetch({ topics: [] })
+      expect(await other.acknowledge([accept(0)])).to.equal('NONE')
+      expect(await other.acknowledge([accept(0, 1)])).to.equal('INVALID_RECORD_STATE')
+    })
+
     it('fail after the lock has expired', async () => {
       const { member, queue } = await holding(1, 1, { [LOCK_MS]: '1000' })
       expect(summaryOf(await (await queue.member()).take(1))).to.equal('0#2')
