@@ -6,6 +6,7 @@ import { AcknowledgeTypeCode, ShareSessionEpoch } from '../../src/kafka/share-pr
 import type { Difference } from './compare.ts'
 import type { IntendedDifference } from './difference-entry.ts'
 import { callsOf, errorAt, hasErrors, structsIn } from './difference-patterns.ts'
+import { UNKNOWN_TOPIC_ID } from './generators/setup.ts'
 import { isStruct, toJson, type Struct } from './script.ts'
 
 const OFFSETS = 'DescribeShareGroupOffsets'
@@ -101,7 +102,12 @@ function stallsAtDeleted({ history, kafkaParents }: Difference): boolean {
       shareSessionEpoch === ShareSessionEpoch.CLOSE ||
       (Array.isArray(types) && types.includes(AcknowledgeTypeCode.RELEASE))
   )
-  return deletion >= 0 && mayHaveReleased && !structsIn(kafkaParents.at(-1)).some((range) => 'deliveryCount' in range)
+  const hasDisconnected = history.slice(deletion).some(({ step }) => step.kind === 'close')
+  return (
+    deletion >= 0 &&
+    (mayHaveReleased || hasDisconnected) &&
+    !structsIn(kafkaParents.at(-1)).some((range) => 'deliveryCount' in range)
+  )
 }
 
 /** True if the member has joined again since it was given the epoch in its request. */
@@ -111,8 +117,28 @@ function hasRejoined({ history, request: { memberEpoch, memberId } }: Difference
   return last >= 0 && accepted.slice(last + 1).some(({ request }) => request['memberEpoch'] === 0)
 }
 
-function acknowledgesTwice({ request }: Difference): boolean {
-  return structsIn(request).some((partition) => {
+/** Returns the structs that the request has for the partition that differs. */
+function sentForPartition({ kafkaParents, request }: Difference): Struct[] {
+  const [partition, topic] = kafkaParents
+  const topicKey = topic !== undefined && 'topicName' in topic ? 'topicName' : 'topicId'
+  const topics = structsIn(request).filter((one) => topicKey in one && one[topicKey] === topic?.[topicKey])
+  return structsIn(structsIn(topics).filter((one) => one['partitionIndex'] === partition!['partitionIndex']))
+}
+
+/** True if the request has one of the mistakes for which Kafka fails with an internal error. */
+function causesInternalError({ api, request, weirParents }: Difference): boolean {
+  const sent = structsIn(request)
+  if (api === 'AlterShareGroupOffsets') return sent.some(({ partitionIndex }) => Number(partitionIndex) < 0)
+  return (
+    sent.some(({ topicId }) => topicId === UNKNOWN_TOPIC_ID) ||
+    structsIn(weirParents.at(-1))
+      .flatMap(({ acknowledgeErrorCode, errorCode }) => [acknowledgeErrorCode, errorCode])
+      .some((code) => code === ErrorCode.INVALID_RECORD_STATE || code === ErrorCode.UNKNOWN_TOPIC_ID)
+  )
+}
+
+function acknowledgesTwice(one: Difference): boolean {
+  return sentForPartition(one).some((partition) => {
     const [first, second] = structsIn(partition['acknowledgementBatches'])
     return second !== undefined && first!['lastOffset'] === second['firstOffset']
   })
@@ -191,7 +217,7 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'The delivery state is created by the first fetch',
     cost:
       '`kafka-share-groups` shows other partitions without a start offset, and reports that there is ' +
-      'nothing to delete',
+      'nothing to delete. A reset with `--all-topics` omits a topic that has never been fetched',
     allows: (one) =>
       (listsNoPosition(one) && structsIn(one.request).some(({ topics }) => topics === null)) ||
       (one.api === 'DeleteShareGroupOffsets' &&
@@ -234,7 +260,7 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
     allows: (one) =>
       one.api === 'AlterShareGroupOffsets' &&
       hasErrors(one, 'NONE', 'INVALID_REQUEST') &&
-      structsIn(one.request).some(({ startOffset }) => Number(startOffset) < -1),
+      sentForPartition(one).some(({ startOffset }) => Number(startOffset) < -1),
     changesState: true
   },
   {
@@ -283,7 +309,7 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
     here: 'The partitions of a deleted topic that remain in a share session always get `UNKNOWN_TOPIC_OR_PARTITION`',
     kafka:
       'Checks the name that the topic had, so the result can also be `TOPIC_AUTHORIZATION_FAILED`, ' +
-      'or no error if the topic has been re-created',
+      'or no error or `UNKNOWN_SERVER_ERROR` if the topic has been re-created',
     why: 'A session identifies topics only by id',
     cost: 'None: clients retry until the partition is no longer assigned',
     allows: (one) =>
@@ -295,7 +321,7 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
             (item) => !('errorCode' in item) || errorAt([item]) === 'UNKNOWN_TOPIC_OR_PARTITION'
           )
         : one.path === 'responses.partitions.errorCode' &&
-          (one.kafka === 0 || errorAt(one.kafkaParents) === 'TOPIC_AUTHORIZATION_FAILED') &&
+          ['NONE', 'TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_SERVER_ERROR'].includes(errorAt(one.kafkaParents)!) &&
           errorAt(one.weirParents) === 'UNKNOWN_TOPIC_OR_PARTITION')
   },
   {
@@ -314,11 +340,11 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'Returns `INVALID_REQUEST` while it still caches finished or deleted records',
     why: 'Finished records are forgotten at once',
     cost: 'None: the acknowledgement fails with both',
-    allows: ({ kafka, path, request, weir }) =>
-      /errorCode$/i.test(path) &&
-      kafka === ErrorCode.INVALID_REQUEST &&
-      weir === ErrorCode.INVALID_RECORD_STATE &&
-      structsIn(request).some(({ lastOffset }) => Number(lastOffset) >= BEYOND_LOG)
+    allows: (one) =>
+      /errorCode$/i.test(one.path) &&
+      one.kafka === ErrorCode.INVALID_REQUEST &&
+      one.weir === ErrorCode.INVALID_RECORD_STATE &&
+      sentForPartition(one).some(({ lastOffset }) => Number(lastOffset) >= BEYOND_LOG)
   },
   {
     here: 'AlterShareGroupOffsets omits the id of a topic that the caller is not authorized to describe',
@@ -359,15 +385,17 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here:
-      'A ShareFetch for an unknown topic id gets `UNKNOWN_TOPIC_ID`, an acknowledgement beyond the end of a finished ' +
-      'partition gets `INVALID_RECORD_STATE`, and a reset of a negative partition gets `UNKNOWN_TOPIC_OR_PARTITION`',
+      'A ShareFetch or ShareAcknowledge for an unknown topic id gets `UNKNOWN_TOPIC_ID`, an acknowledgement beyond the ' +
+      'end of a finished partition gets `INVALID_RECORD_STATE`, and a reset of a negative partition gets ' +
+      '`UNKNOWN_TOPIC_OR_PARTITION`',
     kafka: 'The whole request fails with `UNKNOWN_SERVER_ERROR`',
     why: 'These are internal errors in Kafka',
     cost: 'None',
     allows: (one) =>
       /^(ShareFetch|ShareAcknowledge|AlterShareGroupOffsets)$/.test(one.api) &&
       one.path === 'errorCode' &&
-      hasErrors(one, 'UNKNOWN_SERVER_ERROR', 'NONE'),
+      hasErrors(one, 'UNKNOWN_SERVER_ERROR', 'NONE') &&
+      causesInternalError(one),
     changesState: true
   },
   {
@@ -390,7 +418,7 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
       'share group',
     kafka: 'Returns `GROUP_ID_NOT_FOUND`',
     why: 'These versions report every unknown consumer group in this way',
-    cost: 'The commit fails with both. Java throws `CommitFailedException` instead of a general `KafkaException`',
+    cost: 'The commit fails with both. Java may throw `CommitFailedException` instead of a general `KafkaException`',
     allows: (one) =>
       one.path.endsWith('errorCode') &&
       (one.api === 'TxnOffsetCommit' || (one.api === 'OffsetCommit' && one.version < 9)) &&
@@ -401,7 +429,9 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
     here: 'A share session belongs to its principal, has at most 10,000 partitions, and ignores `MinBytes`',
     kafka: 'Any user who may read the group can use a session. A fetch waits for `MinBytes`',
     why: "A user must not be able to acknowledge another user's records. Locks would be running during the wait",
-    cost: 'With a high `fetch.min.bytes`, responses are smaller and more frequent'
+    cost:
+      'With a high `fetch.min.bytes`, responses are smaller and more frequent. A member that is assigned more than ' +
+      '10,000 partitions on one broker receives nothing from that broker'
   },
   {
     here: 'The partitions of a share group are assigned separately for each distinct subscription',
@@ -428,7 +458,7 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
   {
     here: 'In ShareFetch and ShareAcknowledge responses, `CurrentLeader` is -1 unless it names a new leader',
     kafka: 'The id and the epoch are 0',
-    why: 'After an error, franz-go takes any other id for the new leader',
+    why: 'After an error, older releases of franz-go take any other id for the new leader',
     cost: 'None',
     allows: ({ api, kafka, path, weir }) =>
       api.startsWith('Share') && path.includes('.currentLeader.') && kafka === 0 && weir === -1

@@ -242,7 +242,7 @@ function fetchResponse(
   }
 }
 
-/** Without a hint, the id is -1, because franz-go takes any other id for the new leader after an error. */
+/** Without a hint, the id is -1, because older releases of franz-go take any other id for the new leader. */
 function currentLeaderOf(fault: Fault | undefined): { leaderId: number; leaderEpoch: number } {
   const leader = newLeaderOf(fault)
   return { leaderId: leader?.id ?? -1, leaderEpoch: leader?.leaderEpoch ?? -1 }
