@@ -6,7 +6,6 @@ import { AcknowledgeTypeCode, ShareSessionEpoch } from '../../src/kafka/share-pr
 import type { Difference } from './compare.ts'
 import type { IntendedDifference } from './difference-entry.ts'
 import { callsOf, errorAt, hasErrors, structsIn } from './difference-patterns.ts'
-import { UNKNOWN_TOPIC_ID } from './generators/setup.ts'
 import { isStruct, toJson, type Struct } from './script.ts'
 
 const OFFSETS = 'DescribeShareGroupOffsets'
@@ -125,12 +124,24 @@ function sentForPartition({ kafkaParents, request }: Difference): Struct[] {
   return structsIn(structsIn(topics).filter((one) => one['partitionIndex'] === partition!['partitionIndex']))
 }
 
+function existingTopicIds(history: Difference['history']): unknown[] {
+  const idByName = new Map<unknown, unknown>()
+  for (const { api, response } of callsOf(history, 'CreateTopics', 'DeleteTopics')) {
+    for (const { name, topicId } of structsIn(response).filter(isSuccess)) {
+      if (api === 'CreateTopics') idByName.set(name, topicId)
+      else idByName.delete(name)
+    }
+  }
+  return [...idByName.values()]
+}
+
 /** True if the request has one of the mistakes for which Kafka fails with an internal error. */
-function causesInternalError({ api, request, weirParents }: Difference): boolean {
+function causesInternalError({ api, history, request, weirParents }: Difference): boolean {
   const sent = structsIn(request)
   if (api === 'AlterShareGroupOffsets') return sent.some(({ partitionIndex }) => Number(partitionIndex) < 0)
+  const existing = existingTopicIds(history)
   return (
-    sent.some(({ topicId }) => topicId === UNKNOWN_TOPIC_ID) ||
+    sent.some((one) => 'topicId' in one && !existing.includes(one['topicId'])) ||
     structsIn(weirParents.at(-1))
       .flatMap(({ acknowledgeErrorCode, errorCode }) => [acknowledgeErrorCode, errorCode])
       .some((code) => code === ErrorCode.INVALID_RECORD_STATE || code === ErrorCode.UNKNOWN_TOPIC_ID)
