@@ -222,11 +222,11 @@ describe('response contents', () => {
   it('the share offset APIs check each topic, and hide the id of a forbidden one', async () => {
     const topicName = PLANTED.topic
     const groupId = 'hidden-offsets'
+    const reset = { groupId, topics: [{ topicName, partitions: [{ partitionIndex: 0, startOffset: 0 }] }] }
+    // This creates the group, which a forbidden reset does not.
+    await send('root', 'AlterShareGroupOffsets', reset)
     const responses = [
-      await send('tenant', 'AlterShareGroupOffsets', {
-        groupId,
-        topics: [{ topicName, partitions: [{ partitionIndex: 0, startOffset: 0 }] }]
-      }),
+      await send('tenant', 'AlterShareGroupOffsets', reset),
       await send('tenant', 'DescribeShareGroupOffsets', {
         groups: [{ groupId, topics: [{ topicName, partitions: [0] }] }]
       }),
