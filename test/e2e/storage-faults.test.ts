@@ -240,10 +240,14 @@ describe('storage faults', function () {
         expect(await count(weir, TOPIC)).to.equal(600)
         await producer.close()
         const alone = weir.producer({ deliveryTimeoutMs: 1_000 })
-        const rejection = await alone.send({ topic: 'alone', partition: 0, value }).then(
-          () => undefined,
-          (error: unknown) => error
-        )
+        // Broker 1 has some space left if it is lagging, or has just emptied its journal. 600 records cannot fit.
+        let rejection: unknown
+        for (let left = 600; left > 0 && rejection === undefined; left--) {
+          rejection = await alone.send({ topic: 'alone', partition: 0, value }).then(
+            () => undefined,
+            (error: unknown) => error
+          )
+        }
         expect(rejection).to.be.instanceOf(WeirError)
         await alone.close()
         for (const partition of [0, 1]) await weir.admin.trimPartition({ topic: TOPIC, partition }, 'end')
