@@ -92,8 +92,23 @@ function isAboutDeliveries({ kafka, path, weir }: Difference): boolean {
   )
 }
 
-/** True if Kafka has delivered nothing after a member may have released records that had been deleted. */
-function stallsAtDeleted({ history, kafkaParents }: Difference): boolean {
+/** True if every partition that only Weir lists is one in which records have been deleted. */
+function isAboutTrimmed({ history, kafkaParents, weir }: Difference): boolean {
+  const { topicId } = [weir, ...kafkaParents].filter(isStruct).find((parent) => 'topicId' in parent) ?? {}
+  const created = structsIn(callsOf(history, 'CreateTopics').map(({ response }) => response))
+  const name = created.find((topic) => topic['topicId'] === topicId)?.['name']
+  const trims = structsIn(callsOf(history, 'DeleteRecords').map(({ request }) => request))
+  const trimmed = structsIn(trims.filter((topic) => topic['name'] === name))
+  const listed = structsIn(weir).filter((one) => 'partitionIndex' in one)
+  return (
+    listed.length > 0 &&
+    listed.every(({ partitionIndex }) => trimmed.some((one) => one['partitionIndex'] === partitionIndex))
+  )
+}
+
+/** True if Kafka has delivered nothing from a partition in which a member may have released deleted records. */
+function stallsAtDeleted(one: Difference): boolean {
+  const { history, kafkaParents } = one
   const deletion = history.findLastIndex((exchange) => callsOf([exchange], 'DeleteRecords').length > 0)
   const sent = callsOf(history.slice(deletion), 'ShareFetch', 'ShareAcknowledge').map(({ request }) => request)
   const mayHaveReleased = structsIn(sent).some(
@@ -105,7 +120,7 @@ function stallsAtDeleted({ history, kafkaParents }: Difference): boolean {
   return (
     deletion >= 0 &&
     (mayHaveReleased || hasDisconnected) &&
-    !structsIn(kafkaParents.at(-1)).some((range) => 'deliveryCount' in range)
+    (isAboutTrimmed(one) || !structsIn(kafkaParents.at(-1)).some((range) => 'deliveryCount' in range))
   )
 }
 
@@ -291,7 +306,7 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here: 'A ShareFetch skips a released record that has been deleted from the log, and delivers the next ones',
-    kafka: 'That fetch delivers nothing',
+    kafka: 'That fetch delivers nothing from the partition',
     why: 'Deleted records are removed from the state before each read',
     cost: 'None: records arrive one fetch sooner',
     allows: (one) =>
