@@ -826,7 +826,8 @@ export class PartitionLog {
    * compacted. Appends also trigger this roll, so the method matters only for idle logs.
    */
   sealOverdue(): void {
-    if (!this.#state.isOpen || !this.compaction.isActiveOverdue) return
+    // During a truncation, the log end offset is below the end of the segments, so a new one would be out of order.
+    if (!this.#state.isOpen || this.#isTruncating || !this.compaction.isActiveOverdue) return
     try {
       this.#roll()
     } catch (error) {
