@@ -1,5 +1,4 @@
-// Tests what happens if compaction or a read runs while a truncation is rebuilding the transaction state in several
-// steps.
+// Tests what happens if the cleaner or a read runs between the steps of a truncation.
 
 import { expect } from 'chai'
 
@@ -36,10 +35,10 @@ async function filled() {
   return { fixture, log }
 }
 
-/** Truncates the last record, calling `act` after each microtask until the truncation finishes. */
-async function duringTruncation(log: PartitionLog, act: () => void): Promise<void> {
+/** Truncates the log to `offset`, calling `act` after each microtask until the truncation finishes. */
+async function duringTruncation(log: PartitionLog, act: () => void, offset = UNREPLICATED): Promise<void> {
   let isDone = false
-  const truncation = log.truncateTo(UNREPLICATED).finally(() => {
+  const truncation = log.truncateTo(offset).finally(() => {
     isDone = true
   })
   for (;;) {
@@ -63,6 +62,25 @@ describe('log during a truncation', () => {
     const offsets = [...batchesIn(bytes)].flatMap((at) => [...recordsOf(bytes, at)].map(({ offset }) => offset))
     expect(offsets).to.include(COMMITTED).and.not.include(ABORTED)
   })
+
+  for (const [where, offset] of [
+    ['the start of a segment', OPEN],
+    ['the middle of a sealed segment', ABORTED]
+  ] as const) {
+    it(`removes all later records although the active segment is overdue, if truncated to ${where}`, async () => {
+      const { log } = await filled()
+      const sealOnceTruncating = () => {
+        if (log.logEndOffset === offset) log.sealOverdue()
+      }
+      await duringTruncation(log, sealOnceTruncating, offset)
+      expect(log.offline).to.equal(false)
+      log.append(record('next'), 1)
+      const bytes = await readAll(log)
+      const offsets = [...batchesIn(bytes)].flatMap((at) => [...recordsOf(bytes, at)].map((one) => one.offset))
+      expect(offsets).to.deep.equal(Array.from({ length: offset + 1 }, (_, index) => index))
+      expect(log.sizeBytes).to.equal(bytes.length)
+    })
+  }
 
   it('does not expose open or unlisted aborted transactions to read_committed consumers', async () => {
     const { log } = await filled()
