@@ -27,6 +27,8 @@ export class QuorumOperations implements OperationGroup {
   readonly #changes = new SerialQueue()
   /** The voters according to the commands that have succeeded. */
   readonly #voters: Set<SimNode>
+  /** For each node, the number of attempts to add it that failed for the client, and may still take effect. */
+  readonly #failedAdditions = new Map<SimNode, number>()
   #hasReplacedAll = false
 
   constructor(operator: Operator) {
@@ -115,7 +117,10 @@ export class QuorumOperations implements OperationGroup {
     trace(`add ${node.name}`)
     node.start()
     await this.#operator.retryUntilSuccess(() =>
-      this.#operator.admin.addController({ id: node.id, address: node.address })
+      this.#operator.admin.addController({ id: node.id, address: node.address }).catch((error: unknown) => {
+        this.#failedAdditions.set(node, (this.#failedAdditions.get(node) ?? 0) + 1)
+        throw error
+      })
     )
     this.#voters.add(node)
     this.#expectVoter(node, true)
@@ -139,9 +144,11 @@ export class QuorumOperations implements OperationGroup {
       broker.start()
     }
     await world.sleep(pick(random, [0, 0, 300, 2_000]))
-    // An attempt to add the member that timed out may take effect only now.
-    if (cluster.voterSets.flat().includes(node.name)) await this.#remove(node, step)
-    else if (!node.isRetired) cluster.retire(node)
+    const failedAdditions = this.#failedAdditions.get(node) ?? 0
+    if (failedAdditions > 0 && cluster.voterSets.flat().includes(node.name)) {
+      this.#failedAdditions.set(node, failedAdditions - 1)
+      await this.#remove(node, step)
+    } else if (!node.isRetired) cluster.retire(node)
   }
 
   #expectVoter({ id, name }: SimNode, isVoter: boolean): void {
