@@ -62,7 +62,8 @@ export class LogRepairer {
       })
     const seal = async () => {
       await runExclusive(() => {
-        if (segment === log.segments.active) log.roll()
+        // A truncation during the fetch may have removed the range, and an empty segment cannot be rolled.
+        if (segment === log.segments.active && segment.corruptRanges.includes(range)) log.roll()
       })
       await log.flush()
     }
