@@ -113,6 +113,19 @@ describe('a flipped bit in a log', () => {
     })
   }
 
+  it('keeps the log online if the segment is truncated while the copy is being fetched', async () => {
+    const fixture = await stopped()
+    flip(fixture, `${FILES[1]}.log`, 2 * BYTES - 2)
+    const log = await started(fixture)
+    await served(log)
+    await log.repairer.repair(log.corruptRanges[0]!, async () => {
+      await log.truncateTo(6)
+      return new Uint8Array(0)
+    })
+    expect(log.offline).to.equal(false)
+    expect(hex(await readAll(log))).to.equal(hex(concat(...BATCHES.slice(0, 3))))
+  })
+
   it('at any byte of an index does not change any lookup result', async () => {
     const sound = await stopped()
     for (const path of FILES.flatMap((file) => [`${file}.index`, `${file}.timeindex`])) {
