@@ -92,17 +92,22 @@ function isAboutDeliveries({ kafka, path, weir }: Difference): boolean {
   )
 }
 
-/** True if every partition that only Weir lists is one in which records have been deleted. */
+/** True if every partition that only Weir lists has been trimmed, and Weir delivers only records that remain. */
 function isAboutTrimmed({ history, kafkaParents, weir }: Difference): boolean {
   const { topicId } = [weir, ...kafkaParents].filter(isStruct).find((parent) => 'topicId' in parent) ?? {}
-  const created = structsIn(callsOf(history, 'CreateTopics').map(({ response }) => response))
-  const name = created.find((topic) => topic['topicId'] === topicId)?.['name']
-  const trims = structsIn(callsOf(history, 'DeleteRecords').map(({ request }) => request))
-  const trimmed = structsIn(trims.filter((topic) => topic['name'] === name))
+  const topicsOf = (api: string) => structsIn(callsOf(history, api).map(({ response }) => response))
+  const name = topicsOf('CreateTopics').find((topic) => topic['topicId'] === topicId)?.['name']
+  const trims = structsIn(topicsOf('DeleteRecords').filter((topic) => topic['name'] === name)).filter(isSuccess)
   const listed = structsIn(weir).filter((one) => 'partitionIndex' in one)
   return (
     listed.length > 0 &&
-    listed.every(({ partitionIndex }) => trimmed.some((one) => one['partitionIndex'] === partitionIndex))
+    listed.every(({ acquiredRecords, partitionIndex }) => {
+      const trim = trims.findLast((one) => one['partitionIndex'] === partitionIndex)
+      return (
+        trim !== undefined &&
+        structsIn(acquiredRecords).every(({ firstOffset }) => Number(firstOffset) >= Number(trim['lowWatermark']))
+      )
+    })
   )
 }
 
