@@ -74,13 +74,16 @@ export class Release {
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       stderr += text
     })
+    const exited = once(child, 'close').then(([code]) => {
+      throw new Error(`weir up exited with ${String(code)}: ${stderr}`)
+    })
     const line = await Promise.race([
       once(createInterface({ input: child.stdout }), 'line') as Promise<[string]>,
-      once(child, 'close').then(([code]) => {
-        throw new Error(`weir up exited with ${String(code)}: ${stderr}`)
-      })
+      exited
     ])
-    return { process: child, document: JSON.parse(line[0]) as UpDocument }
+    const document = JSON.parse(line[0]) as UpDocument
+    // A failure is printed as a JSON document too.
+    return 'error' in document ? exited : { process: child, document }
   }
 }
 
