@@ -116,9 +116,15 @@ export function selectPartitions(
     return committed.map(({ offset, partition, topic }) => ({ topic, partition, oldOffset: offset }))
   }
   const offsets = new Map(committed.map(({ offset, partition, topic }) => [`${topic}-${partition}`, offset]))
+  const expanded = new Set<string>()
   return partitions.flatMap(({ partition, topic }) => {
-    const length = partitionCount(topic)
-    const indices = partition !== ALL || length === 0 ? [partition] : Array.from({ length }, (_, index) => index)
+    const length = partition === ALL ? partitionCount(topic) : 0
+    if (length > 0) {
+      // Each topic is expanded once, so that a small request cannot select millions of partitions.
+      if (expanded.has(topic)) return []
+      expanded.add(topic)
+    }
+    const indices = length === 0 ? [partition] : Array.from({ length }, (_, index) => index)
     return indices.map((index) => ({ topic, partition: index, oldOffset: offsets.get(`${topic}-${index}`) ?? -1 }))
   })
 }
