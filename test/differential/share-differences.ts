@@ -92,9 +92,16 @@ function isAboutDeliveries({ kafka, path, weir }: Difference): boolean {
   )
 }
 
-/** True if every partition that only Weir lists has been trimmed, and Weir delivers only records that remain. */
-function isAboutTrimmed({ history, kafkaParents, weir }: Difference): boolean {
+const releases = ({ acknowledgeTypes: types }: Struct) =>
+  Array.isArray(types) && types.includes(AcknowledgeTypeCode.RELEASE)
+
+/**
+ * True if every partition that only Weir lists has been trimmed, and Weir delivers only records that remain. Unless a
+ * session has ended, one of the requests in `sent` must also release records of that partition.
+ */
+function isAboutTrimmed({ history, kafkaParents, weir }: Difference, sent: Struct[], hasEnded: boolean): boolean {
   const { topicId } = [weir, ...kafkaParents].filter(isStruct).find((parent) => 'topicId' in parent) ?? {}
+  const released = sent.flatMap((request) => itemsOf(request, topicId)).filter((one) => structsIn(one).some(releases))
   const topicsOf = (api: string) => structsIn(callsOf(history, api).map(({ response }) => response))
   const name = topicsOf('CreateTopics').find((topic) => topic['topicId'] === topicId)?.['name']
   const trims = structsIn(topicsOf('DeleteRecords').filter((topic) => topic['name'] === name)).filter(isSuccess)
@@ -105,6 +112,7 @@ function isAboutTrimmed({ history, kafkaParents, weir }: Difference): boolean {
       const trim = trims.findLast((one) => one['partitionIndex'] === partitionIndex)
       return (
         trim !== undefined &&
+        (hasEnded || released.some((one) => one['partitionIndex'] === partitionIndex)) &&
         structsIn(acquiredRecords).every(({ firstOffset }) => Number(firstOffset) >= Number(trim['lowWatermark']))
       )
     })
@@ -116,17 +124,11 @@ function stallsAtDeleted(one: Difference): boolean {
   const { history, kafkaParents } = one
   const deletion = history.findLastIndex((exchange) => callsOf([exchange], 'DeleteRecords').length > 0)
   const sent = callsOf(history.slice(deletion), 'ShareFetch', 'ShareAcknowledge').map(({ request }) => request)
-  const mayHaveReleased = structsIn(sent).some(
-    ({ acknowledgeTypes: types, shareSessionEpoch }) =>
-      shareSessionEpoch === ShareSessionEpoch.CLOSE ||
-      (Array.isArray(types) && types.includes(AcknowledgeTypeCode.RELEASE))
-  )
-  const hasDisconnected = history.slice(deletion).some(({ step }) => step.kind === 'close')
-  return (
-    deletion >= 0 &&
-    (mayHaveReleased || hasDisconnected) &&
-    (isAboutTrimmed(one) || !structsIn(kafkaParents.at(-1)).some((range) => 'deliveryCount' in range))
-  )
+  const hasEnded =
+    sent.some(({ shareSessionEpoch }) => shareSessionEpoch === ShareSessionEpoch.CLOSE) ||
+    history.slice(deletion).some(({ step }) => step.kind === 'close')
+  const isEmpty = !structsIn(kafkaParents.at(-1)).some((range) => 'deliveryCount' in range)
+  return deletion >= 0 && (isEmpty ? hasEnded || structsIn(sent).some(releases) : isAboutTrimmed(one, sent, hasEnded))
 }
 
 /** True if the member has joined again since it was given the epoch in its request. */
