@@ -53,7 +53,9 @@ describe('weir quorum recover', () => {
   const caughtUp = () =>
     until(async () => {
       const { commitIndex, voters } = await weir.admin.describeQuorum()
-      return voters.every(({ matchIndex }) => matchIndex >= commitIndex) ? undefined : JSON.stringify(voters)
+      // A controller with an empty disk receives the log before it can vote again.
+      const isCaughtUp = voters.every(({ matchIndex, nonVoting }) => matchIndex >= commitIndex && nonVoting !== true)
+      return isCaughtUp ? undefined : JSON.stringify(voters)
     })
   const partitions = async () => (await weir.admin.describeTopic('kept')).partitions
 

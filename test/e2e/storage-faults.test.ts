@@ -20,6 +20,7 @@ import { expect } from 'chai'
 import type { Weir } from '../../src/client/types.ts'
 import { WeirError } from '../../src/base/error-code.ts'
 import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
+import { until } from '../support/ledger.ts'
 import { builtPath } from '../support/paths.ts'
 import { expectSameReplicas } from '../support/replicas.ts'
 import { scratch } from '../support/scratch.ts'
@@ -239,8 +240,12 @@ describe('storage faults', function () {
         expect(sent.filter(({ status }) => status === 'rejected')).to.have.length(0)
         expect(await count(weir, TOPIC)).to.equal(600)
         await producer.close()
+        await until(async () => {
+          const { brokers } = await weir.admin.describeCluster()
+          return brokers.some(({ full, id }) => id === 1 && full) ? undefined : 'broker 1 is not full'
+        })
         const alone = weir.producer({ deliveryTimeoutMs: 1_000 })
-        // Broker 1 has some space left if it is lagging, or has just emptied its journal. 600 records cannot fit.
+        // Emptying the journal may free some space again, but not enough for 600 records.
         let rejection: unknown
         for (let left = 600; left > 0 && rejection === undefined; left--) {
           rejection = await alone.send({ topic: 'alone', partition: 0, value }).then(
@@ -251,7 +256,6 @@ describe('storage faults', function () {
         expect(rejection).to.be.instanceOf(WeirError)
         await alone.close()
         for (const partition of [0, 1]) await weir.admin.trimPartition({ topic: TOPIC, partition }, 'end')
-        await weir.admin.trimPartition({ topic: 'alone', partition: 0 }, 'end')
         const again = weir.producer({ deliveryTimeoutMs: 20_000 })
         await again.send({ topic: 'alone', partition: 0, value })
         await again.close()
