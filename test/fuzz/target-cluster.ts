@@ -22,12 +22,17 @@ import { IssuedValues, SHARED_QUEUE, type ConversationResources } from './vocabu
 import { WatchedNode, type PropertyViolation } from './watched-node.ts'
 
 const DEAD_LETTER_TOPIC = 'topic-dead'
-const TOPICS = [{ name: 'topic' }, { name: 'topic-compacted', configs: { 'cleanup.policy': 'compact' } }]
+const TOPICS = [
+  { name: 'topic' },
+  { name: 'topic-compacted', configs: { 'cleanup.policy': 'compact', 'compression.type': 'gzip' } }
+]
 /**
  * If a cluster has more partitions than this, the fuzzer starts a new cluster, which is faster than deleting the
  * partitions.
  */
 const PARTITIONS_MAX = 300
+/** The size of each topic's first record. It is large, so that a request that reads it many times is expensive. */
+const FIRST_RECORD_BYTES = 256 * 1024
 const CALL_TIMEOUT_MS = 20_000
 /**
  * A long session timeout, because the default could fence a healthy broker on a busy machine. Event loop stalls are
@@ -185,9 +190,8 @@ export class TargetCluster {
       { set: { 'errors.deadletterqueue.topic.name': DEAD_LETTER_TOPIC } }
     )
     const producer = weir.producer({ deliveryTimeoutMs: CALL_TIMEOUT_MS })
-    await Promise.all(
-      TOPICS.map(({ name }) => producer.send({ topic: name, partition: 0, key: 'key', value: 'value' }))
-    )
+    const value = 'v'.repeat(FIRST_RECORD_BYTES)
+    await Promise.all(TOPICS.map(({ name }) => producer.send({ topic: name, partition: 0, key: 'key', value })))
     await producer.close()
     if (this.#cluster.clientFile === undefined) return
     if (!(await admin.listUsers()).some(({ name }) => name === USER)) await admin.setUser(USER, PASSWORD)

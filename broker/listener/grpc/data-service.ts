@@ -29,6 +29,7 @@ import { methods } from '../../../src/rpc/protos.ts'
 import { DecodeScheduler } from '../../replica/decode-scheduler.ts'
 import { fetch, quotaBytesMax, type FetchDependencies } from '../../replica/fetch.ts'
 import { lookUpOffset } from '../../replica/list-offsets.ts'
+import { readPacer } from '../../replica/read-pacer.ts'
 import { authorizeAndFindLeader } from '../../replica/lookup.ts'
 import type { FetchOutcome } from '../../replica/partition-read.ts'
 import { withoutAborted } from '../../replica/committed-batches.ts'
@@ -359,15 +360,15 @@ async function serveListOffsets(
     )
   }
   const partitions: ListOffsetsResult[] = []
-  for (const [index, requested] of request.partitions.entries()) {
-    if (index > 0 && index % PARTITIONS_PER_TURN === 0) await yieldToEventLoop(deps.timers)
-    const found = authorizeAndFindLeader(deps, principal, 'findOffsets', {
-      ...requested,
-      leaderEpoch: requested.leaderEpoch ?? -1
+  const paced = readPacer(deps)
+  for (const requested of request.partitions) {
+    const result = await paced(async () => {
+      const found = authorizeAndFindLeader(deps, principal, 'findOffsets', {
+        ...requested,
+        leaderEpoch: requested.leaderEpoch ?? -1
+      })
+      return found.ok ? lookUpOffset(found.value, requested.timestamp, isolationOf(request.isolation)) : found
     })
-    const result = found.ok
-      ? await lookUpOffset(found.value, requested.timestamp, isolationOf(request.isolation))
-      : found
     partitions.push({
       topic: requested.topic,
       partition: requested.partition,

@@ -2,6 +2,7 @@
 // DescribeProducers, DescribeLag, DescribeReplicas, DescribeLogDir, DescribeStaticConfig and PreviewRetention.
 
 import { WeirError, weirError } from '../../../src/base/error-code.ts'
+import { pacer } from '../../../src/base/pacer.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { unary, type Handler, type Timers } from '../../../src/ports.ts'
 import type { LagPartition, PartitionLag } from '../../../src/rpc/messages.ts'
@@ -11,6 +12,7 @@ import { describeLogDir, type LogDirDependencies } from '../../replica/log-dir.t
 import { authorizeAndFindLeader, authorizeAndFindReplica, type LookupDependencies } from '../../replica/lookup.ts'
 import { computeLag } from '../../replica/lag.ts'
 import { deleteRecordsBefore } from '../../replica/delete-records.ts'
+import { readPacer } from '../../replica/read-pacer.ts'
 import { describeReplicas, type ReplicaStatusDependencies } from '../../replica/replica-status.ts'
 import { previewRetention, type RetentionPreviewDependencies } from '../../replica/retention-preview.ts'
 
@@ -56,7 +58,9 @@ export function logService(deps: LogServiceDependencies): readonly Handler[] {
           `too many partitions in one request: ${partitions.length} (limit ${PARTITIONS_MAX})`
         )
       }
-      return { partitions: await Promise.all(partitions.map((requested) => describeLag(deps, principal, requested))) }
+      const paced = readPacer(deps)
+      const lookUp = (requested: LagPartition) => paced(() => describeLag(deps, principal, requested))
+      return { partitions: await pacer(deps.timers)(partitions, lookUp) }
     }),
     unary(methods.data.describeReplicas, (request, { principal }) => describeReplicas(deps, principal, request)),
     unary(methods.data.describeLogDir, (_request, { principal }) => describeLogDir(deps, principal)),

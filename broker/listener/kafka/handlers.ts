@@ -133,7 +133,7 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
           }
         }),
         ...shareFetchHandlers({ ...data, shares: deps.shares, config }),
-        listOffsetsHandler(lookup),
+        listOffsetsHandler(data),
         initProducerIdHandler(producerIds, transactions),
         ...transactionHandlers({ ...data, groups, internalTopics, transactions }),
         ...transactionAdminHandlers({ ...data, transactions }),

@@ -1,12 +1,13 @@
 // The ListOffsets handler, which looks up offsets by timestamp on the partition leader.
 
-import { err, errFrom, ok, type Result } from '../../../src/base/error-code.ts'
+import { err, ErrorCode, ok, type Result } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
 import { EARLIEST, LATEST, MAX_TIMESTAMP, lookUpOffset, type OffsetLookup } from '../../replica/list-offsets.ts'
 import { authorizeAndFindLeader, type LookupDependencies, type RequestedPartition } from '../../replica/lookup.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
+import { readPacer, type ReadPacerDependencies } from '../../replica/read-pacer.ts'
 import type { ApiHandler } from './dispatch.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
 
@@ -21,34 +22,28 @@ const FIRST_VERSION_OF = new Map([
   [LATEST_TIERED, 9]
 ])
 
-export function listOffsetsHandler(deps: LookupDependencies): ApiHandler {
-  return pacedHandler(listOffsets, async ({ isolationLevel, topics }, { client, version }, mapPaced) => ({
-    topics: await mapPaced(await indexPartitions(topics, mapPaced), async ([name, partitions]) => ({
-      name,
-      partitions: await mapPaced(partitions, async ([partitionIndex, requested]) => {
-        const denied = deps.access.authorize(client.principal, 'findOffsets', name)
-        const found =
-          denied !== undefined
-            ? errFrom(denied)
-            : requested === undefined
-              ? err('INVALID_REQUEST', `duplicate partition ${name}-${partitionIndex} in request`)
-              : await find(
-                  deps,
-                  client.principal,
-                  version,
-                  { ...requested, isolationLevel },
-                  {
-                    topic: name,
-                    partition: partitionIndex,
-                    leaderEpoch: requested.currentLeaderEpoch
-                  }
-                )
-        return found.ok
-          ? { partitionIndex, errorCode: 0, ...found.value }
-          : { partitionIndex, errorCode: found.fault.code }
-      })
-    }))
-  }))
+export function listOffsetsHandler(deps: LookupDependencies & ReadPacerDependencies): ApiHandler {
+  return pacedHandler(listOffsets, async ({ isolationLevel, topics }, { client, version }, mapPaced) => {
+    const paced = readPacer(deps)
+    return {
+      topics: await mapPaced(await indexPartitions(topics, mapPaced), async ([name, partitions]) => ({
+        name,
+        partitions: await mapPaced(partitions, async ([partitionIndex, requested]) => {
+          const denied = deps.access.authorize(client.principal, 'findOffsets', name)
+          if (denied !== undefined) return { partitionIndex, errorCode: denied.code }
+          if (requested === undefined) return { partitionIndex, errorCode: ErrorCode.INVALID_REQUEST }
+          const { currentLeaderEpoch: leaderEpoch, timestamp } = requested
+          const partition = { topic: name, partition: partitionIndex, leaderEpoch }
+          const found = await paced(() =>
+            find(deps, client.principal, version, { isolationLevel, timestamp }, partition)
+          )
+          return found.ok
+            ? { partitionIndex, errorCode: 0, ...found.value }
+            : { partitionIndex, errorCode: found.fault.code }
+        })
+      }))
+    }
+  })
 }
 
 /** Indexes the requested partitions by topic and partition. A partition that appears twice maps to undefined. */

@@ -12,6 +12,7 @@ import { computeLag } from '../../../replica/lag.ts'
 import { authorizeAndFindLeader } from '../../../replica/lookup.ts'
 import { readPartition, type ReadDependencies } from '../../../replica/partition-read.ts'
 import type { Partition } from '../../../replica/partition.ts'
+import { readPacer } from '../../../replica/read-pacer.ts'
 import { forecastRetention } from '../../../replica/retention-forecast.ts'
 import type { Shares } from '../../../share/share-types.ts'
 
@@ -19,7 +20,6 @@ import type { Shares } from '../../../share/share-types.ts'
 export const LINK_ITEMS_MAX = 1_000
 /** A requeue stops looking up records after this long, and leaves the remaining offsets to the next call. */
 const LOOKUP_MS = 1_000
-const TURN_MS = 5
 
 const NO_INSPECTION = { logStartOffset: -1, highWatermark: -1, expiringOffset: -1, expiringSetting: '', loaded: null }
 
@@ -33,15 +33,11 @@ export function shareLinks(deps: ShareLinkDependencies): readonly Handler[] {
   return [
     unary(methods.replica.inspectShares, async ({ partitions }) => {
       checkCount('partitions', partitions)
-      const results: ShareInspection[] = []
-      let turnMs = deps.clock.monotonicMs()
-      for (const one of partitions) {
-        results.push(await inspect(deps, one).catch((error) => ({ ...NO_INSPECTION, status: statusFrom(error) })))
-        if (deps.clock.monotonicMs() - turnMs < TURN_MS) continue
-        await yieldToEventLoop(deps.timers)
-        turnMs = deps.clock.monotonicMs()
-      }
-      return { partitions: results }
+      const paced = readPacer(deps)
+      const results = partitions.map((one) =>
+        paced(() => inspect(deps, one)).catch((error) => ({ ...NO_INSPECTION, status: statusFrom(error) }))
+      )
+      return { partitions: await Promise.all(results) }
     }),
     unary(methods.replica.requeueShares, async ({ partitions }) => {
       checkCount('partitions', partitions)

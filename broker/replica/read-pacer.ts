@@ -1,0 +1,32 @@
+// Paces the log lookups of one request. A lookup may read and decompress a whole batch, so the number of lookups says
+// little about their cost in time or memory.
+
+import { Semaphore, yieldToEventLoop } from '../../src/base/async.ts'
+import type { Clock, Timers } from '../../src/ports.ts'
+
+/** The maximum number of lookups in progress, each of which may hold a batch in memory. */
+const CONCURRENT_MAX = 4
+/** After this much time, further lookups wait for the next event loop iteration. */
+const SLICE_MS = 5
+
+export interface ReadPacerDependencies {
+  readonly clock: Clock
+  readonly timers: Timers
+}
+
+/** Returns a function that runs a lookup as soon as the request's limits allow it. */
+export function readPacer({ clock, timers }: ReadPacerDependencies): <T>(lookUp: () => Promise<T>) => Promise<T> {
+  const slots = new Semaphore(CONCURRENT_MAX)
+  let sliceStartMs = clock.monotonicMs()
+  let pendingYield: Promise<void> | undefined
+  const waitForNextSlice = () =>
+    (pendingYield ??= yieldToEventLoop(timers).then(() => {
+      sliceStartMs = clock.monotonicMs()
+      pendingYield = undefined
+    }))
+  return (lookUp) =>
+    slots.run(async () => {
+      while (clock.monotonicMs() - sliceStartMs >= SLICE_MS) await waitForNextSlice()
+      return lookUp()
+    })
+}
