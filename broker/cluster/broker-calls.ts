@@ -1,16 +1,31 @@
 // Makes gRPC calls to brokers, including this one. The caller specifies either a broker ID, or a list of
 // partitions whose leaders should be called.
 
+import { yieldToEventLoop } from '../../src/base/async.ts'
 import { fault, weirError, WeirError, type Fault } from '../../src/base/error-code.ts'
+import { getOrCreate } from '../../src/base/maps.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
-import { NetworkError, type Caller, type MessageStream, type Method, type Network, type Peer } from '../../src/ports.ts'
+import {
+  NetworkError,
+  type Caller,
+  type Clock,
+  type MessageStream,
+  type Method,
+  type Network,
+  type Peer,
+  type Timers
+} from '../../src/ports.ts'
 import type { BrokerIdentity } from './admin-calls.ts'
 
 /** The margin subtracted from the client's timeout, so that the response arrives before the client's deadline. */
 const MARGIN_MS = 50
+/** `callLeaders` splits longer lists, so that no call exceeds a method's limit or blocks the event loop. */
+export const PARTITIONS_PER_CALL = 1_000
 
 export interface BrokerCallsDependencies extends BrokerIdentity {
+  readonly clock: Clock
+  readonly timers: Timers
   readonly network: Network
   image(): MetadataImage
 }
@@ -57,33 +72,46 @@ export class BrokerCalls {
     return this.#peer(brokerId, this.#deps.image().brokers.get(brokerId)?.address ?? '').open(method)
   }
 
-  /** Calls `method` on the leader of each partition. Resolves with one result or error per partition, in order. */
+  /**
+   * Calls `method` on the leader of each partition. Resolves with one result or error per partition, in order. A leader
+   * of many partitions gets several calls in turn, which share the timeout. If one fails, the rest are not made.
+   */
   async callLeaders<P extends TopicPartition, R>(
     method: Method<{ readonly partitions: readonly P[] }, { readonly partitions: readonly R[] }>,
     topicPartitions: readonly P[],
-    caller: BrokerCaller
+    { principal, timeoutMs }: BrokerCaller
   ): Promise<readonly (R | Fault)[]> {
-    const results: (R | Fault)[] = topicPartitions.map(({ partition, topic }) => {
-      const partitions = topicByName(this.#deps.image(), topic)?.partitions
-      if (partitions?.[partition] !== undefined) {
-        return fault('LEADER_NOT_AVAILABLE', `${topic}-${partition} currently has no leader`, 'retry')
-      }
-      const missing = partitions === undefined ? `topic ${topic.slice(0, 249)}` : `partition ${topic}-${partition}`
-      return fault('UNKNOWN_TOPIC_OR_PARTITION', `${missing} does not exist`)
-    })
+    const { clock, timers } = this.#deps
+    const startMs = clock.monotonicMs()
+    const results = new Array<R | Fault>(topicPartitions.length)
+    const indicesByLeader = new Map<number, number[]>()
+    for (const [index, topicPartition] of topicPartitions.entries()) {
+      if (index > 0 && index % PARTITIONS_PER_CALL === 0) await yieldToEventLoop(timers)
+      const leader = this.#leaderOf(topicPartition)
+      if (typeof leader === 'number') getOrCreate(indicesByLeader, leader, () => []).push(index)
+      else results[index] = leader
+    }
     await Promise.all(
-      [...this.#byLeader(topicPartitions)].map(async ([leader, indices]) => {
+      [...indicesByLeader].map(async ([leader, indices]) => {
         try {
-          const { partitions } = await this.call(
-            leader,
-            method,
-            { partitions: indices.map((at) => topicPartitions[at]!) },
-            caller
-          )
-          for (const [at, index] of indices.entries()) results[index] = partitions[at]!
+          for (let start = 0; start < indices.length; start += PARTITIONS_PER_CALL) {
+            const caller = { principal, timeoutMs: timeoutMs - Math.floor(clock.monotonicMs() - startMs) }
+            if (start > 0 && caller.timeoutMs <= MARGIN_MS) {
+              throw weirError(
+                'REQUEST_TIMED_OUT',
+                `requests to broker ${leader} timed out after ${timeoutMs} ms`,
+                'retry'
+              )
+            }
+            const part = indices.slice(start, start + PARTITIONS_PER_CALL)
+            const request = { partitions: part.map((index) => topicPartitions[index]!) }
+            const { partitions } = await this.call(leader, method, request, caller)
+            for (const [at, index] of part.entries()) results[index] = partitions[at]!
+          }
         } catch (error) {
           if (!(error instanceof WeirError)) throw error
-          for (const index of indices) results[index] = error.fault()
+          const failure = error.fault()
+          for (const index of indices) results[index] ??= failure
         }
       })
     )
@@ -95,17 +123,16 @@ export class BrokerCalls {
     this.#peers.clear()
   }
 
-  /** Groups the indices of `topicPartitions` by the ID of the leader. */
-  #byLeader(topicPartitions: readonly TopicPartition[]): ReadonlyMap<number, readonly number[]> {
-    const leaders = new Map<number, number[]>()
-    for (const [index, { partition, topic }] of topicPartitions.entries()) {
-      const leader = topicByName(this.#deps.image(), topic)?.partitions[partition]?.leader ?? -1
-      if (leader < 0) continue
-      const indices = leaders.get(leader)
-      if (indices === undefined) leaders.set(leader, [index])
-      else indices.push(index)
+  #leaderOf({ partition, topic }: TopicPartition): number | Fault {
+    const partitions = topicByName(this.#deps.image(), topic)?.partitions
+    const leader = partitions?.[partition]?.leader
+    if (leader === undefined) {
+      const missing = partitions === undefined ? `topic ${topic.slice(0, 249)}` : `partition ${topic}-${partition}`
+      return fault('UNKNOWN_TOPIC_OR_PARTITION', `${missing} does not exist`)
     }
-    return leaders
+    return leader >= 0
+      ? leader
+      : fault('LEADER_NOT_AVAILABLE', `${topic}-${partition} currently has no leader`, 'retry')
   }
 
   #peer(brokerId: number, address: string): Peer {

@@ -4,10 +4,9 @@ import { NODE } from '../../src/base/principal.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { faultOf } from '../../src/rpc/status-codec.ts'
-import type { BrokerCalls } from './broker-calls.ts'
+import { PARTITIONS_PER_CALL, type BrokerCalls } from './broker-calls.ts'
 
 const CALLER = { principal: NODE, timeoutMs: 2_000 }
-const PARTITIONS_PER_CALL = 1_000
 /** The ListOffsets timestamp that selects the high watermark. */
 const LATEST = -1
 
@@ -17,6 +16,7 @@ export async function fetchHighWatermarks<P extends TopicPartition & { readonly 
   partitions: readonly P[]
 ): Promise<ReadonlyMap<P, number>> {
   const found = new Map<P, number>()
+  // The list is split here, so that the timeout applies to each part instead of the whole list.
   for (let at = 0; at < partitions.length; at += PARTITIONS_PER_CALL) {
     const slice = partitions.slice(at, at + PARTITIONS_PER_CALL)
     const results = await brokerCalls.callLeaders(

@@ -89,7 +89,7 @@ export function createMembership(
     lifecycle,
     readiness,
     peers,
-    brokerCalls: new BrokerCalls({ network, image, brokerId, brokerEpoch }),
+    brokerCalls: new BrokerCalls({ clock, timers, network, image, brokerId, brokerEpoch }),
     adminCalls: adminCalls(link, { brokerId, brokerEpoch })
   }
 }

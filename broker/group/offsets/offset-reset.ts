@@ -3,9 +3,11 @@
 import type { Access } from '../../../src/access/authorizer.ts'
 import { runAuthorized } from '../../../src/access/batch-authorization.ts'
 import { fault, valueOf, weirError, type Fault, type WeirError } from '../../../src/base/error-code.ts'
+import { pacer } from '../../../src/base/pacer.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import type { TopicPartition } from '../../../src/base/topic-partition.ts'
 import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
+import type { Timers } from '../../../src/ports.ts'
 import type { GroupCoordinator } from '../group-coordinator.ts'
 import { NOT_A_MEMBER, type FetchedOffset, type MemberDescription } from '../requests.ts'
 
@@ -20,6 +22,7 @@ const ALL = -1
 export interface OffsetResetDependencies {
   readonly groups: GroupCoordinator
   readonly access: Access
+  readonly timers: Timers
   image(): MetadataImage
 }
 
@@ -88,7 +91,7 @@ export async function resetOffsets(
   const planned = await runAuthorized(selection, {
     authorize: ({ topic }) => access.authorize(principal, 'describeTopic', topic),
     denied: (selectedPartition, reason): PartitionReset => ({ ...selectedPartition, fault: reason, newOffset: -1 }),
-    run: (allowed) => planReset(allowed, request, listOffsets)
+    run: (allowed) => planReset(allowed, request, listOffsets, deps.timers)
   })
   const partitions = execute ? await applyReset(deps, { groupId, image }, planned, principal) : planned
   return { partitions, members }
@@ -132,7 +135,8 @@ export function selectPartitions(
 export async function planReset(
   selection: readonly SelectedPartition[],
   request: OffsetResetRequest,
-  listOffsets: ListOffsets
+  listOffsets: ListOffsets,
+  timers: Timers
 ): Promise<readonly PartitionReset[]> {
   const { timestamp } = request
   const [starts, ends, found] = await Promise.all([
@@ -140,7 +144,7 @@ export async function planReset(
     listOffsets(selection, END),
     typeof timestamp === 'number' && timestamp >= 0 ? listOffsets(selection, timestamp) : undefined
   ])
-  return selection.map((selectedPartition, index) => {
+  return pacer(timers)(selection.entries(), ([index, selectedPartition]): PartitionReset => {
     const start = starts[index]!
     const end = ends[index]!
     const at = found === undefined ? -1 : found[index]!

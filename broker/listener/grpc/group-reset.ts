@@ -1,5 +1,6 @@
 // Serves `Groups.ResetOffsets`: translates between gRPC messages and the offset reset of the group coordinator.
 
+import { pacer } from '../../../src/base/pacer.ts'
 import type { ResetOffsetsRequest, ResetOffsetsResponse } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { faultOf, statusOf } from '../../../src/rpc/status-codec.ts'
@@ -20,7 +21,7 @@ export async function serveResetOffsets(
   const listOffsets = offsetLister(deps.brokerCalls, callFor)
   const { members, partitions } = await resetOffsets(deps, request, callFor.principal, listOffsets)
   return {
-    partitions: partitions.map(({ fault, ...reset }) => ({ ...reset, status: statusOf(fault) })),
+    partitions: await pacer(deps.timers)(partitions, ({ fault, ...reset }) => ({ ...reset, status: statusOf(fault) })),
     members: members.map(wireMember)
   }
 }

@@ -4,6 +4,7 @@
 import { yieldToEventLoop } from '../../../src/base/async.ts'
 import type { Access } from '../../../src/access/authorizer.ts'
 import { ErrorCode, valueOf } from '../../../src/base/error-code.ts'
+import { pacer } from '../../../src/base/pacer.ts'
 import type { Timers } from '../../../src/ports.ts'
 import type { GroupSelection, GroupSummary, LagPartition, PartitionLag } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
@@ -13,7 +14,6 @@ import { NOT_A_MEMBER, type GroupListing } from '../../group/requests.ts'
 import { progressOf, wireListing, type GroupDescriptionDependencies } from './group-description.ts'
 
 const GROUPS_PER_TURN = 100
-const PARTITIONS_PER_CALL = 2_000
 /** An offset beyond the end of every log. The leader then returns the log's offsets without reading a record. */
 const BEYOND_END = Number.MAX_SAFE_INTEGER
 /** A lag of up to this many offsets may consist only of transaction markers, so the leader checks the log. */
@@ -110,21 +110,18 @@ async function lookUpLags(
 
 /** Asks the leaders about each distinct position. The result omits the positions that failed. */
 async function describeLags(
-  { brokerCalls, clock }: GroupSummaryDependencies,
+  { brokerCalls, timers }: GroupSummaryDependencies,
   positions: readonly LagPartition[],
   { principal, timeoutMs }: BrokerCaller
 ): Promise<ReadonlyMap<string, PartitionLag>> {
   const distinct = [...new Map(positions.map((position) => [keyOf(position), position])).values()]
   const lags = new Map<string, PartitionLag>()
   // `lookUpLags` makes two rounds, and an unresponsive leader must leave time for the response.
-  const deadlineMs = clock.monotonicMs() + timeoutMs / 3
-  for (let start = 0; start < distinct.length && clock.monotonicMs() < deadlineMs; start += PARTITIONS_PER_CALL) {
-    const part = distinct.slice(start, start + PARTITIONS_PER_CALL)
-    const caller = { principal, timeoutMs: Math.ceil(deadlineMs - clock.monotonicMs()) }
-    for (const [index, lag] of (await brokerCalls.callLeaders(methods.data.describeLag, part, caller)).entries()) {
-      if ('status' in lag && faultOf(lag.status) === undefined) lags.set(keyOf(part[index]!), lag)
-    }
-  }
+  const caller = { principal, timeoutMs: Math.ceil(timeoutMs / 3) }
+  const results = await brokerCalls.callLeaders(methods.data.describeLag, distinct, caller)
+  await pacer(timers)(results.entries(), ([index, lag]) => {
+    if ('status' in lag && faultOf(lag.status) === undefined) lags.set(keyOf(distinct[index]!), lag)
+  })
   return lags
 }
 

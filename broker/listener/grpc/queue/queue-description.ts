@@ -2,7 +2,7 @@
 
 import type { Access } from '../../../../src/access/authorizer.ts'
 import { yieldToEventLoop } from '../../../../src/base/async.ts'
-import { fault, valueOf, type Fault } from '../../../../src/base/error-code.ts'
+import { valueOf, type Fault } from '../../../../src/base/error-code.ts'
 import { NODE } from '../../../../src/base/principal.ts'
 import type { Clock, Timers } from '../../../../src/ports.ts'
 import type {
@@ -19,10 +19,7 @@ import { startOffsetOf } from '../../../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../../group/share/share-settings.ts'
 import type { SharePartitionState } from '../../../group/share/share-requests.ts'
 import { countsOf, totalOf } from './queue-counts.ts'
-import { LINK_ITEMS_MAX } from './share-links.ts'
 import { QUEUES_PER_TURN, readQueue, wireWorker, type ShareGroupReader, type StoredQueue } from './stored-queue.ts'
-
-const NO_TIME_LEFT = fault('REQUEST_TIMED_OUT', 'there was no time left to ask the leader', 'retry')
 
 export interface QueueDescriptionDependencies {
   readonly brokerId: number
@@ -99,19 +96,13 @@ export async function inspectQueues(
 }
 
 async function askLeaders(
-  { brokerCalls, clock }: QueueDescriptionDependencies,
+  { brokerCalls }: QueueDescriptionDependencies,
   shares: readonly InspectedShare[],
   timeoutMs: number
 ): Promise<readonly (ShareInspection | Fault)[]> {
   // An unresponsive leader must leave time for the response.
-  const deadlineMs = clock.monotonicMs() + timeoutMs / 2
-  const reports: (ShareInspection | Fault)[] = []
-  for (let start = 0; start < shares.length; start += LINK_ITEMS_MAX) {
-    const part = shares.slice(start, start + LINK_ITEMS_MAX)
-    const caller = { principal: NODE, timeoutMs: Math.ceil(deadlineMs - clock.monotonicMs()) }
-    if (caller.timeoutMs <= 0) reports.push(...part.map(() => NO_TIME_LEFT))
-    else reports.push(...(await brokerCalls.callLeaders(methods.replica.inspectShares, part, caller)))
-  }
+  const caller = { principal: NODE, timeoutMs: Math.ceil(timeoutMs / 2) }
+  const reports = await brokerCalls.callLeaders(methods.replica.inspectShares, shares, caller)
   return reports.map((report) => ('status' in report ? (faultOf(report.status) ?? report) : report))
 }
 

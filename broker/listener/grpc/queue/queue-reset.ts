@@ -3,8 +3,10 @@
 import type { Access } from '../../../../src/access/authorizer.ts'
 import { runAuthorized } from '../../../../src/access/batch-authorization.ts'
 import { ErrorCode, fault, valueOf, WeirError } from '../../../../src/base/error-code.ts'
+import { pacer } from '../../../../src/base/pacer.ts'
 import { NODE } from '../../../../src/base/principal.ts'
 import { topicByName, type MetadataImage } from '../../../../src/metadata/image.ts'
+import type { Timers } from '../../../../src/ports.ts'
 import type { ResetOffsetsRequest, ResetOffsetsResponse } from '../../../../src/rpc/messages.ts'
 import { statusOf } from '../../../../src/rpc/status-codec.ts'
 import type { BrokerCaller, BrokerCalls } from '../../../cluster/broker-calls.ts'
@@ -18,6 +20,7 @@ const RECREATED = fault('UNKNOWN_TOPIC_ID', 'the topic was deleted during the re
 
 export interface QueueResetDependencies {
   readonly access: Access
+  readonly timers: Timers
   readonly groups: GroupCoordinator
   readonly brokerCalls: BrokerCalls
   image(): MetadataImage
@@ -48,7 +51,7 @@ export async function resetQueue(
   const targets = await runAuthorized(selection, {
     authorize: ({ topic }) => access.authorize(principal, 'describeTopic', topic),
     denied: (selected, reason): PartitionReset => ({ ...selected, fault: reason, newOffset: -1 }),
-    run: (allowed) => planReset(allowed, request, offsetLister(deps.brokerCalls, caller))
+    run: (allowed) => planReset(allowed, request, offsetLister(deps.brokerCalls, caller), deps.timers)
   })
   const { topicIdByName } = deps.image()
   const planned = targets.map((one) =>
@@ -63,7 +66,7 @@ export async function resetQueue(
     request.execute && changes.length > 0 ? valueOf(await groups.resetShareStates(group, changes, principal)) : []
   let next = 0
   return {
-    partitions: planned.map(({ fault: error, ...reset }) => ({
+    partitions: await pacer(deps.timers)(planned, ({ fault: error, ...reset }) => ({
       ...reset,
       status: statusOf(error ?? applied[next++]?.fault)
     })),
