@@ -9,32 +9,36 @@ const REPEATED_IDS_MAX = 10
 
 /** Throws INVALID_REQUEST if the duplicates in `names` would add too many partitions to the response. */
 export function checkRepeatedTopics(image: MetadataImage, names: readonly string[]): void {
-  const partitions = repetitions(names.filter((name) => image.topicIdByName.has(name))).reduce(
-    (sum, name) => sum + (topicByName(image, name)?.partitions.length ?? 0),
-    0
-  )
-  if (partitions <= REPEATED_PARTITIONS_MAX) return
-  throw weirError(
-    'INVALID_REQUEST',
-    `the request contains duplicate topic names, so the response would repeat ${partitions} partitions, ` +
-      `but the limit is ${REPEATED_PARTITIONS_MAX}`,
-    'list each topic only once'
-  )
+  const check = repeatedTopicChecker(image)
+  for (const name of names) check(name)
+}
+
+/** Like `checkRepeatedTopics`, but returns a function that checks one name at a time, so that the caller can yield. */
+export function repeatedTopicChecker(image: MetadataImage): (name: string) => void {
+  const seen = new Set<string>()
+  let partitions = 0
+  return (name) => {
+    const topic = topicByName(image, name)
+    if (topic === undefined) return
+    if (seen.has(name)) partitions += topic.partitions.length
+    else seen.add(name)
+    if (partitions <= REPEATED_PARTITIONS_MAX) return
+    throw weirError(
+      'INVALID_REQUEST',
+      `the request contains duplicate topic names, so the response would repeat at least ${partitions} partitions, ` +
+        `but the limit is ${REPEATED_PARTITIONS_MAX}`,
+      'list each topic only once'
+    )
+  }
 }
 
 /** Throws INVALID_REQUEST if `ids` contains too many duplicate group ids or transactional ids. */
 export function checkRepeatedIds(ids: readonly string[]): void {
-  const { length } = repetitions(ids)
-  if (length <= REPEATED_IDS_MAX) return
+  const duplicates = ids.length - new Set(ids).size
+  if (duplicates <= REPEATED_IDS_MAX) return
   throw weirError(
     'INVALID_REQUEST',
-    `the request has ${length} duplicate ids, the limit is ${REPEATED_IDS_MAX}`,
+    `the request has ${duplicates} duplicate ids, the limit is ${REPEATED_IDS_MAX}`,
     'list each id only once'
   )
-}
-
-/** Returns the entries of `names` that repeat an earlier entry. */
-function repetitions(names: readonly string[]): readonly string[] {
-  const seen = new Set<string>()
-  return names.filter((name) => seen.size === seen.add(name).size)
 }

@@ -9,7 +9,7 @@ import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
 import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
 import type { Timers } from '../../../src/ports.ts'
 import type { GetMetadataResponse, TopicMetadata } from '../../../src/rpc/messages.ts'
-import { checkRepeatedTopics } from '../../../src/metadata/repeated-names.ts'
+import { repeatedTopicChecker } from '../../../src/metadata/repeated-names.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
 import { topicMetadata } from '../../../src/rpc/topic-metadata.ts'
 
@@ -31,9 +31,10 @@ export async function describeMetadata({
   timers,
   principal
 }: MetadataQuery): Promise<GetMetadataResponse> {
-  checkRepeatedTopics(image, names)
+  const checkRepeated = repeatedTopicChecker(image)
   const topics = names.length === 0 ? visibleTopics(access, principal, image).map(describe) : []
   await forEachYielding(timers, names, 1, (name) => {
+    checkRepeated(name)
     const topic = findTopic(access, principal, image, name)
     topics.push(topic.ok ? describe(topic.value) : topicError(name, topic.fault))
   })
