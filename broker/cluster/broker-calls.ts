@@ -20,7 +20,10 @@ import type { BrokerIdentity } from './admin-calls.ts'
 
 /** The margin subtracted from the client's timeout, so that the response arrives before the client's deadline. */
 const MARGIN_MS = 50
-/** `callLeaders` splits longer lists, so that no call exceeds a method's limit or blocks the event loop. */
+/**
+ * The default number of partitions per call in `callLeaders`. It is small enough not to block the event loop, and must
+ * not exceed the limit of any method that is called.
+ */
 export const PARTITIONS_PER_CALL = 1_000
 
 export interface BrokerCallsDependencies extends BrokerIdentity {
@@ -36,6 +39,7 @@ export type BrokerCaller = Pick<Caller, 'principal' | 'timeoutMs'>
 export class BrokerCalls {
   readonly #deps: BrokerCallsDependencies
   readonly #peers = new Map<number, Peer>()
+  #isClosed = false
 
   constructor(deps: BrokerCallsDependencies) {
     this.#deps = deps
@@ -48,6 +52,7 @@ export class BrokerCalls {
     request: Req,
     { principal, timeoutMs }: BrokerCaller
   ): Promise<Res> {
+    if (this.#isClosed) throw weirError('NETWORK_EXCEPTION', 'this broker is shutting down', 'retry')
     const address = this.#deps.image().brokers.get(brokerId)?.address ?? ''
     if (address === '') throw weirError('NETWORK_EXCEPTION', `the address of broker ${brokerId} is unknown`, 'retry')
     const brokerEpoch = this.#deps.brokerEpoch()
@@ -73,20 +78,21 @@ export class BrokerCalls {
   }
 
   /**
-   * Calls `method` on the leader of each partition. Resolves with one result or error per partition, in order. A leader
-   * of many partitions gets several calls in turn, which share the timeout. If one fails, the rest are not made.
+   * Calls `method` on the leader of each partition. Resolves with one result or error per partition, in order. A long
+   * list is split into sequential calls that share the timeout. If one fails, that leader's remaining calls are skipped.
    */
   async callLeaders<P extends TopicPartition, R>(
     method: Method<{ readonly partitions: readonly P[] }, { readonly partitions: readonly R[] }>,
     topicPartitions: readonly P[],
-    { principal, timeoutMs }: BrokerCaller
+    { principal, timeoutMs }: BrokerCaller,
+    partitionsPerCall = PARTITIONS_PER_CALL
   ): Promise<readonly (R | Fault)[]> {
     const { clock, timers } = this.#deps
     const startMs = clock.monotonicMs()
     const results = new Array<R | Fault>(topicPartitions.length)
     const indicesByLeader = new Map<number, number[]>()
     for (const [index, topicPartition] of topicPartitions.entries()) {
-      if (index > 0 && index % PARTITIONS_PER_CALL === 0) await yieldToEventLoop(timers)
+      if (index > 0 && index % partitionsPerCall === 0) await yieldToEventLoop(timers)
       const leader = this.#leaderOf(topicPartition)
       if (typeof leader === 'number') getOrCreate(indicesByLeader, leader, () => []).push(index)
       else results[index] = leader
@@ -94,7 +100,7 @@ export class BrokerCalls {
     await Promise.all(
       [...indicesByLeader].map(async ([leader, indices]) => {
         try {
-          for (let start = 0; start < indices.length; start += PARTITIONS_PER_CALL) {
+          for (let start = 0; start < indices.length; start += partitionsPerCall) {
             const caller = { principal, timeoutMs: timeoutMs - Math.floor(clock.monotonicMs() - startMs) }
             if (start > 0 && caller.timeoutMs <= MARGIN_MS) {
               throw weirError(
@@ -103,7 +109,7 @@ export class BrokerCalls {
                 'retry'
               )
             }
-            const part = indices.slice(start, start + PARTITIONS_PER_CALL)
+            const part = indices.slice(start, start + partitionsPerCall)
             const request = { partitions: part.map((index) => topicPartitions[index]!) }
             const { partitions } = await this.call(leader, method, request, caller)
             for (const [at, index] of part.entries()) results[index] = partitions[at]!
@@ -119,6 +125,7 @@ export class BrokerCalls {
   }
 
   close(): void {
+    this.#isClosed = true
     for (const peer of this.#peers.values()) peer.close()
     this.#peers.clear()
   }

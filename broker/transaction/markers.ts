@@ -55,9 +55,9 @@ export function createMarkerWriter(
    * looked up again because they may have changed while the markers were queued.
    */
   const send = async (markers: readonly (TransactionMarker & TopicPartition)[]) => {
-    const codes = (await brokerCalls.callLeaders(methods.replica.writeMarkers, markers, CALLER)).map((response) =>
-      'code' in response ? response.code : (response.status?.code ?? 0)
-    )
+    // The call is never split, because later parts would have to wait until the slowest partition has replicated.
+    const responses = await brokerCalls.callLeaders(methods.replica.writeMarkers, markers, CALLER, Infinity)
+    const codes = responses.map((response) => ('code' in response ? response.code : (response.status?.code ?? 0)))
     const unknown = markers.filter((_marker, index) => codes[index] === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     const deleted = new Set(unknown.length === 0 ? [] : await findDeletedPartitions(unknown, calls))
     return codes.map((code, index) => code !== 0 && !NOT_NEEDED.has(code) && !deleted.has(markers[index]!))

@@ -3,9 +3,11 @@
 import { expect } from 'chai'
 
 import { BrokerCalls } from '../../broker/cluster/broker-calls.ts'
+import { createMarkerWriter, type MarkerWriterDependencies } from '../../broker/transaction/markers.ts'
 import { sleep } from '../../src/base/async.ts'
 import { errorName } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
+import { seededRandom } from '../../src/base/seeded-random.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { NetworkError, type Network } from '../../src/ports.ts'
@@ -22,7 +24,7 @@ const IMAGE = {
 } as unknown as MetadataImage
 
 /** Each call takes 100 ms. Broker 2 fails after `b2Successes` calls. */
-async function callLeaders(numbers: readonly number[], timeoutMs: number, b2Successes = Infinity) {
+function setUp(b2Successes = Infinity) {
   const time = new FakeTime()
   const calls: Record<string, string[]> = { b1: [], b2: [] }
   const dial = (address: string) => ({
@@ -36,9 +38,13 @@ async function callLeaders(numbers: readonly number[], timeoutMs: number, b2Succ
   })
   const network = { dial } as unknown as Network
   const deps = { clock: time, timers: time, network, image: () => IMAGE, brokerId: 1, brokerEpoch: () => 1 }
+  return { time, calls, brokerCalls: new BrokerCalls(deps) }
+}
+
+async function callLeaders(numbers: readonly number[], timeoutMs: number, { brokerCalls, calls, time } = setUp()) {
   const partitions = numbers.map((partition) => ({ topic: 't', partition, offset: 0 }))
   const results = await time.result(
-    new BrokerCalls(deps).callLeaders(methods.data.describeLag, partitions, { principal: NODE, timeoutMs })
+    brokerCalls.callLeaders(methods.data.describeLag, partitions, { principal: NODE, timeoutMs })
   )
   return { calls, results: results.map((result) => ('code' in result ? errorName(result.code) : result.partition)) }
 }
@@ -52,9 +58,27 @@ describe('calls to partition leaders', () => {
   })
 
   it('stop at the first failure of a leader, and keep all other results', async () => {
-    const { calls, results } = await callLeaders(NUMBERS, 1_000, 1)
+    const { calls, results } = await callLeaders(NUMBERS, 1_000, setUp(1))
     expect(calls['b2']).to.have.length(2)
     expect(results).to.deep.equal(NUMBERS.map((at) => (at % 2 === 1 && at >= 2_000 ? 'NETWORK_EXCEPTION' : at)))
+  })
+
+  it('are not made after a shutdown', async () => {
+    const fixture = setUp()
+    const pending = callLeaders(NUMBERS, 1_000, fixture)
+    fixture.brokerCalls.close()
+    expect(await pending).to.deep.equal({ calls: { b1: [], b2: [] }, results: NUMBERS.map(() => 'NETWORK_EXCEPTION') })
+  })
+
+  it('are not split for the markers of a transaction, so that a slow partition delays no other', async () => {
+    const { brokerCalls, calls, time } = setUp()
+    const markers = createMarkerWriter(
+      { brokerCalls, image: () => IMAGE } as unknown as MarkerWriterDependencies,
+      seededRandom(1)
+    )
+    const partitions = new Map([['t', new Set(NUMBERS)]])
+    await time.result(markers.write({ producerId: 1 } as Parameters<typeof markers.write>[0], partitions, time))
+    expect(calls).to.deep.equal({ b1: ['2500 in 4950 ms'], b2: ['2500 in 4950 ms'] })
   })
 
   it('stop when the timeout has expired', async () => {
