@@ -1,11 +1,12 @@
-// Paces the log lookups of one request. A lookup may read and decompress a whole batch, so the number of lookups says
+// Paces lookups in partition logs. A lookup may read and decompress a whole batch, so the number of lookups says
 // little about their cost in time or memory.
 
 import { Semaphore, yieldToEventLoop } from '../../src/base/async.ts'
+import { weirError } from '../../src/base/error-code.ts'
 import type { Clock, Timers } from '../../src/ports.ts'
 
 /** The maximum number of lookups in progress, each of which may hold a batch in memory. */
-const CONCURRENT_MAX = 4
+export const CONCURRENT_LOOKUPS_MAX = 4
 /** After this much time, further lookups wait for the next event loop iteration. */
 const SLICE_MS = 5
 
@@ -14,9 +15,9 @@ export interface ReadPacerDependencies {
   readonly timers: Timers
 }
 
-/** Returns a function that runs a lookup as soon as the request's limits allow it. */
+/** Returns a function that runs a lookup as soon as the limits allow. All its calls share these limits. */
 export function readPacer({ clock, timers }: ReadPacerDependencies): <T>(lookUp: () => Promise<T>) => Promise<T> {
-  const slots = new Semaphore(CONCURRENT_MAX)
+  const slots = new Semaphore(CONCURRENT_LOOKUPS_MAX)
   let sliceStartMs = clock.monotonicMs()
   let pendingYield: Promise<void> | undefined
   const waitForNextSlice = () =>
@@ -29,4 +30,9 @@ export function readPacer({ clock, timers }: ReadPacerDependencies): <T>(lookUp:
       while (clock.monotonicMs() - sliceStartMs >= SLICE_MS) await waitForNextSlice()
       return lookUp()
     })
+}
+
+/** Throws if the caller has disconnected or timed out, so that its remaining lookups are skipped. */
+export function checkNotAborted({ aborted }: AbortSignal): void {
+  if (aborted) throw weirError('REQUEST_TIMED_OUT', 'the request timed out or was canceled', 'retry')
 }

@@ -2,10 +2,12 @@
 // many duplicates could otherwise produce a response of several gigabytes.
 
 import { weirError } from '../base/error-code.ts'
+import type { TopicPartition } from '../base/topic-partition.ts'
 import { topicByName, type MetadataImage } from './image.ts'
 
 const REPEATED_PARTITIONS_MAX = 100_000
 const REPEATED_IDS_MAX = 10
+const REPEATED_METADATA_CHARS_MAX = 1_000_000
 
 /** Throws INVALID_REQUEST if the duplicates in `names` would add too many partitions to the response. */
 export function checkRepeatedTopics(image: MetadataImage, names: readonly string[]): void {
@@ -40,5 +42,24 @@ export function checkRepeatedIds(ids: readonly string[]): void {
     'INVALID_REQUEST',
     `the request has ${duplicates} duplicate ids, the limit is ${REPEATED_IDS_MAX}`,
     'list each id only once'
+  )
+}
+
+/** Throws INVALID_REQUEST if the duplicates in `offsets` would add too much metadata to the response. */
+export function checkRepeatedOffsets(offsets: readonly (TopicPartition & { readonly metadata: string })[]): void {
+  const seen = new Set<string>()
+  let characters = 0
+  for (const { metadata, partition, topic } of offsets) {
+    if (metadata === '') continue
+    const key = `${topic}-${partition}`
+    if (seen.has(key)) characters += metadata.length
+    else seen.add(key)
+  }
+  if (characters <= REPEATED_METADATA_CHARS_MAX) return
+  throw weirError(
+    'INVALID_REQUEST',
+    `the request contains duplicate partitions, so the response would repeat ${characters} characters of metadata, ` +
+      `but the limit is ${REPEATED_METADATA_CHARS_MAX}`,
+    'list each partition only once'
   )
 }

@@ -298,6 +298,19 @@ describe('the cost of a request', () => {
     )
   })
 
+  it('limits the metadata that a gRPC FetchOffsets response repeats', async () => {
+    const partition = { topic: 't', partition: 0 }
+    const committed = { partitionIndex: 0, committedOffset: 1, committedMetadata: 'm'.repeat(4_000) }
+    const request = { groupId: 'a', memberId: '', topics: [{ name: 't', partitions: [committed] }] }
+    expect(
+      await codeOf(async () => (await client.send(offsetCommit, 8, request)).topics[0]!.partitions[0]!.errorCode)
+    ).to.equal(0)
+    const fetchRepeated = (count: number) =>
+      peer.call(methods.groups.fetchOffsets, { group: 'a', partitions: times(count, partition) }, CALL_MS)
+    expect((await fetchRepeated(251)).partitions).to.have.length(251)
+    expect(await failureOf(fetchRepeated(252))).to.match(/1004000 characters of metadata, but the limit is 1000000/)
+  })
+
   it('registers no more than max.transactional.ids ids, and serves those that exist', async () => {
     const init = (transactionalId: string) =>
       codeOf(

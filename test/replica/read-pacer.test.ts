@@ -1,4 +1,4 @@
-// Tests the limits on the log lookups of one request.
+// Tests the limits on lookups in partition logs.
 
 import { expect } from 'chai'
 
@@ -29,7 +29,7 @@ describe('the read pacer', () => {
     [2, [3, 3]],
     [50, [1, 1, 1, 1, 1, 1]]
   ] as const) {
-    it(`runs ${expected[0]} of six lookups per event loop iteration if each takes ${costMs} ms`, async () => {
+    it(`runs ${expected[0]} of 6 lookups per event loop iteration if each takes ${costMs} ms`, async () => {
       const timers = new FakeTime()
       const perIteration = [0]
       timers.soon = (run) => {

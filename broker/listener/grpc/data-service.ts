@@ -29,7 +29,7 @@ import { methods } from '../../../src/rpc/protos.ts'
 import { DecodeScheduler } from '../../replica/decode-scheduler.ts'
 import { fetch, quotaBytesMax, type FetchDependencies } from '../../replica/fetch.ts'
 import { lookUpOffset } from '../../replica/list-offsets.ts'
-import { readPacer } from '../../replica/read-pacer.ts'
+import { checkNotAborted, readPacer } from '../../replica/read-pacer.ts'
 import { authorizeAndFindLeader } from '../../replica/lookup.ts'
 import type { FetchOutcome } from '../../replica/partition-read.ts'
 import { withoutAborted } from '../../replica/committed-batches.ts'
@@ -75,7 +75,7 @@ export function dataService(deps: DataServiceDependencies): readonly Handler[] {
     stream(methods.data.fetchStream, (incoming, caller) => {
       serveFetchStream(deps, scheduler, caller, incoming)
     }),
-    unary(methods.data.listOffsets, (request, { principal }) => serveListOffsets(deps, principal, request)),
+    unary(methods.data.listOffsets, (request, caller) => serveListOffsets(deps, caller, request)),
     unary(methods.data.getMetadata, (request, { principal }) => serveMetadata(deps, principal, request))
   ]
 }
@@ -350,7 +350,7 @@ function* decodedResult(
 
 async function serveListOffsets(
   deps: DataServiceDependencies,
-  principal: Principal,
+  { principal, signal }: Caller,
   request: ListOffsetsRequest
 ): Promise<ListOffsetsResponse> {
   if (request.partitions.length > PARTITIONS_MAX) {
@@ -362,6 +362,7 @@ async function serveListOffsets(
   const partitions: ListOffsetsResult[] = []
   const paced = readPacer(deps)
   for (const requested of request.partitions) {
+    checkNotAborted(signal)
     const result = await paced(async () => {
       const found = authorizeAndFindLeader(deps, principal, 'findOffsets', {
         ...requested,

@@ -2,6 +2,7 @@
 
 import { sleep } from '../../../src/base/async.ts'
 import { valueOf, WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
+import { pacer } from '../../../src/base/pacer.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import type { BoundaryDependencies } from '../../../src/error-boundary.ts'
 import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
@@ -16,7 +17,7 @@ import type {
   ListGroupsResponse
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
-import { checkRepeatedIds } from '../../../src/metadata/repeated-names.ts'
+import { checkRepeatedIds, checkRepeatedOffsets } from '../../../src/metadata/repeated-names.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
 import { isPending, NOT_A_MEMBER } from '../../group/requests.ts'
 import { StreamMemberRegistry } from '../../group/stream/stream-member-registry.ts'
@@ -28,6 +29,8 @@ import { CoordinatorRouting, type CoordinatorRoutingDependencies } from './coord
 
 /** The maximum number of groups in one request. */
 const GROUPS_MAX = 1_000
+/** For pacing, a group counts as this many partitions. */
+const GROUP_WEIGHT = 100
 const PARTITIONS_MAX = 10_000
 /** How long FetchOffsets waits for a pending offset. EndTransaction responds before its marker reaches the group. */
 const PENDING_WAIT_MS = 1_000
@@ -59,6 +62,7 @@ export function groupService(deps: GroupServiceDependencies): readonly Handler[]
     unary(methods.groups.listGroups, (request, caller) => listGroups(deps, routing, request, caller)),
     unary(methods.groups.describeGroups, async ({ groups }, caller) => ({
       groups: await mapGroups(
+        deps,
         groups,
         caller,
         (group) => {
@@ -91,6 +95,7 @@ export function groupService(deps: GroupServiceDependencies): readonly Handler[]
     }),
     unary(methods.groups.deleteGroups, async ({ groups }, caller) => ({
       groups: await mapGroups(
+        deps,
         groups,
         caller,
         (group) => {
@@ -119,6 +124,7 @@ function checkCount(noun: string, items: readonly unknown[], max: number): void 
  * group and fails as a whole, so that the forwarding broker can retry it.
  */
 function mapGroups<T>(
+  { timers }: GroupServiceDependencies,
   groups: readonly string[],
   { forwarded }: Caller,
   handle: (group: string) => Promise<T>,
@@ -126,15 +132,17 @@ function mapGroups<T>(
 ): Promise<readonly T[]> {
   checkCount('groups', groups, GROUPS_MAX)
   checkRepeatedIds(groups)
-  return Promise.all(
-    groups.map(async (group) => {
+  return pacer(timers)(
+    groups,
+    async (group) => {
       try {
         return await handle(group)
       } catch (error) {
         if (!(error instanceof WeirError) || forwarded !== undefined) throw error
         return onError(error.fault(), group)
       }
-    })
+    },
+    GROUP_WEIGHT
   )
 }
 
@@ -195,6 +203,7 @@ async function fetchOffsets(
   }
   const failure = found.find((one) => one.fault !== undefined)?.fault
   if (failure !== undefined) throw new WeirError(failure)
+  if (partitions.length > 0) checkRepeatedOffsets(found)
   return {
     partitions: found.map(({ metadata, offset, partition, topic }) => ({ topic, partition, offset, metadata }))
   }

@@ -54,17 +54,21 @@ export async function summarizeGroups(
     groups.flatMap(({ partitions }) => partitions),
     caller
   )
-  return groups.map(({ listing, members, partitions, topics }) => {
-    const lags = partitions.flatMap((one) => lagOf(one) ?? [])
-    return {
-      listing: wireListing(listing, deps.brokerId),
-      members,
-      topics,
-      partitions: partitions.length,
-      lag: lags.reduce((sum, lag) => sum + lag, 0),
-      unavailablePartitions: partitions.length - lags.length
-    }
-  })
+  return pacer(deps.timers)(
+    groups,
+    ({ listing, members, partitions, topics }) => {
+      const lags = partitions.flatMap((one) => lagOf(one) ?? [])
+      return {
+        listing: wireListing(listing, deps.brokerId),
+        members,
+        topics,
+        partitions: partitions.length,
+        lag: lags.reduce((sum, lag) => sum + lag, 0),
+        unavailablePartitions: partitions.length - lags.length
+      }
+    },
+    ({ partitions }) => 1 + partitions.length
+  )
 }
 
 /** Resolves with an empty list if the group does not read `topic`, or has been deleted since it was listed. */
@@ -95,14 +99,16 @@ async function lookUpLags(
   caller: BrokerCaller
 ): Promise<(position: LagPartition) => number | undefined> {
   const atEnd = ({ partition, topic }: LagPartition) => ({ topic, partition, offset: BEYOND_END })
-  const ends = await describeLags(deps, positions.map(atEnd), caller)
+  const mapPaced = pacer(deps.timers)
+  const ends = await describeLags(deps, await mapPaced(positions, atEnd), caller)
   const distanceOf = (position: LagPartition) => {
     const log = ends.get(keyOf(atEnd(position)))
     return log && Math.max(log.highWatermark - Math.max(position.offset, log.logStartOffset), 0)
   }
-  const nearEnd = positions.filter((position) => {
+  const nearEnd: LagPartition[] = []
+  await mapPaced(positions, (position) => {
     const distance = distanceOf(position) ?? 0
-    return distance > 0 && distance <= MARKERS_MAX
+    if (distance > 0 && distance <= MARKERS_MAX) nearEnd.push(position)
   })
   const exact = await describeLags(deps, nearEnd, caller)
   return (position) => exact.get(keyOf(position))?.records ?? distanceOf(position)
@@ -114,12 +120,15 @@ async function describeLags(
   positions: readonly LagPartition[],
   { principal, timeoutMs }: BrokerCaller
 ): Promise<ReadonlyMap<string, PartitionLag>> {
-  const distinct = [...new Map(positions.map((position) => [keyOf(position), position])).values()]
+  const mapPaced = pacer(timers)
+  const byKey = new Map<string, LagPartition>()
+  await mapPaced(positions, (position) => byKey.set(keyOf(position), position))
+  const distinct = [...byKey.values()]
   const lags = new Map<string, PartitionLag>()
   // `lookUpLags` makes two rounds, and an unresponsive leader must leave time for the response.
   const caller = { principal, timeoutMs: Math.ceil(timeoutMs / 3) }
   const results = await brokerCalls.callLeaders(methods.data.describeLag, distinct, caller)
-  await pacer(timers)(results.entries(), ([index, lag]) => {
+  await mapPaced(results.entries(), ([index, lag]) => {
     if ('status' in lag && faultOf(lag.status) === undefined) lags.set(keyOf(distinct[index]!), lag)
   })
   return lags

@@ -1,8 +1,8 @@
 // The Data service methods that inspect or trim this broker's logs and report its configuration: TrimPartition,
 // DescribeProducers, DescribeLag, DescribeReplicas, DescribeLogDir, DescribeStaticConfig and PreviewRetention.
 
+import { forEachYielding } from '../../../src/base/async.ts'
 import { WeirError, weirError } from '../../../src/base/error-code.ts'
-import { pacer } from '../../../src/base/pacer.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { unary, type Handler, type Timers } from '../../../src/ports.ts'
 import type { LagPartition, PartitionLag } from '../../../src/rpc/messages.ts'
@@ -12,7 +12,7 @@ import { describeLogDir, type LogDirDependencies } from '../../replica/log-dir.t
 import { authorizeAndFindLeader, authorizeAndFindReplica, type LookupDependencies } from '../../replica/lookup.ts'
 import { computeLag } from '../../replica/lag.ts'
 import { deleteRecordsBefore } from '../../replica/delete-records.ts'
-import { readPacer } from '../../replica/read-pacer.ts'
+import { checkNotAborted, CONCURRENT_LOOKUPS_MAX, readPacer } from '../../replica/read-pacer.ts'
 import { describeReplicas, type ReplicaStatusDependencies } from '../../replica/replica-status.ts'
 import { previewRetention, type RetentionPreviewDependencies } from '../../replica/retention-preview.ts'
 
@@ -28,6 +28,8 @@ export interface LogServiceDependencies
 }
 
 export function logService(deps: LogServiceDependencies): readonly Handler[] {
+  // All DescribeLag calls share one pacer, because a single DescribeGroups request makes one call per group.
+  const paced = readPacer(deps)
   return [
     unary(methods.data.trimPartition, async (request, caller) => {
       const timeoutMs = Math.max(caller.timeoutMs - MARGIN_MS, MARGIN_MS)
@@ -51,16 +53,22 @@ export function logService(deps: LogServiceDependencies): readonly Handler[] {
           : { status: statusOf(found.fault), producers: [] }
       )
     }),
-    unary(methods.data.describeLag, async ({ partitions }, { principal }) => {
+    unary(methods.data.describeLag, async ({ partitions }, { principal, signal }) => {
       if (partitions.length > PARTITIONS_MAX) {
         throw weirError(
           'INVALID_REQUEST',
           `too many partitions in one request: ${partitions.length} (limit ${PARTITIONS_MAX})`
         )
       }
-      const paced = readPacer(deps)
-      const lookUp = (requested: LagPartition) => paced(() => describeLag(deps, principal, requested))
-      return { partitions: await pacer(deps.timers)(partitions, lookUp) }
+      const lags = new Array<PartitionLag>(partitions.length)
+      // A request queues only a few lookups at a time, so that a long one does not delay the others.
+      await forEachYielding(deps.timers, [...partitions.keys()], CONCURRENT_LOOKUPS_MAX, (index) =>
+        paced(async () => {
+          checkNotAborted(signal)
+          lags[index] = await describeLag(deps, principal, partitions[index]!)
+        })
+      )
+      return { partitions: lags }
     }),
     unary(methods.data.describeReplicas, (request, { principal }) => describeReplicas(deps, principal, request)),
     unary(methods.data.describeLogDir, (_request, { principal }) => describeLogDir(deps, principal)),
