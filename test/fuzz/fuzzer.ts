@@ -257,7 +257,7 @@ function isLarge({ edits }: FuzzStep): boolean {
   )
 }
 
-function emptyReport(messages: readonly string[]): ListenerReport {
+export function emptyReport(messages: readonly string[]): ListenerReport {
   return {
     conversations: 0,
     requests: 0,

@@ -18,7 +18,7 @@ import { LISTENERS, type FuzzListener } from './listeners.ts'
 import type { FuzzEndpoint, ClientIdentity } from './protocol.ts'
 import { AUDIENCE, ISSUER, PASSWORD, USER } from './protocols/credentials.ts'
 import { buildRequest } from './request-builder.ts'
-import { IssuedValues, SHARED_QUEUE, type ConversationResources } from './vocabulary.ts'
+import { EXISTING_ID, IssuedValues, SHARED_QUEUE, type ConversationResources } from './vocabulary.ts'
 import { WatchedNode, type PropertyViolation } from './watched-node.ts'
 
 const DEAD_LETTER_TOPIC = 'topic-dead'
@@ -33,6 +33,8 @@ const TOPICS = [
 const PARTITIONS_MAX = 300
 /** The size of each topic's first record. It is large, so that a request that reads it many times is expensive. */
 const FIRST_RECORD_BYTES = 256 * 1024
+/** The first record does not fit in the cache, so every read of it allocates a buffer. */
+const BROKER_CONFIG = { 'log.tail.cache.bytes': String(FIRST_RECORD_BYTES / 2) }
 const CALL_TIMEOUT_MS = 20_000
 /**
  * A long session timeout, because the default could fence a healthy broker on a busy machine. Event loop stalls are
@@ -67,7 +69,7 @@ export class TargetCluster {
         logLevel: 'info',
         secure,
         temporaryRoot: directory.path,
-        brokerConfig: saslConfig,
+        brokerConfig: { ...saslConfig, ...BROKER_CONFIG },
         controllerConfig: { ...saslConfig, ...CONTROLLER_CONFIG }
       })
     )
@@ -87,10 +89,12 @@ export class TargetCluster {
     this.#weir = await connect({ bootstrap, timeoutMs: CALL_TIMEOUT_MS, ...(clientFile === undefined ? {} : { tls }) })
     await this.#restoreFixtures()
     // The first group and the first transaction create the internal topics.
-    const producer = this.#weir.producer({ transactionalId: 'first' })
+    const producer = this.#weir.producer({ transactionalId: EXISTING_ID })
     await producer.transaction((transaction) => transaction.send({ topic: 'topic', value: 'value' }))
     await producer.close()
-    await this.#weir.admin.resetGroup('first', 'start', { partitions: [{ topic: 'topic' }], execute: true })
+    const reset = { partitions: [{ topic: 'topic' }], execute: true }
+    await this.#weir.admin.resetGroup(EXISTING_ID, 'start', reset)
+    await this.#weir.admin.resetQueue(SHARED_QUEUE, 'start', reset)
     if (clientFile === undefined) await this.restore()
     this.#nodes = await Promise.all([...brokers, ...controllers].map((node) => WatchedNode.watch(node)))
   }

@@ -106,6 +106,8 @@ const CONFIG_VALUES = [
 
 /** The queue that has a dead-letter topic. Unlike other groups, it is shared by all request sequences. */
 export const SHARED_QUEUE = 't-queue'
+/** The id of a group and of a transactional producer that exist before the first request sequence. */
+export const EXISTING_ID = 't-first'
 
 type SampleRule = readonly [
   path: RegExp,
@@ -115,6 +117,8 @@ type SampleRule = readonly [
 /** Sample values for string fields. The first rule whose pattern matches `Message:path.of.field` applies. */
 const STRINGS: readonly SampleRule[] = [
   [/address$/i, ({ brokerAddress }) => [brokerAddress]],
+  [/\/console\/api\/queue.*\.id$/, [SHARED_QUEUE]],
+  [/\/console\/api\/(group|transaction).*\.id$/, ({ fresh }) => [EXISTING_ID, fresh]],
   [/votersHash$/, ['1']],
   [/Raft.*\.kind$/, [...MESSAGE_KINDS, 'census', 'snapshot', 'snapshot']],
   [/topicIds?$/, ({ topicId }) => [topicId]],
@@ -129,20 +133,23 @@ const STRINGS: readonly SampleRule[] = [
   [/(memberId|requestId)$/, ['']],
   [/instanceId$/i, [null, null, 'instance']],
   [/regex$/i, [null, null, 't.*', '.*']],
-  [/(ops|Quotas:.*)\.(key|unset)$/, [...QUOTA_KEYS, IP_QUOTA_KEY]],
+  [/(ops|[Qq]uotas:.*)\.(key|unset)$/, [...QUOTA_KEYS, IP_QUOTA_KEY]],
   [/(entityType|entity\.type)$/, ['user', 'client-id', 'ip']],
   [
-    /(configs\.(name|key)|set\.key|unset|configurationKeys)$/,
+    /(configs\.(name|key)|set\.key|unset|configurationKeys|\/settings.*\.key)$/,
     ['retention.ms', 'root', ...Object.keys({ ...TOPIC_KEYS, ...GROUP_KEYS })]
   ],
-  [/(configs|set)\.value$/, CONFIG_VALUES],
-  [/(user|(users|deletions|upsertions|entity)\.name|entityName|match)$/, ['bob', 'carol', '127.0.0.1']],
+  [/(configs|set|\/settings.*)\.value$/, CONFIG_VALUES],
+  [
+    /(user|(users|deletions|upsertions|entity)\.name|entityName|match|\/users:body\.name)$/,
+    ['bob', 'carol', '127.0.0.1']
+  ],
   [/mechanism$|users\.remove$/, ['SCRAM-SHA-256', 'SCRAM-SHA-512', 'PLAIN', 'OAUTHBEARER']],
   [/principal(Filter)?$/, ['User:bob', 'User:*']],
   [/host(Filter)?$/, ['*', '127.0.0.1']],
   [/resourceType$/, Object.keys(RESOURCE_TYPES)],
   [/patternType$/, Object.keys(PATTERN_TYPES)],
-  [/operation$/, Object.keys(OPERATIONS)],
+  [/operations?$/, Object.keys(OPERATIONS)],
   [/permission$/, Object.keys(PERMISSIONS).toReversed()],
   [/protocolType$/, ['consumer', 'consumer', 'connect']],
   [/(protocols\.name|protocolName|serverAssignor)$/, ['range', 'uniform']],

@@ -17,7 +17,7 @@ const HOST = '127.0.0.1'
 const CUTS = [1, 3, 5, 9]
 const CHUNK_BYTES = 128 * 1024
 /** Responses longer than this are read and discarded. */
-const KEPT_BYTES_MAX = 256 * 1024
+const KEPT_BYTES_MAX = 512 * 1024
 
 export function dial({ port, secureContext }: FuzzEndpoint, alpn?: string): Socket {
   const socket =

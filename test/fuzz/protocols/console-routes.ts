@@ -39,7 +39,7 @@ export function consoleRoutes(): readonly ConsoleRoute[] {
       inputs[where] = fuzzFields(fields as Fields)
     }
     // The handler fails soon after it has declared its input, because this context has no request.
-    const context = { env: { onInput, settings: {} }, var: { weir: {} } } as ConsoleContext
+    const context = { env: { onInput, settings: {} }, var: { weir: { admin: {} } } } as ConsoleContext
     new Promise((resolve) => resolve(handler(context, () => Promise.resolve()))).catch(noop)
     const own = inputs.query ?? []
     const paging = (method === 'GET' ? PAGING : [])
@@ -63,7 +63,7 @@ function fuzzField(name: string, { schema = { type: 'string' } }: Field<unknown>
       return { ...common, kind: 'string', samples: schema.values }
     case 'number': {
       const samples = [1, 0, 2].map((value) => Math.ceil(Math.min(Math.max(value, schema.min), schema.max)))
-      return { ...common, kind: 'integer', bits: 64, samples: /partition$/i.test(name) ? [0, 1] : samples }
+      return { ...common, kind: 'integer', bits: 64, samples: /(partition|offset)$/i.test(name) ? [0, 1] : samples }
     }
     case 'boolean':
       return { ...common, kind: 'bool' }

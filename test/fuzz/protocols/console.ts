@@ -35,7 +35,9 @@ const HEADERS: FuzzField = {
 function fieldsOf({ body, path, query }: ConsoleRoute): FuzzField[] {
   return [
     HEADERS,
-    ...[...path.matchAll(PATH_PARAMETER)].map(([, name]) => text(name!, '1', 'topic')),
+    ...[...path.matchAll(PATH_PARAMETER)].map(([, name]) =>
+      text(name!, name === 'id' ? '1' : 'topic', '1', 'topic-compacted')
+    ),
     { name: 'query', kind: 'struct', fields: query },
     ...(body === undefined ? [] : [{ name: 'body', kind: 'struct', fields: body } as const])
   ]

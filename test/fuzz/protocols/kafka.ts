@@ -33,6 +33,7 @@ export const KAFKA: Protocol = {
     ['AlterShareGroupOffsets'],
     // The group starts at offset 0, and the first ShareFetch opens a session and acquires records.
     ['AlterShareGroupOffsets', 'ShareFetch'],
+    ['AlterShareGroupOffsets', 'ShareFetch', 'ShareAcknowledge'],
     ['OffsetCommit'],
     ['InitProducerId'],
     ['InitProducerId', 'AddOffsetsToTxn', 'AddPartitionsToTxn'],
