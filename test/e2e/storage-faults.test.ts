@@ -256,6 +256,7 @@ describe('storage faults', function () {
         expect(rejection).to.be.instanceOf(WeirError)
         await alone.close()
         for (const partition of [0, 1]) await weir.admin.trimPartition({ topic: TOPIC, partition }, 'end')
+        await weir.admin.trimPartition({ topic: 'alone', partition: 0 }, 'end')
         const again = weir.producer({ deliveryTimeoutMs: 20_000 })
         await again.send({ topic: 'alone', partition: 0, value })
         await again.close()
