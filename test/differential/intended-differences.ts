@@ -794,12 +794,12 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here: 'Appending an empty value to a list with IncrementalAlterConfigs leaves the list unchanged',
-    kafka: 'Returns `INVALID_CONFIG`, because the list would contain an empty item',
+    kafka: 'Returns `INVALID_CONFIG`, even for an unknown topic, because the list would contain an empty item',
     why: 'The request is unambiguous, and applications written for earlier Weir releases must keep working',
     cost: 'Such an application fails with Kafka',
     allows: (one) =>
       one.api === 'IncrementalAlterConfigs' &&
-      hasErrors(one, 'INVALID_CONFIG', 'NONE') &&
+      (hasErrors(one, 'INVALID_CONFIG', 'NONE') || hasErrors(one, 'INVALID_CONFIG', 'UNKNOWN_TOPIC_OR_PARTITION')) &&
       sentFor(one).some(
         ({ name, value, configOperation }) =>
           configOperation === 2 && value === '' && /policy$|replicas$/.test(String(name))

@@ -95,6 +95,14 @@ function isAboutDeliveries({ kafka, path, weir }: Difference): boolean {
 const releases = ({ acknowledgeTypes: types }: Struct) =>
   Array.isArray(types) && types.includes(AcknowledgeTypeCode.RELEASE)
 
+/** Returns the result of the last successful DeleteRecords request for a partition. */
+function lastTrimOf(history: Difference['history'], topicId: unknown, partitionIndex: unknown): Struct | undefined {
+  const topicsOf = (api: string) => structsIn(callsOf(history, api).map(({ response }) => response))
+  const name = topicsOf('CreateTopics').find((topic) => topic['topicId'] === topicId)?.['name']
+  const trims = structsIn(topicsOf('DeleteRecords').filter((topic) => topic['name'] === name)).filter(isSuccess)
+  return trims.findLast((one) => one['partitionIndex'] === partitionIndex)
+}
+
 /**
  * True if every partition that only Weir lists has been trimmed, and Weir delivers only records that remain. Unless a
  * session has ended, one of the requests in `sent` must also release records of that partition.
@@ -102,14 +110,11 @@ const releases = ({ acknowledgeTypes: types }: Struct) =>
 function isAboutTrimmed({ history, kafkaParents, weir }: Difference, sent: Struct[], hasEnded: boolean): boolean {
   const { topicId } = [weir, ...kafkaParents].filter(isStruct).find((parent) => 'topicId' in parent) ?? {}
   const released = sent.flatMap((request) => itemsOf(request, topicId)).filter((one) => structsIn(one).some(releases))
-  const topicsOf = (api: string) => structsIn(callsOf(history, api).map(({ response }) => response))
-  const name = topicsOf('CreateTopics').find((topic) => topic['topicId'] === topicId)?.['name']
-  const trims = structsIn(topicsOf('DeleteRecords').filter((topic) => topic['name'] === name)).filter(isSuccess)
   const listed = structsIn(weir).filter((one) => 'partitionIndex' in one)
   return (
     listed.length > 0 &&
     listed.every(({ acquiredRecords, partitionIndex }) => {
-      const trim = trims.findLast((one) => one['partitionIndex'] === partitionIndex)
+      const trim = lastTrimOf(history, topicId, partitionIndex)
       return (
         trim !== undefined &&
         (hasEnded || released.some((one) => one['partitionIndex'] === partitionIndex)) &&
@@ -174,6 +179,43 @@ function acknowledgesTwice(one: Difference): boolean {
   return sentForPartition(one).some((partition) => {
     const [first, second] = structsIn(partition['acknowledgementBatches'])
     return second !== undefined && first!['lastOffset'] === second['firstOffset']
+  })
+}
+
+/** Returns what earlier fetches have delivered from the partition that differs. */
+function deliveriesOf({ history, kafkaParents: [partition, topic] }: Difference) {
+  return callsOf(history, 'ShareFetch').flatMap(({ request: { memberId }, response }) =>
+    itemsOf(response, topic?.['topicId'])
+      .filter(({ partitionIndex }) => partitionIndex === partition!['partitionIndex'])
+      .map(({ acquiredRecords, records }) => ({
+        memberId,
+        ranges: structsIn(acquiredRecords),
+        batches: structsIn(records).filter((one) => 'lastOffsetDelta' in one)
+      }))
+  )
+}
+
+/** True if an acknowledgement ends in the part of a batch that a fetch with a record limit has left unacquired. */
+function endsInUnacquiredPart(one: Difference): boolean {
+  return sentForPartition(one).some(({ lastOffset: end }) =>
+    deliveriesOf(one).some(
+      ({ batches, ranges }) =>
+        ranges.every(({ lastOffset }) => Number(lastOffset) < Number(end)) &&
+        batches.some(({ baseOffset, lastOffsetDelta }) => Number(end) <= Number(baseOffset) + Number(lastOffsetDelta))
+    )
+  )
+}
+
+/** True if an acknowledgement starts at a deleted record that was last delivered to another member. */
+function acknowledgesDeletedOfOther(one: Difference): boolean {
+  const [partition, topic] = one.kafkaParents
+  const trim = lastTrimOf(one.history, topic?.['topicId'], partition!['partitionIndex'])
+  return sentForPartition(one).some((sent) => {
+    const offset = Number(sent['firstOffset'])
+    const last = deliveriesOf(one).findLast(({ ranges }) =>
+      ranges.some(({ firstOffset, lastOffset }) => Number(firstOffset) <= offset && offset <= Number(lastOffset))
+    )
+    return offset < Number(trim?.['lowWatermark']) && last !== undefined && last.memberId !== one.request['memberId']
   })
 }
 
@@ -378,6 +420,29 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
       one.kafka === ErrorCode.INVALID_REQUEST &&
       one.weir === ErrorCode.INVALID_RECORD_STATE &&
       sentForPartition(one).some(({ lastOffset }) => Number(lastOffset) >= BEYOND_LOG)
+  },
+  {
+    here: 'An acknowledgement that extends into the undelivered part of a batch gets `INVALID_REQUEST`',
+    kafka: 'Returns `INVALID_RECORD_STATE`, because it caches the whole batch',
+    why: 'The delivery state tracks offsets, not batches',
+    cost: 'None: clients acknowledge only acquired offsets, and the acknowledgement fails with both',
+    allows: (one) =>
+      /errorCode$/i.test(one.path) &&
+      one.kafka === ErrorCode.INVALID_RECORD_STATE &&
+      one.weir === ErrorCode.INVALID_REQUEST &&
+      endsInUnacquiredPart(one)
+  },
+  {
+    here: 'Acknowledging a deleted record that another member still holds gets `INVALID_RECORD_STATE`',
+    kafka: 'The acknowledgement succeeds and has no effect',
+    why: 'An acquired record remains in the delivery state until its lock ends',
+    cost: 'A member whose lock has expired gets the same error as for a record that was not deleted',
+    allows: (one) =>
+      /errorCode$/i.test(one.path) &&
+      one.kafka === 0 &&
+      one.weir === ErrorCode.INVALID_RECORD_STATE &&
+      acknowledgesDeletedOfOther(one),
+    changesState: true
   },
   {
     here: 'AlterShareGroupOffsets omits the id of a topic that the caller is not authorized to describe',
