@@ -5,8 +5,11 @@ import { Semaphore, yieldToEventLoop } from '../../src/base/async.ts'
 import { weirError } from '../../src/base/error-code.ts'
 import type { Clock, Timers } from '../../src/ports.ts'
 
-/** The maximum number of lookups in progress, each of which may hold a batch in memory. */
-export const CONCURRENT_LOOKUPS_MAX = 4
+/**
+ * The maximum number of lookups in progress, each of which may hold a batch in memory. Reading a large batch takes at
+ * least one event loop iteration, so a much lower limit would make long requests time out on a busy broker.
+ */
+export const CONCURRENT_LOOKUPS_MAX = 32
 /** After this much time, further lookups wait for the next event loop iteration. */
 const SLICE_MS = 5
 
@@ -15,8 +18,10 @@ export interface ReadPacerDependencies {
   readonly timers: Timers
 }
 
+export type ReadPacer = <T>(lookUp: () => Promise<T>) => Promise<T>
+
 /** Returns a function that runs a lookup as soon as the limits allow. All its calls share these limits. */
-export function readPacer({ clock, timers }: ReadPacerDependencies): <T>(lookUp: () => Promise<T>) => Promise<T> {
+export function readPacer({ clock, timers }: ReadPacerDependencies): ReadPacer {
   const slots = new Semaphore(CONCURRENT_LOOKUPS_MAX)
   let sliceStartMs = clock.monotonicMs()
   let pendingYield: Promise<void> | undefined

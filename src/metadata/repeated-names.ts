@@ -40,7 +40,7 @@ export function checkRepeatedIds(ids: readonly string[]): void {
   if (duplicates <= REPEATED_IDS_MAX) return
   throw weirError(
     'INVALID_REQUEST',
-    `the request has ${duplicates} duplicate ids, the limit is ${REPEATED_IDS_MAX}`,
+    `the request has ${duplicates} duplicate ids, but the limit is ${REPEATED_IDS_MAX}`,
     'list each id only once'
   )
 }

@@ -1,4 +1,4 @@
-// Tests that the memory of a request does not grow with the number of times that it reads a large batch.
+// Tests that a request's memory use does not grow with the number of times that it reads a large batch.
 
 import { expect } from 'chai'
 

@@ -9,7 +9,7 @@ import { FakeTime } from '../support/fake-time.ts'
 const times = <T>(length: number, create: (index: number) => T) => Array.from({ length }, (_, index) => create(index))
 
 describe('the read pacer', () => {
-  it('runs at most four lookups at a time, and continues after one fails', async () => {
+  it('runs at most 32 lookups at a time, and continues after one fails', async () => {
     const time = new FakeTime()
     const paced = readPacer({ clock: time, timers: time })
     let [running, peak] = [0, 0]
@@ -17,11 +17,11 @@ describe('the read pacer', () => {
       peak = Math.max(peak, ++running)
       await sleep(time, 10)
       running--
-      if (index < 5) throw new Error('read failed')
+      if (index < 40) throw new Error('read failed')
     }
-    const results = await time.result(Promise.allSettled(times(20, (index) => paced(() => lookUp(index)))))
-    expect(peak).to.equal(4)
-    expect(results.filter(({ status }) => status === 'fulfilled')).to.have.length(15)
+    const results = await time.result(Promise.allSettled(times(100, (index) => paced(() => lookUp(index)))))
+    expect(peak).to.equal(32)
+    expect(results.filter(({ status }) => status === 'fulfilled')).to.have.length(60)
   })
 
   for (const [costMs, expected] of [

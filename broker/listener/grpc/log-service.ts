@@ -12,7 +12,7 @@ import { describeLogDir, type LogDirDependencies } from '../../replica/log-dir.t
 import { authorizeAndFindLeader, authorizeAndFindReplica, type LookupDependencies } from '../../replica/lookup.ts'
 import { computeLag } from '../../replica/lag.ts'
 import { deleteRecordsBefore } from '../../replica/delete-records.ts'
-import { checkNotAborted, CONCURRENT_LOOKUPS_MAX, readPacer } from '../../replica/read-pacer.ts'
+import { checkNotAborted, CONCURRENT_LOOKUPS_MAX, readPacer, type ReadPacer } from '../../replica/read-pacer.ts'
 import { describeReplicas, type ReplicaStatusDependencies } from '../../replica/replica-status.ts'
 import { previewRetention, type RetentionPreviewDependencies } from '../../replica/retention-preview.ts'
 
@@ -62,12 +62,14 @@ export function logService(deps: LogServiceDependencies): readonly Handler[] {
       }
       const lags = new Array<PartitionLag>(partitions.length)
       // A request queues only a few lookups at a time, so that a long one does not delay the others.
-      await forEachYielding(deps.timers, [...partitions.keys()], CONCURRENT_LOOKUPS_MAX, (index) =>
-        paced(async () => {
-          checkNotAborted(signal)
-          lags[index] = await describeLag(deps, principal, partitions[index]!)
-        })
-      )
+      await forEachYielding(deps.timers, [...partitions.keys()], CONCURRENT_LOOKUPS_MAX, async (index) => {
+        lags[index] = await describeLag(deps, principal, partitions[index]!, (lookUp) =>
+          paced(() => {
+            checkNotAborted(signal)
+            return lookUp()
+          })
+        )
+      })
       return { partitions: lags }
     }),
     unary(methods.data.describeReplicas, (request, { principal }) => describeReplicas(deps, principal, request)),
@@ -89,10 +91,13 @@ export function logService(deps: LogServiceDependencies): readonly Handler[] {
 async function describeLag(
   deps: LookupDependencies,
   principal: Principal,
-  { offset, partition, topic }: LagPartition
+  { offset, partition, topic }: LagPartition,
+  paced: ReadPacer
 ): Promise<PartitionLag> {
   const found = authorizeAndFindLeader(deps, principal, 'findOffsets', { topic, partition, leaderEpoch: -1 })
-  const lag = found.ok ? await computeLag(found.value, offset) : found
+  const lookUp = async () => (found.ok ? computeLag(found.value, offset) : found)
+  // The lag of a consumer that has caught up needs no read, so it does not wait for other lookups.
+  const lag = await (found.ok && offset < found.value.log.highWatermark ? paced(lookUp) : lookUp())
   return lag.ok
     ? { topic, partition, status: okStatus, ...lag.value }
     : {
