@@ -182,41 +182,50 @@ function acknowledgesTwice(one: Difference): boolean {
   })
 }
 
-/** Returns what earlier fetches have delivered from the partition that differs. */
-function deliveriesOf({ history, kafkaParents: [partition, topic] }: Difference) {
-  return callsOf(history, 'ShareFetch').flatMap(({ request: { memberId }, response }) =>
-    itemsOf(response, topic?.['topicId'])
-      .filter(({ partitionIndex }) => partitionIndex === partition!['partitionIndex'])
-      .map(({ acquiredRecords, records }) => ({
-        memberId,
-        ranges: structsIn(acquiredRecords),
-        batches: structsIn(records).filter((one) => 'lastOffsetDelta' in one)
-      }))
+/** Returns the structs that a message has for the partition that differs. */
+function partitionItemsOf({ kafkaParents: [partition, topic] }: Difference, message: Struct): Struct[] {
+  return structsIn(
+    itemsOf(message, topic?.['topicId']).filter((one) => one['partitionIndex'] === partition!['partitionIndex'])
   )
 }
 
-/** True if an acknowledgement ends in the part of a batch that a fetch with a record limit has left unacquired. */
+const contains = ({ firstOffset, lastOffset }: Struct, offset: number) =>
+  Number(firstOffset) <= offset && offset <= Number(lastOffset)
+
+/** True if an acknowledgement ends in the part of a fetched batch that no member has acquired. */
 function endsInUnacquiredPart(one: Difference): boolean {
-  return sentForPartition(one).some(({ lastOffset: end }) =>
-    deliveriesOf(one).some(
-      ({ batches, ranges }) =>
-        ranges.every(({ lastOffset }) => Number(lastOffset) < Number(end)) &&
-        batches.some(({ baseOffset, lastOffsetDelta }) => Number(end) <= Number(baseOffset) + Number(lastOffsetDelta))
-    )
+  const fetched = callsOf(one.history, 'ShareFetch').flatMap(({ response }) => partitionItemsOf(one, response))
+  return sentForPartition(one).some(
+    ({ lastOffset: end }) =>
+      !fetched.some(({ lastOffset }) => Number(end) <= Number(lastOffset)) &&
+      fetched.some(({ baseOffset, lastOffsetDelta }) => Number(end) <= Number(baseOffset) + Number(lastOffsetDelta))
   )
 }
 
-/** True if an acknowledgement starts at a deleted record that was last delivered to another member. */
-function acknowledgesDeletedOfOther(one: Difference): boolean {
+/** Returns the member that last acquired `offset`, unless it has since acknowledged it or closed its session. */
+function holderOf(one: Difference, offset: number): unknown {
+  let holder: unknown
+  for (const { request, response } of callsOf(one.history, 'ShareFetch', 'ShareAcknowledge')) {
+    if (!isSuccess(response)) continue
+    const results = partitionItemsOf(one, response)
+    const isSettled =
+      results.some(({ errorCode, acknowledgeErrorCode = errorCode }) => acknowledgeErrorCode === 0) &&
+      request['isRenewAck'] !== true &&
+      partitionItemsOf(one, request).some((range) => contains(range, offset))
+    if (request['memberId'] === holder && (isSettled || request['shareSessionEpoch'] === ShareSessionEpoch.CLOSE))
+      holder = undefined
+    if (results.some((range) => contains(range, offset))) holder = request['memberId']
+  }
+  return holder
+}
+
+function acknowledgesDeletedRecordHeldByAnother(one: Difference): boolean {
   const [partition, topic] = one.kafkaParents
   const trim = lastTrimOf(one.history, topic?.['topicId'], partition!['partitionIndex'])
-  return sentForPartition(one).some((sent) => {
-    const offset = Number(sent['firstOffset'])
-    const last = deliveriesOf(one).findLast(({ ranges }) =>
-      ranges.some(({ firstOffset, lastOffset }) => Number(firstOffset) <= offset && offset <= Number(lastOffset))
-    )
-    return offset < Number(trim?.['lowWatermark']) && last !== undefined && last.memberId !== one.request['memberId']
-  })
+  return sentForPartition(one)
+    .filter(({ firstOffset }) => Number(firstOffset) < Number(trim?.['lowWatermark']))
+    .map(({ firstOffset }) => holderOf(one, Number(firstOffset)))
+    .some((holder) => holder !== undefined && holder !== one.request['memberId'])
 }
 
 /** True if Weir's response lacks only the error of a partition that cannot be read. */
@@ -425,7 +434,7 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
     here: 'An acknowledgement that extends into the undelivered part of a batch gets `INVALID_REQUEST`',
     kafka: 'Returns `INVALID_RECORD_STATE`, because it caches the whole batch',
     why: 'The delivery state tracks offsets, not batches',
-    cost: 'None: clients acknowledge only acquired offsets, and the acknowledgement fails with both',
+    cost: 'None: clients acknowledge only acquired offsets, and the request fails on both Weir and Kafka',
     allows: (one) =>
       /errorCode$/i.test(one.path) &&
       one.kafka === ErrorCode.INVALID_RECORD_STATE &&
@@ -434,14 +443,16 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here: 'Acknowledging a deleted record that another member still holds gets `INVALID_RECORD_STATE`',
-    kafka: 'The acknowledgement succeeds and has no effect',
-    why: 'An acquired record remains in the delivery state until its lock ends',
-    cost: 'A member whose lock has expired gets the same error as for a record that was not deleted',
+    kafka: 'Skips the deleted record, and applies the other acknowledgements',
+    why: 'An acquired record remains in the delivery state until its lock expires or is released',
+    cost:
+      'A member whose lock has expired gets the same error as for a record that was not deleted, and the other ' +
+      'records that its request acknowledges in this partition are redelivered',
     allows: (one) =>
       /errorCode$/i.test(one.path) &&
       one.kafka === 0 &&
       one.weir === ErrorCode.INVALID_RECORD_STATE &&
-      acknowledgesDeletedOfOther(one),
+      acknowledgesDeletedRecordHeldByAnother(one),
     changesState: true
   },
   {
