@@ -36,7 +36,13 @@ describe('files deleted under running nodes', () => {
    */
   async function exitCodeAfter(node: LocalNode, action: () => void): Promise<unknown> {
     node.expectExit()
-    action()
+    // A running node creates and renames files, which would make the deletion or the copy fail.
+    process.kill(node.pid, 'SIGSTOP')
+    try {
+      action()
+    } finally {
+      process.kill(node.pid, 'SIGCONT')
+    }
     return Promise.race([
       node.exited,
       new Promise((resolve) => {
@@ -68,7 +74,7 @@ describe('files deleted under running nodes', () => {
     await send()
     const [broker] = cluster.brokers
     const code = await exitCodeAfter(broker!, () => {
-      for (const name of files(broker!)) rmSync(join(broker!.dir, name), { recursive: true })
+      for (const name of files(broker!)) rmSync(join(broker!.dir, name), { recursive: true, force: true })
     })
     expect(code, broker!.tail()).to.equal(70)
     expect(readFileSync(broker!.logFile, 'utf8')).to.contain(`${join(broker!.dir, '.lock')} was removed or replaced`)
@@ -84,7 +90,7 @@ describe('files deleted under running nodes', () => {
     const { controllerId } = await weir.admin.describeCluster()
     const controller = cluster.controllers.find(({ id }) => id === controllerId)!
     const code = await exitCodeAfter(controller, () => {
-      for (const name of files(controller)) rmSync(join(controller.dir, name), { recursive: true })
+      for (const name of files(controller)) rmSync(join(controller.dir, name), { recursive: true, force: true })
     })
     expect(code, controller.tail()).to.equal(70)
     await weir.admin.createTopic({ name: 'meanwhile', partitions: 1, replicationFactor: 3 })
