@@ -1,9 +1,11 @@
 // A pool of worker processes, each running one task at a time. The size is JOBS, or the number of cores by default.
 
-import { fork, type ChildProcess } from 'node:child_process'
+import { execFileSync, fork, type ChildProcess } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
 
+/** Without this flag, which Node.js 20 lacks, every 64 MiB of new buffers triggers a full garbage collection. */
+const EXTERNAL_MEMORY_FLAG = '--external-memory-accounted-in-global-limit'
 const V8_FLAGS = [
   // Disabling V8's helper threads raised the measured throughput per core by a third.
   '--single-threaded',
@@ -12,7 +14,10 @@ const V8_FLAGS = [
   '--min-semi-space-size=64',
   '--max-semi-space-size=64',
   '--initial-old-space-size=256',
-  '--no-flush-bytecode'
+  '--no-flush-bytecode',
+  ...(execFileSync(process.execPath, ['--v8-options']).includes(EXTERNAL_MEMORY_FLAG)
+    ? [EXTERNAL_MEMORY_FLAG, '--heap-growing-percent=400']
+    : [])
 ]
 const STDERR_TAIL_CHARS = 2_000
 
