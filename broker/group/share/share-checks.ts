@@ -8,6 +8,8 @@ import type { GroupClient } from '../requests.ts'
 import type { ShareHeartbeat } from './share-requests.ts'
 
 const SHARE_FEATURE_LEVEL = 2
+/** A worker's host is relayed in a request from another broker, so it needs a limit before it is stored. */
+const HOST_LENGTH_MAX = 255
 
 /** Returns UNSUPPORTED_VERSION while the cluster may contain nodes of a release without share groups. */
 export function checkShareGroupsEnabled(image: { readonly featureLevel: number }): Fault | undefined {
@@ -15,13 +17,19 @@ export function checkShareGroupsEnabled(image: { readonly featureLevel: number }
   return error && { ...error, code: ErrorCode.UNSUPPORTED_VERSION }
 }
 
-export function checkShareHeartbeat(request: ShareHeartbeat, { clientId, protocol }: GroupClient): Fault | undefined {
+export function checkShareHeartbeat(
+  request: ShareHeartbeat,
+  { clientId, host, protocol }: GroupClient
+): Fault | undefined {
   const { groupId, memberEpoch, memberId, rackId, subscribedTopicNames } = request
   const invalid = (message: string) => fault('INVALID_REQUEST', message)
   if (memberId.trim() === '') return invalid('memberId must not be empty')
   // Such a Kafka client could join, but not fetch.
   if (protocol === 'kafka' && memberId.length > MEMBER_ID_LENGTH_MAX) {
     return invalid(`invalid member id length of ${memberId.length}: expected 1 to ${MEMBER_ID_LENGTH_MAX}`)
+  }
+  if (host.length > HOST_LENGTH_MAX) {
+    return invalid(`invalid client host length of ${host.length}: expected at most ${HOST_LENGTH_MAX}`)
   }
   if (groupId.trim() === '') return invalid('groupId must not be empty')
   if (rackId?.trim() === '') return invalid('rackId must not be empty')
