@@ -139,6 +139,27 @@ export function validStep(message: string): FuzzStep {
   return { message, age: 0, variant: 0, edits: [], corruptions: [], isFrameCorrupted: false, delivery: 'whole' }
 }
 
+/**
+ * Returns one conversation for each string field of each message, in which that field has the largest length that can
+ * be stored, and then one byte more. Random conversations take too long to reach every field.
+ */
+export function longStringConversations({ messages }: Protocol): FuzzConversation[] {
+  return messages.flatMap(({ name, versions }) =>
+    fieldsByPath(versions.at(-1)!)
+      .filter(([, field]) => field.kind === 'string' && field.isShared !== true && !isAddress(field))
+      .map(
+        ([path]): FuzzConversation => ({
+          identity: 'open',
+          opening: [],
+          steps: around(32_767).map((bytes) => ({
+            ...validStep(name),
+            edits: [{ path, change: { to: 'text', unit: 'a', bytes } }]
+          }))
+        })
+      )
+  )
+}
+
 function steps({ name, versions }: FuzzMessage, changes: FieldChanges): fc.Arbitrary<FuzzStep> {
   return fc.oneof(
     ...versions.toReversed().map((fields, age) => {

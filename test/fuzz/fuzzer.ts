@@ -5,7 +5,14 @@ import * as fc from 'fast-check'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { WeirError } from '../../src/base/error-code.ts'
-import { conversations, describeConversation, validStep, type FuzzConversation, type Sizes } from './conversation.ts'
+import {
+  conversations,
+  describeConversation,
+  longStringConversations,
+  validStep,
+  type FuzzConversation,
+  type Sizes
+} from './conversation.ts'
 import type { FuzzListener } from './listeners.ts'
 import type { FuzzReply } from './protocol.ts'
 import { outgoing } from './protocols/connection.ts'
@@ -78,6 +85,20 @@ export class Fuzzer {
     const violations = await this.play(listener, seed, conversation, report)
     const found = this.#record(listener, violations, seed, describeConversation(conversation))
     if (this.#options.shrinkMs > 0) for (const finding of found) await this.#shrink(listener, arbitrary, finding)
+    return found
+  }
+
+  /**
+   * Sends very long values in every string field, and returns the new findings. Long event loop iterations are left to
+   * `run`, whose findings can be confirmed by repeating a seed.
+   */
+  async runLongStrings(listener: FuzzListener): Promise<FuzzFinding[]> {
+    const found: FuzzFinding[] = []
+    for (const conversation of longStringConversations(listener.protocol)) {
+      const all = await this.play(listener, 0, conversation, this.#report(listener))
+      const violations = all.filter(({ property }) => property !== 'event loop')
+      found.push(...this.#record(listener, violations, 0, describeConversation(conversation)))
+    }
     return found
   }
 

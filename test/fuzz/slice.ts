@@ -6,10 +6,12 @@ import { LISTENERS } from './listeners.ts'
 /** `runSlice` multiplies its `seed` argument by this number to get the first seed that it passes to the fuzzer. */
 const SEED_RANGE = 100
 const CONVERSATIONS_MIN = 5
+const LONG_STRING_LISTENERS = LISTENERS.filter(({ name }) => name === 'kafka' || name === 'broker-grpc')
 
 /**
  * Fuzzes each listener briefly. Runs one request sequence for every two message types that the listener supports, and
- * at least `CONVERSATIONS_MIN` sequences. `fuzzer` must have shrinking disabled.
+ * at least `CONVERSATIONS_MIN` sequences. Seed 1 also tests every string field of a broker's APIs at the length limit.
+ * `fuzzer` must have shrinking disabled.
  */
 export async function runSlice(fuzzer: Fuzzer, seed: number): Promise<FuzzFinding[]> {
   const findings: FuzzFinding[] = []
@@ -25,6 +27,8 @@ export async function runSlice(fuzzer: Fuzzer, seed: number): Promise<FuzzFindin
       findings.push(...found.filter((finding) => !isLongTurn(finding) || finding.count > 1))
     }
   }
+  if (seed === 1)
+    for (const listener of LONG_STRING_LISTENERS) findings.push(...(await fuzzer.runLongStrings(listener)))
   return findings
 }
 
