@@ -16,7 +16,7 @@ const V8_FLAGS = [
   '--initial-old-space-size=256',
   '--no-flush-bytecode',
   ...(execFileSync(process.execPath, ['--v8-options']).includes(EXTERNAL_MEMORY_FLAG)
-    ? [EXTERNAL_MEMORY_FLAG, '--heap-growing-percent=400']
+    ? [EXTERNAL_MEMORY_FLAG, '--heap-growing-percent=150']
     : [])
 ]
 const STDERR_TAIL_CHARS = 2_000
