@@ -12,7 +12,7 @@ import {
   parseOffsetFileName
 } from '../../src/storage/file-names.ts'
 
-interface LogLocation {
+export interface LogLocation {
   readonly disk: Disk
   readonly dir: string
 }

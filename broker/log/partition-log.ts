@@ -56,6 +56,7 @@ import type { SegmentRead, SegmentReadRequest } from './segment/segment-reader.t
 import { mustRoll } from './segment/segment-roll.ts'
 import { Segment, type WriteMode } from './segment/segment.ts'
 import { TailCache, type TailBudget } from './tail-cache.ts'
+import { truncateDurably } from './truncation-marker.ts'
 
 /**
  * After this many appended bytes, a checkpoint also writes a producer snapshot. This bounds recovery time, because
@@ -561,7 +562,7 @@ export class PartitionLog {
     const snapshots = await removeSnapshots(this.#deps, (at) => at > end)
     await this.#producers.aborted.truncateTo(this.#deps, end)
     await this.#deps.disk.syncDir(this.#deps.dir)
-    await this.#segments.truncateTo(end)
+    await truncateDurably(this.#deps, this.#segments, end)
     this.#durability.segmentsRemoved()
     if (this.#epochs.truncateFromEnd(end)) this.#epochFile.changed()
     const { highWatermark, logStartOffset } = this

@@ -30,6 +30,7 @@ import { ProducerState } from './producer/producer-state.ts'
 import { removeSnapshots } from './producer/producer-snapshots.ts'
 import { finishReplacements } from './segment/segment-replacement.ts'
 import { Segment, type SegmentOptions } from './segment/segment.ts'
+import { syncInterruptedTruncation } from './truncation-marker.ts'
 
 const UNSYNCED = 'the segment may contain a torn write after an unclean shutdown'
 
@@ -159,6 +160,7 @@ async function load(
   names: readonly string[],
   opened: Segment[]
 ): Promise<LoadedLog> {
+  await syncInterruptedTruncation(deps, names)
   const bases = await removeLeftoverFiles(deps, names)
   const optionsAt = (offset: number) => segmentOptions(deps, config, offset)
   const { epochs, onDisk } = await loadEpochs(deps)

@@ -35,6 +35,8 @@ export const DELETED_SUFFIX = '.deleted'
 export const CLEANED_SUFFIX = '.cleaned'
 /** Appended to the name of a small file while it is being written. */
 export const TEMPORARY_SUFFIX = '.tmp'
+/** An empty file that exists in a partition directory while a truncation may not be durable. */
+export const TRUNCATION_MARKER_FILE = `truncation${TEMPORARY_SUFFIX}`
 
 const KINDS = [LOG_SUFFIX, INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX, SNAPSHOT_SUFFIX] as const
 export type OffsetFileSuffix = (typeof KINDS)[number]
