@@ -2,7 +2,7 @@
 // batches below a newer high watermark, or mix them with the new ones.
 //
 // Recovery does not sync a log that ends at its recovery point, which a truncated log does. A marker file therefore
-// exists until the truncation is synced. It only has to survive a crash of the process, so it is not synced itself.
+// exists until the truncation is synced. It only has to survive a process crash, and a stale marker is harmless.
 
 import { LOG_SUFFIX, parseOffsetFileName, TRUNCATION_MARKER_FILE } from '../../src/storage/file-names.ts'
 import type { LogLocation } from './clear-marker.ts'

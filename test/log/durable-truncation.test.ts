@@ -11,6 +11,7 @@ import { createLogFixture } from './log-fixture.ts'
 import { DIR } from './samples.ts'
 
 const batch = () => buildBatch([{ key: null, value: Buffer.from('v'), headers: [], timestamp: 1 }])
+const segmentsOf = (disk: MemoryDisk) => disk.view().flatMap(({ path }) => (path.endsWith('.log') ? [path] : []))
 
 /** Creates a log of five durable batches that is never flushed in the background. */
 async function filled(batchesPerSegment: number) {
@@ -33,6 +34,7 @@ for (const [where, batchesPerSegment] of [
       expect((await fixture.disk.list(DIR)).join()).not.to.contain('.tmp')
       log.append(batch(), 1)
       fixture.disk.losePower()
+      expect(segmentsOf(fixture.disk)).to.have.length(1)
       expect(await fixture.open({ recoveryPoint: 1, highWatermark: 2 })).to.include({
         logEndOffset: 1,
         highWatermark: 1
@@ -53,7 +55,9 @@ for (const [where, batchesPerSegment] of [
         restore()
         const { logEndOffset } = await fixture.open({ recoveryPoint: 1 })
         ends.add(logEndOffset)
+        const segments = segmentsOf(fixture.disk)
         fixture.disk.losePower()
+        expect(segmentsOf(fixture.disk), `after ${steps} steps`).to.deep.equal(segments)
         expect(await fixture.open({ recoveryPoint: 1 }), `after ${steps} steps`).to.include({ logEndOffset })
       }
       expect([...ends]).to.include.members([1, 5])
