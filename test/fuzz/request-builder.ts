@@ -81,7 +81,9 @@ class RequestBuilder {
   #isLeftOut({ kind, name }: FuzzField): boolean {
     const { issued } = this.#context
     const needsProducer = name === 'transaction' || name === 'baseSequence'
-    const isUsuallySet = kind !== 'integer' || needsProducer || issued.get(name) !== undefined
+    // A node that sends no feature level counts as release 0.2, which a new cluster rejects.
+    const isUsuallySet =
+      kind !== 'integer' || needsProducer || name === 'featureLevel' || issued.get(name) !== undefined
     return (needsProducer && issued.get('producerId') === undefined) || (this.#choose(2, 4) === 0) !== isUsuallySet
   }
 

@@ -95,7 +95,9 @@ export class TargetCluster {
     const reset = { partitions: [{ topic: 'topic' }], execute: true }
     await this.#weir.admin.resetGroup(EXISTING_ID, 'start', reset)
     await this.#weir.admin.resetQueue(SHARED_QUEUE, 'start', reset)
-    if (clientFile === undefined) await this.restore()
+    if (clientFile === undefined && !(await this.restore())) {
+      throw new Error('the fuzzer could not register its second broker: check the samples for BrokerLink/Register')
+    }
     this.#nodes = await Promise.all([...brokers, ...controllers].map((node) => WatchedNode.watch(node)))
   }
 
@@ -153,12 +155,13 @@ export class TargetCluster {
       await admin.setQuota(entity, Object.fromEntries(Object.keys(limits).map((key) => [key, null])))
     }
     for (const { name } of await admin.listTopics()) if (name.startsWith('topic')) await admin.deleteTopic(name)
-    if (this.#cluster.clientFile === undefined) await this.#registerSecondBroker()
+    if (this.#cluster.clientFile === undefined && !(await this.#registerSecondBroker())) return false
     await this.#restoreFixtures()
     return true
   }
 
-  async #registerSecondBroker(): Promise<void> {
+  /** Resolves with false if the controller does not accept the registration. */
+  async #registerSecondBroker(): Promise<boolean> {
     const listener = LISTENERS.find(({ name }) => name === 'controller-grpc')!
     const step = validStep('BrokerLink/Register')
     const [fields] = listener.protocol.messages.find(({ name }) => name === step.message)!.versions
@@ -174,6 +177,7 @@ export class TargetCluster {
     issued.learn((await Promise.race([session.send(step, request), timeout]))?.response)
     session.disconnect()
     this.#brokerEpoch = Number(issued.get('brokerEpoch') ?? -1)
+    return this.#brokerEpoch > 0
   }
 
   async #restoreFixtures(): Promise<void> {
