@@ -1,6 +1,8 @@
 // A sequential reader and writer for binary data: big-endian integers, varints, bytes and strings. The reader does not
 // throw. After the first error it returns zeros, and `fault` describes the error.
 
+import { isUtf8 } from 'node:buffer'
+
 import { assert } from './assert.ts'
 import { readClampedInt64, readInt64, writeInt64, readInt32, writeInt32, readInt16, writeInt16 } from './int64.ts'
 
@@ -175,14 +177,12 @@ export class ByteReader {
    */
   lenientUtf8(length: number): string {
     const view = this.bytes(length)
-    try {
-      return decoder.decode(view)
-    } catch (error) {
-      if (!(error instanceof TypeError)) throw error
-      // Split and join instead of calling `replaceAll`. V8 would represent the result of `replaceAll` as a tree of
-      // substrings, which takes dozens of bytes per match and is slow to flatten.
-      return lenientDecoder.decode(view).split('\uFFFD').join('?')
-    }
+    // The strict decoder would throw for each malformed string, which is too slow for a request that has thousands.
+    const text = lenientDecoder.decode(view)
+    if (!text.includes('\uFFFD') || isUtf8(view)) return text
+    // Split and join instead of calling `replaceAll`. V8 would represent the result of `replaceAll` as a tree of
+    // substrings, which takes dozens of bytes per match and is slow to flatten.
+    return text.split('\uFFFD').join('?')
   }
 
   /** Reads a UTF-8 string with an int16 length prefix. */
