@@ -5,14 +5,17 @@ export function nearest(names: readonly string[], name: string, maxDistance = 3)
   if (name.length > 100) return undefined
   const ranked = names
     .filter((candidate) => Math.abs(candidate.length - name.length) <= maxDistance)
-    .map((candidate) => ({ candidate, distance: editDistance(candidate, name) }))
+    .map((candidate) => ({ candidate, distance: editDistance(candidate, name, maxDistance) }))
     .sort((a, b) => a.distance - b.distance || (a.candidate < b.candidate ? -1 : 1))
   const best = ranked[0]
   return best !== undefined && best.distance <= maxDistance ? best.candidate : undefined
 }
 
-/** Counts insertions, deletions, substitutions, and swaps of adjacent characters. */
-function editDistance(a: string, b: string): number {
+/**
+ * Counts insertions, deletions, substitutions, and swaps of adjacent characters. Stops early with `max + 1` once the
+ * distance must exceed `max`, because one request can ask for a thousand hints.
+ */
+function editDistance(a: string, b: string, max: number): number {
   let beforePrevious: number[] = []
   let previous = Array.from({ length: b.length + 1 }, (_, index) => index)
   for (let row = 1; row <= a.length; row++) {
@@ -29,6 +32,7 @@ function editDistance(a: string, b: string): number {
         )
       )
     }
+    if (Math.min(...current) > max) return max + 1
     beforePrevious = previous
     previous = current
   }
