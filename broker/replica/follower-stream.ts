@@ -159,6 +159,11 @@ export function mustRebuild(partition: Partition, replicaId: number, request: Fo
   // An ISR member can be elected at any time, so it must keep its log. Reject the subscription with a retriable error
   // until the follower has been removed from the ISR for lagging.
   if (leader.otherMembers.includes(replicaId)) return errFrom(subscriptionFault(ErrorCode.UNKNOWN_LEADER_EPOCH))
+  // The follower may have the last intact copy of records that are corrupt here. It loses nothing by waiting for the
+  // repair, because a rebuild would stop at those records.
+  if (!isEmpty && partition.log.corruptRanges.some(({ from }) => from.offset < request.fetchOffset)) {
+    return errFrom(subscriptionFault(ErrorCode.UNKNOWN_LEADER_EPOCH))
+  }
   leader.forgetProgress(replicaId)
   return ok(true)
 }

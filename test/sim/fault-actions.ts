@@ -400,13 +400,14 @@ export class FaultActions {
     if (hosted.length === 0) return
     const replica = this.#pick(hosted)
     const { image, index, log, topic, topicId } = replica
+    const logs = this.#cluster.brokers
+      .filter(({ id }) => image.replicas.includes(id))
+      .map(({ broker }) => broker?.replicas.partition(topicId, index)?.log)
+    // A replica that missed purged tombstones cannot provide a copy, because that could bring back deleted keys. If that
+    // applies to all other replicas, no repair is possible. corruption-scenarios.test.ts covers this case.
+    if (logs.every((other) => other === log || (other?.logEndOffset ?? 0) < log.compaction.purgedOffset)) return
     const endOffset = Math.min(
-      ...this.#cluster.brokers
-        .filter(({ id }) => image.replicas.includes(id))
-        .map((one) => {
-          const other = one.broker?.replicas.partition(topicId, index)?.log
-          return other === undefined ? 0 : Math.min(other.flushedOffset, other.highWatermark)
-        })
+      ...logs.map((one) => (one === undefined ? 0 : Math.min(one.flushedOffset, one.highWatermark)))
     )
     if (!flipBit(node, replica, { endOffset, hasGaps: log.compaction.cleanedOffset >= 0 }, this.#random)) return
     this.#cluster.world.note(node.name, 'BIT ROT', `${topic}-${index}`)
