@@ -5,7 +5,7 @@
 // - No heartbeat arrived within the session timeout.
 // - Its stream was lost, and the same incarnation did not reconnect within the grace period.
 // - Other brokers report it as unreachable. One report is enough if the broker has no stream to this controller. Two
-//   reports are required if the broker has a stream but has stopped sending heartbeats.
+//   reports are required if the broker has a stream but has stopped sending heartbeats, while the reporters have not.
 
 import type { HistoryCause } from '../src/base/history-kinds.ts'
 import type { NodeRelease } from '../src/base/release.ts'
@@ -385,9 +385,19 @@ export class BrokerSessions {
     // Do not fence a broker that still sends heartbeats, even if other brokers report it as unreachable. Its next
     // heartbeat would unfence it, so it would flap between fenced and unfenced.
     const silent = this.#isSilent(session)
-    if (this.#deps.hints && silent && session.reports.size >= 2 && nowMs >= this.#ignoreHintsUntilMs) {
+    if (this.#deps.hints && silent && this.#countLiveReporters(session) >= 2 && nowMs >= this.#ignoreHintsUntilMs) {
       this.#expire(session, 'unreachable from at least two brokers', 'unreachable')
     }
+  }
+
+  /**
+   * Counts the reporters that were still in contact after the broker had missed two heartbeats. If they went silent
+   * along with the broker, this controller may be the node that is cut off. Fencing early would then shrink each ISR to
+   * whichever broker happened to send the last heartbeat.
+   */
+  #countLiveReporters({ lastContactMs, reports }: BrokerSession): number {
+    const sinceMs = lastContactMs + 2 * this.maxHeartbeatIntervalMs
+    return [...reports.keys()].filter((id) => (this.#sessions.get(id)?.lastContactMs ?? -Infinity) >= sinceMs).length
   }
 
   #isSilent({ lastContactMs }: BrokerSession): boolean {

@@ -205,10 +205,19 @@ describe('broker sessions', () => {
       sessions.heartbeat(1, 10, 10)
       sessions.unreachable(1, 2)
       sessions.unreachable(1, 3)
-      await time.advance(200)
+      await beat([2, 3], 200)
       expect(expired).to.deep.equal([])
-      await time.advance(100)
+      await beat([2, 3], 100)
       expect(expired).to.deep.equal(['1/10 unreachable from at least two brokers'])
+    })
+
+    it('ignores two reports if the reporters go silent along with the broker', async () => {
+      sessions.heartbeat(1, 10, 10)
+      sessions.unreachable(1, 2)
+      sessions.unreachable(1, 3)
+      await beat([2, 3], 200)
+      await time.advance(TIMEOUT_MS - 200)
+      expect(expired).to.deep.equal(['1/10 session timeout'])
     })
 
     it('ignores two reports while the broker sends heartbeats', async () => {
@@ -236,12 +245,12 @@ describe('broker sessions', () => {
       await beat([2, 3], 600)
       expect(expired).to.deep.equal([])
       make()
-      sessions.ensureSession(1, 10)
+      for (const id of [1, 2, 3]) sessions.ensureSession(id, 10)
       sessions.connected(1, 10)
       sessions.unreachable(1, 2)
-      await beat([1], 800)
+      await beat([1, 2, 3], 800)
       sessions.unreachable(1, 3)
-      await time.advance(400)
+      await beat([2, 3], 400)
       expect(expired).to.deep.equal([])
     })
 
