@@ -1,8 +1,6 @@
 // A sequential reader and writer for binary data: big-endian integers, varints, bytes and strings. The reader does not
 // throw. After the first error it returns zeros, and `fault` describes the error.
 
-import { isUtf8 } from 'node:buffer'
-
 import { assert } from './assert.ts'
 import { readClampedInt64, readInt64, writeInt64, readInt32, writeInt32, readInt16, writeInt16 } from './int64.ts'
 
@@ -179,7 +177,10 @@ export class ByteReader {
     const view = this.bytes(length)
     // The strict decoder would throw for each malformed string, which is too slow for a request that has thousands.
     const text = lenientDecoder.decode(view)
-    if (!text.includes('\uFFFD') || isUtf8(view)) return text
+    if (!text.includes('\uFFFD')) return text
+    // Valid input can contain U+FFFD too. Only valid input encodes back to the same bytes.
+    const encoded = encoder.encode(text)
+    if (encoded.length === length && encoded.every((byte, at) => byte === view[at])) return text
     // Split and join instead of calling `replaceAll`. V8 would represent the result of `replaceAll` as a tree of
     // substrings, which takes dozens of bytes per match and is slow to flatten.
     return text.split('\uFFFD').join('?')

@@ -260,6 +260,7 @@ describe('ByteReader', () => {
     for (const [bytes, text] of [
       [[0x61, 0xff, 0x62], 'a?b'],
       [[0xc3], '?'],
+      [[0xf0, 0x9f, 0x98], '?'],
       [[0xe9, 0xe8], '??'],
       [[0xef, 0xbf, 0xbd], '\uFFFD'],
       [[0x61], 'a']
