@@ -155,9 +155,9 @@ export class TargetCluster {
       await admin.setQuota(entity, Object.fromEntries(Object.keys(limits).map((key) => [key, null])))
     }
     for (const { name } of await admin.listTopics()) if (name.startsWith('topic')) await admin.deleteTopic(name)
-    if (this.#cluster.clientFile === undefined && !(await this.#registerSecondBroker())) return false
+    const isRegistered = this.#cluster.clientFile !== undefined || (await this.#registerSecondBroker())
     await this.#restoreFixtures()
-    return true
+    return isRegistered
   }
 
   /** Resolves with false if the controller does not accept the registration. */
