@@ -3,6 +3,7 @@
 
 import { errFrom, ErrorCode, errorName, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { ErrorBoundary } from '../../src/error-boundary.ts'
+import { LogVerifier } from './log-verifier.ts'
 import type { Partition } from './partition.ts'
 import { PushStream, type PushPolicy, type PushSubscription } from './push-stream.ts'
 import type { ReplicationThrottle, ThrottleShare } from './replication-throttle.ts'
@@ -141,7 +142,8 @@ export function checkPosition(
  * offset is valid. This is necessary if compaction purged tombstones or markers before the follower received them. The
  * follower would otherwise keep deleted keys and open transactions forever.
  */
-export function mustRebuild(partition: Partition, replicaId: number, request: FollowRequest): Result<boolean> {
+export function mustRebuild(partition: Partition, follower: FollowerStream, request: FollowRequest): Result<boolean> {
+  const { replicaId } = follower
   const { purgedOffset } = partition.log.compaction
   const leader = partition.leader!
   if (request.purgedOffset === undefined) return ok(false)
@@ -159,13 +161,25 @@ export function mustRebuild(partition: Partition, replicaId: number, request: Fo
   // An ISR member can be elected at any time, so it must keep its log. Reject the subscription with a retriable error
   // until the follower has been removed from the ISR for lagging.
   if (leader.otherMembers.includes(replicaId)) return errFrom(subscriptionFault(ErrorCode.UNKNOWN_LEADER_EPOCH))
-  // The follower may have the last intact copy of records that are corrupt here. It loses nothing by waiting for the
-  // repair, because a rebuild would stop at those records.
-  if (!isEmpty && partition.log.corruptRanges.some(({ from }) => from.offset < request.fetchOffset)) {
+  if (!isEmpty && mustKeepCopy(partition, follower, request.fetchOffset)) {
     return errFrom(subscriptionFault(ErrorCode.UNKNOWN_LEADER_EPOCH))
   }
   leader.forgetProgress(replicaId)
   return ok(true)
+}
+
+/** Returns true while the follower's log, which ends at `endOffset`, may hold the last intact copy of some records. */
+function mustKeepCopy(partition: Partition, { replicaId, verifier }: FollowerStream, endOffset: number): boolean {
+  const leader = partition.leader!
+  // The follower loses nothing by waiting for the repair, because a rebuild would stop at the corrupt records.
+  if (partition.log.corruptRanges.some(({ from }) => from.offset < endOffset)) {
+    leader.reportBlockedRebuild(replicaId)
+    return true
+  }
+  // Another ISR member can repair any corruption that the rebuild finds.
+  if (partition.image.isr.length > 1 || leader.verifiedOffset >= endOffset) return false
+  verifier.verify(partition, endOffset)
+  return true
 }
 
 /**
@@ -184,6 +198,7 @@ function mayDivergeBeforeStart({ log }: Partition, request: FollowRequest): bool
 
 export class FollowerStream {
   readonly replicaId: number
+  readonly verifier: LogVerifier
   readonly #brokerEpoch: number
   readonly #pushes: PushStream<FollowerSubscription>
   readonly #windowBytes: () => number
@@ -203,6 +218,7 @@ export class FollowerStream {
     readonly emit: PushPolicy['emit']
   }) {
     this.replicaId = of.replicaId
+    this.verifier = new LogVerifier(of.boundary)
     this.#brokerEpoch = of.brokerEpoch
     this.#windowBytes = () => of.windowBytes
     this.#throttle = of.throttle
@@ -267,6 +283,7 @@ export class FollowerStream {
   }
   close(): void {
     this.#pushes.close()
+    this.verifier.close()
     for (const share of this.#shares.values()) share.close()
   }
 

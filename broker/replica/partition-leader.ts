@@ -65,6 +65,8 @@ const NO_REPLICAS: readonly number[] = []
 export class PartitionLeader {
   /** The log end offset when this epoch began. */
   readonly epochStartOffset: number
+  /** The log has been checked for corruption up to this offset in this epoch. See log-verifier.ts. */
+  verifiedOffset = 0
   readonly #partition: LeaderView
   readonly #deps: PartitionLeaderDependencies
   /** Sends an ISR proposal. The result arrives through `imageChanged` or `onIsrRejected`. */
@@ -83,6 +85,8 @@ export class PartitionLeader {
   #hasResigned = false
   /** The lagging followers that are kept in the ISR to remain eligible for leader election. See `checkIsr`. */
   #retained = NO_REPLICAS
+  /** The followers whose blocked rebuild has been logged. */
+  #blockedRebuilds = NO_REPLICAS
 
   /** The `Partition` must store the new instance and then call `start`. */
   constructor(partition: LeaderView, deps: PartitionLeaderDependencies, proposeIsr: (isr: readonly number[]) => void) {
@@ -350,6 +354,18 @@ export class PartitionLeader {
   recordThrottled(replicaId: number): void {
     const follower = this.#followers.get(replicaId)
     if (follower !== undefined) follower.throttledMs = this.#deps.clock.monotonicMs()
+  }
+
+  /** Logs, once per follower, that its rebuild is waiting for a repair of this log. */
+  reportBlockedRebuild(replica: number): void {
+    if (this.#blockedRebuilds.includes(replica)) return
+    this.#blockedRebuilds = [...this.#blockedRebuilds, replica]
+    const { index: partition, topic } = this.#partition
+    this.#deps.logger.warn('not rebuilding a replica that may have a copy of corrupt records', {
+      topic,
+      partition,
+      replica
+    })
   }
 
   /** Resets the progress of a follower that is about to clear its log. The follower must not be in the ISR. */

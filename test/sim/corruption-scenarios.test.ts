@@ -3,6 +3,7 @@
 import { expect } from 'chai'
 
 import { seededRandom } from '../../src/base/seeded-random.ts'
+import { COMPACTED_TOPIC } from './checkers/keyed-history.ts'
 import { findUnrepaired, flipBit } from './disk-corruption.ts'
 import { scenario } from './scenario.ts'
 import type { SimNode } from './sim-node.ts'
@@ -27,17 +28,21 @@ describe('corruption scenarios', () => {
 
   it('does not rebuild the followers that have the last intact copy of corrupt records', () =>
     scenario(1, 1, async ({ cluster, leader, weir, world }) => {
-      const set = {
+      const topic = COMPACTED_TOPIC
+      const configs = {
+        'min.insync.replicas': '1',
         'cleanup.policy': 'compact',
         'segment.bytes': '1500',
         'max.message.bytes': '1000',
         'min.cleanable.dirty.ratio': '0.01',
         'delete.retention.ms': '100'
       }
-      await weir.admin.alterConfigs({ scope: 'topic', name: 't' }, { set })
+      await weir.admin.deleteTopic('t')
+      await weir.admin.createTopic({ name: topic, partitions: 1, configs })
+      await weir.admin.waitForTopic(topic, 10_000)
       const producer = weir.producer()
       const send = async (prefix: string, count: number, value: string | null) => {
-        for (let at = 0; at < count; at++) await producer.send({ topic: 't', key: `${prefix}${at}`, value })
+        for (let at = 0; at < count; at++) await producer.send({ topic, key: `${prefix}${at}`, value })
       }
       const replicaOn = ({ broker }: SimNode) => [...broker!.replicas.partitions()][0]!
       await send('kept', 8, 'x')
@@ -58,14 +63,21 @@ describe('corruption scenarios', () => {
 
       const middle = { ...seededRandom(1), below: (count: number) => count >> 1 }
       expect(flipBit(node, replicaOn(node), { endOffset: 8, hasGaps: true }, middle)).to.equal(true)
-      await log.repairer.scrub({ offset: 0, endOffset: 8, maxBytes: 10_000, atLeastOneBatch: true })
-      expect(log.corruptRanges).to.have.length(1)
       for (const follower of followers) follower.start()
       await world.sleep(10_000)
       const endOffsets = () => followers.map((follower) => replicaOn(follower).log.logEndOffset)
       expect(endOffsets()).to.deep.equal([8, 8])
+      expect([...node.loggedProblems]).to.include('not rebuilding a replica that may have a copy of corrupt records')
+      const corruptEndOffset = log.corruptRanges[0]!.to.offset
 
-      await weir.admin.trimPartition({ topic: 't', partition: 0 }, log.corruptRanges[0]!.to.offset)
+      // A restarted leader no longer knows of the corruption.
+      node.stop()
+      await world.sleep(15_000)
+      node.start()
+      await world.sleep(15_000)
+      expect(endOffsets()).to.deep.equal([8, 8])
+
+      await weir.admin.trimPartition({ topic, partition: 0 }, corruptEndOffset)
       await world.sleep(10_000)
       expect(endOffsets()).to.deep.equal([90, 90])
     }))

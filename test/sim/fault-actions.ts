@@ -405,7 +405,9 @@ export class FaultActions {
       .map(({ broker }) => broker?.replicas.partition(topicId, index)?.log)
     // A replica that missed purged tombstones cannot provide a copy, because that could bring back deleted keys. If that
     // applies to all other replicas, no repair is possible. corruption-scenarios.test.ts covers this case.
-    if (logs.every((other) => other === log || (other?.logEndOffset ?? 0) < log.compaction.purgedOffset)) return
+    const others = logs.filter((one) => one !== undefined).filter((one) => one !== log)
+    if (others.every((one) => Math.max(one.logEndOffset, one.compaction.purgedOffset) < log.compaction.purgedOffset))
+      return
     const endOffset = Math.min(
       ...logs.map((one) => (one === undefined ? 0 : Math.min(one.flushedOffset, one.highWatermark)))
     )

@@ -171,7 +171,7 @@ function subscribe(
   const checked = checkPosition(partition, follower.replicaId, requested)
   if (!checked.ok) return emptyPush(requested, checked.fault, partition)
   if (checked.value !== undefined) return { ...emptyPush(requested, undefined, partition), diverging: checked.value }
-  const rebuilds = mustRebuild(partition, follower.replicaId, requested)
+  const rebuilds = mustRebuild(partition, follower, requested)
   if (!rebuilds.ok) return emptyPush(requested, rebuilds.fault, partition)
   if (rebuilds.value) {
     return { ...emptyPush(requested, undefined, partition), rebuildPurgedOffset: partition.log.compaction.purgedOffset }
