@@ -177,7 +177,8 @@ function mustKeepCopy(partition: Partition, { replicaId, verifier }: FollowerStr
     return true
   }
   // Another ISR member can repair any corruption that the rebuild finds.
-  if (partition.image.isr.length > 1 || leader.verifiedOffset >= endOffset) return false
+  if (partition.image.isr.length > 1) return false
+  if ((leader.followers.get(replicaId)?.verifiedOffset ?? 0) >= endOffset) return false
   verifier.verify(partition, endOffset)
   return true
 }
@@ -218,7 +219,7 @@ export class FollowerStream {
     readonly emit: PushPolicy['emit']
   }) {
     this.replicaId = of.replicaId
-    this.verifier = new LogVerifier(of.boundary)
+    this.verifier = new LogVerifier(of.replicaId, of.boundary)
     this.#brokerEpoch = of.brokerEpoch
     this.#windowBytes = () => of.windowBytes
     this.#throttle = of.throttle

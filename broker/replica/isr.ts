@@ -31,6 +31,8 @@ export interface FollowerSyncState {
   throttledMs: number
   /** The total size of the batches that were sent to the follower. */
   sentBytes: number
+  /** How far the leader has checked its own log for corruption before it rebuilds this follower. */
+  verifiedOffset?: number
 }
 
 /**

@@ -11,16 +11,18 @@ const READ_BYTES = 1024 * 1024
 
 /** Verifies logs on behalf of one follower stream, with one read at a time. */
 export class LogVerifier {
+  readonly #replicaId: number
   readonly #boundary: ErrorBoundary
   /** The offset to reach in each log. Logs take turns, so that a large log does not delay the others. */
   readonly #targets = new Map<Partition, number>()
   #isRunning = false
 
-  constructor(boundary: ErrorBoundary) {
+  constructor(replicaId: number, boundary: ErrorBoundary) {
+    this.#replicaId = replicaId
     this.#boundary = boundary
   }
 
-  /** Advances the leader's `verifiedOffset` to `endOffset` in the background. Call it again if that stops short. */
+  /** Advances the follower's `verifiedOffset` to `endOffset` in the background. Call it again if that stops short. */
   verify(partition: Partition, endOffset: number): void {
     this.#targets.set(partition, endOffset)
     if (!this.#isRunning) this.#boundary.spawn(this.#run())
@@ -33,7 +35,7 @@ export class LogVerifier {
   async #run(): Promise<void> {
     this.#isRunning = true
     for (const [partition, endOffset] of this.#targets) {
-      const hasMore = await verifyNext(partition, endOffset)
+      const hasMore = await verifyNext(partition, this.#replicaId, endOffset)
       if (this.#targets.delete(partition) && hasMore) this.#targets.set(partition, endOffset)
       await yieldToEventLoop(this.#boundary)
     }
@@ -42,9 +44,10 @@ export class LogVerifier {
 }
 
 /** Verifies the next chunk. Resolves with true if it made progress, but has not reached `endOffset` yet. */
-async function verifyNext({ leader, log }: Partition, endOffset: number): Promise<boolean> {
-  if (leader === undefined || !log.isOpen) return false
-  const offset = Math.max(leader.verifiedOffset, log.logStartOffset)
+async function verifyNext({ leader, log }: Partition, replicaId: number, endOffset: number): Promise<boolean> {
+  const follower = leader?.followers.get(replicaId)
+  if (follower === undefined || !log.isOpen) return false
+  const offset = Math.max(follower.verifiedOffset ?? 0, log.logStartOffset)
   let nextOffset: number
   try {
     const request = { offset, endOffset: log.logEndOffset, maxBytes: READ_BYTES, atLeastOneBatch: true, borrows: true }
@@ -55,6 +58,6 @@ async function verifyNext({ leader, log }: Partition, endOffset: number): Promis
     if (!(error instanceof CorruptRangeError)) throw error
     nextOffset = error.range.to.offset
   }
-  leader.verifiedOffset = Math.max(leader.verifiedOffset, nextOffset)
+  follower.verifiedOffset = nextOffset
   return offset < nextOffset && nextOffset < endOffset
 }

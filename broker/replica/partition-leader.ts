@@ -65,8 +65,6 @@ const NO_REPLICAS: readonly number[] = []
 export class PartitionLeader {
   /** The log end offset when this epoch began. */
   readonly epochStartOffset: number
-  /** The log has been checked for corruption up to this offset in this epoch. See log-verifier.ts. */
-  verifiedOffset = 0
   readonly #partition: LeaderView
   readonly #deps: PartitionLeaderDependencies
   /** Sends an ISR proposal. The result arrives through `imageChanged` or `onIsrRejected`. */

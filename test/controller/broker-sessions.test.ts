@@ -230,10 +230,17 @@ describe('broker sessions', () => {
       expect(expired).to.deep.equal([])
     })
 
-    it('counts each reporter once, and ignores a broker that reports itself', async () => {
-      sessions.unreachable(1, 2)
-      sessions.unreachable(1, 2)
+    it('ignores a broker that reports itself', async () => {
+      make()
+      sessions.ensureSession(1, 10)
       sessions.unreachable(1, 1)
+      await time.advance(2 * GRACE_MS)
+      expect(expired).to.deep.equal([])
+    })
+
+    it('counts each reporter once', async () => {
+      sessions.unreachable(1, 2)
+      sessions.unreachable(1, 2)
       await beat([2, 3], 600)
       expect(expired).to.deep.equal([])
     })
