@@ -415,6 +415,34 @@ describe('replication and metadata checkers', () => {
     expect(partition.violations).to.deep.equal([])
   })
 
+  it('uses the old min.insync.replicas for an ISR change that arrives together with a new value', () => {
+    const violationsWith = (isr: number[]) => {
+      const {
+        partition,
+        check,
+        brokers: [leader, second]
+      } = settled()
+      const setMinIsr = (minIsr: number) => {
+        Object.assign(leader.replica, { minIsr, config: { ...leader.replica.config, 'min.insync.replicas': minIsr } })
+      }
+      setMinIsr(2)
+      partition.commit({ isr: [1] })
+      partition.learn(leader)
+      partition.append(leader)
+      partition.fetch(second)
+      for (const broker of [leader, second]) broker.flush()
+      check(leader, second)
+      partition.commit({ isr })
+      partition.learn(leader)
+      leader.replica.log.highWatermark = 4
+      setMinIsr(3)
+      check(leader)
+      return partition.violations.join()
+    }
+    expect(violationsWith([1, 2])).to.equal('')
+    expect(violationsWith([1])).to.include('advanced to 4 with ISR 1 and min.insync.replicas 3')
+  })
+
   it('reports nothing for 1,000 random valid histories', () => {
     const reached = { elections: 0, cuts: 0, shrinks: 0, growths: 0, powerLosses: 0, highWatermarks: 0 }
     for (let seed = 0; seed < 1_000; seed++) {

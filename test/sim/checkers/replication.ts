@@ -185,6 +185,8 @@ export class Replication implements GroundTruth {
       this.#fail(`${name}: a leader truncated its log from ${seen.logEndOffset} to ${logEndOffset}`)
     }
     if (image.isr.length >= minIsr || !seen.frozen || highWatermark <= seen.highWatermark) return
+    // As in Kafka, the ISR changes of a metadata delta apply before its settings, so the old minimum applied to them.
+    if (seen.config !== partition.config && image.isr.length >= seen.config!['min.insync.replicas']) return
     // A broker can apply several metadata changes within one event, so the ISR may have been large enough in between.
     const isMinIsrUncertain = seen.config !== partition.config || seen.image!.replicas.join() !== image.replicas.join()
     for (let epoch = seen.image!.partitionEpoch + 1; epoch < image.partitionEpoch; epoch++) {
