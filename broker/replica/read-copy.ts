@@ -18,6 +18,8 @@ export async function readCopy(log: PartitionLog | undefined, request: CopyReque
   try {
     const { endOffset, offset } = request
     const { bytes } = await log.read({ offset, endOffset, maxBytes: COPY_BYTES, atLeastOneBatch: true })
+    // Check this after the read, because a compaction pass may have finished in the meantime.
+    if (log.compaction.purgedOffset > (request.maxPurgedOffset ?? Infinity)) return NO_COPY
     // Check the range again, in case it was deleted or truncated during the read. The caller would take an empty result
     // to mean that compaction had removed the records.
     return hasRange(log, request) ? { found: true, batches: bytes } : NO_COPY

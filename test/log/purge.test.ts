@@ -5,6 +5,7 @@ import { expect } from 'chai'
 import { Flusher } from '../../broker/log/flusher.ts'
 import { CorruptRangeError } from '../../broker/log/segment/corruption.ts'
 import type { PartitionLog, PartitionLogDependencies } from '../../broker/log/partition-log.ts'
+import type { FetchCopy } from '../../broker/log/repair/segment-repair.ts'
 import { readCopy } from '../../broker/replica/read-copy.ts'
 import { deferred, noop } from '../../src/base/async.ts'
 import { DiskError } from '../../src/ports.ts'
@@ -59,6 +60,13 @@ async function contentOf(log: PartitionLog): Promise<string> {
     )
     .filter((word) => word !== 'filler')
     .join(' ')
+}
+
+function copyFrom(peer: PartitionLog): FetchCopy {
+  return async (request) => {
+    const copy = await readCopy(peer, request)
+    return copy.found ? copy.batches : undefined
+  }
 }
 
 /** Appends a record, seals the active segment and compacts the whole log. */
@@ -188,7 +196,7 @@ describe('purging tombstones and markers', () => {
     const offsets = { recoveryPoint: 4, highWatermark: 4, cleanedOffset: 4, purgedOffset: 0 }
     const log = await fixture.open({ clean: true, ...offsets }, { compaction: COMPACTION })
     await failureOf(readAll(log))
-    await log.repairer.repair(log.corruptRanges[0]!, async (request) => (await readCopy(peer, request)).batches)
+    await log.repairer.repair(log.corruptRanges[0]!, copyFrom(peer))
     expect(await contentOf(log)).to.equal('first a a!')
     await pass(log, fixture)
     await fixture.time.advance(RETENTION_MS)
@@ -215,34 +223,42 @@ describe('purging tombstones and markers', () => {
     const offsets = { recoveryPoint: 7, highWatermark: 7, cleanedOffset: 7, purgedOffset: 3 }
     const log = await fixture.open({ clean: true, ...offsets }, { compaction: COMPACTION })
     await failureOf(readAll(log))
-    const repair = () =>
-      log.repairer.repair(log.corruptRanges[0]!, async (request) => {
-        const copy = await readCopy(peer.log, request)
-        return copy.found ? copy.batches : undefined
-      })
+    const repair = () => log.repairer.repair(log.corruptRanges[0]!, copyFrom(peer.log))
     expect(await failureOf(repair())).to.be.instanceOf(CorruptRangeError)
     await peer.passAfter(0)
     await repair()
     expect(await contentOf(log)).to.equal('first ABORT b COMMIT')
   })
 
-  it('loses a corrupt tombstone when the repair copies from a replica that has already purged it', async () => {
-    const batches = () => [record('a', '1'), record('a', null), record('b', '1')]
-    const peer = await filled(batches())
-    await peer.passAfter(0)
-    expect(await peer.passAfter(RETENTION_MS)).to.equal('first b')
-    const { fixture, log: before } = await filled(batches())
-    await before.flushNow()
-    await before.close()
-    const path = `${DIR}/00000000000000000000.log`
-    const bytes = fixture.disk.copyOf(path)
-    bytes[record('first', '').length + record('a', '1').length + 65]! ^= 1
-    fixture.disk.put(path, bytes)
-    const log = await fixture.open({ clean: true, recoveryPoint: 4, highWatermark: 4 }, { compaction: COMPACTION })
-    await failureOf(readAll(log))
-    await log.repairer.repair(log.corruptRanges[0]!, async (request) => (await readCopy(peer.log, request)).batches)
-    expect(await contentOf(log)).to.equal('first a b')
-  })
+  for (const [what, deleted, deletion] of [
+    ['tombstone', () => record('a', '1'), () => record('a', null)],
+    ['abort marker', () => record('a', '1', inTransaction(0, 0)), () => marker('ABORT', 0)]
+  ] as const) {
+    it(`removes the records of a corrupt ${what} that the other replica has already purged`, async () => {
+      const rest = () => [
+        deletion(),
+        record('b', '1', inTransaction(0, what === 'tombstone' ? 0 : 1)),
+        marker('COMMIT', 0)
+      ]
+      const peer = await filled([deleted(), ...rest()])
+      await peer.passAfter(0)
+      expect(await peer.passAfter(RETENTION_MS)).to.equal('first b COMMIT')
+      const { fixture, log: before } = await filled([deleted()])
+      before.sealOverdue()
+      for (const batch of rest()) before.append(batch, 0)
+      await before.flushNow()
+      await before.close()
+      const path = `${DIR}/00000000000000000002.log`
+      const bytes = fixture.disk.copyOf(path)
+      bytes[65]! ^= 1
+      fixture.disk.put(path, bytes)
+      const log = await fixture.open({ clean: true, recoveryPoint: 5, highWatermark: 5 }, { compaction: COMPACTION })
+      await failureOf(readAll(log))
+      await log.repairer.repair(log.corruptRanges[0]!, copyFrom(peer.log))
+      expect(await contentOf(log)).to.equal('first b COMMIT')
+      expect(log.compaction.purgedOffset).to.equal(3)
+    })
+  }
 
   it('lowers its purged offset when the log is cleared to copy from a leader that has purged less', async () => {
     const { log, passAfter } = await filled([record('a', null)])

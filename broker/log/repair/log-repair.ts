@@ -2,13 +2,14 @@
 // compaction, so that they do not interfere with each other.
 
 import { DiskError } from '../../../src/ports.ts'
-import type { CorruptRange, KnownEpochs } from '../segment/corruption.ts'
+import { CorruptRangeError, type CorruptRange, type KnownEpochs } from '../segment/corruption.ts'
 import { STALE, type FilePool } from '../segment/file-pool.ts'
 import type { LogReader } from '../log-reader.ts'
 import type { LogState } from '../log-state.ts'
 import type { ProducerState } from '../producer/producer-state.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
 import type { SegmentRead, SegmentReadRequest } from '../segment/segment-reader.ts'
+import type { Segment } from '../segment/segment.ts'
 import { SegmentRepair, type FetchCopy, type SegmentRepairDependencies } from './segment-repair.ts'
 
 /** The components of the partition log, captured at the start of a scrub or repair call. */
@@ -56,6 +57,54 @@ export class LogRepairer {
     const log = this.#log
     const segment = log.segments.find(range.from.offset)
     if (!segment.corruptRanges.includes(range)) return
+    try {
+      await this.#repairOf(segment, range, fetch).run(range)
+    } catch (error) {
+      const hasNoCopy = error instanceof CorruptRangeError && error.range === range
+      if (!hasNoCopy || !(await this.#hasCompactedCopy(range, fetch))) throw error
+      await log.compaction.runInsteadOfPass(() => this.#replaceThrough(range, fetch))
+    }
+  }
+
+  /** Resolves with true if another replica has compacted the range, but this one has not. */
+  async #hasCompactedCopy({ from, to }: CorruptRange, fetch: FetchCopy): Promise<boolean> {
+    const { compaction, epochs, logStartOffset } = this.#log
+    if (compaction.cleanedOffset < 0 || compaction.cleanedOffset >= to.offset) return false
+    const copy = await fetch({
+      offset: Math.max(from.offset, logStartOffset),
+      endOffset: to.offset,
+      leaderEpoch: epochs.epochAt(to.offset - 1),
+      minCleanedOffset: Math.max(compaction.purgedOffset, to.offset)
+    })
+    return copy !== undefined
+  }
+
+  /**
+   * Repairs a range whose tombstones the other replicas may have purged. The records that those tombstones deleted can
+   * be anywhere before the range, so all earlier batches are replaced too. The oldest segment goes first, so that an
+   * interruption never leaves a record without its tombstone.
+   */
+  async #replaceThrough(range: CorruptRange, fetch: FetchCopy): Promise<void> {
+    const { compaction, logStartOffset, segments } = this.#log
+    const isCorrupt = () => segments.all.some(({ corruptRanges }) => corruptRanges.includes(range))
+    if (!isCorrupt()) return
+    // This also limits the copies to replicas that have compacted that far.
+    await compaction.savePurgedOffset(Math.max(compaction.purgedOffset, range.to.offset))
+    for (const segment of segments.all.filter(({ nextOffset }) => nextOffset > logStartOffset)) {
+      if (!isCorrupt() || !segments.all.includes(segment)) return
+      try {
+        await this.#repairOf(segment, range, fetch).replaceThrough(range)
+      } catch (error) {
+        throw error instanceof CorruptRangeError && error.range.to.offset <= range.to.offset
+          ? new CorruptRangeError(range)
+          : error
+      }
+      if (segments.all.includes(segment)) return
+    }
+  }
+
+  #repairOf(segment: Segment, range: CorruptRange, fetch: FetchCopy): SegmentRepair {
+    const log = this.#log
     const runExclusive = (act: () => Promise<void> | void) =>
       log.runExclusive(async () => {
         if (log.segments.all.includes(segment)) await act()
@@ -67,7 +116,7 @@ export class LogRepairer {
       })
       await log.flush()
     }
-    await new SegmentRepair(segment, { ...log, runExclusive, seal }, fetch).run(range)
+    return new SegmentRepair(segment, { ...log, runExclusive, seal }, fetch)
   }
 
   /**

@@ -27,6 +27,11 @@ export interface CopyRequest {
    * back deleted keys or aborted records after this log has purged their tombstones and markers.
    */
   readonly minCleanedOffset: number
+  /**
+   * If set, the replica that provides the copy must have all tombstones and markers from this offset onward. This log
+   * still has the records that they apply to.
+   */
+  readonly maxPurgedOffset?: number | undefined
 }
 
 /**
@@ -48,15 +53,18 @@ export interface SegmentRepairDependencies {
   runExclusive(act: () => Promise<void> | void): Promise<void>
   /** Rolls the log if this segment is the active one, and flushes the log. */
   seal(): Promise<void>
-  readonly compaction: Pick<LogCompaction, 'runInsteadOfPass' | 'markDirtyFrom' | 'purgedOffset' | 'replace'>
+  readonly compaction: LogCompaction
 }
 
 export class SegmentRepair {
   readonly #segment: Segment
   readonly #log: SegmentRepairDependencies
   readonly #fetch: FetchCopy
+  /** The cleaned offset of the log before this repair lowered it. */
+  readonly #cleanedOffset: number
 
   constructor(segment: Segment, log: SegmentRepairDependencies, fetch: FetchCopy) {
+    this.#cleanedOffset = log.compaction.cleanedOffset
     this.#segment = segment
     this.#log = log
     this.#fetch = fetch
@@ -72,6 +80,16 @@ export class SegmentRepair {
     await this.#log.compaction.markDirtyFrom(range.from.offset)
     if (sizeBytes === range.to.position - range.from.position) await this.#overwrite(range)
     else await this.#log.compaction.runInsteadOfPass(() => this.#rewrite())
+  }
+
+  /**
+   * Replaces all batches up to the end of `range`, which lies in this segment or a later one, with a copy that may lack
+   * tombstones. Call it within `runInsteadOfPass`, and only after the earlier segments have been replaced.
+   */
+  async replaceThrough(range: CorruptRange): Promise<void> {
+    const { baseOffset, nextOffset, sizeBytes } = this.#segment
+    const to = range.to.offset < nextOffset ? range.to : { offset: nextOffset, position: sizeBytes }
+    await this.#rewrite({ ...range, from: { offset: baseOffset, position: 0 }, to })
   }
 
   async #overwrite(range: CorruptRange): Promise<void> {
@@ -91,7 +109,7 @@ export class SegmentRepair {
     })
   }
 
-  async #rewrite(): Promise<void> {
+  async #rewrite(prefix?: CorruptRange): Promise<void> {
     await this.#log.seal()
     const segment = this.#segment
     const { baseOffset, generation, nextOffset: endOffset } = segment
@@ -104,14 +122,14 @@ export class SegmentRepair {
     }
     try {
       for (let offset = baseOffset; offset < endOffset && isUnchanged(); ) {
-        const range = segment.corruptRanges.find(({ from }) => from.offset === offset)
+        const range = [prefix, ...segment.corruptRanges].find((one) => one?.from.offset === offset)
         if (range === undefined) {
           const read = await segment.read({ offset, endOffset, maxBytes: COPY_BYTES, atLeastOneBatch: true }, epochs)
           if (read.bytes.length === 0) return await fresh.remove()
           await add(read.bytes)
           offset = read.nextOffset
         } else {
-          for await (const bytes of this.#fetchCopy(range)) await add(bytes)
+          for await (const bytes of this.#fetchCopy(range, range === prefix)) await add(bytes)
           offset = range.to.offset
         }
       }
@@ -125,15 +143,17 @@ export class SegmentRepair {
   }
 
   /** Fetches and validates the batches that replace a corrupt range. */
-  async *#fetchCopy(range: CorruptRange): AsyncIterable<Uint8Array> {
+  async *#fetchCopy(range: CorruptRange, isPrefix = false): AsyncIterable<Uint8Array> {
     const { compaction, epochs, logStartOffset } = this.#log
     const endOffset = range.to.offset
     const leaderEpoch = epochs.epochAt(endOffset - 1)
+    const needsTombstones = !isPrefix && this.#cleanedOffset < endOffset
     let nextOffset = range.from.offset
     while (Math.max(nextOffset, logStartOffset) < endOffset) {
       const offset = Math.max(nextOffset, logStartOffset)
       const minCleanedOffset = offset < compaction.purgedOffset ? compaction.purgedOffset : 0
-      const bytes = await this.#fetch({ offset, endOffset, leaderEpoch, minCleanedOffset })
+      const maxPurgedOffset = needsTombstones ? Math.max(offset, this.#cleanedOffset) : undefined
+      const bytes = await this.#fetch({ offset, endOffset, leaderEpoch, minCleanedOffset, maxPurgedOffset })
       if (bytes === undefined) throw new CorruptRangeError(range)
       if (bytes.length === 0) break
       for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {

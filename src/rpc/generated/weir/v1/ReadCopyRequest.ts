@@ -9,6 +9,8 @@ export interface ReadCopyRequest {
   'endOffset'?: (number | string | Long);
   'leaderEpoch'?: (number);
   'minCleanedOffset'?: (number | string | Long);
+  'maxPurgedOffset'?: (number | string | Long);
+  '_maxPurgedOffset'?: "maxPurgedOffset";
 }
 
 export interface ReadCopyRequest__Output {
@@ -18,4 +20,6 @@ export interface ReadCopyRequest__Output {
   'endOffset': (number);
   'leaderEpoch': (number);
   'minCleanedOffset': (number);
+  'maxPurgedOffset'?: (number);
+  '_maxPurgedOffset'?: "maxPurgedOffset";
 }
