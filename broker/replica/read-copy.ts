@@ -2,6 +2,7 @@
 // sync.
 
 import { weirError } from '../../src/base/error-code.ts'
+import { baseOffset, batchBytes, lastOffset, recordCount } from '../../src/records/batch.ts'
 import type { ReadCopyResponse } from '../../src/rpc/messages.ts'
 import { CorruptRangeError } from '../log/segment/corruption.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
@@ -13,13 +14,13 @@ const NO_COPY: ReadCopyResponse = { found: false, batches: new Uint8Array(0) }
 /** Reads the requested range if this replica has an intact copy. Rejects with a WeirError if the log is not open. */
 export async function readCopy(log: PartitionLog | undefined, request: CopyRequest): Promise<ReadCopyResponse> {
   if (!hasRange(log, request)) return NO_COPY
-  const { cleanedOffset, purgedOffset } = log.compaction
-  if (Math.max(cleanedOffset, purgedOffset, 0) < request.minCleanedOffset) return NO_COPY
+  if (log.compaction.appliedOffset < request.minCleanedOffset) return NO_COPY
   try {
     const { endOffset, offset } = request
     const { bytes } = await log.read({ offset, endOffset, maxBytes: COPY_BYTES, atLeastOneBatch: true })
     // Check this after the read, because a compaction pass may have finished in the meantime.
-    if (log.compaction.purgedOffset > (request.maxPurgedOffset ?? Infinity)) return NO_COPY
+    const mayLackTombstones = log.compaction.purgedOffset > (request.maxPurgedOffset ?? Infinity)
+    if (mayLackTombstones && !hasEveryRecord(bytes, offset)) return NO_COPY
     // Check the range again, in case it was deleted or truncated during the read. The caller would take an empty result
     // to mean that compaction had removed the records.
     return hasRange(log, request) ? { found: true, batches: bytes } : NO_COPY
@@ -27,6 +28,17 @@ export async function readCopy(log: PartitionLog | undefined, request: CopyReque
     if (error instanceof CorruptRangeError) return NO_COPY
     throw error
   }
+}
+
+/** Returns true if there is at least one batch, and no record is missing between `offset` and the last batch's end. */
+function hasEveryRecord(bytes: Uint8Array, offset: number): boolean {
+  let nextOffset = offset
+  for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
+    const endOffset = lastOffset(bytes, at) + 1
+    if (recordCount(bytes, at) < endOffset - Math.min(nextOffset, baseOffset(bytes, at))) return false
+    nextOffset = endOffset
+  }
+  return bytes.length > 0
 }
 
 function hasRange(log: PartitionLog | undefined, { endOffset, leaderEpoch, offset }: CopyRequest): log is PartitionLog {

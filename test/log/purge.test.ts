@@ -254,11 +254,28 @@ describe('purging tombstones and markers', () => {
       fixture.disk.put(path, bytes)
       const log = await fixture.open({ clean: true, recoveryPoint: 5, highWatermark: 5 }, { compaction: COMPACTION })
       await failureOf(readAll(log))
-      await log.repairer.repair(log.corruptRanges[0]!, copyFrom(peer.log))
+      const repairWithout = (offset: number) =>
+        log.repairer.repair(log.corruptRanges[0]!, async (request) =>
+          request.offset === offset ? undefined : copyFrom(peer.log)(request)
+        )
+      // A failed attempt must neither drop the corrupt batch nor make the log appear compacted.
+      expect(await failureOf(repairWithout(0))).to.be.instanceOf(CorruptRangeError)
+      expect([log.corruptRanges.length, log.compaction.appliedOffset]).to.deep.equal([1, 0])
+      await repairWithout(-1)
       expect(await contentOf(log)).to.equal('first b COMMIT')
       expect(log.compaction.purgedOffset).to.equal(3)
     })
   }
+
+  it('offers a copy that needs all tombstones only if no record is missing from it', async () => {
+    const { log, passAfter } = await filled([record('a', '1'), record('a', null), record('b', '1'), record('c', null)])
+    const isOffered = async (offset: number, endOffset: number) =>
+      (await readCopy(log, { offset, endOffset, leaderEpoch: 0, minCleanedOffset: 0, maxPurgedOffset: offset })).found
+    await passAfter(0)
+    expect(await isOffered(1, 4)).to.equal(true)
+    expect(await passAfter(RETENTION_MS)).to.equal('first b')
+    expect([await isOffered(2, 3), await isOffered(2, 4), await isOffered(3, 4)]).to.deep.equal([false, false, true])
+  })
 
   it('lowers its purged offset when the log is cleared to copy from a leader that has purged less', async () => {
     const { log, passAfter } = await filled([record('a', null)])

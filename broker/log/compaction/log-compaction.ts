@@ -118,6 +118,10 @@ export class LogCompaction {
   get purgedOffset(): number {
     return this.#purgedOffset
   }
+  /** The records that the tombstones and abort markers before this offset apply to are no longer in the log. */
+  get appliedOffset(): number {
+    return Math.max(this.#cleanedOffset, this.#purgedOffset, 0)
+  }
   /** True while a compaction pass is running. */
   get isRunning(): boolean {
     return this.#pass !== undefined

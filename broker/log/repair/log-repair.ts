@@ -61,20 +61,22 @@ export class LogRepairer {
       await this.#repairOf(segment, range, fetch).run(range)
     } catch (error) {
       const hasNoCopy = error instanceof CorruptRangeError && error.range === range
+      const fetchCompacted: FetchCopy = (request) =>
+        fetch({ ...request, minCleanedOffset: Math.max(request.minCleanedOffset, range.to.offset) })
       if (!hasNoCopy || !(await this.#hasCompactedCopy(range, fetch))) throw error
-      await log.compaction.runInsteadOfPass(() => this.#replaceThrough(range, fetch))
+      await log.compaction.runInsteadOfPass(() => this.#replaceThrough(range, fetchCompacted))
     }
   }
 
   /** Resolves with true if another replica has compacted the range, but this one has not. */
   async #hasCompactedCopy({ from, to }: CorruptRange, fetch: FetchCopy): Promise<boolean> {
     const { compaction, epochs, logStartOffset } = this.#log
-    if (compaction.cleanedOffset < 0 || compaction.cleanedOffset >= to.offset) return false
+    if (compaction.appliedOffset >= to.offset) return false
     const copy = await fetch({
       offset: Math.max(from.offset, logStartOffset),
       endOffset: to.offset,
       leaderEpoch: epochs.epochAt(to.offset - 1),
-      minCleanedOffset: Math.max(compaction.purgedOffset, to.offset)
+      minCleanedOffset: to.offset
     })
     return copy !== undefined
   }
@@ -87,10 +89,8 @@ export class LogRepairer {
   async #replaceThrough(range: CorruptRange, fetch: FetchCopy): Promise<void> {
     const { compaction, logStartOffset, segments } = this.#log
     const isCorrupt = () => segments.all.some(({ corruptRanges }) => corruptRanges.includes(range))
-    if (!isCorrupt()) return
-    // This also limits the copies to replicas that have compacted that far.
-    await compaction.savePurgedOffset(Math.max(compaction.purgedOffset, range.to.offset))
-    for (const segment of segments.all.filter(({ nextOffset }) => nextOffset > logStartOffset)) {
+    const startOffset = Math.max(range.replacedOffset ?? 0, logStartOffset)
+    for (const segment of segments.all.filter(({ nextOffset }) => nextOffset > startOffset)) {
       if (!isCorrupt() || !segments.all.includes(segment)) return
       try {
         await this.#repairOf(segment, range, fetch).replaceThrough(range)
@@ -100,6 +100,9 @@ export class LogRepairer {
           : error
       }
       if (segments.all.includes(segment)) return
+      range.replacedOffset = Math.min(segment.nextOffset, range.to.offset)
+      // Raise the purged offset only now, because other replicas take it as proof that the deleted records are gone.
+      await compaction.savePurgedOffset(Math.max(compaction.purgedOffset, range.replacedOffset))
     }
   }
 

@@ -26,6 +26,8 @@ export interface CorruptRange {
   readonly reason: string
   /** True if a repair attempt found that no other replica has a valid copy. */
   hasNoCopy?: boolean
+  /** The progress of a repair that also replaces the earlier batches, so that a retry can resume. */
+  replacedOffset?: number
 }
 
 /** Thrown when a read starts within a corrupt range. */
