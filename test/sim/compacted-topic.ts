@@ -4,6 +4,7 @@
 import type { WeirError } from '../../src/base/error-code.ts'
 import type { ConsumedRecord, Weir } from '../../src/client/types.ts'
 import { recordsIn } from '../../src/records/record.ts'
+import { CompactionSkew } from './checkers/compaction-skew.ts'
 import { COMPACTED_TOPIC, KeyedHistory, type CompactedRead } from './checkers/keyed-history.ts'
 import { LogScanner } from './checkers/log-scanner.ts'
 import type { WorkloadDependencies } from './workload-dependencies.ts'
@@ -110,9 +111,11 @@ export class CompactedTopic {
       const random = script.randomFor(`slow reader ${round}`)
       await world.sleep(200 + random.below(1_000))
       const beganMs = world.nowMs
-      const reading = await this.#readOnce(weir, 20 + random.below(400))
+      const skew = new CompactionSkew(this.#deps.cluster.brokers, COMPACTED_TOPIC)
+      const reading = await this.#readOnce(weir, 20 + random.below(400), skew)
       const isQuick = world.nowMs - beganMs < this.#deleteRetentionMs
-      if (reading !== undefined) this.history.check(reading, isQuick && !clocksJump)
+      if (reading !== undefined)
+        this.history.check(reading, (offset) => isQuick && !clocksJump && !skew.affects(offset))
     }
     await weir.close()
   }
@@ -124,12 +127,12 @@ export class CompactedTopic {
       new LogScanner(files, `${dir}/${COMPACTED_TOPIC}-0`).advance(Infinity, ({ bytes }) => {
         for (const record of recordsIn(bytes)) see(reading, record)
       })
-      this.history.check(reading, true)
+      this.history.check(reading, () => true)
     }
   }
 
   /** Reads the whole topic once. Resolves with undefined if the read fails or the workload stops. */
-  async #readOnce(weir: Weir, pauseMs: number): Promise<CompactedRead | undefined> {
+  async #readOnce(weir: Weir, pauseMs: number, skew: CompactionSkew): Promise<CompactedRead | undefined> {
     const {
       cluster: { world },
       isStopping,
@@ -142,7 +145,9 @@ export class CompactedTopic {
         until: 'end'
       })
       try {
+        skew.observeLeaders()
         const records = (await consumer.poll(300)).slice(0, RECORDS_AT_ONCE)
+        skew.observeLeaders()
         if (records.length === 0 && consumer.finished) return reading
         for (const record of records) see(reading, record)
       } catch (error) {

@@ -18,7 +18,7 @@ function violations(writes: string, found: Readonly<Record<string, number>>, end
     if (text[1] === '?') history.retire(written)
     else if (text[1] !== '…') history.acknowledged(written, offset)
   }
-  history.check({ found: new Map(Object.entries(found)), end }, seesDeletions)
+  history.check({ found: new Map(Object.entries(found)), end }, () => seesDeletions)
   return messages
 }
 

@@ -54,10 +54,10 @@ export class KeyedHistory {
   }
 
   /**
-   * Checks the result of a read. Set `seesDeletions` if the read took less than delete.retention.ms and therefore
-   * cannot have missed a tombstone.
+   * Checks the result of a read. `mustSeeTombstone` returns true if a reader that got the record at `offset` is
+   * guaranteed to get the tombstone that deletes it.
    */
-  check({ end, found }: CompactedRead, seesDeletions: boolean): void {
+  check({ end, found }: CompactedRead, mustSeeTombstone: (offset: number) => boolean): void {
     for (const [key, writes] of this.#writes) {
       const last = writes.at(-1)!
       // Skip the key if its last write lies past the end of the read. Compaction may have removed the key's earlier
@@ -65,7 +65,7 @@ export class KeyedHistory {
       if (last.offset === undefined || last.offset >= end) continue
       const offset = found.get(key)
       if (offset === last.offset) continue
-      if (last.isDeletion && (offset === undefined || !seesDeletions)) continue
+      if (last.isDeletion && (offset === undefined || !mustSeeTombstone(offset))) continue
       const read = offset === undefined ? 'nothing' : `the record at offset ${offset}`
       const expected = `${last.isDeletion ? 'tombstone' : 'value'} at offset ${last.offset}`
       this.#fail(`key ${key}: expected the ${expected}, but a read up to offset ${end} found ${read}`)
