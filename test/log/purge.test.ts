@@ -6,6 +6,7 @@ import { Flusher } from '../../broker/log/flusher.ts'
 import { CorruptRangeError } from '../../broker/log/segment/corruption.ts'
 import type { PartitionLog, PartitionLogDependencies } from '../../broker/log/partition-log.ts'
 import type { FetchCopy } from '../../broker/log/repair/segment-repair.ts'
+import { abortedIn } from '../../broker/replica/committed-batches.ts'
 import { readCopy } from '../../broker/replica/read-copy.ts'
 import { deferred, noop } from '../../src/base/async.ts'
 import { DiskError } from '../../src/ports.ts'
@@ -13,7 +14,7 @@ import { deleteHorizonMs, isControl } from '../../src/records/batch.ts'
 import { buildBatch, buildControlBatch, type BatchOptions } from '../../src/records/builder.ts'
 import { filterBatch } from '../../src/records/filter-batch.ts'
 import { markerAt, recordsOf } from '../../src/records/record.ts'
-import { clearMarkerName, PURGED_OFFSETS_FILE } from '../../src/storage/file-names.ts'
+import { clearMarkerName, LOG_SUFFIX, offsetFileName, PURGED_OFFSETS_FILE } from '../../src/storage/file-names.ts'
 import { CrashingDisk, NEVER } from '../support/crashing-disk.ts'
 import { failureOf } from '../support/failures.ts'
 import {
@@ -91,6 +92,23 @@ async function filled(batches: readonly Uint8Array[], deps: Partial<PartitionLog
     return contentOf(log)
   }
   return { fixture, log, passAfter }
+}
+
+/** Returns an uncompacted log with two segments, in which the first batch of the second segment is corrupt. */
+async function corruptAfter(sealed: readonly Uint8Array[], active: readonly Uint8Array[]): Promise<PartitionLog> {
+  const { fixture, log: before } = await filled(sealed)
+  const path = `${DIR}/${offsetFileName(before.logEndOffset, LOG_SUFFIX)}`
+  before.sealOverdue()
+  for (const batch of active) before.append(batch, 0)
+  await before.flushNow()
+  await before.close()
+  const bytes = fixture.disk.copyOf(path)
+  bytes[65]! ^= 1
+  fixture.disk.put(path, bytes)
+  const offsets = { recoveryPoint: before.logEndOffset, highWatermark: before.logEndOffset }
+  const log = await fixture.open({ clean: true, ...offsets }, { compaction: COMPACTION })
+  await failureOf(readAll(log))
+  return log
 }
 
 describe('purging tombstones and markers', () => {
@@ -243,17 +261,7 @@ describe('purging tombstones and markers', () => {
       const peer = await filled([deleted(), ...rest()])
       await peer.passAfter(0)
       expect(await peer.passAfter(RETENTION_MS)).to.equal('first b COMMIT')
-      const { fixture, log: before } = await filled([deleted()])
-      before.sealOverdue()
-      for (const batch of rest()) before.append(batch, 0)
-      await before.flushNow()
-      await before.close()
-      const path = `${DIR}/00000000000000000002.log`
-      const bytes = fixture.disk.copyOf(path)
-      bytes[65]! ^= 1
-      fixture.disk.put(path, bytes)
-      const log = await fixture.open({ clean: true, recoveryPoint: 5, highWatermark: 5 }, { compaction: COMPACTION })
-      await failureOf(readAll(log))
+      const log = await corruptAfter([deleted()], rest())
       const repairWithout = (offset: number) =>
         log.repairer.repair(log.corruptRanges[0]!, async (request) =>
           request.offset === offset ? undefined : copyFrom(peer.log)(request)
@@ -266,6 +274,35 @@ describe('purging tombstones and markers', () => {
       expect(log.compaction.purgedOffset).to.equal(3)
     })
   }
+
+  it('resumes an interrupted repair after the segments that it has already replaced', async () => {
+    const rest = () => [record('a', null), record('b', '1')]
+    const peer = await filled([record('a', '1'), ...rest()])
+    await peer.passAfter(0)
+    await peer.passAfter(RETENTION_MS)
+    const log = await corruptAfter([record('a', '1')], rest())
+    const range = log.corruptRanges[0]!
+    const repairUnless = (isUnavailable: (offset: number) => boolean) =>
+      log.repairer.repair(range, async (request) =>
+        isUnavailable(request.offset) ? undefined : copyFrom(peer.log)(request)
+      )
+    expect(await failureOf(repairUnless(() => log.compaction.purgedOffset > 0))).to.be.instanceOf(CorruptRangeError)
+    expect([log.corruptRanges.length, log.compaction.purgedOffset]).to.deep.equal([1, 2])
+    await repairUnless((offset) => offset < 2)
+    expect([await contentOf(log), log.compaction.purgedOffset]).to.deep.equal(['first b', 3])
+  })
+
+  // A Kafka client would drop the producer's committed records while it waits for the abort marker.
+  it('does not list an aborted transaction for Kafka clients after a repair has removed its marker', async () => {
+    const aborted = () => record('a', '1', inTransaction(0, 0))
+    const rest = () => [marker('ABORT', 0), record('b', '1', inTransaction(0, 1)), marker('COMMIT', 0)]
+    const peer = await filled([aborted(), ...rest()])
+    await peer.passAfter(0)
+    await peer.passAfter(RETENTION_MS)
+    const log = await corruptAfter([aborted()], rest())
+    await log.repairer.repair(log.corruptRanges[0]!, copyFrom(peer.log))
+    expect(abortedIn([await readAll(log)], log.aborted.within(0, Infinity))).to.deep.equal([])
+  })
 
   it('offers a copy that needs all tombstones only if no record is missing from it', async () => {
     const { log, passAfter } = await filled([record('a', '1'), record('a', null), record('b', '1'), record('c', null)])
