@@ -91,6 +91,25 @@ describe('corruption scenarios', () => {
       expect(endOffsets()).to.deep.equal([142, 142])
     }))
 
+  it('completes a move to a follower with a blocked rebuild only after the corrupt records are trimmed', () =>
+    scenario(1, 1, async (context) => {
+      const { leader, weir, world } = context
+      const { followers, node } = await missPurgedTombstones(context)
+      const target = followers[0]!
+      corruptSecondSegment(node)
+      for (const follower of followers) follower.start()
+      await world.sleep(5_000)
+      await weir.admin.movePartitions([{ topic, partition: 0, replicas: [target.id] }])
+      await world.sleep(10_000)
+      expect(await weir.admin.listMoves()).to.have.length(1)
+      expect(followers.map((follower) => replicaOn(follower).log.logEndOffset)).to.deep.equal([60, 60])
+
+      await weir.admin.trimPartition({ topic, partition: 0 }, replicaOn(node).log.corruptRanges[0]!.to.offset)
+      await world.sleep(10_000)
+      expect(await weir.admin.listMoves()).to.deep.equal([])
+      expect([leader().id, replicaOn(target).log.logEndOffset]).to.deep.equal([target.id, 142])
+    }))
+
   it('verifies the log again for a follower that returns later in the same leader epoch', () =>
     scenario(1, 1, async (context) => {
       const { world } = context
