@@ -453,7 +453,7 @@ export class LogManager {
         partition,
         ...log.checkpointOffsets,
         logStartOffset: log.logStartOffset,
-        purgedOffset: log.compaction.purgedOffset
+        ...log.compaction.purgeCheckpoint
       })
     }
     try {
@@ -560,6 +560,6 @@ function durableOffsets(log: PartitionLog): LoadHints {
     logStartOffset: log.savedLogStart,
     highWatermark,
     cleanedOffset: Math.min(offsets.cleanedOffset, highWatermark),
-    purgedOffset: log.compaction.purgedOffset
+    ...log.compaction.purgeCheckpoint
   }
 }

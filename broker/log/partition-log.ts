@@ -605,7 +605,7 @@ export class PartitionLog {
       }
       await this.#restartAt(start)
       if (hasRecords) await endClear(this.#deps, start)
-      await this.compaction.savePurgedOffset(purgedOffset)
+      await this.compaction.inheritPurgedOffset(purgedOffset)
     })
   }
 

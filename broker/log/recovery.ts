@@ -62,6 +62,8 @@ export interface LoadedLog {
   readonly cleanedOffset: number
   /** See `LogCompaction.purgedOffset`. */
   readonly purgedOffset: number
+  /** See `LogCompaction.repairedOffset`. */
+  readonly repairedOffset: number
   /** True if the log was loaded from a summary and its files have not been checked yet. */
   readonly isUnconfirmed?: boolean
   /** True if the directory entry of an empty active segment may not be durable. The first flush syncs the directory. */
@@ -99,7 +101,8 @@ export async function createLog(deps: LoadDependencies, config: LogConfig): Prom
     logStartOffset: 0,
     highWatermark: 0,
     cleanedOffset: -1,
-    purgedOffset: -1
+    purgedOffset: -1,
+    repairedOffset: -1
   }
 }
 
@@ -113,7 +116,7 @@ export function loadLogFromSummary(
   offsets: LogOffsets,
   summary: LogSummary
 ): LoadedLog | undefined {
-  const { cleanedOffset, highWatermark, logStartOffset, purgedOffset, recoveryPoint: end } = offsets
+  const { cleanedOffset, highWatermark, logStartOffset, purgedOffset, recoveryPoint: end, repairedOffset } = offsets
   const producers = new ProducerState()
   if (
     summary.segments.at(-1)?.nextOffset !== end ||
@@ -139,6 +142,7 @@ export function loadLogFromSummary(
     highWatermark,
     cleanedOffset,
     purgedOffset,
+    repairedOffset,
     isUnconfirmed: true
   }
 }
@@ -209,6 +213,7 @@ async function load(
     highWatermark: hints.highWatermark,
     cleanedOffset,
     purgedOffset: hints.purgedOffset,
+    repairedOffset: hints.repairedOffset,
     isDirectoryDirty: !hints.clean && isAsCheckpointed
   }
 }

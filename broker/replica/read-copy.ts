@@ -9,7 +9,7 @@ import type { PartitionLog } from '../log/partition-log.ts'
 import type { CopyRequest } from '../log/repair/segment-repair.ts'
 
 const COPY_BYTES = 512 * 1024
-const NO_COPY: ReadCopyResponse = { found: false, batches: new Uint8Array(0) }
+const NO_COPY: ReadCopyResponse = { found: false, batches: new Uint8Array(0), compactionChecked: true }
 
 /** Reads the requested range if this replica has an intact copy. Rejects with a WeirError if the log is not open. */
 export async function readCopy(log: PartitionLog | undefined, request: CopyRequest): Promise<ReadCopyResponse> {
@@ -17,13 +17,16 @@ export async function readCopy(log: PartitionLog | undefined, request: CopyReque
   if (log.compaction.appliedOffset < request.minCleanedOffset) return NO_COPY
   try {
     const { endOffset, offset } = request
-    const { bytes } = await log.read({ offset, endOffset, maxBytes: COPY_BYTES, atLeastOneBatch: true })
+    const read = () => log.read({ offset, endOffset, maxBytes: COPY_BYTES, atLeastOneBatch: true })
+    const first = await read()
+    // Confirm an empty result, because a read also returns nothing if compaction deletes its file in the meantime.
+    const { bytes } = first.bytes.length > 0 ? first : await read()
     // Check this after the read, because a compaction pass may have finished in the meantime.
     const mayLackTombstones = log.compaction.purgedOffset > (request.maxPurgedOffset ?? Infinity)
     if (mayLackTombstones && !hasEveryRecord(bytes, offset)) return NO_COPY
     // Check the range again, in case it was deleted or truncated during the read. The caller would take an empty result
     // to mean that compaction had removed the records.
-    return hasRange(log, request) ? { found: true, batches: bytes } : NO_COPY
+    return hasRange(log, request) ? { found: true, batches: bytes, compactionChecked: true } : NO_COPY
   } catch (error) {
     if (error instanceof CorruptRangeError) return NO_COPY
     throw error

@@ -136,8 +136,8 @@ export class Repairs {
     for (const brokerId of this.#deps.peersOf(topicId, partition)) {
       if (unresponsive.has(brokerId) || this.#closed) continue
       try {
-        const { batches, found } = await this.#deps.readCopy(brokerId, { topicId, partition, ...request })
-        if (found) return batches
+        const copy = await this.#deps.readCopy(brokerId, { topicId, partition, ...request })
+        if (copy.found && (copy.compactionChecked || request.minCleanedOffset === 0)) return copy.batches
       } catch (error) {
         if (!(error instanceof WeirError)) throw error
         unresponsive.add(brokerId)

@@ -11,6 +11,8 @@ export const CLEANED_OFFSETS_FILE = 'cleaner-offset-checkpoint'
  * markers may have been removed.
  */
 export const PURGED_OFFSETS_FILE = 'purged-offset-checkpoint'
+/** Like `PURGED_OFFSETS_FILE`, but for the tombstones and markers that a repair may have removed. */
+export const REPAIRED_OFFSETS_FILE = 'repaired-offset-checkpoint'
 /** Written during a clean shutdown and deleted at the next startup. */
 export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
 /** Stores a summary of every log. It is valid only if the same broker process also wrote the clean-shutdown file. */

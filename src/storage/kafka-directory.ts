@@ -3,7 +3,13 @@
 
 import { weirError } from '../base/error-code.ts'
 import type { Disk } from '../ports.ts'
-import { LOG_SUMMARIES_FILE, parsePartitionDir, PURGED_OFFSETS_FILE, RESERVE_FILE } from './file-names.ts'
+import {
+  LOG_SUMMARIES_FILE,
+  parsePartitionDir,
+  PURGED_OFFSETS_FILE,
+  REPAIRED_OFFSETS_FILE,
+  RESERVE_FILE
+} from './file-names.ts'
 import { IDENTITY_FILE } from './properties.ts'
 import { readSmallFile } from './small-file.ts'
 
@@ -12,7 +18,12 @@ const QUORUM_STATE_FILE = `${METADATA_TOPIC}-0/quorum-state`
 const BOOTSTRAP_FILE = 'bootstrap.checkpoint'
 /** Java starts every properties file with a date comment, such as `#Sat Dec 26 12:58:35 UTC 2026`. */
 const JAVA_DATE_COMMENT = /^#\w{3} \w{3} \d\d \d\d:\d\d:\d\d \S+ \d{4}\r?$/m
-const WEIR_ONLY_FILES: ReadonlySet<string> = new Set([RESERVE_FILE, LOG_SUMMARIES_FILE, PURGED_OFFSETS_FILE])
+const WEIR_ONLY_FILES: ReadonlySet<string> = new Set([
+  RESERVE_FILE,
+  LOG_SUMMARIES_FILE,
+  PURGED_OFFSETS_FILE,
+  REPAIRED_OFFSETS_FILE
+])
 
 /**
  * Rejects with WeirError KAFKA_STORAGE_ERROR if `dir` belongs to Kafka, and with DiskError on an I/O failure. Does not

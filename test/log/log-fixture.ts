@@ -40,7 +40,8 @@ export const UNCLEAN: LoadHints = {
   logStartOffset: 0,
   highWatermark: 0,
   cleanedOffset: -1,
-  purgedOffset: -1
+  purgedOffset: -1,
+  repairedOffset: -1
 }
 export const CLEAN: LoadHints = { ...UNCLEAN, clean: true }
 

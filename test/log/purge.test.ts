@@ -3,113 +3,26 @@
 import { expect } from 'chai'
 
 import { Flusher } from '../../broker/log/flusher.ts'
-import { CorruptRangeError } from '../../broker/log/segment/corruption.ts'
-import type { PartitionLog, PartitionLogDependencies } from '../../broker/log/partition-log.ts'
-import type { FetchCopy } from '../../broker/log/repair/segment-repair.ts'
-import { abortedIn } from '../../broker/replica/committed-batches.ts'
-import { readCopy } from '../../broker/replica/read-copy.ts'
+import type { PartitionLog } from '../../broker/log/partition-log.ts'
 import { deferred, noop } from '../../src/base/async.ts'
 import { DiskError } from '../../src/ports.ts'
-import { deleteHorizonMs, isControl } from '../../src/records/batch.ts'
-import { buildBatch, buildControlBatch, type BatchOptions } from '../../src/records/builder.ts'
+import { deleteHorizonMs } from '../../src/records/batch.ts'
 import { filterBatch } from '../../src/records/filter-batch.ts'
-import { markerAt, recordsOf } from '../../src/records/record.ts'
-import { clearMarkerName, LOG_SUFFIX, offsetFileName, PURGED_OFFSETS_FILE } from '../../src/storage/file-names.ts'
+import { clearMarkerName, PURGED_OFFSETS_FILE } from '../../src/storage/file-names.ts'
 import { CrashingDisk, NEVER } from '../support/crashing-disk.ts'
-import { failureOf } from '../support/failures.ts'
+import { cleanerOf, CONFIG, createDataDirFixture, orders, readAll, split } from './log-fixture.ts'
 import {
-  cleanerOf,
-  CONFIG,
-  createDataDirFixture,
-  createLogFixture,
-  orders,
-  readAll,
-  split,
-  type LogFixture
-} from './log-fixture.ts'
-import { concat, DIR } from './samples.ts'
-
-const RETENTION_MS = 1_000
-const COMPACTION = { minDirtyRatio: 0, minLagMs: 0, maxLagMs: 0, deleteRetentionMs: RETENTION_MS }
-const LIMITS = { mapBytesMax: 2 ** 16, ioBytesPerSecond: Infinity, minFreeBytes: 0 }
-
-function record(key: string, value: string | null, options: BatchOptions = {}): Uint8Array {
-  return buildBatch(
-    [{ key: Buffer.from(key), value: value === null ? null : Buffer.from(value), headers: [], timestamp: 1 }],
-    options
-  )
-}
-
-const inTransaction = (producerEpoch: number, baseSequence: number) => ({
-  producerId: 7,
-  producerEpoch,
-  baseSequence,
-  transactional: true
-})
-const marker = (type: 'ABORT' | 'COMMIT', producerEpoch: number) =>
-  buildControlBatch({ type, producerId: 7, producerEpoch, coordinatorEpoch: 0, timestamp: 1 })
-
-/** Lists the record keys (with `!` after a tombstone) and the marker types in a log. */
-async function contentOf(log: PartitionLog): Promise<string> {
-  return split(await readAll(log))
-    .flatMap((batch) =>
-      isControl(batch, 0)
-        ? [markerAt(batch, 0)!.type]
-        : [...recordsOf(batch, 0)].map(
-            ({ key, value }) => `${Buffer.from(key!).toString()}${value === null ? '!' : ''}`
-          )
-    )
-    .filter((word) => word !== 'filler')
-    .join(' ')
-}
-
-function copyFrom(peer: PartitionLog): FetchCopy {
-  return async (request) => {
-    const copy = await readCopy(peer, request)
-    return copy.found ? copy.batches : undefined
-  }
-}
-
-/** Appends a record, seals the active segment and compacts the whole log. */
-async function pass(log: PartitionLog, fixture: Pick<LogFixture, 'disk' | 'time'>): Promise<void> {
-  log.append(record('filler', ''), 0)
-  log.sealOverdue()
-  await log.flushNow()
-  log.setHighWatermark(log.logEndOffset)
-  await log.compaction.run(
-    cleanerOf({ disk: fixture.disk, clock: fixture.time, timers: fixture.time }).cleaning,
-    LIMITS
-  )
-}
-
-async function filled(batches: readonly Uint8Array[], deps: Partial<PartitionLogDependencies> = {}) {
-  const fixture = await createLogFixture(deps)
-  const log = await fixture.open({}, { compaction: COMPACTION })
-  for (const batch of [record('first', ''), ...batches]) expect(log.append(batch, 0).ok).to.equal(true)
-  const passAfter = async (ms: number) => {
-    await fixture.time.advance(ms)
-    await pass(log, fixture)
-    return contentOf(log)
-  }
-  return { fixture, log, passAfter }
-}
-
-/** Returns an uncompacted log with two segments, in which the first batch of the second segment is corrupt. */
-async function corruptAfter(sealed: readonly Uint8Array[], active: readonly Uint8Array[]): Promise<PartitionLog> {
-  const { fixture, log: before } = await filled(sealed)
-  const path = `${DIR}/${offsetFileName(before.logEndOffset, LOG_SUFFIX)}`
-  before.sealOverdue()
-  for (const batch of active) before.append(batch, 0)
-  await before.flushNow()
-  await before.close()
-  const bytes = fixture.disk.copyOf(path)
-  bytes[65]! ^= 1
-  fixture.disk.put(path, bytes)
-  const offsets = { recoveryPoint: before.logEndOffset, highWatermark: before.logEndOffset }
-  const log = await fixture.open({ clean: true, ...offsets }, { compaction: COMPACTION })
-  await failureOf(readAll(log))
-  return log
-}
+  COMPACTION,
+  contentOf,
+  filled,
+  inTransaction,
+  LIMITS,
+  marker,
+  pass,
+  record,
+  RETENTION_MS
+} from './purge-fixture.ts'
+import { concat } from './samples.ts'
 
 describe('purging tombstones and markers', () => {
   it('keeps a marker for delete.retention.ms after the pass that removed its last record', async () => {
@@ -199,119 +112,6 @@ describe('purging tombstones and markers', () => {
     )
     await passAfter(0)
     expect(await passAfter(RETENTION_MS)).to.equal('')
-  })
-
-  it('keeps a key deleted when a repair copies its value from a replica that is one pass behind', async () => {
-    const batches = () => [record('a', '1'), record('a', null)]
-    const { log: peer } = await filled(batches())
-    const { fixture, log: before, passAfter } = await filled(batches())
-    expect(await passAfter(0)).to.equal('first a!')
-    await before.close()
-    const path = `${DIR}/00000000000000000000.log`
-    const bytes = fixture.disk.copyOf(path)
-    bytes[record('first', '').length + 65]! ^= 1
-    fixture.disk.put(path, bytes)
-    const offsets = { recoveryPoint: 4, highWatermark: 4, cleanedOffset: 4, purgedOffset: 0 }
-    const log = await fixture.open({ clean: true, ...offsets }, { compaction: COMPACTION })
-    await failureOf(readAll(log))
-    await log.repairer.repair(log.corruptRanges[0]!, copyFrom(peer))
-    expect(await contentOf(log)).to.equal('first a a!')
-    await pass(log, fixture)
-    await fixture.time.advance(RETENTION_MS)
-    await pass(log, fixture)
-    expect(await contentOf(log)).to.equal('first')
-  })
-
-  it('does not repair from a replica that still has the records of a purged marker or tombstone', async () => {
-    const batches = () => [
-      record('secret', '1', inTransaction(0, 0)),
-      marker('ABORT', 0),
-      record('b', '1', inTransaction(0, 1)),
-      marker('COMMIT', 0)
-    ]
-    const peer = await filled(batches())
-    const { fixture, log: before, passAfter } = await filled(batches())
-    await passAfter(0)
-    expect(await passAfter(RETENTION_MS)).to.equal('first b COMMIT')
-    await before.close()
-    const path = `${DIR}/00000000000000000000.log`
-    const bytes = fixture.disk.copyOf(path)
-    bytes[record('first', '').length + 65]! ^= 1
-    fixture.disk.put(path, bytes)
-    const offsets = { recoveryPoint: 7, highWatermark: 7, cleanedOffset: 7, purgedOffset: 3 }
-    const log = await fixture.open({ clean: true, ...offsets }, { compaction: COMPACTION })
-    await failureOf(readAll(log))
-    const repair = () => log.repairer.repair(log.corruptRanges[0]!, copyFrom(peer.log))
-    expect(await failureOf(repair())).to.be.instanceOf(CorruptRangeError)
-    await peer.passAfter(0)
-    await repair()
-    expect(await contentOf(log)).to.equal('first ABORT b COMMIT')
-  })
-
-  for (const [what, deleted, deletion] of [
-    ['tombstone', () => record('a', '1'), () => record('a', null)],
-    ['abort marker', () => record('a', '1', inTransaction(0, 0)), () => marker('ABORT', 0)]
-  ] as const) {
-    it(`removes the records of a corrupt ${what} that the other replica has already purged`, async () => {
-      const rest = () => [
-        deletion(),
-        record('b', '1', inTransaction(0, what === 'tombstone' ? 0 : 1)),
-        marker('COMMIT', 0)
-      ]
-      const peer = await filled([deleted(), ...rest()])
-      await peer.passAfter(0)
-      expect(await peer.passAfter(RETENTION_MS)).to.equal('first b COMMIT')
-      const log = await corruptAfter([deleted()], rest())
-      const repairWithout = (offset: number) =>
-        log.repairer.repair(log.corruptRanges[0]!, async (request) =>
-          request.offset === offset ? undefined : copyFrom(peer.log)(request)
-        )
-      // A failed attempt must neither drop the corrupt batch nor make the log appear compacted.
-      expect(await failureOf(repairWithout(0))).to.be.instanceOf(CorruptRangeError)
-      expect([log.corruptRanges.length, log.compaction.appliedOffset]).to.deep.equal([1, 0])
-      await repairWithout(-1)
-      expect(await contentOf(log)).to.equal('first b COMMIT')
-      expect(log.compaction.purgedOffset).to.equal(3)
-    })
-  }
-
-  it('resumes an interrupted repair after the segments that it has already replaced', async () => {
-    const rest = () => [record('a', null), record('b', '1')]
-    const peer = await filled([record('a', '1'), ...rest()])
-    await peer.passAfter(0)
-    await peer.passAfter(RETENTION_MS)
-    const log = await corruptAfter([record('a', '1')], rest())
-    const range = log.corruptRanges[0]!
-    const repairUnless = (isUnavailable: (offset: number) => boolean) =>
-      log.repairer.repair(range, async (request) =>
-        isUnavailable(request.offset) ? undefined : copyFrom(peer.log)(request)
-      )
-    expect(await failureOf(repairUnless(() => log.compaction.purgedOffset > 0))).to.be.instanceOf(CorruptRangeError)
-    expect([log.corruptRanges.length, log.compaction.purgedOffset]).to.deep.equal([1, 2])
-    await repairUnless((offset) => offset < 2)
-    expect([await contentOf(log), log.compaction.purgedOffset]).to.deep.equal(['first b', 3])
-  })
-
-  // A Kafka client would drop the producer's committed records while it waits for the abort marker.
-  it('does not list an aborted transaction for Kafka clients after a repair has removed its marker', async () => {
-    const aborted = () => record('a', '1', inTransaction(0, 0))
-    const rest = () => [marker('ABORT', 0), record('b', '1', inTransaction(0, 1)), marker('COMMIT', 0)]
-    const peer = await filled([aborted(), ...rest()])
-    await peer.passAfter(0)
-    await peer.passAfter(RETENTION_MS)
-    const log = await corruptAfter([aborted()], rest())
-    await log.repairer.repair(log.corruptRanges[0]!, copyFrom(peer.log))
-    expect(abortedIn([await readAll(log)], log.aborted.within(0, Infinity))).to.deep.equal([])
-  })
-
-  it('offers a copy that needs all tombstones only if no record is missing from it', async () => {
-    const { log, passAfter } = await filled([record('a', '1'), record('a', null), record('b', '1'), record('c', null)])
-    const isOffered = async (offset: number, endOffset: number) =>
-      (await readCopy(log, { offset, endOffset, leaderEpoch: 0, minCleanedOffset: 0, maxPurgedOffset: offset })).found
-    await passAfter(0)
-    expect(await isOffered(1, 4)).to.equal(true)
-    expect(await passAfter(RETENTION_MS)).to.equal('first b')
-    expect([await isOffered(2, 3), await isOffered(2, 4), await isOffered(3, 4)]).to.deep.equal([false, false, true])
   })
 
   it('lowers its purged offset when the log is cleared to copy from a leader that has purged less', async () => {

@@ -82,6 +82,7 @@ export class LogCompaction {
   readonly #producers: ProducerState
   #cleanedOffset: number
   #purgedOffset: number
+  #repairedOffset: number
   #pass: AbortController | undefined
   #failure = ''
   /**
@@ -95,7 +96,7 @@ export class LogCompaction {
     log: CompactedLog,
     segments: SegmentList,
     producers: ProducerState,
-    offsets: Pick<LogOffsets, 'cleanedOffset' | 'purgedOffset'>
+    offsets: Pick<LogOffsets, 'cleanedOffset' | 'purgedOffset' | 'repairedOffset'>
   ) {
     this.#deps = deps
     this.#log = log
@@ -103,6 +104,7 @@ export class LogCompaction {
     this.#producers = producers
     this.#cleanedOffset = offsets.cleanedOffset
     this.#purgedOffset = offsets.purgedOffset
+    this.#repairedOffset = offsets.repairedOffset
     this.configChanged()
   }
 
@@ -111,12 +113,23 @@ export class LogCompaction {
     return this.#cleanedOffset
   }
   /**
-   * Tombstones and transaction markers before this offset may have been purged by compaction. A follower inherits the
-   * value when it copies the leader's log. A replica whose log ends before this offset cannot resume replicating from
-   * this log. The value is -1 if compaction was never enabled for the topic.
+   * Tombstones and transaction markers before this offset may have been purged by compaction or a repair. A follower
+   * inherits the value when it copies the leader's log. A replica whose log ends before this offset cannot resume
+   * replicating from this log. The value is -1 if compaction was never enabled for the topic.
    */
   get purgedOffset(): number {
-    return this.#purgedOffset
+    return Math.max(this.#purgedOffset, this.#repairedOffset)
+  }
+  /**
+   * A repair may have removed tombstones and markers before this offset. The value is -1 if none has. It is saved before
+   * the repair starts, so it does not prove that the records they apply to are gone.
+   */
+  get repairedOffset(): number {
+    return this.#repairedOffset
+  }
+  /** The two parts of `purgedOffset`, which are checkpointed separately. */
+  get purgeCheckpoint(): Pick<LogOffsets, 'purgedOffset' | 'repairedOffset'> {
+    return { purgedOffset: this.#purgedOffset, repairedOffset: this.#repairedOffset }
   }
   /** The records that the tombstones and abort markers before this offset apply to are no longer in the log. */
   get appliedOffset(): number {
@@ -204,8 +217,21 @@ export class LogCompaction {
     this.#purgedOffset = Math.max(this.#purgedOffset, 0)
   }
 
-  /** Sets `purgedOffset` synchronously and resolves once the new value is durable. Rejects with DiskError. */
-  savePurgedOffset(offset: number): Promise<void> {
+  /** Adopts the leader's `purgedOffset` for an empty log, and resolves once it is durable. Rejects with DiskError. */
+  inheritPurgedOffset(offset: number): Promise<void> {
+    this.#repairedOffset = -1
+    return this.#savePurgedOffset(offset)
+  }
+
+  /** Raises `repairedOffset` synchronously and resolves once the new value is durable. Rejects with DiskError. */
+  raiseRepairedOffset(offset: number): Promise<void> {
+    this.#repairedOffset = Math.max(this.#repairedOffset, offset)
+    this.#deps.onChange()
+    return this.#deps.saveCheckpoints()
+  }
+
+  /** Sets the purged offset synchronously and resolves once the new value is durable. Rejects with DiskError. */
+  #savePurgedOffset(offset: number): Promise<void> {
     this.#purgedOffset = offset
     this.#deps.onChange()
     return this.#deps.saveCheckpoints()
@@ -229,6 +255,7 @@ export class LogCompaction {
    */
   capPurgedOffset(logEndOffset: number): void {
     this.#purgedOffset = Math.min(this.#purgedOffset, logEndOffset)
+    this.#repairedOffset = Math.min(this.#repairedOffset, logEndOffset)
   }
 
   /** Aborts the running pass, if any. The promise returned by `run` resolves shortly afterwards. */
@@ -332,7 +359,7 @@ export class LogCompaction {
     // A follower may have subscribed during the rewrite. Abort if that follower still needs the purged records. A
     // follower that subscribes later sees the new `purgedOffset`.
     if (purgedOffset > this.purgeLimit()) this.abort()
-    if (purgedOffset > 0 && !signal.aborted) await this.savePurgedOffset(Math.max(this.#purgedOffset, purgedOffset))
+    if (purgedOffset > 0 && !signal.aborted) await this.#savePurgedOffset(Math.max(this.#purgedOffset, purgedOffset))
     const sizeBytes = await this.replace(
       group,
       () => !signal.aborted,

@@ -1,5 +1,5 @@
 // Reads and writes the checkpoint files of a data directory. There is one file each for the recovery points, log start
-// offsets, high watermarks, cleaned offsets and purged offsets of all logs.
+// offsets, high watermarks, and the cleaned, purged and repaired offsets of all logs.
 //
 // A recovery point on disk must never exceed the durable part of the log, or recovery would trust unsynced data. This
 // module therefore tracks an upper bound for each recovery point on disk, and a truncation waits until that bound has
@@ -13,7 +13,8 @@ import {
   LOG_STARTS_FILE,
   partitionDirName,
   PURGED_OFFSETS_FILE,
-  RECOVERY_POINTS_FILE
+  RECOVERY_POINTS_FILE,
+  REPAIRED_OFFSETS_FILE
 } from '../../../src/storage/file-names.ts'
 import { readSmallFile, writeSmallFile } from '../../../src/storage/small-file.ts'
 
@@ -25,6 +26,8 @@ export interface LogOffsets {
   readonly cleanedOffset: number
   /** See `LogCompaction.purgedOffset`. */
   readonly purgedOffset: number
+  /** See `LogCompaction.repairedOffset`. */
+  readonly repairedOffset: number
 }
 
 export interface PartitionOffsets extends LogOffsets {
@@ -37,7 +40,8 @@ const NO_OFFSETS: LogOffsets = {
   logStartOffset: 0,
   highWatermark: 0,
   cleanedOffset: -1,
-  purgedOffset: -1
+  purgedOffset: -1,
+  repairedOffset: -1
 }
 
 /** The checkpoint files, in the order in which they are written. */
@@ -46,6 +50,7 @@ const FILES = [
   ['recoveryPoint', RECOVERY_POINTS_FILE],
   ['highWatermark', HIGH_WATERMARKS_FILE],
   ['purgedOffset', PURGED_OFFSETS_FILE],
+  ['repairedOffset', REPAIRED_OFFSETS_FILE],
   ['cleanedOffset', CLEANED_OFFSETS_FILE]
 ] as const
 
@@ -120,7 +125,8 @@ export class Checkpoints {
   distrustPurgedOffsets(): void {
     for (const [name, offsets] of this.#offsets) {
       const { cleanedOffset, purgedOffset } = offsets
-      this.set(name, { ...offsets, purgedOffset: cleanedOffset < 0 ? -1 : Math.max(purgedOffset, cleanedOffset) })
+      if (cleanedOffset < 0) this.set(name, { ...offsets, purgedOffset: -1, repairedOffset: -1 })
+      else this.set(name, { ...offsets, purgedOffset: Math.max(purgedOffset, cleanedOffset) })
     }
   }
 

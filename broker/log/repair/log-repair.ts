@@ -61,22 +61,35 @@ export class LogRepairer {
       await this.#repairOf(segment, range, fetch).run(range)
     } catch (error) {
       const hasNoCopy = error instanceof CorruptRangeError && error.range === range
-      const fetchCompacted: FetchCopy = (request) =>
-        fetch({ ...request, minCleanedOffset: Math.max(request.minCleanedOffset, range.to.offset) })
       if (!hasNoCopy || !(await this.#hasCompactedCopy(range, fetch))) throw error
-      await log.compaction.runInsteadOfPass(() => this.#replaceThrough(range, fetchCompacted))
+      await this.#repairFromCompactedCopy(segment, range, fetch)
     }
   }
 
-  /** Resolves with true if another replica has compacted the range, but this one has not. */
+  /** Repairs a range with a copy that may lack tombstones and markers that this log has not purged. */
+  async #repairFromCompactedCopy(segment: Segment, range: CorruptRange, fetch: FetchCopy): Promise<void> {
+    const { compaction } = this.#log
+    const endOffset = range.to.offset
+    // If a follower still needs them, wait until the controller has moved leadership to an intact replica. That leader
+    // rebuilds the follower.
+    if (!this.#isCorrupt(range) || compaction.purgeLimit() < endOffset) return
+    await compaction.raiseRepairedOffset(endOffset)
+    if (compaction.appliedOffset >= endOffset) await this.#repairOf(segment, range, fetch).run(range)
+    else await compaction.runInsteadOfPass(() => this.#replaceThrough(range, fetch))
+  }
+
+  #isCorrupt(range: CorruptRange): boolean {
+    return this.#log.segments.all.some(({ corruptRanges }) => corruptRanges.includes(range))
+  }
+
+  /** Resolves with true if another replica has compacted the range, and everything that this log has purged. */
   async #hasCompactedCopy({ from, to }: CorruptRange, fetch: FetchCopy): Promise<boolean> {
     const { compaction, epochs, logStartOffset } = this.#log
-    if (compaction.appliedOffset >= to.offset) return false
     const copy = await fetch({
       offset: Math.max(from.offset, logStartOffset),
       endOffset: to.offset,
       leaderEpoch: epochs.epochAt(to.offset - 1),
-      minCleanedOffset: to.offset
+      minCleanedOffset: Math.max(to.offset, compaction.purgedOffset)
     })
     return copy !== undefined
   }
@@ -87,11 +100,10 @@ export class LogRepairer {
    * interruption never leaves a record without its tombstone.
    */
   async #replaceThrough(range: CorruptRange, fetch: FetchCopy): Promise<void> {
-    const { compaction, logStartOffset, segments } = this.#log
-    const isCorrupt = () => segments.all.some(({ corruptRanges }) => corruptRanges.includes(range))
+    const { logStartOffset, segments } = this.#log
     const startOffset = Math.max(range.replacedOffset ?? 0, logStartOffset)
     for (const segment of segments.all.filter(({ nextOffset }) => nextOffset > startOffset)) {
-      if (!isCorrupt() || !segments.all.includes(segment)) return
+      if (!this.#isCorrupt(range) || !segments.all.includes(segment)) return
       try {
         await this.#repairOf(segment, range, fetch).replaceThrough(range)
       } catch (error) {
@@ -101,8 +113,6 @@ export class LogRepairer {
       }
       if (segments.all.includes(segment)) return
       range.replacedOffset = Math.min(segment.nextOffset, range.to.offset)
-      // Raise the purged offset only now, because other replicas take it as proof that the deleted records are gone.
-      await compaction.savePurgedOffset(Math.max(compaction.purgedOffset, range.replacedOffset))
     }
   }
 

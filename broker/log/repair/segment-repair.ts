@@ -28,8 +28,8 @@ export interface CopyRequest {
    */
   readonly minCleanedOffset: number
   /**
-   * If set, the copy must have all tombstones and markers from this offset onward, because this log still has the
-   * records that they apply to.
+   * If set, the copy must have all tombstones and markers from this offset onward, because this log or a follower
+   * may still have the records that they apply to.
    */
   readonly maxPurgedOffset?: number | undefined
 }
@@ -60,11 +60,11 @@ export class SegmentRepair {
   readonly #segment: Segment
   readonly #log: SegmentRepairDependencies
   readonly #fetch: FetchCopy
-  /** The log's `appliedOffset` before this repair lowered it. */
-  readonly #appliedOffset: number
+  /** A copy may lack the tombstones and markers before this offset. It is read before the repair lowers it. */
+  readonly #maxPurgedOffset: number
 
   constructor(segment: Segment, log: SegmentRepairDependencies, fetch: FetchCopy) {
-    this.#appliedOffset = log.compaction.appliedOffset
+    this.#maxPurgedOffset = Math.min(log.compaction.appliedOffset, log.compaction.purgedOffset)
     this.#segment = segment
     this.#log = log
     this.#fetch = fetch
@@ -147,12 +147,12 @@ export class SegmentRepair {
     const { compaction, epochs, logStartOffset } = this.#log
     const endOffset = range.to.offset
     const leaderEpoch = epochs.epochAt(endOffset - 1)
-    const needsTombstones = !isPrefix && this.#appliedOffset < endOffset
+    const needsTombstones = !isPrefix && this.#maxPurgedOffset < endOffset
     let nextOffset = range.from.offset
     while (Math.max(nextOffset, logStartOffset) < endOffset) {
       const offset = Math.max(nextOffset, logStartOffset)
       const minCleanedOffset = offset < compaction.purgedOffset ? compaction.purgedOffset : 0
-      const maxPurgedOffset = needsTombstones ? Math.max(offset, this.#appliedOffset) : undefined
+      const maxPurgedOffset = needsTombstones ? Math.max(offset, this.#maxPurgedOffset) : undefined
       const bytes = await this.#fetch({ offset, endOffset, leaderEpoch, minCleanedOffset, maxPurgedOffset })
       if (bytes === undefined) throw new CorruptRangeError(range)
       if (bytes.length === 0) break

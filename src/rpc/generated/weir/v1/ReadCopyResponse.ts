@@ -4,9 +4,11 @@
 export interface ReadCopyResponse {
   'found'?: (boolean);
   'batches'?: (Buffer | Uint8Array | string);
+  'compactionChecked'?: (boolean);
 }
 
 export interface ReadCopyResponse__Output {
   'found': (boolean);
   'batches': (Buffer);
+  'compactionChecked': (boolean);
 }
