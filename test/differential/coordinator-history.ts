@@ -279,12 +279,13 @@ function batchIn(request: Struct): Struct {
   return { ...decodeBatches(partition!['records'] as Uint8Array)[0], place }
 }
 
-/** Returns the producer's earlier batches for the same partition whose response had the error code `error`. */
-function earlierBatches({ history, request }: Difference, error: ErrorName): Struct[] {
+/** Returns the producer's earlier batches for the same partition whose response had one of `errors`. */
+function earlierBatches({ history, request }: Difference, ...errors: ErrorName[]): Struct[] {
   const now = batchIn(request)
   return callsOf(history, 'Produce')
-    .filter(({ response }) => errorAt(structsIn(response)) === error)
-    .map((call) => batchIn(call.request))
+    .flatMap((call, order): Struct[] =>
+      errors.some((error) => errorAt(structsIn(call.response)) === error) ? [{ ...batchIn(call.request), order }] : []
+    )
     .filter(({ place, producerId }) => place === now['place'] && producerId === now['producerId'])
 }
 
@@ -315,12 +316,23 @@ export function followsRejectedEpoch(one: Difference): boolean {
   )
 }
 
-/** True if the batch has the next sequence number, and the last successful request was a retry of an earlier batch. */
+/**
+ * True if the batch has the next sequence number, and an earlier batch was retried since the last one was stored. The
+ * retry either succeeded, or was rejected because its transaction had ended.
+ */
 export function followsDuplicate(one: Difference): boolean {
   const sequences = acceptedSequences(one)
+  const { baseSequence, producerEpoch } = batchIn(one.request)
+  const accepted = earlierBatches(one, 'NONE').filter((batch) => batch['producerEpoch'] === producerEpoch)
+  const lastStored = accepted[sequences.indexOf(Math.max(...sequences))]
   return (
-    sequences.slice(0, -1).includes(sequences.at(-1)!) &&
-    batchIn(one.request)['baseSequence'] === Math.max(...sequences) + 1
+    baseSequence === Math.max(...sequences) + 1 &&
+    earlierBatches(one, 'NONE', 'INVALID_TXN_STATE', 'TRANSACTION_ABORTABLE').some(
+      (batch) =>
+        Number(batch['order']) > Number(lastStored!['order']) &&
+        batch['producerEpoch'] === producerEpoch &&
+        sequences.includes(Number(batch['baseSequence']))
+    )
   )
 }
 
