@@ -107,15 +107,16 @@ export class CompactedTopic {
     } = this.#deps
     // Tombstones expire by the broker's wall clock, so a clock jump can remove them early.
     const clocksJump = weights.some(([fault]) => fault === 'clockJump')
+    const skew =
+      clocksJump || this.#deleteRetentionMs === 0 ? undefined : new CompactionSkew(this.#deps.cluster, COMPACTED_TOPIC)
     for (let round = 0; !isStopping(); round++) {
       const random = script.randomFor(`slow reader ${round}`)
       await world.sleep(200 + random.below(1_000))
       const beganMs = world.nowMs
-      const skew = new CompactionSkew(this.#deps.cluster.brokers, COMPACTED_TOPIC)
       const reading = await this.#readOnce(weir, 20 + random.below(400), skew)
       const isQuick = world.nowMs - beganMs < this.#deleteRetentionMs
       if (reading !== undefined)
-        this.history.check(reading, (offset) => isQuick && !clocksJump && !skew.affects(offset))
+        this.history.check(reading, (offset) => isQuick && skew?.affects(offset, this.#deleteRetentionMs) === false)
     }
     await weir.close()
   }
@@ -132,7 +133,7 @@ export class CompactedTopic {
   }
 
   /** Reads the whole topic once. Resolves with undefined if the read fails or the workload stops. */
-  async #readOnce(weir: Weir, pauseMs: number, skew: CompactionSkew): Promise<CompactedRead | undefined> {
+  async #readOnce(weir: Weir, pauseMs: number, skew: CompactionSkew | undefined): Promise<CompactedRead | undefined> {
     const {
       cluster: { world },
       isStopping,
@@ -145,9 +146,8 @@ export class CompactedTopic {
         until: 'end'
       })
       try {
-        skew.observeLeaders()
         const records = (await consumer.poll(300)).slice(0, RECORDS_AT_ONCE)
-        skew.observeLeaders()
+        skew?.observe(world.nowMs, records)
         if (records.length === 0 && consumer.finished) return reading
         for (const record of records) see(reading, record)
       } catch (error) {

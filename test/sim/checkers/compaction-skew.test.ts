@@ -2,48 +2,40 @@
 
 import { expect } from 'chai'
 
-import { setBaseOffset } from '../../../src/records/batch.ts'
 import { buildBatch } from '../../../src/records/builder.ts'
 import { CompactionSkew } from './compaction-skew.ts'
 import { ModelPartition } from './model-partition.ts'
 
-const OFFSETS = [0, 1, 2]
+const RETENTION_MS = 100
 
-/** Returns the affected offsets. `logs` lists the offsets on each broker, and `leaders` the successive leader ids. */
-function affected(logs: number[][], leaders: number[], corruptOffset?: number) {
-  const { brokers } = new ModelPartition()
-  for (const [index, offsets] of logs.entries()) {
-    for (const offset of offsets) {
-      const bytes = buildBatch([{ key: Buffer.from('k'), value: Buffer.from('v'), timestamp: 0, headers: [] }])
-      setBaseOffset(bytes, 0, offset)
-      if (index === 1 && offset === corruptOffset) bytes.fill(0xff, -8)
-      brokers[index]!.write(bytes)
-    }
+/**
+ * Broker 2 removes the only record at 1,000 ms. Each fetch is a time and a leader id, and the one from broker 1 returns
+ * the record.
+ */
+function isAffected(...fetches: [number, number][]) {
+  const cluster = new ModelPartition()
+  const skew = new CompactionSkew(cluster, 't')
+  for (const broker of cluster.brokers) {
+    broker.write(buildBatch([{ key: Buffer.from('k'), value: Buffer.from('v'), timestamp: 0, headers: [] }]))
   }
-  const skew = new CompactionSkew(brokers, 't')
-  for (const leader of leaders) {
-    for (const { id, replica } of brokers) replica.role = id === leader ? 'leader' : 'follower'
-    skew.observeLeaders()
+  skew.observe(1_000, [])
+  cluster.brokers[1].cutTo(0)
+  for (const [nowMs, leader] of fetches) {
+    for (const { id, replica } of cluster.brokers) replica.role = id === leader ? 'leader' : 'follower'
+    skew.observe(nowMs, leader === 1 ? [{ offset: 0 }] : [])
   }
-  return OFFSETS.filter((offset) => skew.affects(offset))
+  return skew.affects(0, RETENTION_MS)
 }
 
 describe('compaction skew', () => {
-  it('affects only the records that the next leader had already removed', () => {
-    expect(affected([OFFSETS, [0, 2]], [1, 2])).to.deep.equal([1])
+  it("affects a record only once the next leader's retention period has ended", () => {
+    expect(isAffected([1_090, 1], [1_099, 2])).to.equal(false)
+    expect(isAffected([1_090, 1], [1_100, 2])).to.equal(true)
   })
 
-  it('does not affect a read from a single leader', () => {
-    expect(affected([OFFSETS, [0, 2]], [1, 1])).to.deep.equal([])
-    expect(affected([OFFSETS, [0, 2]], [2, 2])).to.deep.equal([])
-  })
-
-  it('ignores a replica that was not a leader', () => {
-    expect(affected([OFFSETS, OFFSETS, [0, 2]], [1, 2])).to.deep.equal([])
-  })
-
-  it('does not count unreplicated or corrupt records as removed', () => {
-    expect(affected([OFFSETS, [0]], [1, 2])).to.deep.equal([])
-    expect(affected([OFFSETS, OFFSETS], [1, 2], 1)).to.deep.equal([])
+  it('ignores a replica that was not the leader after the record was read', () => {
+    expect(isAffected([1_200, 1])).to.equal(false)
+    expect(isAffected([1_200, 1], [1_210, 3])).to.equal(false)
+    expect(isAffected([1_200, 2], [1_210, 1])).to.equal(false)
   })
 })
