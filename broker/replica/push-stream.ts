@@ -97,6 +97,7 @@ export interface PushPolicy<Subscription extends PushSubscription = PushSubscrip
 interface SubscriptionEvents<Subscription extends PushSubscription> {
   appended(entry: SubscriptionState<Subscription>): void
   offsetsMoved(entry: SubscriptionState<Subscription>, isUrgent: boolean): void
+  followersReleased(entry: SubscriptionState<Subscription>): void
   lost(entry: SubscriptionState<Subscription>, code: number): void
 }
 
@@ -119,6 +120,9 @@ class SubscriptionState<Subscription extends PushSubscription> implements Watche
   }
   logStartMoved(): void {
     this.#events.offsetsMoved(this, true)
+  }
+  followersReleased(): void {
+    this.#events.followersReleased(this)
   }
   lost(code: number): void {
     this.#events.lost(this, code)
@@ -161,6 +165,9 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
       }),
       offsetsMoved: boundary.guard((entry, isUrgent) => {
         this.#offsetsMoved(entry, isUrgent)
+      }),
+      followersReleased: boundary.guard((entry) => {
+        if (policy.followsAppends) this.#end(entry, ErrorCode.UNKNOWN_LEADER_EPOCH)
       }),
       lost: boundary.guard((entry, code) => {
         this.#end(entry, code)

@@ -14,7 +14,8 @@ const NO_COPY: ReadCopyResponse = { found: false, batches: new Uint8Array(0), co
 /** Reads the requested range if this replica has an intact copy. Rejects with a WeirError if the log is not open. */
 export async function readCopy(log: PartitionLog | undefined, request: CopyRequest): Promise<ReadCopyResponse> {
   if (!hasRange(log, request)) return NO_COPY
-  if (log.compaction.appliedOffset < request.minCleanedOffset) return NO_COPY
+  // A replica that is being rebuilt has inherited its leader's offset, which proves nothing until it has copied that far.
+  if (Math.min(log.compaction.appliedOffset, log.logEndOffset) < request.minCleanedOffset) return NO_COPY
   try {
     const { endOffset, offset } = request
     const read = () => log.read({ offset, endOffset, maxBytes: COPY_BYTES, atLeastOneBatch: true })

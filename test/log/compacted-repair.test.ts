@@ -10,6 +10,7 @@ import { abortedIn } from '../../broker/replica/committed-batches.ts'
 import { readCopy } from '../../broker/replica/read-copy.ts'
 import { Repairs } from '../../broker/replica/repairs.ts'
 import { noop } from '../../src/base/async.ts'
+import { batchesIn } from '../../src/records/record.ts'
 import { LOG_SUFFIX, offsetFileName } from '../../src/storage/file-names.ts'
 import { CrashingDisk, NEVER } from '../support/crashing-disk.ts'
 import { failureOf } from '../support/failures.ts'
@@ -196,13 +197,15 @@ describe('repairing a compacted log', () => {
     for (const isCompacted of [false, true]) {
       const kind = isCompacted ? 'a compacted log' : 'an uncompacted log'
 
-      it(`waits while a follower needs the tombstone of ${kind}`, async () => {
+      it(`first releases the followers that need the tombstone of ${kind}`, async () => {
         const peer = await purgedPeer()
         const log = await (await (await corruptDataDir(isCompacted)).open()).open(request)
         log.compaction.purgeLimit = () => 2
         await repair(log, peer)
         expect([log.corruptRanges.length, log.compaction.purgedOffset]).to.deep.equal([1, 0])
-        log.compaction.purgeLimit = () => 3
+        log.compaction.releaseFollowers = (endOffset) => {
+          log.compaction.purgeLimit = () => endOffset
+        }
         await repair(log, peer)
         expect([await contentOf(log), log.compaction.purgedOffset]).to.deep.equal(['first b', 3])
       })
@@ -231,6 +234,42 @@ describe('repairing a compacted log', () => {
         }
       })
     }
+
+    it('does not offer an unfinished rebuild as a compacted copy', async () => {
+      const { log } = await filled([])
+      await log.compaction.raiseRepairedOffset(9)
+      await log.clearForCopy(3)
+      expect(log.compaction.purgedOffset).to.equal(3)
+      const isOffered = async () =>
+        (await readCopy(log, { offset: 0, endOffset: 1, leaderEpoch: 0, minCleanedOffset: 3 })).found
+      for (const key of 'ab') log.append(record(key, '1'), 0)
+      expect(await isOffered()).to.equal(false)
+      log.append(record('c', '1'), 0)
+      expect(await isOffered()).to.equal(true)
+    })
+
+    it('repairs two compacted ranges of one segment without copying the earlier batches', async () => {
+      const written = () => [record('a', null), record('b', '1'), record('c', '1'), record('d', null), record('e', '1')]
+      const peer = await filled(written())
+      await peer.passAfter(0)
+      await peer.passAfter(RETENTION_MS)
+      const { fixture, log: before, passAfter } = await filled(written())
+      await passAfter(0)
+      await before.close()
+      const path = `${DIR}/${offsetFileName(0, LOG_SUFFIX)}`
+      const bytes = fixture.disk.copyOf(path)
+      const positions = [...batchesIn(bytes)]
+      for (const offset of [1, 4]) bytes[positions[offset]! + 65]! ^= 1
+      fixture.disk.put(path, bytes)
+      const offsets = { recoveryPoint: 7, highWatermark: 7, cleanedOffset: 7, purgedOffset: 0 }
+      const log = await fixture.open({ clean: true, ...offsets }, { compaction: COMPACTION })
+      for (const offset of [1, 4])
+        await failureOf(Promise.resolve(log.read({ offset, endOffset: 7, maxBytes: 1, atLeastOneBatch: true })))
+      await log.repairer.repair(log.corruptRanges[0]!, async (copy) =>
+        copy.offset === 0 ? undefined : copyFrom(peer.log)(copy)
+      )
+      expect(await contentOf(log)).to.equal('first b c e')
+    })
 
     it('does not take the earlier batches from release 0.2, which ignores how far it must have compacted', async () => {
       const peer = await purgedPeer()

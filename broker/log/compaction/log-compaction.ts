@@ -90,6 +90,8 @@ export class LogCompaction {
    * sets this function.
    */
   purgeLimit: () => number = noLimit
+  /** Stops keeping tombstones for the out-of-sync followers before an offset. The `Partition` sets this function. */
+  releaseFollowers: ((endOffset: number) => void) | undefined
 
   constructor(
     deps: LogCompactionDependencies,

@@ -69,10 +69,13 @@ export class LogRepairer {
   /** Repairs a range with a copy that may lack tombstones and markers that this log has not purged. */
   async #repairFromCompactedCopy(segment: Segment, range: CorruptRange, fetch: FetchCopy): Promise<void> {
     const { compaction } = this.#log
-    const endOffset = range.to.offset
-    // If a follower still needs them, wait until the controller has moved leadership to an intact replica. That leader
-    // rebuilds the follower.
-    if (!this.#isCorrupt(range) || compaction.purgeLimit() < endOffset) return
+    if (!this.#isCorrupt(range)) return
+    // Rewriting a segment repairs all of its ranges, so cover the other compacted ones too.
+    const lastCompacted = segment.corruptRanges.findLast(({ to }) => to.offset <= compaction.appliedOffset)
+    const endOffset = Math.max(range.to.offset, lastCompacted?.to.offset ?? 0)
+    // A follower that still needs the tombstones cannot get past the corruption, so it is rebuilt after the repair.
+    compaction.releaseFollowers?.(endOffset)
+    if (compaction.purgeLimit() < endOffset) return
     await compaction.raiseRepairedOffset(endOffset)
     if (compaction.appliedOffset >= endOffset) await this.#repairOf(segment, range, fetch).run(range)
     else await compaction.runInsteadOfPass(() => this.#replaceThrough(range, fetch))
