@@ -40,8 +40,14 @@ describe('the record routes', () => {
   let fixture: ConsoleCluster
   let client: ConsoleClient
   let topicId: string
-  const search = (request: Partial<SearchRequest>) =>
-    client.post<SearchResponse>('records/search', { topic: 'odd', ...request })
+  /** Continues after a step that ran out of time, as the console's page does. */
+  const search = async (request: Partial<SearchRequest>): Promise<readonly ListedRecord[]> => {
+    const { cursor, records, stoppedBy } = await client.post<SearchResponse>('records/search', {
+      topic: 'odd',
+      ...request
+    })
+    return stoppedBy === 'time' ? [...records, ...(await search({ ...request, cursor }))] : records
+  }
   const read = async (topic: string) => (await fixture.weir.search({ topic, order: 'partition' })).records
 
   before(async () => {
@@ -55,7 +61,7 @@ describe('the record routes', () => {
   after(() => fixture.close())
 
   it('lists the beginning of large records, and returns more or all of one on request', async () => {
-    const { records } = await search({ partition: 0, offset: 3 })
+    const records = await search({ partition: 0, offset: 3 })
     const location = `topic=odd&topicId=${topicId}&partition=0&offset=3`
     const detail = await client.get<ListedRecord>(`records/record?${location}`)
     expect(
@@ -70,7 +76,7 @@ describe('the record routes', () => {
   })
 
   it('filters beyond the listed part of a value, and by exact int64', async () => {
-    const offsets = async (filter: Partial<SearchRequest>) => (await search(filter)).records.map(({ offset }) => offset)
+    const offsets = async (filter: Partial<SearchRequest>) => (await search(filter)).map(({ offset }) => offset)
     expect(await offsets({ text: '😀' })).to.deep.equal([3])
     expect(await offsets({ key: '' })).to.deep.equal([2])
     expect(await offsets({ where: 'id=9007199254740993 && id>9007199254740992' })).to.deep.equal([0])
