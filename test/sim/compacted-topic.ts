@@ -146,6 +146,7 @@ export class CompactedTopic {
         until: 'end'
       })
       try {
+        skew?.observe(world.nowMs, [])
         const records = (await consumer.poll(300)).slice(0, RECORDS_AT_ONCE)
         skew?.observe(world.nowMs, records)
         if (records.length === 0 && consumer.finished) return reading

@@ -69,10 +69,13 @@ export class LogRepairer {
   /** Repairs a range with a copy that may lack tombstones and markers that this log has not purged. */
   async #repairFromCompactedCopy(segment: Segment, range: CorruptRange, fetch: FetchCopy): Promise<void> {
     const { compaction } = this.#log
+    // Rewriting a segment repairs all of its ranges, so cover the later ones that both replicas have compacted.
+    let endOffset = range.to.offset
+    for (const later of segment.corruptRanges.filter(({ to }) => to.offset > range.to.offset)) {
+      if (later.to.offset > compaction.appliedOffset || !(await this.#hasCompactedCopy(later, fetch))) break
+      endOffset = later.to.offset
+    }
     if (!this.#isCorrupt(range)) return
-    // Rewriting a segment repairs all of its ranges, so cover the other compacted ones too.
-    const lastCompacted = segment.corruptRanges.findLast(({ to }) => to.offset <= compaction.appliedOffset)
-    const endOffset = Math.max(range.to.offset, lastCompacted?.to.offset ?? 0)
     // A follower that still needs the tombstones cannot get past the corruption, so it is rebuilt after the repair.
     compaction.releaseFollowers?.(endOffset)
     if (compaction.purgeLimit() < endOffset) return

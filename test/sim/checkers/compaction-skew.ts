@@ -25,7 +25,7 @@ export class CompactionSkew {
     this.#topic = topic
   }
 
-  /** Call this after each fetch, with the records that it returned. */
+  /** Call this before each fetch, and again with the records that it returned. */
   observe(nowMs: number, fetched: readonly { readonly offset: number }[]): void {
     const { brokers } = this.#cluster
     for (const { offset } of fetched) this.#lastReadMs.set(offset, nowMs)
