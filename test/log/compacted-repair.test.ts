@@ -248,28 +248,39 @@ describe('repairing a compacted log', () => {
       expect(await isOffered()).to.equal(true)
     })
 
-    it('repairs two compacted ranges of one segment without copying the earlier batches', async () => {
-      const written = () => [record('a', null), record('b', '1'), record('c', '1'), record('d', null), record('e', '1')]
-      const peer = await filled(written())
-      await peer.passAfter(0)
-      await peer.passAfter(RETENTION_MS)
-      const { fixture, log: before, passAfter } = await filled(written())
-      await passAfter(0)
-      await before.close()
-      const path = `${DIR}/${offsetFileName(0, LOG_SUFFIX)}`
-      const bytes = fixture.disk.copyOf(path)
-      const positions = [...batchesIn(bytes)]
-      for (const offset of [1, 4]) bytes[positions[offset]! + 65]! ^= 1
-      fixture.disk.put(path, bytes)
-      const offsets = { recoveryPoint: 7, highWatermark: 7, cleanedOffset: 7, purgedOffset: 0 }
-      const log = await fixture.open({ clean: true, ...offsets }, { compaction: COMPACTION })
-      for (const offset of [1, 4])
-        await failureOf(Promise.resolve(log.read({ offset, endOffset: 7, maxBytes: 1, atLeastOneBatch: true })))
-      await log.repairer.repair(log.corruptRanges[0]!, async (copy) =>
-        copy.offset === 0 ? undefined : copyFrom(peer.log)(copy)
-      )
-      expect(await contentOf(log)).to.equal('first b c e')
-    })
+    for (const isPeerBehind of [false, true]) {
+      const what = isPeerBehind ? 'only the first' : 'both'
+      it(`repairs two compacted ranges of one segment if the peer has compacted ${what}`, async () => {
+        const written = () => [
+          record('a', null),
+          record('b', '1'),
+          record('c', '1'),
+          record('d', null),
+          record('e', '1')
+        ]
+        // On a peer that is behind, the passes fill offsets 2 and 3, which are not copied.
+        const peer = await filled(written().slice(0, isPeerBehind ? 1 : undefined))
+        await peer.passAfter(0)
+        await peer.passAfter(RETENTION_MS)
+        if (isPeerBehind) for (const batch of written().slice(3)) peer.log.append(batch, 0)
+        const { fixture, log: before, passAfter } = await filled(written())
+        await passAfter(0)
+        await before.close()
+        const path = `${DIR}/${offsetFileName(0, LOG_SUFFIX)}`
+        const bytes = fixture.disk.copyOf(path)
+        const positions = [...batchesIn(bytes)]
+        for (const offset of [1, 4]) bytes[positions[offset]! + 65]! ^= 1
+        fixture.disk.put(path, bytes)
+        const offsets = { recoveryPoint: 7, highWatermark: 7, cleanedOffset: 7, purgedOffset: 0 }
+        const log = await fixture.open({ clean: true, ...offsets }, { compaction: COMPACTION })
+        for (const offset of [1, 4])
+          await failureOf(Promise.resolve(log.read({ offset, endOffset: 7, maxBytes: 1, atLeastOneBatch: true })))
+        await log.repairer.repair(log.corruptRanges[0]!, async (copy) =>
+          copy.offset === 0 ? undefined : copyFrom(peer.log)(copy)
+        )
+        expect(await contentOf(log)).to.equal(isPeerBehind ? 'first b c d! e' : 'first b c e')
+      })
+    }
 
     it('does not take the earlier batches from release 0.2, which ignores how far it must have compacted', async () => {
       const peer = await purgedPeer()
