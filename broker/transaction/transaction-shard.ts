@@ -57,6 +57,8 @@ interface TransactionEntry {
   /** The producer epoch before the last bump. It is still accepted in a retry of the request that caused the bump. */
   previousEpoch: number
   timer: Timer | undefined
+  /** The monotonic time at which the open transaction times out. */
+  deadlineMs?: number | undefined
   /** Callbacks of the requests that are waiting for the previous transaction to complete. */
   completionWaiters: (() => void)[]
 }
@@ -112,9 +114,12 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const { clock, timers } = this.#context
     if (timer !== undefined) timers.cancel(timer)
     transaction.timer = undefined
+    if (status !== 'Ongoing') transaction.deadlineMs = undefined
     if (status === 'Ongoing') {
-      const leftMs = Math.max(startMs + timeoutMs - clock.wallMs(), 0)
-      transaction.timer = timers.after(leftMs, () => {
+      // The start time may lie in the future, because it can come from another coordinator's clock.
+      const nowMs = clock.monotonicMs()
+      transaction.deadlineMs ??= nowMs + timeoutMs - Math.max(clock.wallMs() - startMs, 0)
+      transaction.timer = timers.after(Math.max(transaction.deadlineMs - nowMs, 0), () => {
         this.#onTimeout(transaction)
       })
     } else if (status === 'PrepareCommit' || status === 'PrepareAbort') this.#context.spawn(this.#complete(transaction))
