@@ -302,7 +302,9 @@ async function recoverSegments(
     })
     if (reason === undefined) continue
     truncation = { truncatedBytes, reason }
-    break
+    // If no offset is missing, the later segments are still valid. A power loss can bring back the end of a sealed
+    // segment whose truncation was followed by a failed fsync.
+    if (segment.nextOffset !== nextSegment) break
   }
   const dropped = segments.slice(valid.length)
   // Delete the last segment first, so that a crash leaves a prefix of the log.
