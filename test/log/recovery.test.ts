@@ -117,6 +117,18 @@ describe('log recovery, torn tails', () => {
     }
   })
 
+  it('keeps the later segments when stray bytes follow the last batch of a sealed segment', async () => {
+    const { whole, files } = await written()
+    const path = `${DIR}/00000000000000000006.log`
+    for (const recoveryPoint of [0, 12, 16]) {
+      for (const byte of [0, 0xee]) {
+        const padded = concat(files.get(path)!, new Uint8Array(100).fill(byte))
+        const fixture = await withFiles(new Map([...files, [path, padded]]))
+        await expectRecovered(fixture, whole, COUNT, `byte ${byte}, recovery point ${recoveryPoint}`, { recoveryPoint })
+      }
+    }
+  })
+
   it('keeps the complete batches when zeros or noise start at any byte of the last two batches', async () => {
     const random = seeded(5)
     const { whole, files } = await written()
