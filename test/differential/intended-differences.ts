@@ -241,6 +241,12 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     cost: 'The topic is copied once to each new replica'
   },
   {
+    here: 'A new coordinator whose clock is behind aborts an open transaction after at most one more timeout',
+    kafka: 'The transaction stays open for its timeout plus the clock skew',
+    why: 'An open transaction blocks `read_committed` consumers',
+    cost: 'None: the producer still gets its full timeout'
+  },
+  {
     here: 'A transaction is aborted as soon as its timeout expires',
     kafka: 'The transaction is aborted at the next check for expired transactions, up to 10 s later',
     why: '`read_committed` consumers wait no longer than the timeout',

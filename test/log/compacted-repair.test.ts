@@ -14,7 +14,7 @@ import { batchesIn } from '../../src/records/record.ts'
 import { LOG_SUFFIX, offsetFileName } from '../../src/storage/file-names.ts'
 import { CrashingDisk, NEVER } from '../support/crashing-disk.ts'
 import { failureOf } from '../support/failures.ts'
-import { createDataDirFixture, orders, readAll, split } from './log-fixture.ts'
+import { createDataDirFixture, orders, readAll, split, type LogFixture } from './log-fixture.ts'
 import { COMPACTION, contentOf, filled, inTransaction, marker, pass, record, RETENTION_MS } from './purge-fixture.ts'
 import { DIR } from './samples.ts'
 
@@ -25,17 +25,24 @@ function copyFrom(peer: PartitionLog): FetchCopy {
   }
 }
 
+/** Flips a bit in the batches at the given indexes of a segment. */
+function corruptBatches({ disk }: Pick<LogFixture, 'disk'>, indexes: readonly number[], baseOffset = 0): void {
+  const path = `${DIR}/${offsetFileName(baseOffset, LOG_SUFFIX)}`
+  const bytes = disk.copyOf(path)
+  const positions = [...batchesIn(bytes)]
+  for (const index of indexes) bytes[positions[index]! + 65]! ^= 1
+  disk.put(path, bytes)
+}
+
 /** Returns an uncompacted log with two segments, in which the first batch of the second segment is corrupt. */
 async function corruptAfter(sealed: readonly Uint8Array[], active: readonly Uint8Array[]): Promise<PartitionLog> {
   const { fixture, log: before } = await filled(sealed)
-  const path = `${DIR}/${offsetFileName(before.logEndOffset, LOG_SUFFIX)}`
+  const baseOffset = before.logEndOffset
   before.sealOverdue()
   for (const batch of active) before.append(batch, 0)
   await before.flushNow()
   await before.close()
-  const bytes = fixture.disk.copyOf(path)
-  bytes[65]! ^= 1
-  fixture.disk.put(path, bytes)
+  corruptBatches(fixture, [0], baseOffset)
   const offsets = { recoveryPoint: before.logEndOffset, highWatermark: before.logEndOffset }
   const log = await fixture.open({ clean: true, ...offsets }, { compaction: COMPACTION })
   await failureOf(readAll(log))
@@ -49,10 +56,7 @@ describe('repairing a compacted log', () => {
     const { fixture, log: before, passAfter } = await filled(batches())
     expect(await passAfter(0)).to.equal('first a!')
     await before.close()
-    const path = `${DIR}/00000000000000000000.log`
-    const bytes = fixture.disk.copyOf(path)
-    bytes[record('first', '').length + 65]! ^= 1
-    fixture.disk.put(path, bytes)
+    corruptBatches(fixture, [1])
     const offsets = { recoveryPoint: 4, highWatermark: 4, cleanedOffset: 4, purgedOffset: 0 }
     const log = await fixture.open({ clean: true, ...offsets }, { compaction: COMPACTION })
     await failureOf(readAll(log))
@@ -76,10 +80,7 @@ describe('repairing a compacted log', () => {
     await passAfter(0)
     expect(await passAfter(RETENTION_MS)).to.equal('first b COMMIT')
     await before.close()
-    const path = `${DIR}/00000000000000000000.log`
-    const bytes = fixture.disk.copyOf(path)
-    bytes[record('first', '').length + 65]! ^= 1
-    fixture.disk.put(path, bytes)
+    corruptBatches(fixture, [1])
     const offsets = { recoveryPoint: 7, highWatermark: 7, cleanedOffset: 7, purgedOffset: 3 }
     const log = await fixture.open({ clean: true, ...offsets }, { compaction: COMPACTION })
     await failureOf(readAll(log))
@@ -156,7 +157,7 @@ describe('repairing a compacted log', () => {
     expect([await isOffered(2, 3), await isOffered(2, 4), await isOffered(3, 4)]).to.deep.equal([false, false, true])
   })
 
-  it('does not take a failed read for a range that compaction has removed', async () => {
+  it('does not mistake a failed read for a range that compaction has removed', async () => {
     const { log } = await filled([])
     const read = log.read.bind(log)
     let reads = 0
@@ -183,10 +184,7 @@ describe('repairing a compacted log', () => {
       log.setHighWatermark(log.logEndOffset)
       if (isCompacted) await pass(log, fixture)
       await manager.close(1)
-      const path = `${DIR}/${offsetFileName(0, LOG_SUFFIX)}`
-      const bytes = fixture.disk.copyOf(path)
-      bytes[record('first', '').length + (isCompacted ? 0 : record('a', '1').length) + 65]! ^= 1
-      fixture.disk.put(path, bytes)
+      corruptBatches(fixture, [isCompacted ? 1 : 2])
       return fixture
     }
     const repair = async (log: PartitionLog, peer: PartitionLog) => {
@@ -266,11 +264,7 @@ describe('repairing a compacted log', () => {
         const { fixture, log: before, passAfter } = await filled(written())
         await passAfter(0)
         await before.close()
-        const path = `${DIR}/${offsetFileName(0, LOG_SUFFIX)}`
-        const bytes = fixture.disk.copyOf(path)
-        const positions = [...batchesIn(bytes)]
-        for (const offset of [1, 4]) bytes[positions[offset]! + 65]! ^= 1
-        fixture.disk.put(path, bytes)
+        corruptBatches(fixture, [1, 4])
         const offsets = { recoveryPoint: 7, highWatermark: 7, cleanedOffset: 7, purgedOffset: 0 }
         const log = await fixture.open({ clean: true, ...offsets }, { compaction: COMPACTION })
         for (const offset of [1, 4])
