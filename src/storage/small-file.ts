@@ -22,6 +22,19 @@ export async function writeSmallFile(
   path: string,
   ...parts: readonly (string | Uint8Array)[]
 ): Promise<void> {
+  await createSmallFile(disk, path, ...parts)
+  await disk.syncDir(path.slice(0, path.lastIndexOf('/')) || '/')
+}
+
+/**
+ * Like `writeSmallFile`, but the directory entry is durable only after the next `syncDir`. The file gets its name after
+ * its content is synced, so a process that finds it after a crash can rely on the content.
+ */
+export async function createSmallFile(
+  disk: Disk,
+  path: string,
+  ...parts: readonly (string | Uint8Array)[]
+): Promise<void> {
   const temporary = path + TEMPORARY_SUFFIX
   const file = await disk.open(temporary, { create: true })
   try {
@@ -40,21 +53,6 @@ export async function writeSmallFile(
     await file.close()
   }
   await disk.rename(temporary, path)
-  await disk.syncDir(path.slice(0, path.lastIndexOf('/')) || '/')
-}
-
-/**
- * Creates a file. This is not atomic, and a crash may leave the file incomplete. The content is durable when the
- * promise resolves, and the directory entry is durable after the next `syncDir`.
- */
-export async function createSmallFile(disk: Disk, path: string, text: string): Promise<void> {
-  const file = disk.createNow(path)
-  try {
-    file.writeNow([encoder.encode(text)], 0)
-    await file.sync()
-  } finally {
-    await file.close()
-  }
 }
 
 /**
