@@ -29,6 +29,10 @@ export async function syncInterruptedTruncation({ disk, dir }: LogLocation, name
   if (last === undefined) return
   const file = disk.openNow(`${dir}/${last}`)
   try {
+    // If the truncation's own fsync failed, the file counts as clean, and another fsync would not write its size.
+    const size = file.size()
+    await file.truncate(size + 1)
+    await file.truncate(size)
     await file.sync()
   } finally {
     await file.close()
