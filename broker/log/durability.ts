@@ -52,7 +52,7 @@ export class Durability {
   #savedLogStart: number
   /** Segments that are sealed but not yet synced. */
   #unsynced: UnsyncedSegment[] = []
-  #isDirectoryDirty: boolean
+  #isDirectoryDirty = false
 
   /** All batches currently in `segments` must be durable. */
   constructor(deps: DurabilityDependencies, { log, onFlushed, segments, state }: DurableLog, loaded: LoadedLog) {
@@ -61,7 +61,6 @@ export class Durability {
     this.#state = state
     this.#segments = segments
     this.#producers = loaded.producers
-    this.#isDirectoryDirty = loaded.isDirectoryDirty ?? false
     this.#flushedOffset = segments.active.nextOffset
     this.#savedLogStart = loaded.logStartOffset
     this.journalCursor = new JournalCursor({

@@ -66,8 +66,6 @@ export interface LoadedLog {
   readonly repairedOffset: number
   /** True if the log was loaded from a summary and its files have not been checked yet. */
   readonly isUnconfirmed?: boolean
-  /** True if the directory entry of an empty active segment may not be durable. The first flush syncs the directory. */
-  readonly isDirectoryDirty?: boolean
 }
 
 /** Loads and recovers a log. All loaded batches are durable. Rejects only with DiskError, leaving no file open. */
@@ -176,11 +174,10 @@ async function load(
   const end = segments.at(-1)?.nextOffset ?? 0
   // Snapshots after the log end describe batches that never reached the disk.
   let snapshots = await removeSnapshots(deps, (offset) => offset > end, names)
-  const isAsCheckpointed =
-    end === hints.recoveryPoint &&
-    (bases[0] ?? Infinity) <= hints.logStartOffset &&
-    snapshots.length === names.filter(isSnapshot).length
-  if (!(hints.clean || isAsCheckpointed) || segments.length < opened.length) await deps.disk.syncDir(deps.dir)
+  const hasRemovedFiles = segments.length < opened.length || snapshots.length < names.filter(isSnapshot).length
+  // After a crash, sync even if the log looks intact. An interrupted recovery may have deleted segments or snapshots,
+  // which a power loss would otherwise restore next to new batches.
+  if (!hints.clean || hasRemovedFiles) await deps.disk.syncDir(deps.dir)
   if (segments.length === 0 || end < hints.logStartOffset) {
     for (const segment of segments) await segment.remove()
     snapshots = await removeSnapshots(deps, () => true)
@@ -213,8 +210,7 @@ async function load(
     highWatermark: hints.highWatermark,
     cleanedOffset,
     purgedOffset: hints.purgedOffset,
-    repairedOffset: hints.repairedOffset,
-    isDirectoryDirty: !hints.clean && isAsCheckpointed
+    repairedOffset: hints.repairedOffset
   }
 }
 

@@ -7,6 +7,7 @@ import { noop } from '../../src/base/async.ts'
 import { DiskError } from '../../src/ports.ts'
 import { buildBatch } from '../../src/records/builder.ts'
 import type { MemoryDisk } from '../../src/testing/memory-disk.ts'
+import { failureOf } from '../support/failures.ts'
 import { createLogFixture } from './log-fixture.ts'
 import { DIR } from './samples.ts'
 
@@ -64,6 +65,23 @@ for (const [where, batchesPerSegment] of [
     })
   })
 }
+
+describe('segments and snapshots that recovery drops after a gap', () => {
+  it('do not return after a power loss if the first recovery failed to sync the directory', async () => {
+    const { fixture, log } = await filled(2)
+    const { disk } = fixture
+    await log.close()
+    expect((await disk.list(DIR)).join()).to.contain('.snapshot')
+    const first = segmentsOf(disk)[0]!
+    disk.put(first, disk.copyOf(first).subarray(0, batch().length))
+    disk.failNext('syncDir', /./, 'EIO')
+    expect(await failureOf(fixture.open({ recoveryPoint: 1 }))).to.be.instanceOf(DiskError)
+    expect(await fixture.open({ recoveryPoint: 1 })).to.include({ logEndOffset: 1 })
+    disk.losePower()
+    expect(segmentsOf(disk)).to.deep.equal([first])
+    expect((await disk.list(DIR)).join()).not.to.contain('.snapshot')
+  })
+})
 
 /** Kills the disk's process, and returns a function that lets a new process use the disk. */
 function failAllCalls(disk: MemoryDisk): () => void {
