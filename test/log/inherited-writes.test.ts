@@ -17,11 +17,11 @@ async function sweep(
   verify: (machine: Machine, where: string) => Promise<void>
 ) {
   for (const seed of SEEDS) {
-    for (let at = 0, isDone = false; !isDone; at++) {
+    for (let at = 0, operations = 1; at <= operations; at++) {
       const machine = new Machine(new World(seed), CONFIGS, fault, at)
       await machine.world.run(async () => {
         await machine.run(script)
-        isDone = at >= machine.operations.length
+        operations = machine.operations.length
         machine.heal()
         await verify(machine, `seed ${seed}, ${fault} at ${machine.operations[at]}`)
       })
