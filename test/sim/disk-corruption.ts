@@ -40,8 +40,13 @@ function batchesOf(file: SimFile, endOffset: number): readonly StoredBatch[] {
   return batches
 }
 
-function recoveryPoint({ dir, disk }: SimNode, { index, topic }: ReplicaId): number {
-  const checkpoint = disk.peek(`${dir}/recovery-point-offset-checkpoint`)
+/** Returns the lowest recovery point that the next process can find. A power loss may undo the latest checkpoint. */
+function recoveryPoint({ dir, disk }: SimNode, target: ReplicaId): number {
+  const path = `${dir}/recovery-point-offset-checkpoint`
+  return Math.min(offsetIn(disk.peek(path), target), offsetIn(disk.peekDurable(path), target))
+}
+
+function offsetIn(checkpoint: SimFile | undefined, { index, topic }: ReplicaId): number {
   const offsets = checkpoint === undefined ? undefined : decodeOffsets(Buffer.from(checkpoint.copy()).toString())
   const entries = offsets?.ok === true ? offsets.value : []
   return entries.find((entry) => entry.topic === topic && entry.partition === index)?.offset ?? 0
