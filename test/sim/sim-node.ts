@@ -185,6 +185,11 @@ export class SimNode {
     this.#lifetime.pausedUntilMs = this.#world.nowMs + ms
   }
 
+  /** The time at which the last pause of the running process ends, or 0 if there was none. */
+  get pausedUntilMs(): number {
+    return this.#lifetime?.pausedUntilMs ?? 0
+  }
+
   /** Cuts the power of the machine and replaces its disks with empty ones. */
   loseDisks(): void {
     this.losePower()

@@ -14,11 +14,15 @@ import { pick } from './swarm-plan.ts'
 const CLUSTER = { scope: 'broker', name: '' } as const
 const WRITER = 'latewriter'
 const SETTLED_WITHIN_MS = 15_000
+const FORWARDED_WITHIN_MS = 1_000
 
 /** The faults must be healed, and the other operations finished. Resolves with the only voter of the new quorum. */
 export async function loseAndRestoreQuorum(operator: Operator, random: Random): Promise<SimNode> {
   const { admin, swarm } = operator
   const { cluster } = swarm
+  // A pause can outlast the other faults. The node then forwards requests that have timed out, such as moves.
+  const quietAtMs = Math.max(...cluster.nodes.map(({ pausedUntilMs }) => pausedUntilMs)) + FORWARDED_WITHIN_MS
+  if (quietAtMs > swarm.world.nowMs) await swarm.world.sleep(quietAtMs - swarm.world.nowMs)
   await operator.retryUntilSuccess(() => admin.alterConfigs(CLUSTER, { unset: ['balance.mode'] }))
   const backup = await backUpSettledCluster(operator)
   pick(random, cluster.brokers).kill()
