@@ -74,7 +74,7 @@ export class Durability {
     })
     // A killed process may have left an unsynced truncation. A power loss would undo it behind the journaled batches.
     const { active } = segments
-    if (!this.#isDirectoryDirty && active.file.isSynced) this.journalCursor.synced(active, active.sizeBytes)
+    if (active.file.isSynced) this.journalCursor.synced(active, active.sizeBytes)
   }
 
   /** All records before this offset are durable, in the segment files or in the journal. */
