@@ -192,9 +192,12 @@ export class RecordStates<Holder> {
 
   // ---- acknowledgement --------------------------------------------------------------------------------------
 
-  /** Returns an error unless `holder` has acquired all records in `ranges`. Those before the start offset are ignored. */
-  checkHeld(holder: Holder, ranges: readonly OffsetRange[]): Fault | undefined {
-    const { startOffset } = this
+  /**
+   * Returns an error unless `holder` has acquired all records in `ranges`. As in Kafka, records that are before the
+   * start offset or have been deleted from the log are ignored.
+   */
+  checkHeld(holder: Holder, ranges: readonly OffsetRange[], logStartOffset: number): Fault | undefined {
+    const startOffset = Math.max(this.startOffset, logStartOffset)
     for (const { first, last } of ranges) {
       if (last < startOffset) continue
       if (last >= this.#endOffset && this.#runs.length > 0) {
@@ -223,6 +226,8 @@ export class RecordStates<Holder> {
     for (const ack of acks) {
       const { delayMs, reason, type } = ack
       for (const run of this.#within(ack)) {
+        // A deleted record passes the check even if another member holds it, or if its dead letter is pending.
+        if (run.lock?.holder !== renewal.holder) continue
         run.lock = type === 'renew' ? renewal : undefined
         run.isFinished = type === 'accept' || type === 'gap'
         if (type === 'accept') outcome.accepted += sizeOf(run)

@@ -314,7 +314,7 @@ export class SharePartition {
     if (renewals > 0 && !settings.canRenew) {
       return Promise.resolve(fault('INVALID_RECORD_STATE', 'the group has share.renew.acknowledge.enable=false'))
     }
-    const error = states.checkHeld(holder, acks)
+    const error = states.checkHeld(holder, acks, this.#partition.log.logStartOffset)
     if (error !== undefined) return Promise.resolve(error)
     const { deliveryCountLimit, lockDurationMs, retryBackoffMaxMs: maxMs, retryBackoffMs } = settings
     const firstMs = retryBackoffMs >= 0 ? retryBackoffMs : holder.protocol === 'grpc' ? WORKER_BACKOFF_MS : 0

@@ -202,11 +202,18 @@ function endsInUnacquiredPart(one: Difference): boolean {
   )
 }
 
-/** Returns the member that last acquired `offset`, unless it has since acknowledged it or closed its session. */
+/**
+ * Returns the member that last acquired `offset`, unless it has since acknowledged it, closed its session or
+ * disconnected. Lock expiration is not modeled.
+ */
 function holderOf(one: Difference, offset: number): unknown {
   let holder: unknown
-  for (const { request, response } of callsOf(one.history, 'ShareFetch', 'ShareAcknowledge')) {
-    if (!isSuccess(response)) continue
+  let connection: string | undefined
+  for (const { outcome: response, step } of one.history) {
+    if (step.kind === 'close' && step.connection === connection) holder = undefined
+    if (!('api' in step) || !/^Share(Fetch|Acknowledge)$/.test(step.api)) continue
+    if (!isStruct(response) || !isSuccess(response)) continue
+    const { request } = step
     const results = partitionItemsOf(one, response)
     const isSettled =
       results.some(({ errorCode, acknowledgeErrorCode = errorCode }) => acknowledgeErrorCode === 0) &&
@@ -214,18 +221,24 @@ function holderOf(one: Difference, offset: number): unknown {
       partitionItemsOf(one, request).some((range) => contains(range, offset))
     if (request['memberId'] === holder && (isSettled || request['shareSessionEpoch'] === ShareSessionEpoch.CLOSE))
       holder = undefined
-    if (results.some((range) => contains(range, offset))) holder = request['memberId']
+    if (results.some((range) => contains(range, offset))) {
+      holder = request['memberId']
+      connection = step.connection
+    }
   }
   return holder
 }
 
-function acknowledgesDeletedRecordHeldByAnother(one: Difference): boolean {
+/** True if the member acknowledges records that it does not hold, all of which have been deleted. */
+function acknowledgesUnheldDeletedRecords(one: Difference): boolean {
   const [partition, topic] = one.kafkaParents
   const trim = lastTrimOf(one.history, topic?.['topicId'], partition!['partitionIndex'])
-  return sentForPartition(one)
-    .filter(({ firstOffset }) => Number(firstOffset) < Number(trim?.['lowWatermark']))
-    .map(({ firstOffset }) => holderOf(one, Number(firstOffset)))
-    .some((holder) => holder !== undefined && holder !== one.request['memberId'])
+  if (trim === undefined) return false
+  const sent = sentForPartition(one)
+  const lastUnheld = Array.from({ length: BEYOND_LOG + 1 }).findLastIndex(
+    (_, offset) => sent.some((range) => contains(range, offset)) && holderOf(one, offset) !== one.request['memberId']
+  )
+  return lastUnheld >= 0 && lastUnheld < Number(trim['lowWatermark'])
 }
 
 /** True if Weir's response lacks only the error of a partition that cannot be read. */
@@ -442,17 +455,15 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
       endsInUnacquiredPart(one)
   },
   {
-    here: 'Acknowledging a deleted record that another member still holds gets `INVALID_RECORD_STATE`',
-    kafka: 'Skips the deleted record, and applies the other acknowledgements',
-    why: 'An acquired record remains in the delivery state until its lock expires or is released',
-    cost:
-      'A member whose lock has expired gets the same error as for a record that was not deleted, and the other ' +
-      'records that its request acknowledges in this partition are redelivered',
+    here: 'An acknowledgement of a deleted record that the member does not hold is always ignored',
+    kafka: 'Fails with `INVALID_RECORD_STATE` or `INVALID_REQUEST` unless a fetch has run into the deleted offsets',
+    why: 'Acknowledgements are checked against the current log start offset',
+    cost: "None: the request's other acknowledgements succeed, so fewer records are redelivered",
     allows: (one) =>
       /errorCode$/i.test(one.path) &&
-      one.kafka === 0 &&
-      one.weir === ErrorCode.INVALID_RECORD_STATE &&
-      acknowledgesDeletedRecordHeldByAnother(one),
+      (one.kafka === ErrorCode.INVALID_RECORD_STATE || one.kafka === ErrorCode.INVALID_REQUEST) &&
+      one.weir === 0 &&
+      acknowledgesUnheldDeletedRecords(one),
     changesState: true
   },
   {

@@ -15,11 +15,13 @@ describe('RecordStates', () => {
   let states: RecordStates<string>
   let unfinishedMax: number
   let nowMs: number
+  let logStartOffset: number
 
   beforeEach(() => {
     states = new RecordStates(stateStartingAt(0), 0)
     unfinishedMax = 10
     nowMs = 1
+    logStartOffset = 0
   })
 
   /** Acquires up to `count` records, and returns each offset with its delivery count. */
@@ -47,7 +49,7 @@ describe('RecordStates', () => {
     more: Partial<Acknowledgement> = {}
   ) {
     const acks = [{ first, last, type, ...more }]
-    const error = states.checkHeld(holder, acks)
+    const error = states.checkHeld(holder, acks, logStartOffset)
     const rules = { deliveryCountLimit: LIMIT, backoffMs: () => 0 }
     if (error === undefined) states.acknowledge(acks, { holder, expiresAtMs: nowMs + LOCK_MS }, rules, nowMs)
     return error?.code
@@ -141,6 +143,22 @@ describe('RecordStates', () => {
     expect(states.dead).to.deep.equal([{ first: 1, last: 1, deliveryCount: 1, reason: 'bad' }])
     states.finishDead(states.dead)
     expect(states.startOffset).to.equal(8)
+  })
+
+  it('ignores acknowledgements of deleted records that the member does not hold, and applies the others', () => {
+    acquire('a', 3)
+    acquire('b', 2)
+    acquire('a', 1)
+    ack('a', 'reject', 1, 1, { reason: 'bad' })
+    ack('a', 'release', 2)
+    logStartOffset = 4
+    states.deleteBefore(logStartOffset)
+    expect(ack('b', 'accept', 0, 5), 'offset 5 is still in the log').to.equal(ErrorCode.INVALID_RECORD_STATE)
+    expect(ack('b', 'renew', 0, 4)).to.equal(undefined)
+    expect(ack('b', 'accept', 0, 4)).to.equal(undefined)
+    expect(states.dead).to.deep.equal([{ first: 1, last: 1, deliveryCount: 1, reason: 'bad' }])
+    expect(crash('b')).to.deep.equal([])
+    expect(crash('a').map(({ first }) => first)).to.deep.equal([0, 5])
   })
 
   it('requeues only finished records, and stops at one whose dead letter is pending', () => {
