@@ -193,8 +193,8 @@ export class RecordStates<Holder> {
   // ---- acknowledgement --------------------------------------------------------------------------------------
 
   /**
-   * Returns an error unless `holder` has acquired all records in `ranges`. As in Kafka, records that are before the
-   * start offset or have been deleted from the log are ignored.
+   * Returns an error unless `holder` has acquired all records in `ranges`. Records that are before the start offset
+   * or have been deleted from the log are not checked.
    */
   checkHeld(holder: Holder, ranges: readonly OffsetRange[], logStartOffset: number): Fault | undefined {
     const startOffset = Math.max(this.startOffset, logStartOffset)

@@ -92,6 +92,7 @@ export interface ShareConsumer {
   /**
    * Applies all acknowledgements synchronously, or none. They must be in offset order and must not overlap. Resolves
    * when they are durable. After COORDINATOR_NOT_AVAILABLE or NOT_LEADER_OR_FOLLOWER, the outcome is unknown.
+   * Deleted records that the consumer does not hold are skipped.
    */
   acknowledge(principal: Principal, id: PartitionId, acks: readonly Acknowledgement[]): Promise<Fault | undefined>
   /** Stops notifications for the partition until the next acquisition. The consumer keeps its locks. */

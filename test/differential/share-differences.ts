@@ -9,7 +9,7 @@ import { callsOf, errorAt, hasErrors, structsIn } from './difference-patterns.ts
 import { isStruct, toJson, type Struct } from './script.ts'
 
 const OFFSETS = 'DescribeShareGroupOffsets'
-/** An offset that no conversation reaches. */
+/** An offset that no conversation writes. */
 const BEYOND_LOG = 1_000
 
 function namesShareGroup({ history, request }: Difference): boolean {
@@ -229,14 +229,30 @@ function holderOf(one: Difference, offset: number): unknown {
   return holder
 }
 
-/** True if the member acknowledges records that it does not hold, all of which have been deleted. */
-function acknowledgesUnheldDeletedRecords(one: Difference): boolean {
+/** Returns the request's acknowledgement batches, or none if they are malformed or include a renewal. */
+function validBatchesOf(one: Difference): Struct[] {
+  const batches = sentForPartition(one).filter((batch) => 'acknowledgeTypes' in batch)
+  const isValid = batches.every(({ acknowledgeTypes, firstOffset, lastOffset }, index) => {
+    const [types, size] = [acknowledgeTypes as number[], Number(lastOffset) - Number(firstOffset) + 1]
+    return (
+      size > 0 &&
+      (types.length === 1 || types.length === size) &&
+      types.every((type) => type >= 0 && type < AcknowledgeTypeCode.RENEW) &&
+      (index === 0 || Number(firstOffset) > Number(batches[index - 1]!['lastOffset']))
+    )
+  })
+  return isValid ? batches : []
+}
+
+const endsBeyondLog = ({ lastOffset }: Struct) => Number(lastOffset) >= BEYOND_LOG
+
+/** True if `batches` include records that the member does not hold, all of which have been deleted. */
+function lacksOnlyDeleted(one: Difference, batches: readonly Struct[]): boolean {
   const [partition, topic] = one.kafkaParents
   const trim = lastTrimOf(one.history, topic?.['topicId'], partition!['partitionIndex'])
-  if (trim === undefined) return false
-  const sent = sentForPartition(one)
-  const lastUnheld = Array.from({ length: BEYOND_LOG + 1 }).findLastIndex(
-    (_, offset) => sent.some((range) => contains(range, offset)) && holderOf(one, offset) !== one.request['memberId']
+  if (trim === undefined || batches.some(endsBeyondLog)) return false
+  const lastUnheld = Array.from({ length: BEYOND_LOG }).findLastIndex(
+    (_, offset) => batches.some((range) => contains(range, offset)) && holderOf(one, offset) !== one.request['memberId']
   )
   return lastUnheld >= 0 && lastUnheld < Number(trim['lowWatermark'])
 }
@@ -441,7 +457,7 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
       /errorCode$/i.test(one.path) &&
       one.kafka === ErrorCode.INVALID_REQUEST &&
       one.weir === ErrorCode.INVALID_RECORD_STATE &&
-      sentForPartition(one).some(({ lastOffset }) => Number(lastOffset) >= BEYOND_LOG)
+      sentForPartition(one).some(endsBeyondLog)
   },
   {
     here: 'An acknowledgement that extends into the undelivered part of a batch gets `INVALID_REQUEST`',
@@ -455,16 +471,30 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
       endsInUnacquiredPart(one)
   },
   {
-    here: 'An acknowledgement of a deleted record that the member does not hold is always ignored',
+    here: 'An acknowledgement of a deleted record that the member does not hold is ignored',
     kafka: 'Fails with `INVALID_RECORD_STATE` or `INVALID_REQUEST` unless a fetch has run into the deleted offsets',
     why: 'Acknowledgements are checked against the current log start offset',
-    cost: "None: the request's other acknowledgements succeed, so fewer records are redelivered",
+    cost:
+      "The request's other acknowledgements succeed, so fewer records are redelivered. A late rejection or renewal " +
+      'of a deleted record has no effect with either broker, but Weir reports no error',
     allows: (one) =>
       /errorCode$/i.test(one.path) &&
       (one.kafka === ErrorCode.INVALID_RECORD_STATE || one.kafka === ErrorCode.INVALID_REQUEST) &&
       one.weir === 0 &&
-      acknowledgesUnheldDeletedRecords(one),
+      lacksOnlyDeleted(one, validBatchesOf(one)),
     changesState: true
+  },
+  {
+    here: 'Acknowledging a deleted record together with an offset that was never delivered gets `INVALID_REQUEST`',
+    kafka: 'May return `INVALID_RECORD_STATE` if the member does not hold the deleted record',
+    why: 'The deleted record is ignored',
+    cost: 'None: clients acknowledge only acquired offsets, and the request fails on both Weir and Kafka',
+    allows: (one) =>
+      /errorCode$/i.test(one.path) &&
+      one.kafka === ErrorCode.INVALID_RECORD_STATE &&
+      one.weir === ErrorCode.INVALID_REQUEST &&
+      validBatchesOf(one).some(endsBeyondLog) &&
+      lacksOnlyDeleted(one, validBatchesOf(one).slice(0, -1))
   },
   {
     here: 'AlterShareGroupOffsets omits the id of a topic that the caller is not authorized to describe',

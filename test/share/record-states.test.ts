@@ -154,6 +154,8 @@ describe('RecordStates', () => {
     logStartOffset = 4
     states.deleteBefore(logStartOffset)
     expect(ack('b', 'accept', 0, 5), 'offset 5 is still in the log').to.equal(ErrorCode.INVALID_RECORD_STATE)
+    expect(ack('a', 'accept', 4), 'the first record of the log').to.equal(ErrorCode.INVALID_RECORD_STATE)
+    expect(ack('a', 'accept', 3), 'the last deleted record').to.equal(undefined)
     expect(ack('b', 'renew', 0, 4)).to.equal(undefined)
     expect(ack('b', 'accept', 0, 4)).to.equal(undefined)
     expect(states.dead).to.deep.equal([{ first: 1, last: 1, deliveryCount: 1, reason: 'bad' }])

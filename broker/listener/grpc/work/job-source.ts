@@ -317,7 +317,7 @@ export class JobSource {
   ): void {
     const apply = async (id: PartitionId, some: readonly JobAcknowledgement[]): Promise<void> => {
       const error = await this.#consumer.acknowledge(this.#principal, id, toRanges(some))
-      // One record that retention has deleted fails the whole call, and must not take the other jobs with it.
+      // One job that is no longer held fails the whole call, and must not take the other jobs with it.
       const isShared = error?.code === ErrorCode.INVALID_RECORD_STATE && some.length > 1
       if (isShared && !this.#isClosed) await Promise.all(some.map((ack) => apply(id, [ack])))
       else onDone?.(some, error)
