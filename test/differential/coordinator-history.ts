@@ -308,7 +308,7 @@ export function followsRejectedEpoch(one: Difference): boolean {
   const now = batchIn(one.request)
   const sequences = acceptedSequences(one)
   return (
-    earlierBatches(one, 'INVALID_PRODUCER_EPOCH').some(
+    earlierBatches(one, 'INVALID_PRODUCER_EPOCH', 'INVALID_PRODUCER_ID_MAPPING').some(
       ({ producerEpoch, baseSequence }) =>
         Number(producerEpoch) > Number(now['producerEpoch']) && Number(baseSequence) < Number(now['baseSequence'])
     ) &&

@@ -7,10 +7,23 @@ import type { Difference } from './compare.ts'
 import type { IntendedDifference } from './difference-entry.ts'
 import { callsOf, errorAt, hasErrors, structsIn } from './difference-patterns.ts'
 import { isStruct, toJson, type Struct } from './script.ts'
+import {
+  acknowledgesAborted,
+  acknowledgesTwice,
+  BEYOND_LOG,
+  countsLockedDeleted,
+  endsBeyondLog,
+  endsInUnacquiredPart,
+  isSuccess,
+  itemsOf,
+  lacksOnlyDeleted,
+  lastTrimOf,
+  renewsDeletedWhileDisabled,
+  sentForPartition,
+  validBatchesOf
+} from './share-history.ts'
 
 const OFFSETS = 'DescribeShareGroupOffsets'
-/** An offset that no conversation writes. */
-const BEYOND_LOG = 1_000
 
 function namesShareGroup({ history, request }: Difference): boolean {
   return callsOf(history, 'ShareGroupHeartbeat', 'AlterShareGroupOffsets').some(
@@ -58,13 +71,6 @@ function isUnread({ history, kafkaParents }: Difference, partition: Struct, elem
 
 const isUnreadable = (item: Struct) =>
   ['UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_ID', 'TOPIC_AUTHORIZATION_FAILED'].includes(errorAt([item])!)
-const isSuccess = ({ errorCode }: Struct) => errorCode === 0
-
-/** Returns the structs that a message has for one topic. */
-function itemsOf(message: Struct, topicId: unknown): Struct[] {
-  return structsIn(structsIn(message).filter((one) => one['topicId'] === topicId))
-}
-
 /**
  * True if Kafka's start offset was set by a reset, and its lag is the distance from there back to the end of the log.
  */
@@ -94,14 +100,6 @@ function isAboutDeliveries({ kafka, path, weir }: Difference): boolean {
 
 const releases = ({ acknowledgeTypes: types }: Struct) =>
   Array.isArray(types) && types.includes(AcknowledgeTypeCode.RELEASE)
-
-/** Returns the result of the last successful DeleteRecords request for a partition. */
-function lastTrimOf(history: Difference['history'], topicId: unknown, partitionIndex: unknown): Struct | undefined {
-  const topicsOf = (api: string) => structsIn(callsOf(history, api).map(({ response }) => response))
-  const name = topicsOf('CreateTopics').find((topic) => topic['topicId'] === topicId)?.['name']
-  const trims = structsIn(topicsOf('DeleteRecords').filter((topic) => topic['name'] === name)).filter(isSuccess)
-  return trims.findLast((one) => one['partitionIndex'] === partitionIndex)
-}
 
 /**
  * True if every partition that only Weir lists has been trimmed, and Weir delivers only records that remain. Unless a
@@ -143,14 +141,6 @@ function hasRejoined({ history, request: { memberEpoch, memberId } }: Difference
   return last >= 0 && accepted.slice(last + 1).some(({ request }) => request['memberEpoch'] === 0)
 }
 
-/** Returns the structs that the request has for the partition that differs. */
-function sentForPartition({ kafkaParents, request }: Difference): Struct[] {
-  const [partition, topic] = kafkaParents
-  const topicKey = topic !== undefined && 'topicName' in topic ? 'topicName' : 'topicId'
-  const topics = structsIn(request).filter((one) => topicKey in one && one[topicKey] === topic?.[topicKey])
-  return structsIn(structsIn(topics).filter((one) => one['partitionIndex'] === partition!['partitionIndex']))
-}
-
 function existingTopicIds(history: Difference['history']): unknown[] {
   const idByName = new Map<unknown, unknown>()
   for (const { api, response } of callsOf(history, 'CreateTopics', 'DeleteTopics')) {
@@ -173,88 +163,6 @@ function causesInternalError({ api, history, request, weirParents }: Difference)
       .flatMap(({ acknowledgeErrorCode, errorCode }) => [acknowledgeErrorCode, errorCode])
       .some((code) => code === ErrorCode.INVALID_RECORD_STATE || code === ErrorCode.UNKNOWN_TOPIC_ID)
   )
-}
-
-function acknowledgesTwice(one: Difference): boolean {
-  return sentForPartition(one).some((partition) => {
-    const [first, second] = structsIn(partition['acknowledgementBatches'])
-    return second !== undefined && first!['lastOffset'] === second['firstOffset']
-  })
-}
-
-/** Returns the structs that a message has for the partition that differs. */
-function partitionItemsOf({ kafkaParents: [partition, topic] }: Difference, message: Struct): Struct[] {
-  return structsIn(
-    itemsOf(message, topic?.['topicId']).filter((one) => one['partitionIndex'] === partition!['partitionIndex'])
-  )
-}
-
-const contains = ({ firstOffset, lastOffset }: Struct, offset: number) =>
-  Number(firstOffset) <= offset && offset <= Number(lastOffset)
-
-/** True if an acknowledgement ends in the part of a fetched batch that no member has acquired. */
-function endsInUnacquiredPart(one: Difference): boolean {
-  const fetched = callsOf(one.history, 'ShareFetch').flatMap(({ response }) => partitionItemsOf(one, response))
-  return sentForPartition(one).some(
-    ({ lastOffset: end }) =>
-      !fetched.some(({ lastOffset }) => Number(end) <= Number(lastOffset)) &&
-      fetched.some(({ baseOffset, lastOffsetDelta }) => Number(end) <= Number(baseOffset) + Number(lastOffsetDelta))
-  )
-}
-
-/**
- * Returns the member that last acquired `offset`, unless it has since acknowledged it, closed its session or
- * disconnected. Lock expiration is not modeled.
- */
-function holderOf(one: Difference, offset: number): unknown {
-  let holder: unknown
-  let connection: string | undefined
-  for (const { outcome: response, step } of one.history) {
-    if (step.kind === 'close' && step.connection === connection) holder = undefined
-    if (!('api' in step) || !/^Share(Fetch|Acknowledge)$/.test(step.api)) continue
-    if (!isStruct(response) || !isSuccess(response)) continue
-    const { request } = step
-    const results = partitionItemsOf(one, response)
-    const isSettled =
-      results.some(({ errorCode, acknowledgeErrorCode = errorCode }) => acknowledgeErrorCode === 0) &&
-      request['isRenewAck'] !== true &&
-      partitionItemsOf(one, request).some((range) => contains(range, offset))
-    if (request['memberId'] === holder && (isSettled || request['shareSessionEpoch'] === ShareSessionEpoch.CLOSE))
-      holder = undefined
-    if (results.some((range) => contains(range, offset))) {
-      holder = request['memberId']
-      connection = step.connection
-    }
-  }
-  return holder
-}
-
-/** Returns the request's acknowledgement batches, or none if they are malformed or include a renewal. */
-function validBatchesOf(one: Difference): Struct[] {
-  const batches = sentForPartition(one).filter((batch) => 'acknowledgeTypes' in batch)
-  const isValid = batches.every(({ acknowledgeTypes, firstOffset, lastOffset }, index) => {
-    const [types, size] = [acknowledgeTypes as number[], Number(lastOffset) - Number(firstOffset) + 1]
-    return (
-      size > 0 &&
-      (types.length === 1 || types.length === size) &&
-      types.every((type) => type >= 0 && type < AcknowledgeTypeCode.RENEW) &&
-      (index === 0 || Number(firstOffset) > Number(batches[index - 1]!['lastOffset']))
-    )
-  })
-  return isValid ? batches : []
-}
-
-const endsBeyondLog = ({ lastOffset }: Struct) => Number(lastOffset) >= BEYOND_LOG
-
-/** True if `batches` include records that the member does not hold, all of which have been deleted. */
-function lacksOnlyDeleted(one: Difference, batches: readonly Struct[]): boolean {
-  const [partition, topic] = one.kafkaParents
-  const trim = lastTrimOf(one.history, topic?.['topicId'], partition!['partitionIndex'])
-  if (trim === undefined || batches.some(endsBeyondLog)) return false
-  const lastUnheld = Array.from({ length: BEYOND_LOG }).findLastIndex(
-    (_, offset) => batches.some((range) => contains(range, offset)) && holderOf(one, offset) !== one.request['memberId']
-  )
-  return lastUnheld >= 0 && lastUnheld < Number(trim['lowWatermark'])
 }
 
 /** True if Weir's response lacks only the error of a partition that cannot be read. */
@@ -495,6 +403,37 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
       one.weir === ErrorCode.INVALID_REQUEST &&
       validBatchesOf(one).some(endsBeyondLog) &&
       lacksOnlyDeleted(one, validBatchesOf(one).slice(0, -1))
+  },
+  {
+    here: "A deleted record that is still locked counts toward a share group's start offset and lag",
+    kafka: 'The start offset moves to the log start offset once a fetch has run into the deleted offsets',
+    why: 'The record is still being processed, and gets a dead letter if it is rejected',
+    cost: 'Tools show a lower start offset and a higher lag until the record is acknowledged or its lock expires',
+    allows: (one) => one.api === OFFSETS && /\.(startOffset|lag)$/.test(one.path) && countsLockedDeleted(one)
+  },
+  {
+    here: 'With `share.renew.acknowledge.enable=false`, renewing a deleted record also gets `INVALID_RECORD_STATE`',
+    kafka: 'Ignores the renewal once a fetch has run into the deleted offsets',
+    why: 'The setting is checked before the delivery state',
+    cost: 'A client that renews in such a group gets the same error as for any other record',
+    allows: (one) =>
+      /errorCode$/i.test(one.path) &&
+      one.kafka === 0 &&
+      one.weir === ErrorCode.INVALID_RECORD_STATE &&
+      renewsDeletedWhileDisabled(one),
+    changesState: true
+  },
+  {
+    here: 'With `read_committed`, an acknowledgement of an aborted record before all unfinished records is ignored',
+    kafka: 'Returns `INVALID_RECORD_STATE` until another acknowledgement has advanced the start offset',
+    why: 'The start offset advances as soon as a fetch skips the record',
+    cost: 'None: clients acknowledge only acquired offsets',
+    allows: (one) =>
+      /errorCode$/i.test(one.path) &&
+      one.kafka === ErrorCode.INVALID_RECORD_STATE &&
+      one.weir === 0 &&
+      acknowledgesAborted(one),
+    changesState: true
   },
   {
     here: 'AlterShareGroupOffsets omits the id of a topic that the caller is not authorized to describe',
