@@ -406,16 +406,18 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here: "A deleted record that is still locked counts toward a share group's start offset and lag",
-    kafka: 'The start offset moves to the log start offset once a fetch has run into the deleted offsets',
-    why: 'The record is still being processed, and gets a dead letter if it is rejected',
-    cost: 'Tools show a lower start offset and a higher lag until the record is acknowledged or its lock expires',
+    kafka: 'Stops counting it at the first acknowledgement after a fetch has run into the deleted offsets',
+    why: 'The record is still being processed, and may need a dead letter',
+    cost: 'Tools show a lower start offset and a higher lag until the lock ends and any dead letter is written',
     allows: (one) => one.api === OFFSETS && /\.(startOffset|lag)$/.test(one.path) && countsLockedDeleted(one)
   },
   {
     here: 'With `share.renew.acknowledge.enable=false`, renewing a deleted record also gets `INVALID_RECORD_STATE`',
     kafka: 'Ignores the renewal once a fetch has run into the deleted offsets',
     why: 'The setting is checked before the delivery state',
-    cost: 'A client that renews in such a group gets the same error as for any other record',
+    cost:
+      "As with any other renewal in such a group, the request's other acknowledgements for the partition fail too, " +
+      'and those records are redelivered',
     allows: (one) =>
       /errorCode$/i.test(one.path) &&
       one.kafka === 0 &&

@@ -7,8 +7,10 @@ import { isStruct, type Struct } from './script.ts'
 
 /** An offset that no conversation writes. */
 export const BEYOND_LOG = 1_000
+const DEFAULT_LOCK_MS = 30_000
 
 export const isSuccess = ({ errorCode }: Struct) => errorCode === 0
+const isAcknowledged = ({ errorCode, acknowledgeErrorCode = errorCode }: Struct) => acknowledgeErrorCode === 0
 
 /** Returns the structs that a message has for one topic. */
 export function itemsOf(message: Struct, topicId: unknown): Struct[] {
@@ -64,9 +66,10 @@ export function endsInUnacquiredPart(one: Difference): boolean {
 
 /**
  * Returns the member that last acquired `offset`, unless it has since acknowledged it, closed its session or
- * disconnected. Lock expiration is not modeled.
+ * disconnected. Once a lock may have expired, no record counts as held.
  */
 function holderOf(one: Difference, offset: number): unknown {
+  if (mayHaveExpired(one)) return undefined
   let holder: unknown
   let connection: string | undefined
   for (const { outcome: response, step } of one.history) {
@@ -76,7 +79,7 @@ function holderOf(one: Difference, offset: number): unknown {
     const { request } = step
     const results = partitionItemsOf(one, response)
     const isSettled =
-      results.some(({ errorCode, acknowledgeErrorCode = errorCode }) => acknowledgeErrorCode === 0) &&
+      results.some(isAcknowledged) &&
       request['isRenewAck'] !== true &&
       partitionItemsOf(one, request).some((range) => contains(range, offset))
     if (request['memberId'] === holder && (isSettled || request['shareSessionEpoch'] === ShareSessionEpoch.CLOSE))
@@ -120,40 +123,63 @@ function unheldOffsets(one: Difference, batches: readonly Struct[]): number[] {
   )
 }
 
-/** Returns the offsets before `end` that any member holds. */
-function lockedBefore(one: Difference, end: number): number[] {
-  return offsetsBefore(end).filter((offset) => holderOf(one, offset) !== undefined)
-}
-
 /** True if `batches` include records that the member does not hold, all of which have been deleted. */
 export function lacksOnlyDeleted(one: Difference, batches: readonly Struct[]): boolean {
   return (unheldOffsets(one, batches).at(-1) ?? Infinity) < logStartOf(one)
 }
 
-/** True if the records that the member does not hold precede all locked ones, and a fetch skipped one after an abort. */
+/** Returns the value that the conversation last gave to a group setting. */
+function settingOf({ history }: Difference, name: string): unknown {
+  return structsIn(callsOf(history, 'IncrementalAlterConfigs')).findLast((one) => one['name'] === name)?.['value']
+}
+
+/** True if the conversation has slept long enough for a lock to expire. */
+function mayHaveExpired(one: Difference): boolean {
+  const sleptMs = one.history.reduce((sum, { step }) => sum + (step.kind === 'sleep' ? step.ms : 0), 0)
+  return sleptMs >= Number(settingOf(one, 'share.record.lock.duration.ms') ?? DEFAULT_LOCK_MS)
+}
+
+/** True if a member has successfully acknowledged `offset` with a type that ends its delivery. */
+function isFinished(one: Difference, offset: number): boolean {
+  return callsOf(one.history, 'ShareFetch', 'ShareAcknowledge')
+    .filter(({ response }) => partitionItemsOf(one, response).some(isAcknowledged))
+    .flatMap(({ request }) => partitionItemsOf(one, request).filter((range) => contains(range, offset)))
+    .some(({ acknowledgeTypes, firstOffset }) => {
+      const types = acknowledgeTypes as number[]
+      const type = types[offset - Number(firstOffset)] ?? types[0]
+      return type !== AcknowledgeTypeCode.RELEASE && type !== AcknowledgeTypeCode.RENEW
+    })
+}
+
+/**
+ * True if the member acknowledges a record that a fetch skipped after an abort, and all records that it does not hold
+ * precede the unfinished ones.
+ */
 export function acknowledgesAborted(one: Difference): boolean {
   const unheld = unheldOffsets(one, validBatchesOf(one))
   const acquired = callsOf(one.history, 'ShareFetch').flatMap(({ response }) => partitionItemsOf(one, response))
+  const isSkipped = (offset: number) =>
+    !acquired.some((range) => contains(range, offset)) &&
+    acquired.some(({ firstOffset }) => Number(firstOffset) > offset)
   return (
+    settingOf(one, 'share.isolation.level') === 'read_committed' &&
     callsOf(one.history, 'EndTxn').some(
       ({ request, response }) => request['committed'] === false && isSuccess(response)
     ) &&
-    unheld.some((offset) => !acquired.some((range) => contains(range, offset))) &&
-    acquired.some(({ firstOffset }) => Number(firstOffset) > unheld.at(-1)!) &&
-    lockedBefore(one, unheld.at(-1)! + 1).length === 0
+    unheld.some(isSkipped) &&
+    offsetsBefore(unheld.at(-1)! + 1)
+      .slice(logStartOf(one))
+      .every((offset) => isSkipped(offset) || isFinished(one, offset))
   )
 }
 
 /** True if renewals are disabled, and the request renews only deleted records of the partition. */
 export function renewsDeletedWhileDisabled(one: Difference): boolean {
-  const setting = structsIn(callsOf(one.history, 'IncrementalAlterConfigs')).findLast(
-    ({ name }) => name === 'share.renew.acknowledge.enable'
-  )
   const renewals = sentForPartition(one).filter(
     ({ acknowledgeTypes: types }) => Array.isArray(types) && types.includes(AcknowledgeTypeCode.RENEW)
   )
   return (
-    setting?.['value'] === 'false' &&
+    settingOf(one, 'share.renew.acknowledge.enable') === 'false' &&
     renewals.length > 0 &&
     renewals.every(({ lastOffset }) => Number(lastOffset) < logStartOf(one))
   )
@@ -161,7 +187,7 @@ export function renewsDeletedWhileDisabled(one: Difference): boolean {
 
 /** True if the start offset or the lag differs exactly by the deleted records that are still locked. */
 export function countsLockedDeleted(one: Difference): boolean {
-  const locked = lockedBefore(one, logStartOf(one))
+  const locked = offsetsBefore(logStartOf(one)).filter((offset) => holderOf(one, offset) !== undefined)
   return (
     Number(one.kafkaParents[0]!['startOffset']) >= logStartOf(one) &&
     (one.path.endsWith('.lag') ? one.weir === Number(one.kafka) + locked.length : one.weir === locked[0])
