@@ -118,6 +118,8 @@ class SwarmMember {
   readonly #connections: KafkaConnections
   readonly #membership: Membership
   readonly #fetchers = new Map<CommittedLog, KafkaFetcher>()
+  /** The offset of each partition that the member last resumed from or tried to commit. */
+  readonly #committed = new Map<CommittedLog, number>()
   /** The partitions that existed when the member joined. The member rejoins when they change. */
   #logs: readonly CommittedLog[] = []
   #image: MetadataImage | undefined
@@ -192,7 +194,9 @@ class SwarmMember {
           : [{ log, position, hasRead: (read?.length ?? 0) > 0 }]
       })
     )
-    await this.#commit(moved.flat())
+    // Replicas apply retention independently, so an offset reset during a leader change can move the position back.
+    // GroupHistory requires that commits never decrease.
+    await this.#commit(moved.flat().filter(({ log, position }) => position >= this.#committed.get(log)!))
   }
 
   async #resume(log: CommittedLog): Promise<KafkaFetcher> {
@@ -210,6 +214,7 @@ class SwarmMember {
     expectOk(found)
     if (!log.isDeleted) fetched(new Map([[this.#offsetKey(log), found.committedOffset]]))
     this.#swarm.plan.script.trace(`${this.#name} resumes`, `${log.name}@${found.committedOffset}`)
+    this.#committed.set(log, found.committedOffset)
     return new KafkaFetcher(this.#swarm, this.#connections, {
       log,
       reading,
@@ -228,6 +233,7 @@ class SwarmMember {
     const { groupId, history } = this.#group
     const { epoch, memberId } = this.#membership
     const offsets = progress.map(({ log, position }) => ({ ...log.identity, position }))
+    for (const { log, position } of progress) this.#committed.set(log, position)
     const acknowledge = history.committing(
       memberId,
       groupId === 'classic' ? epoch : undefined,
