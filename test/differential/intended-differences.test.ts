@@ -10,6 +10,7 @@ import { readCorpus } from './corpus.ts'
 import { identityOf } from './fields.ts'
 import { INTENDED_DIFFERENCES } from './intended-differences.ts'
 import { isStruct, requestOf, type StepOutcome, type Struct } from './script.ts'
+import { lastTrimOf } from './share-history.ts'
 
 const UNKNOWN_SERVER_ERROR = -1
 const corpus = readCorpus('random')
@@ -85,6 +86,21 @@ describe('intended differences from Kafka', function () {
       ['other', 'topics.errorCode'],
       ['other', 'topics.numPartitions']
     ])
+  })
+
+  it('do not attribute a trim to a re-created topic with the same name', () => {
+    const call = (api: string, topic: Struct) => ({
+      step: { id: 1, kind: 'send', connection: 'admin#1', api, version: 0, request: {} } as const,
+      outcome: { topics: [{ name: 't', ...topic }] }
+    })
+    const trim = { partitionIndex: 0, lowWatermark: 5, errorCode: 0 }
+    const history = [
+      call('CreateTopics', { topicId: 'old' }),
+      call('DeleteRecords', { partitions: [trim] }),
+      call('CreateTopics', { topicId: 'new' })
+    ]
+    expect(lastTrimOf(history, 'old', 0)).to.deep.equal(trim)
+    expect(lastTrimOf(history, 'new', 0)).to.equal(undefined)
   })
 
   it('allow the id symbol of a topic to shift only if one broker rejects another topic of the request', () => {

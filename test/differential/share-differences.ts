@@ -1,6 +1,6 @@
 // The intended differences in share groups. They are part of the list in intended-differences.ts.
 
-import { ErrorCode } from '../../src/base/error-code.ts'
+import { ErrorCode, type ErrorName } from '../../src/base/error-code.ts'
 import { NO_UUID } from '../../src/kafka/schema.ts'
 import { AcknowledgeTypeCode, ShareSessionEpoch } from '../../src/kafka/share-protocol.ts'
 import type { Difference } from './compare.ts'
@@ -71,6 +71,12 @@ function isUnread({ history, kafkaParents }: Difference, partition: Struct, elem
 
 const isUnreadable = (item: Struct) =>
   ['UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_ID', 'TOPIC_AUTHORIZATION_FAILED'].includes(errorAt([item])!)
+
+/** True if the field that differs is an `errorCode` or `acknowledgeErrorCode` with these two values. */
+function isErrorPair(one: Difference, kafka: ErrorName, weir: ErrorName): boolean {
+  return /errorCode$/i.test(one.path) && one.kafka === ErrorCode[kafka] && one.weir === ErrorCode[weir]
+}
+
 /**
  * True if Kafka's start offset was set by a reset, and its lag is the distance from there back to the end of the log.
  */
@@ -350,11 +356,7 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'The request succeeds if the offset is below the start offset',
     why: 'Overlapping ranges are rejected before the state is read',
     cost: 'None: clients send each offset once',
-    allows: (one) =>
-      /errorCode$/i.test(one.path) &&
-      one.kafka === 0 &&
-      one.weir === ErrorCode.INVALID_RECORD_STATE &&
-      acknowledgesTwice(one)
+    allows: (one) => isErrorPair(one, 'NONE', 'INVALID_RECORD_STATE') && acknowledgesTwice(one)
   },
   {
     here: 'An acknowledgement beyond the last delivered offset gets `INVALID_RECORD_STATE` if all records are finished',
@@ -362,21 +364,14 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'Finished records are forgotten at once',
     cost: 'None: the acknowledgement fails with both',
     allows: (one) =>
-      /errorCode$/i.test(one.path) &&
-      one.kafka === ErrorCode.INVALID_REQUEST &&
-      one.weir === ErrorCode.INVALID_RECORD_STATE &&
-      sentForPartition(one).some(endsBeyondLog)
+      isErrorPair(one, 'INVALID_REQUEST', 'INVALID_RECORD_STATE') && sentForPartition(one).some(endsBeyondLog)
   },
   {
     here: 'An acknowledgement that extends into the undelivered part of a batch gets `INVALID_REQUEST`',
     kafka: 'Returns `INVALID_RECORD_STATE`, because it caches the whole batch',
     why: 'The delivery state tracks offsets, not batches',
     cost: 'None: clients acknowledge only acquired offsets, and the request fails on both Weir and Kafka',
-    allows: (one) =>
-      /errorCode$/i.test(one.path) &&
-      one.kafka === ErrorCode.INVALID_RECORD_STATE &&
-      one.weir === ErrorCode.INVALID_REQUEST &&
-      endsInUnacquiredPart(one)
+    allows: (one) => isErrorPair(one, 'INVALID_RECORD_STATE', 'INVALID_REQUEST') && endsInUnacquiredPart(one)
   },
   {
     here: 'An acknowledgement of a deleted record that the member does not hold is ignored',
@@ -386,9 +381,7 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
       "The request's other acknowledgements succeed, so fewer records are redelivered. A late rejection or renewal " +
       'of a deleted record has no effect with either broker, but Weir reports no error',
     allows: (one) =>
-      /errorCode$/i.test(one.path) &&
-      (one.kafka === ErrorCode.INVALID_RECORD_STATE || one.kafka === ErrorCode.INVALID_REQUEST) &&
-      one.weir === 0 &&
+      (isErrorPair(one, 'INVALID_RECORD_STATE', 'NONE') || isErrorPair(one, 'INVALID_REQUEST', 'NONE')) &&
       lacksOnlyDeleted(one, validBatchesOf(one)),
     changesState: true
   },
@@ -398,9 +391,7 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'The deleted record is ignored',
     cost: 'None: clients acknowledge only acquired offsets, and the request fails on both Weir and Kafka',
     allows: (one) =>
-      /errorCode$/i.test(one.path) &&
-      one.kafka === ErrorCode.INVALID_RECORD_STATE &&
-      one.weir === ErrorCode.INVALID_REQUEST &&
+      isErrorPair(one, 'INVALID_RECORD_STATE', 'INVALID_REQUEST') &&
       validBatchesOf(one).some(endsBeyondLog) &&
       lacksOnlyDeleted(one, validBatchesOf(one).slice(0, -1))
   },
@@ -418,11 +409,7 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
     cost:
       "As with any other renewal in such a group, the request's other acknowledgements for the partition fail too, " +
       'and those records are redelivered',
-    allows: (one) =>
-      /errorCode$/i.test(one.path) &&
-      one.kafka === 0 &&
-      one.weir === ErrorCode.INVALID_RECORD_STATE &&
-      renewsDeletedWhileDisabled(one),
+    allows: (one) => isErrorPair(one, 'NONE', 'INVALID_RECORD_STATE') && renewsDeletedWhileDisabled(one),
     changesState: true
   },
   {
@@ -430,11 +417,7 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'Returns `INVALID_RECORD_STATE` until another acknowledgement has advanced the start offset',
     why: 'The start offset advances as soon as a fetch skips the record',
     cost: 'None: clients acknowledge only acquired offsets',
-    allows: (one) =>
-      /errorCode$/i.test(one.path) &&
-      one.kafka === ErrorCode.INVALID_RECORD_STATE &&
-      one.weir === 0 &&
-      acknowledgesAborted(one),
+    allows: (one) => isErrorPair(one, 'INVALID_RECORD_STATE', 'NONE') && acknowledgesAborted(one),
     changesState: true
   },
   {

@@ -23,10 +23,12 @@ export function lastTrimOf(
   topicId: unknown,
   partitionIndex: unknown
 ): Struct | undefined {
-  const topicsOf = (api: string) => structsIn(callsOf(history, api).map(({ response }) => response))
-  const name = topicsOf('CreateTopics').find((topic) => topic['topicId'] === topicId)?.['name']
-  const trims = structsIn(topicsOf('DeleteRecords').filter((topic) => topic['name'] === name)).filter(isSuccess)
-  return trims.findLast((one) => one['partitionIndex'] === partitionIndex)
+  const topics = structsIn(callsOf(history, 'CreateTopics', 'DeleteRecords').map(({ response }) => response))
+  const created = topics.findIndex((topic) => topic['topicId'] === topicId)
+  if (created < 0) return undefined
+  // Earlier results with the same name belong to a deleted topic.
+  const trims = structsIn(topics.slice(created + 1).filter(({ name }) => name === topics[created]!['name']))
+  return trims.findLast((one) => isSuccess(one) && one['partitionIndex'] === partitionIndex)
 }
 
 /** Returns the structs that the request has for the partition that differs. */
