@@ -1,8 +1,13 @@
 // Computes consumer lag for one partition: the number of unread records and the timestamp of the oldest one.
 
+import { yieldToEventLoop } from '../../src/base/async.ts'
 import { err, ok, WeirError, type Result } from '../../src/base/error-code.ts'
+import type { Timers } from '../../src/ports.ts'
 import { walkRecordsIn } from '../../src/records/record.ts'
 import type { Partition } from './partition.ts'
+
+/** The read size for skipping control batches. One read covers about 200 transaction markers. */
+const SKIP_BYTES = 16 * 1024
 
 export interface PartitionLag {
   readonly logStartOffset: number
@@ -17,9 +22,10 @@ export interface PartitionLag {
  * Computes a consumer's lag in a partition that this broker leads. `offset` is the next offset that the consumer will
  * read, or -1 for the log start.
  */
-export async function computeLag(partition: Partition, offset: number): Promise<Result<PartitionLag>> {
+export async function computeLag(timers: Timers, partition: Partition, offset: number): Promise<Result<PartitionLag>> {
   const name = `${partition.topic}-${partition.index}`
-  if (partition.leader?.knowsCommittedEnd !== true) {
+  const { leader } = partition
+  if (leader?.knowsCommittedEnd !== true) {
     return err(
       'OFFSET_NOT_AVAILABLE',
       `the high watermark of ${name} has not caught up after a leader election`,
@@ -28,7 +34,9 @@ export async function computeLag(partition: Partition, offset: number): Promise<
   }
   const { logStartOffset, highWatermark } = partition.log
   try {
-    const first = await firstRecord(partition, Math.max(offset, logStartOffset), highWatermark)
+    const first = await firstRecord(timers, partition, offset, highWatermark)
+    // A log that was closed or truncated during the search reads as empty, which would be reported as no lag.
+    if (partition.leader !== leader) return err('NOT_LEADER_OR_FOLLOWER', `the leader of ${name} has changed`, 'retry')
     return ok({
       logStartOffset,
       highWatermark,
@@ -49,12 +57,16 @@ export async function computeLag(partition: Partition, offset: number): Promise<
  * Returns the first data record in the range. Control batches are skipped, so a consumer has no lag if only control
  * batches are left to read.
  */
-async function firstRecord({ log }: Partition, from: number, endOffset: number) {
-  for (let offset = from; offset < endOffset; ) {
-    const { bytes, nextOffset } = await log.read({ offset, endOffset, maxBytes: 1, atLeastOneBatch: true })
-    for (const record of walkRecordsIn(bytes)) if (record.offset >= from) return record
+async function firstRecord(timers: Timers, { log }: Partition, from: number, endOffset: number) {
+  for (let next = from, reads = 0; next < endOffset; reads++) {
+    // The record is usually in the first batch or follows a single marker, but any number of markers may precede it.
+    if (reads > 1) await yieldToEventLoop(timers)
+    const offset = Math.max(next, log.logStartOffset)
+    const maxBytes = reads === 0 ? 1 : SKIP_BYTES
+    const { bytes, nextOffset } = await log.read({ offset, endOffset, maxBytes, atLeastOneBatch: true })
+    for (const record of walkRecordsIn(bytes)) if (record.offset >= offset) return record
     if (nextOffset <= offset) return undefined
-    offset = nextOffset
+    next = nextOffset
   }
   return undefined
 }

@@ -9,7 +9,7 @@ import type { LagPartition, PartitionLag } from '../../../src/rpc/messages.ts'
 import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { describeLogDir, type LogDirDependencies } from '../../replica/log-dir.ts'
-import { authorizeAndFindLeader, authorizeAndFindReplica, type LookupDependencies } from '../../replica/lookup.ts'
+import { authorizeAndFindLeader, authorizeAndFindReplica } from '../../replica/lookup.ts'
 import { computeLag } from '../../replica/lag.ts'
 import { deleteRecordsBefore } from '../../replica/delete-records.ts'
 import { checkNotAborted, CONCURRENT_LOOKUPS_MAX, readPacer, type ReadPacer } from '../../replica/read-pacer.ts'
@@ -89,13 +89,13 @@ export function logService(deps: LogServiceDependencies): readonly Handler[] {
 }
 
 async function describeLag(
-  deps: LookupDependencies,
+  deps: LogServiceDependencies,
   principal: Principal,
   { offset, partition, topic }: LagPartition,
   paced: ReadPacer
 ): Promise<PartitionLag> {
   const found = authorizeAndFindLeader(deps, principal, 'findOffsets', { topic, partition, leaderEpoch: -1 })
-  const lookUp = async () => (found.ok ? computeLag(found.value, offset) : found)
+  const lookUp = async () => (found.ok ? computeLag(deps.timers, found.value, offset) : found)
   // The lag of a consumer that has caught up needs no read, so it does not wait for other lookups.
   const lag = await (found.ok && offset < found.value.log.highWatermark ? paced(lookUp) : lookUp())
   return lag.ok

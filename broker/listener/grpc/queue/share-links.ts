@@ -73,7 +73,7 @@ async function inspect(deps: ShareLinkDependencies, share: InspectedShare): Prom
   if (share.resume) deps.shares.resume(share.group, id)
   const status = deps.shares.statusOf(share.group, id)
   const { startOffset } = share
-  const lag = valueOf(await computeLag(partition, startOffset < 0 ? Infinity : startOffset))
+  const lag = valueOf(await computeLag(deps.timers, partition, startOffset < 0 ? Infinity : startOffset))
   const forecast = forecastRetention(partition.log.retention)
   return {
     status: okStatus,
