@@ -18,6 +18,8 @@ export interface TransactionAdminDependencies extends MarkerDependencies {
 }
 
 const MARKER_TIMEOUT_MS = 10_000
+/** The pacing weight of a marker, which costs a log append and an audit log entry. */
+const MARKER_WEIGHT = 20
 
 const KAFKA_STATES: ReadonlySet<string> = new Set([...STATUSES, 'Dead', 'PrepareEpochFence'])
 
@@ -41,20 +43,23 @@ export function transactionAdminHandlers(deps: TransactionAdminDependencies): re
           (partition, { name }) => ({ topic: name, partition }),
           mapPaced
         )
-        const faults = await mapPaced(named, ({ partition, topic }) =>
-          writeMarker(
-            deps,
-            {
-              topic,
-              partition,
-              ...producer,
-              coordinatorEpoch,
-              isCommitted: transactionResult,
-              raisesEpoch: false
-            },
-            MARKER_TIMEOUT_MS,
-            client.principal
-          )
+        const faults = await mapPaced(
+          named,
+          ({ partition, topic }) =>
+            writeMarker(
+              deps,
+              {
+                topic,
+                partition,
+                ...producer,
+                coordinatorEpoch,
+                isCommitted: transactionResult,
+                raisesEpoch: false
+              },
+              MARKER_TIMEOUT_MS,
+              client.principal
+            ),
+          MARKER_WEIGHT
         )
         const results = await groupByTopic(
           named,
