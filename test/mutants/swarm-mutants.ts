@@ -224,5 +224,19 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
         replace: 'return Promise.resolve(undefined)'
       }
     ]
+  },
+  {
+    id: 116,
+    title: 'a Kafka fetch at the log end offset is out of range',
+    breaks: 'W8',
+    tool: 'swarm',
+    budget: 20,
+    edits: [
+      {
+        file: 'broker/replica/partition-read.ts',
+        find: 'const range = checkRange(partition, from.offset)',
+        replace: "const range = checkRange(partition, from.offset + ('preferredReplica' in from ? 1 : 0))"
+      }
+    ]
   }
 ]

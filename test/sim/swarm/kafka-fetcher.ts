@@ -62,7 +62,7 @@ export class KafkaFetcher {
   async fetch(): Promise<readonly ReadRecord[]> {
     const { brokerId, log, random, reading } = this.#options
     const { partition, topic, topicId } = log.identity
-    const leader = this.#swarm.stateOf(log)?.leader ?? -1
+    const { leader = -1, leaderEpoch } = this.#swarm.stateOf(log) ?? {}
     const from = brokerId ?? this.#preferredReplica ?? leader
     this.#preferredReplica = undefined
     const fetchOffset = (this.position ??= await this.#startOffset(leader))
@@ -91,6 +91,9 @@ export class KafkaFetcher {
     // A throttled response may be empty.
     if (result === undefined) return []
     if (result.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
+      const hasLedThroughout = from === leader && leaderEpoch === this.#swarm.stateOf(log)?.leaderEpoch
+      if (hasLedThroughout && log.startOffset <= fetchOffset && fetchOffset <= log.endOffset)
+        this.#swarm.fail(`W8: a leader reports a valid offset as out of range: b${from} ${log.name}@${fetchOffset}`)
       // A follower's log start offset may be ahead of the leader's. Retry on the leader, unless the caller asked for a
       // specific broker. A former leader may have an empty log by now. Kafka's Java consumer sends the leader epoch, and
       // would get FENCED_LEADER_EPOCH from it.
