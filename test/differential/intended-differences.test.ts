@@ -91,7 +91,7 @@ describe('intended differences from Kafka', function () {
   it('do not attribute a trim to a re-created topic with the same name', () => {
     const call = (api: string, topic: Struct) => ({
       step: { id: 1, kind: 'send', connection: 'admin#1', api, version: 0, request: {} } as const,
-      outcome: { topics: [{ name: 't', ...topic }] }
+      outcome: { topics: [{ name: 't', errorCode: 0, ...topic }] }
     })
     const trim = { partitionIndex: 0, lowWatermark: 5, errorCode: 0 }
     const history = [
@@ -101,6 +101,9 @@ describe('intended differences from Kafka', function () {
     ]
     expect(lastTrimOf(history, 'old', 0)).to.deep.equal(trim)
     expect(lastTrimOf(history, 'new', 0)).to.equal(undefined)
+    history.push(call('DeleteRecords', { partitions: [{ ...trim, lowWatermark: 9 }] }))
+    expect(lastTrimOf(history, 'old', 0)).to.deep.equal(trim)
+    expect(lastTrimOf(history, 'new', 0)).to.include({ lowWatermark: 9 })
   })
 
   it('allow the id symbol of a topic to shift only if one broker rejects another topic of the request', () => {

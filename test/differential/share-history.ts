@@ -26,8 +26,10 @@ export function lastTrimOf(
   const topics = structsIn(callsOf(history, 'CreateTopics', 'DeleteRecords').map(({ response }) => response))
   const created = topics.findIndex((topic) => topic['topicId'] === topicId)
   if (created < 0) return undefined
-  // Earlier results with the same name belong to a deleted topic.
-  const trims = structsIn(topics.slice(created + 1).filter(({ name }) => name === topics[created]!['name']))
+  // The name refers to this topic only from its creation until it is re-created.
+  const later = topics.slice(created + 1).filter(({ name }) => name === topics[created]!['name'])
+  const recreated = later.findIndex((topic) => 'topicId' in topic && isSuccess(topic))
+  const trims = structsIn(recreated < 0 ? later : later.slice(0, recreated))
   return trims.findLast((one) => isSuccess(one) && one['partitionIndex'] === partitionIndex)
 }
 
@@ -68,10 +70,9 @@ export function endsInUnacquiredPart(one: Difference): boolean {
 
 /**
  * Returns the member that last acquired `offset`, unless it has since acknowledged it, closed its session or
- * disconnected. Once a lock may have expired, no record counts as held.
+ * disconnected.
  */
 function holderOf(one: Difference, offset: number): unknown {
-  if (mayHaveExpired(one)) return undefined
   let holder: unknown
   let connection: string | undefined
   for (const { outcome: response, step } of one.history) {
@@ -191,6 +192,7 @@ export function renewsDeletedWhileDisabled(one: Difference): boolean {
 export function countsLockedDeleted(one: Difference): boolean {
   const locked = offsetsBefore(logStartOf(one)).filter((offset) => holderOf(one, offset) !== undefined)
   return (
+    !mayHaveExpired(one) &&
     Number(one.kafkaParents[0]!['startOffset']) >= logStartOf(one) &&
     (one.path.endsWith('.lag') ? one.weir === Number(one.kafka) + locked.length : one.weir === locked[0])
   )
