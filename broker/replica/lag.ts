@@ -5,6 +5,7 @@ import { err, ok, WeirError, type Result } from '../../src/base/error-code.ts'
 import type { Timers } from '../../src/ports.ts'
 import { walkRecordsIn } from '../../src/records/record.ts'
 import type { Partition } from './partition.ts'
+import { checkNotAborted } from './read-pacer.ts'
 
 /** The read size for skipping control batches. One read covers about 200 transaction markers. */
 const SKIP_BYTES = 16 * 1024
@@ -22,7 +23,12 @@ export interface PartitionLag {
  * Computes a consumer's lag in a partition that this broker leads. `offset` is the next offset that the consumer will
  * read, or -1 for the log start.
  */
-export async function computeLag(timers: Timers, partition: Partition, offset: number): Promise<Result<PartitionLag>> {
+export async function computeLag(
+  timers: Timers,
+  partition: Partition,
+  offset: number,
+  signal: AbortSignal
+): Promise<Result<PartitionLag>> {
   const name = `${partition.topic}-${partition.index}`
   const { leader } = partition
   if (leader?.knowsCommittedEnd !== true) {
@@ -32,13 +38,14 @@ export async function computeLag(timers: Timers, partition: Partition, offset: n
       'retry'
     )
   }
-  const { logStartOffset, highWatermark } = partition.log
+  const { highWatermark } = partition.log
   try {
-    const first = await firstRecord(timers, partition, offset, highWatermark)
+    const first = await firstRecord(timers, partition, offset, highWatermark, signal)
     // A log that was closed or truncated during the search reads as empty, which would be reported as no lag.
-    if (partition.leader !== leader) return err('NOT_LEADER_OR_FOLLOWER', `the leader of ${name} has changed`, 'retry')
+    if (partition.leader !== leader)
+      return err('NOT_LEADER_OR_FOLLOWER', `this broker no longer leads ${name}`, 'retry')
     return ok({
-      logStartOffset,
+      logStartOffset: Math.min(partition.log.logStartOffset, highWatermark),
       highWatermark,
       records: first === undefined ? 0 : highWatermark - first.offset,
       timestamp: first?.timestamp ?? -1
@@ -57,10 +64,11 @@ export async function computeLag(timers: Timers, partition: Partition, offset: n
  * Returns the first data record in the range. Control batches are skipped, so a consumer has no lag if only control
  * batches are left to read.
  */
-async function firstRecord(timers: Timers, { log }: Partition, from: number, endOffset: number) {
+async function firstRecord(timers: Timers, { log }: Partition, from: number, endOffset: number, signal: AbortSignal) {
   for (let next = from, reads = 0; next < endOffset; reads++) {
     // The record is usually in the first batch or follows a single marker, but any number of markers may precede it.
     if (reads > 1) await yieldToEventLoop(timers)
+    checkNotAborted(signal)
     const offset = Math.max(next, log.logStartOffset)
     const maxBytes = reads === 0 ? 1 : SKIP_BYTES
     const { bytes, nextOffset } = await log.read({ offset, endOffset, maxBytes, atLeastOneBatch: true })

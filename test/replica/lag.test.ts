@@ -16,11 +16,13 @@ const MARKER = { type: 'COMMIT', producerId: 1, producerEpoch: 0, coordinatorEpo
 
 describe('consumer lag behind many transaction markers', () => {
   let time: FakeTime
+  let caller: AbortController
   let broker: ReplicaFixture
   const partition = () => broker.replicas.partition(TOPIC_ID, 0)!
-  const lagAt = (offset: number) => time.result(computeLag(time, partition(), offset))
+  const lagAt = (offset: number) => time.result(computeLag(time, partition(), offset, caller.signal))
 
   beforeEach(async () => {
+    caller = new AbortController()
     time = new FakeTime()
     broker = await start(time, fakeData(time))
     await broker.apply(...topic(TOPIC_ID, 'orders', [1]))
@@ -44,12 +46,18 @@ describe('consumer lag behind many transaction markers', () => {
     time.soon(() => {
       events.push('other work')
     })
-    await time.result(computeLag(time, partition(), 0).then(() => events.push('lag')))
+    await time.result(computeLag(time, partition(), 0, caller.signal).then(() => events.push('lag')))
     expect(events).to.deep.equal(['other work', 'lag'])
   })
 
+  it('stops when the caller cancels the request', async () => {
+    const lag = computeLag(time, partition(), 0, caller.signal)
+    caller.abort()
+    expect(await time.result(lag)).to.nested.include({ 'fault.code': ErrorCode.REQUEST_TIMED_OUT })
+  })
+
   it('fails if the broker stops leading the partition during the lookup', async () => {
-    const lag = computeLag(time, partition(), 0)
+    const lag = computeLag(time, partition(), 0, caller.signal)
     partition().retire(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     expect(await time.result(lag)).to.nested.include({ 'fault.code': ErrorCode.NOT_LEADER_OR_FOLLOWER })
   })

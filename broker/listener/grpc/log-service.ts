@@ -63,7 +63,7 @@ export function logService(deps: LogServiceDependencies): readonly Handler[] {
       const lags = new Array<PartitionLag>(partitions.length)
       // A request queues only a few lookups at a time, so that a long one does not delay the others.
       await forEachYielding(deps.timers, [...partitions.keys()], CONCURRENT_LOOKUPS_MAX, async (index) => {
-        lags[index] = await describeLag(deps, principal, partitions[index]!, (lookUp) =>
+        lags[index] = await describeLag(deps, { principal, signal }, partitions[index]!, (lookUp) =>
           paced(() => {
             checkNotAborted(signal)
             return lookUp()
@@ -90,12 +90,12 @@ export function logService(deps: LogServiceDependencies): readonly Handler[] {
 
 async function describeLag(
   deps: LogServiceDependencies,
-  principal: Principal,
+  { principal, signal }: { readonly principal: Principal; readonly signal: AbortSignal },
   { offset, partition, topic }: LagPartition,
   paced: ReadPacer
 ): Promise<PartitionLag> {
   const found = authorizeAndFindLeader(deps, principal, 'findOffsets', { topic, partition, leaderEpoch: -1 })
-  const lookUp = async () => (found.ok ? computeLag(deps.timers, found.value, offset) : found)
+  const lookUp = async () => (found.ok ? computeLag(deps.timers, found.value, offset, signal) : found)
   // The lag of a consumer that has caught up needs no read, so it does not wait for other lookups.
   const lag = await (found.ok && offset < found.value.log.highWatermark ? paced(lookUp) : lookUp())
   return lag.ok

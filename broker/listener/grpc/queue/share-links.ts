@@ -31,11 +31,11 @@ export interface ShareLinkDependencies extends ReadDependencies {
 
 export function shareLinks(deps: ShareLinkDependencies): readonly Handler[] {
   return [
-    unary(methods.replica.inspectShares, async ({ partitions }) => {
+    unary(methods.replica.inspectShares, async ({ partitions }, { signal }) => {
       checkCount('partitions', partitions)
       const paced = readPacer(deps)
       const results = partitions.map((one) =>
-        paced(() => inspect(deps, one)).catch((error) => ({ ...NO_INSPECTION, status: statusFrom(error) }))
+        paced(() => inspect(deps, one, signal)).catch((error) => ({ ...NO_INSPECTION, status: statusFrom(error) }))
       )
       return { partitions: await Promise.all(results) }
     }),
@@ -67,13 +67,17 @@ function findLeader(deps: ShareLinkDependencies, share: InspectedShare | Requeue
   return valueOf(authorizeAndFindLeader(deps, NODE, 'fetch', { ...share, leaderEpoch: -1 }))
 }
 
-async function inspect(deps: ShareLinkDependencies, share: InspectedShare): Promise<ShareInspection> {
+async function inspect(
+  deps: ShareLinkDependencies,
+  share: InspectedShare,
+  signal: AbortSignal
+): Promise<ShareInspection> {
   const partition = findLeader(deps, share)
   const id = { topicId: partition.topicId, partition: partition.index }
   if (share.resume) deps.shares.resume(share.group, id)
   const status = deps.shares.statusOf(share.group, id)
   const { startOffset } = share
-  const lag = valueOf(await computeLag(deps.timers, partition, startOffset < 0 ? Infinity : startOffset))
+  const lag = valueOf(await computeLag(deps.timers, partition, startOffset < 0 ? Infinity : startOffset, signal))
   const forecast = forecastRetention(partition.log.retention)
   return {
     status: okStatus,
