@@ -1,6 +1,6 @@
 // Reads batches from the tail cache or the segments of a partition log, and looks up records by timestamp.
 
-import { DiskError, type Logger } from '../../src/ports.ts'
+import { DiskError, type Logger, type Timers } from '../../src/ports.ts'
 import { baseOffset, batchBytes, maxTimestamp } from '../../src/records/batch.ts'
 import { walkRecordsIn } from '../../src/records/record.ts'
 import { CorruptRangeError, type KnownEpochs } from './segment/corruption.ts'
@@ -25,6 +25,7 @@ export interface LogReaderDependencies {
   readonly partition: number
   readonly dir: string
   readonly logger: Logger
+  readonly timers: Timers
   /** Called when corrupt records are found. It may be called more than once for the same records. */
   onCorruption(): void
 }
@@ -54,7 +55,7 @@ export class LogReader {
     const cached = usesCache ? this.#tail.read(bounded) : undefined
     if (cached !== undefined) return cached
     const segment = this.#segments.find(request.offset)
-    const read = segment.read(bounded, this.#log)
+    const read = segment.read(bounded, this.#log, this.#deps.timers)
     if (!(read instanceof Promise)) return read
     return read
       .catch((error: unknown) => {

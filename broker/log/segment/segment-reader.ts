@@ -4,7 +4,8 @@
 // Every batch is validated before it is returned. If validation fails, a scan determines the corrupt range. Later reads
 // stop before that range, and reads that start after it succeed.
 
-import { DiskError } from '../../../src/ports.ts'
+import { yieldToEventLoop } from '../../../src/base/async.ts'
+import { DiskError, type Timers } from '../../../src/ports.ts'
 import {
   BATCH_HEADER_BYTES,
   baseOffset,
@@ -36,6 +37,8 @@ export interface SegmentReadRequest {
   readonly atLeastOneBatch: boolean
   /** If true, the result may use a pooled buffer, which the caller should release (see buffer-pool.ts). */
   readonly borrows?: boolean
+  /** If true, a read that is too large to be served synchronously returns no batches. */
+  readonly onlyIfImmediate?: boolean
 }
 
 /** Complete batches in a buffer that the caller owns. The first batch may start before the requested offset. */
@@ -55,8 +58,16 @@ interface ReadRange {
   readonly length: number
 }
 
+/** The end of the batches that have been validated. */
+interface ValidatedEnd extends BatchBoundary {
+  /** True if validation stopped at its limit on the number of batches. */
+  readonly isPaused: boolean
+}
+
 const NO_BYTES = new Uint8Array(0)
 const READ_NOW_BYTES = 64 * 1024
+/** The number of batches that a large read validates per event loop iteration. */
+const BATCHES_PER_TICK = 1_000
 export const SEARCH_BYTES = 256 * 1024
 /** A scratch buffer shared by all segments, for synchronous searches only. */
 const walkBuffer = new Uint8Array(8 * 1024)
@@ -74,9 +85,14 @@ export class InconsistentSegmentError extends DiskError {
 export class SegmentReader {
   readonly #content: SegmentContent
   readonly #epochs: KnownEpochs | undefined
+  readonly #timers: Timers | undefined
 
-  /** If `epochs` is omitted, the leader epochs of batches are not validated. */
-  constructor(content: SegmentContent, epochs?: KnownEpochs) {
+  /**
+   * If `epochs` is omitted, the leader epochs of batches are not validated. If `timers` is omitted, a read validates
+   * all its batches without yielding to the event loop.
+   */
+  constructor(content: SegmentContent, epochs?: KnownEpochs, timers?: Timers) {
+    this.#timers = timers
     this.#content = content
     this.#epochs = epochs
   }
@@ -168,10 +184,12 @@ export class SegmentReader {
   read(request: SegmentReadRequest): SegmentRead | Promise<SegmentRead> {
     try {
       const range = this.#rangeOf(request)
-      if (range === undefined) return { bytes: NO_BYTES, nextOffset: request.offset }
+      if (range === undefined || (range.length > READ_NOW_BYTES && request.onlyIfImmediate === true))
+        return { bytes: NO_BYTES, nextOffset: request.offset }
       if (range.length > READ_NOW_BYTES) return this.#readAsync(request, range)
       const bytes = Buffer.allocUnsafe(range.length)
-      return this.#wholeBatches(request, range.from, bytes, this.#content.file.readNow(bytes, range.from.position))
+      this.#checkComplete(range, this.#content.file.readNow(bytes, range.from.position))
+      return resultOf(request, range, bytes, this.#validate(request, range.from, bytes, Infinity))
     } catch (error) {
       return this.#retryRead(request, error)
     }
@@ -194,38 +212,51 @@ export class SegmentReader {
     return { from, length: Math.max(from.bytes, Math.min(request.maxBytes, limit - from.position)) }
   }
 
-  async #readAsync(request: SegmentReadRequest, { from, length }: ReadRange): Promise<SegmentRead> {
+  async #readAsync(request: SegmentReadRequest, range: ReadRange): Promise<SegmentRead> {
+    const { from, length } = range
     const { file, generation } = this.#content
     const bytes = request.borrows === true ? borrowBuffer(length) : Buffer.allocUnsafe(length)
     const got = await file.read(bytes, from.position)
-    if (generation !== this.#content.generation) return this.read(request)
     try {
-      return this.#wholeBatches(request, from, bytes, got)
+      for (let start = from; generation === this.#content.generation; ) {
+        this.#checkComplete(range, got)
+        const end = this.#validate(request, start, bytes.subarray(start.position - from.position), BATCHES_PER_TICK)
+        if (!end.isPaused) return resultOf(request, range, bytes, end)
+        start = end
+        if (this.#timers !== undefined) await yieldToEventLoop(this.#timers)
+      }
     } catch (error) {
       return this.#retryRead(request, error)
     }
+    return this.read(request)
   }
 
-  #wholeBatches(request: SegmentReadRequest, from: BatchBoundary, bytes: Uint8Array, got: number): SegmentRead {
-    if (got < bytes.length) this.#check(from.position + got, `short read: got ${got} of ${bytes.length} bytes`)
+  #checkComplete({ from, length }: ReadRange, got: number): void {
+    if (got < length) this.#check(from.position + got, `short read: got ${got} of ${length} bytes`)
+  }
+
+  /** Validates up to `batchesMax` complete batches in `bytes`, which starts at `from`. */
+  #validate(request: SegmentReadRequest, from: BatchBoundary, bytes: Uint8Array, batchesMax: number): ValidatedEnd {
     const expected = this.#expected
+    const { length } = bytes
     let { offset } = from
     let at = 0
-    while (got - at >= BATCH_HEADER_BYTES && offset < request.endOffset) {
+    let count = 0
+    for (; count < batchesMax && length - at >= BATCH_HEADER_BYTES && offset < request.endOffset; count++) {
       const before = { position: from.position + at, offset }
       this.#check(before.position, this.#headerFault(bytes, at, before))
-      if (batchBytes(bytes, at) > got - at) break
-      this.#check(before.position, checkBatch(bytes, at, got) ?? baseOffsetOrEpochFault(bytes, at, before, expected))
+      if (batchBytes(bytes, at) > length - at) break
+      this.#check(before.position, checkBatch(bytes, at, length) ?? baseOffsetOrEpochFault(bytes, at, before, expected))
       if (lastOffset(bytes, at) >= request.endOffset) break
       offset = lastOffset(bytes, at) + 1
       at += batchBytes(bytes, at)
     }
-    return { bytes: at === got ? bytes : bytes.subarray(0, at), nextOffset: Math.max(offset, request.offset) }
+    return { position: from.position + at, offset, isPaused: count === batchesMax }
   }
 
   async #retryRead(request: SegmentReadRequest, error: unknown): Promise<SegmentRead> {
     await this.#locateCorruption(request.offset, error)
-    return this.read(request)
+    return this.read({ ...request, onlyIfImmediate: false })
   }
 
   /**
@@ -291,6 +322,14 @@ export class SegmentReader {
       if (found !== undefined || bytes.length === 0) return found
       offset = nextOffset
     }
+  }
+}
+
+function resultOf(request: SegmentReadRequest, range: ReadRange, bytes: Uint8Array, end: BatchBoundary): SegmentRead {
+  const length = end.position - range.from.position
+  return {
+    bytes: length === bytes.length ? bytes : bytes.subarray(0, length),
+    nextOffset: Math.max(end.offset, request.offset)
   }
 }
 

@@ -9,7 +9,7 @@
 
 import { assert } from '../../../src/base/assert.ts'
 import { noop } from '../../../src/base/async.ts'
-import { DiskError } from '../../../src/ports.ts'
+import { DiskError, type Timers } from '../../../src/ports.ts'
 import { BATCH_HEADER_BYTES, batchBytes, lastOffset } from '../../../src/records/batch.ts'
 import { preallocation } from '../../../src/records/preallocation.ts'
 import { offsetFault } from '../../../src/storage/batch-format.ts'
@@ -412,8 +412,8 @@ export class Segment {
   }
 
   /** See `SegmentReader.read`. */
-  read(request: SegmentReadRequest, epochs?: KnownEpochs): SegmentRead | Promise<SegmentRead> {
-    return new SegmentReader(this.#content, epochs).read(request)
+  read(request: SegmentReadRequest, epochs?: KnownEpochs, timers?: Timers): SegmentRead | Promise<SegmentRead> {
+    return new SegmentReader(this.#content, epochs, timers).read(request)
   }
 
   /** See `SegmentReader.offsetForTimestamp`. */
