@@ -16,7 +16,7 @@ import {
   type ReadDependencies
 } from './partition-read.ts'
 import type { Partition } from './partition.ts'
-import type { PushPolicy } from './push-stream.ts'
+import type { PushPolicy } from './push-policy.ts'
 import type { Watcher } from './watchers.ts'
 
 export interface FetchDependencies extends ReadDependencies {

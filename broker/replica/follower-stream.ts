@@ -5,7 +5,8 @@ import { errFrom, ErrorCode, errorName, ok, type Fault, type Result } from '../.
 import type { ErrorBoundary } from '../../src/error-boundary.ts'
 import { LogVerifier } from './log-verifier.ts'
 import type { Partition } from './partition.ts'
-import { PushStream, type PushPolicy, type PushSubscription } from './push-stream.ts'
+import type { PushPolicy, PushSubscription } from './push-policy.ts'
+import { PushStream } from './push-stream.ts'
 import type { ReplicationThrottle, ThrottleShare } from './replication-throttle.ts'
 
 /** The maximum number of unacknowledged pushes per subscription. The byte limit is normally reached much earlier. */

@@ -1,7 +1,7 @@
 // Pushes records to the subscriptions of one stream. It reads each partition from a given offset, and sends new records
 // as the reader's budget and the stream's buffer allow. Followers and consumers differ only in their `PushPolicy`.
 
-import { ErrorCode, type Fault } from '../../src/base/error-code.ts'
+import { ErrorCode } from '../../src/base/error-code.ts'
 import type { ErrorBoundary } from '../../src/error-boundary.ts'
 import type { Timer } from '../../src/ports.ts'
 import { codecOf } from '../../src/records/batch.ts'
@@ -9,89 +9,19 @@ import { batchesIn } from '../../src/records/record.ts'
 import { releaseBuffer } from '../log/buffer-pool.ts'
 import { CorruptRangeError } from '../log/segment/corruption.ts'
 import { corruptionFault } from './corruption-fault.ts'
-import type { Partition } from './partition.ts'
-import type { DecodedRecords } from './record-decoder.ts'
+import type { BatchRead, Push, PushPolicy, PushSubscription } from './push-policy.ts'
 import type { Watcher } from './watchers.ts'
 
 /** The maximum bytes per partition in one message, so that a busy partition does not starve the others. */
 const READ_BYTES_MAX = 512 * 1024
 /** Once a message reaches this size, no more partitions are added to it. */
 const MESSAGE_BYTES_MAX = 1024 * 1024
+/** The maximum number of subscriptions that are read in one event loop iteration. */
+const READS_PER_MESSAGE = 1_000
+/** The maximum number of asynchronous reads. Each holds a buffer, which is sent even if the stream is full by then. */
+const CONCURRENT_READS_MAX = 16
 /** A stream is busy while more subscriptions than this have unsent offsets. */
 const BUSY_SUBSCRIPTIONS = 32
-
-export interface PushSubscription {
-  readonly id: number
-  readonly partition: Partition
-  /** The leader epoch in which the subscription's starting offset was validated. */
-  readonly leaderEpoch: number
-  /** The next offset to send. */
-  offset: number
-  /** The high watermark and log start offset that were last sent, or -1 if none has been sent. */
-  sentHighWatermark: number
-  sentLogStart: number
-}
-
-/**
- * An update for one subscription. If `code` is 0, `bytes` contains whole batches, or is empty when only the high
- * watermark or the log start offset changed. Any other code means that the subscription is closed.
- */
-export interface Push {
-  readonly subscription: PushSubscription
-  readonly code: number
-  /** The detailed error, if the subscription is closed because the next records are corrupt. */
-  readonly corruption?: Fault
-  /** The first offset that the reader needs. The first batch may start before it. */
-  readonly from: number
-  readonly bytes: Uint8Array
-  /** The result of `PushPolicy.decode` for `bytes`. */
-  readonly decoded?: DecodedRecords | undefined
-}
-
-/** Whole batches that were read from the position of a subscription. */
-export interface BatchRead extends Pick<Push, 'bytes' | 'decoded'> {
-  readonly nextOffset: number
-}
-
-export interface PushPolicy<Subscription extends PushSubscription = PushSubscription> {
-  /** Returns the exclusive upper bound of the offsets that the reader may see. */
-  bound(partition: Partition): number
-  /** True when the reader sees records before they are committed. */
-  readonly followsAppends: boolean
-  /**
-   * Decodes batches that were read from the log. This function is set only if the reader receives decoded records. The
-   * decoded size is not known in advance. The stream therefore never reads concurrently, and adds nothing more to a
-   * message after a compressed batch. The decoded result may be discarded without being sent.
-   */
-  readonly decode?:
-    | ((subscription: PushSubscription, read: BatchRead) => DecodedRecords | Promise<DecodedRecords>)
-    | undefined
-  /** Returns the number of bytes that may be sent to this subscription now. Nothing is sent if it is 0 or less. */
-  budget(subscription: Subscription): number
-  spent(subscription: Subscription, bytes: number): void
-  /** The reader's quota. Followers have none, because their `budget` includes the replication throttle. */
-  readonly quota?: {
-    /** Returns the maximum size of one read, or Infinity if no quota is set. */
-    bytesMax(): number
-    /** Returns how long to pause before checking again, or 0 if the reader is within its quota. */
-    pauseMs(): number
-  }
-  /**
-   * How long a new high watermark or log start offset may be delayed so that it can be sent together with records. If
-   * undefined, these offsets are never sent without records.
-   */
-  readonly highWatermarkDelayMs: number | undefined
-  /**
-   * How much longer a busy stream may delay high watermarks. Most of its partitions send their next records within this
-   * time, which saves a separate update for each batch. The delay does not apply if a consumer may depend on them.
-   */
-  readonly busyHighWatermarkDelayMs?: number
-  /**
-   * Sends one message, like `MessageStream.send`. If `emit` returns false, no more records are read until `drained` is
-   * called.
-   */
-  emit(pushes: readonly Push[], whenSent: () => void): boolean
-}
 
 /** The handlers that all subscriptions of a stream share. They run inside the stream's error boundary. */
 interface SubscriptionEvents<Subscription extends PushSubscription> {
@@ -141,6 +71,8 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
   readonly #boundary: ErrorBoundary
   readonly #entries = new Map<number, SubscriptionState<Subscription>>()
   readonly #ready = new Set<SubscriptionState<Subscription>>()
+  /** The subscriptions waiting to start an asynchronous read. They do not delay those with cached records. */
+  readonly #awaitingDisk = new Set<SubscriptionState<Subscription>>()
   readonly #movedOffsets = new Set<SubscriptionState<Subscription>>()
   #scheduled = false
   readonly #events: SubscriptionEvents<Subscription>
@@ -215,7 +147,7 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
 
   drained(): void {
     this.#blocked = false
-    if (this.#ready.size > 0) this.#schedule()
+    if (this.#hasWork) this.#schedule()
   }
 
   close(): void {
@@ -229,6 +161,7 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
     entry.ended = true
     entry.subscription.partition.watchers.remove(entry)
     this.#ready.delete(entry)
+    this.#awaitingDisk.delete(entry)
     this.#movedOffsets.delete(entry)
     if (this.#entries.get(entry.subscription.id) === entry) this.#entries.delete(entry.subscription.id)
   }
@@ -238,9 +171,17 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
   }
 
   #readSoon(entry: SubscriptionState<Subscription>): void {
-    if (entry.reading || entry.ended) return
+    if (entry.reading || entry.ended || this.#awaitingDisk.has(entry)) return
     this.#ready.add(entry)
     this.#schedule()
+  }
+
+  get #canStartRead(): boolean {
+    return this.#readsInProgress < CONCURRENT_READS_MAX
+  }
+
+  get #hasWork(): boolean {
+    return this.#ready.size > 0 || (this.#awaitingDisk.size > 0 && this.#canStartRead)
   }
 
   get #quotaBytesMax(): number {
@@ -326,27 +267,37 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
 
   #pump(): void {
     if (this.#blocked || this.#closed) return
-    const pushes: Push[] = []
-    let messageBytes = 0
-    // A subscription that has more to send rejoins the queue during the loop, and must wait for the next message.
-    let left = this.#ready.size
-    for (const entry of this.#ready) {
-      if (left-- === 0 || this.#mustAwaitRead || this.#throttleIfAboveQuota()) break
-      this.#ready.delete(entry)
-      const push = this.#read(entry)
-      if (push === undefined) continue
-      pushes.push(push)
-      // Every update carries both offsets.
-      this.#movedOffsets.delete(entry)
-      messageBytes += push.bytes.length
-      if (messageBytes >= MESSAGE_BYTES_MAX || (push.decoded !== undefined && hasCompressed(push.bytes))) break
-    }
+    const pushes = this.#readMessage()
     if (pushes.length > 0) {
       // Add pending offset updates to this message, to avoid sending a separate message for them.
       if (this.#movedOffsets.size > 0 && !this.#canPostponeOffsets) this.#addOffsetPushes(pushes)
       this.#emit(pushes)
     }
-    if (this.#ready.size > 0) this.#schedule()
+    if (this.#hasWork) this.#schedule()
+  }
+
+  #readMessage(): Push[] {
+    const pushes: Push[] = []
+    let messageBytes = 0
+    // A subscription that has more to send rejoins `#ready` during the loop, and must wait for the next message.
+    let readyLeft = this.#ready.size
+    let readsLeft = READS_PER_MESSAGE
+    for (const queue of [this.#awaitingDisk, this.#ready]) {
+      for (const entry of queue) {
+        if (queue === this.#ready ? readyLeft-- === 0 : !this.#canStartRead) break
+        if (readsLeft-- === 0 || this.#mustAwaitRead || this.#throttleIfAboveQuota()) return pushes
+        queue.delete(entry)
+        const push = this.#read(entry)
+        if (push === undefined) continue
+        pushes.push(push)
+        // Every update carries both offsets.
+        this.#movedOffsets.delete(entry)
+        messageBytes += push.bytes.length
+        if (messageBytes >= MESSAGE_BYTES_MAX || (push.decoded !== undefined && hasCompressed(push.bytes)))
+          return pushes
+      }
+    }
+    return pushes
   }
 
   #read(entry: SubscriptionState<Subscription>): Push | undefined {
@@ -366,10 +317,14 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
         endOffset,
         maxBytes: Math.min(budget, READ_BYTES_MAX, this.#quotaBytesMax),
         atLeastOneBatch: true,
-        borrows: true
+        borrows: true,
+        onlyIfImmediate: !this.#canStartRead
       })
     )
-    if (!(read instanceof Promise)) return this.#pushOf(entry, read)
+    if (!(read instanceof Promise)) {
+      if (read.bytes.length === 0 && !this.#canStartRead) this.#awaitingDisk.add(entry)
+      return this.#pushOf(entry, read)
+    }
     entry.reading = true
     const { generation } = partition.log.aborted
     this.#readsInProgress++
@@ -413,7 +368,7 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
   #readEnded(entry: SubscriptionState<Subscription>): void {
     entry.reading = false
     this.#readsInProgress--
-    if (this.#ready.size > 0) this.#schedule()
+    if (this.#hasWork) this.#schedule()
   }
 
   #pushOf(entry: SubscriptionState<Subscription>, read: BatchRead): Push | undefined {

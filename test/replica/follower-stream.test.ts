@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { checkPosition, FollowerStream, type FollowRequest } from '../../broker/replica/follower-stream.ts'
 import type { Partition } from '../../broker/replica/partition.ts'
-import type { Push } from '../../broker/replica/push-stream.ts'
+import type { Push } from '../../broker/replica/push-policy.ts'
 import { errorName, ok } from '../../src/base/error-code.ts'
 import { batch } from '../log/samples.ts'
 import { ErrorBoundary } from '../../src/error-boundary.ts'

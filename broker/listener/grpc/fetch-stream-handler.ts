@@ -13,7 +13,8 @@ import { consumerPolicy, quotaBytesMax, type FetchDependencies } from '../../rep
 import { authorizeAndFindLeader, leadershipFault } from '../../replica/lookup.ts'
 import { checkRange } from '../../replica/partition-read.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
-import { PushStream, type Push, type PushPolicy, type PushSubscription } from '../../replica/push-stream.ts'
+import type { Push, PushPolicy, PushSubscription } from '../../replica/push-policy.ts'
+import { PushStream } from '../../replica/push-stream.ts'
 import { FIRST_BATCH_BYTES, RecordDecoder } from '../../replica/record-decoder.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
 

@@ -8,7 +8,7 @@ import type { ReplicaPush, ReplicaRequest, ReplicaResponse, ReplicaSubscribe } f
 import { methods } from '../../../src/rpc/protos.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { checkPosition, FollowerStream, mustRebuild, subscriptionFault } from '../../replica/follower-stream.ts'
-import type { Push } from '../../replica/push-stream.ts'
+import type { Push } from '../../replica/push-policy.ts'
 import { readCopy } from '../../replica/read-copy.ts'
 import type { ReplicationThrottle } from '../../replica/replication-throttle.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'

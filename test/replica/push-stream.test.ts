@@ -1,0 +1,81 @@
+// Tests a stream with many subscriptions whose records must be read from disk.
+
+import { expect } from 'chai'
+
+import { PushStream } from '../../broker/replica/push-stream.ts'
+import { noop } from '../../src/base/async.ts'
+import { ErrorBoundary } from '../../src/error-boundary.ts'
+import { batch } from '../log/samples.ts'
+import { failOnInternalError, fakeData } from '../support/fake-ports.ts'
+import { FakeTime } from '../support/fake-time.ts'
+import { start, topic, type ReplicaFixture } from './replica-fixture.ts'
+
+const TOPIC_ID = '1'.repeat(32)
+const IDS = Array.from({ length: 40 }, (_, id) => id)
+/** One read returns one batch, and the tail cache holds only the last two. */
+const BATCHES = 5
+const VALUE_BYTES = 300_000
+
+describe('a stream with many lagging subscriptions', () => {
+  let time: FakeTime
+  let broker: ReplicaFixture
+  let stream: PushStream
+  let sent: { id: number; from: number }[]
+  let hasRoom: boolean
+  const partition = () => broker.replicas.partition(TOPIC_ID, 0)!
+  const subscribe = (id: number, offset: number) => {
+    stream.add({ id, offset, partition: partition(), leaderEpoch: 0, sentHighWatermark: -1, sentLogStart: -1 })
+  }
+  const offsetsOf = (id: number) => sent.filter((push) => push.id === id).map(({ from }) => from)
+
+  beforeEach(async () => {
+    time = new FakeTime()
+    broker = await start(time, fakeData(time))
+    await broker.apply(...topic(TOPIC_ID, 'orders', [1]))
+    for (let left = BATCHES; left > 0; left--) partition().leader!.append(batch(0, { valueBytes: VALUE_BYTES }))
+    sent = []
+    hasRoom = false
+    stream = new PushStream(
+      {
+        bound: ({ log }) => log.logEndOffset,
+        followsAppends: true,
+        budget: () => Infinity,
+        spent: noop,
+        highWatermarkDelayMs: undefined,
+        emit: (pushes) => {
+          sent.push(...pushes.map(({ from, subscription }) => ({ id: subscription.id, from })))
+          return hasRoom
+        }
+      },
+      new ErrorBoundary({ timers: time, onInternalError: failOnInternalError }, {})
+    )
+    for (const id of IDS) subscribe(id, 0)
+  })
+  afterEach(async () => {
+    stream.close()
+    await broker.stop()
+  })
+
+  it('reads only 16 of them for a reader that has stalled', async () => {
+    await time.advance(100)
+    expect(sent).to.have.length(16)
+  })
+
+  it('does not delay a subscription whose records are cached', async () => {
+    subscribe(99, BATCHES - 1)
+    await time.advance(100)
+    expect(sent[0]).to.include({ id: 99 })
+  })
+
+  it('serves them in turn, except for one that was removed while it waited', async () => {
+    await time.advance(100)
+    stream.remove(20)
+    hasRoom = true
+    stream.drained()
+    await time.advance(1_000)
+    const remaining = IDS.filter((id) => id !== 20)
+    expect(sent.slice(0, remaining.length).map(({ id }) => id)).to.have.members(remaining)
+    for (const id of remaining) expect(offsetsOf(id)).to.deep.equal([0, 1, 2, 3, 4])
+    expect(offsetsOf(20)).to.deep.equal([])
+  })
+})
