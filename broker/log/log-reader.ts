@@ -65,6 +65,14 @@ export class LogReader {
       .finally(() => {
         this.#reportCorruption(segment)
       })
+      .then((result) =>
+        result.bytes.length === 0 && this.#wasReplaced(segment, request.offset) ? this.read(request, usesCache) : result
+      )
+  }
+
+  /** True if another segment now holds `offset`, for example after compaction. */
+  #wasReplaced(segment: Segment, offset: number): boolean {
+    return !this.#state.isClosed && offset >= this.#log.logStartOffset && !this.#segments.all.includes(segment)
   }
 
   #reportCorruption(segment: Segment): void {

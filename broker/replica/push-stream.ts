@@ -69,6 +69,7 @@ function hasCompressed(batches: Uint8Array): boolean {
 export class PushStream<Subscription extends PushSubscription = PushSubscription> {
   readonly #policy: PushPolicy<Subscription>
   readonly #boundary: ErrorBoundary
+  /** The subscriptions by ID, least recently served first. New budget is offered to them in this order. */
   readonly #entries = new Map<number, SubscriptionState<Subscription>>()
   readonly #ready = new Set<SubscriptionState<Subscription>>()
   /** The subscriptions waiting to start an asynchronous read. They do not delay those with cached records. */
@@ -341,6 +342,8 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
           }
           const push = this.#pushOf(entry, result)
           if (push !== undefined) this.#emit([push])
+          // Retention deleted the records during the read. The next attempt reports that to the reader.
+          else if (subscription.offset < partition.log.logStartOffset) this.#readSoon(entry)
         },
         (error: unknown) => {
           this.#readEnded(entry)
@@ -376,6 +379,7 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
     if (read.bytes.length === 0) return undefined
     const from = subscription.offset
     subscription.offset = read.nextOffset
+    if (this.#entries.delete(subscription.id)) this.#entries.set(subscription.id, entry)
     this.#policy.spent(subscription, read.bytes.length)
     if (subscription.offset < this.#policy.bound(subscription.partition)) this.#readSoon(entry)
     return { subscription, code: 0, from, bytes: read.bytes, decoded: read.decoded }

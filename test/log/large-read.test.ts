@@ -2,7 +2,13 @@
 
 import { expect } from 'chai'
 
+import { LogReader } from '../../broker/log/log-reader.ts'
+import { LogState } from '../../broker/log/log-state.ts'
+import { SegmentList } from '../../broker/log/segment/segment-list.ts'
+import { TailCache } from '../../broker/log/tail-cache.ts'
+import { noop } from '../../src/base/async.ts'
 import { FakeTime } from '../support/fake-time.ts'
+import { createLogFixture } from './log-fixture.ts'
 import { batch, diskWithDir, segmentOf } from './samples.ts'
 
 const BASE = 100
@@ -31,6 +37,26 @@ describe('a read of very many batches', () => {
     const { segment } = await segmentOf(await diskWithDir(), batches)
     const { nextOffset } = await time.result(Promise.resolve(segment.read(ALL, undefined, time)))
     expect(nextOffset).to.equal(BASE + 1_500)
+  })
+
+  it('continues in the new segment if compaction replaces and closes the old one', async () => {
+    const { deps, disk, time } = await createLogFixture()
+    const end = BASE + BATCHES
+    const { segment: old } = await segmentOf(disk, manyBatches())
+    const { segment: active } = await segmentOf(disk, [], { baseOffset: end })
+    const { segment: cleaned } = await segmentOf(disk, [batch(end - 1)], { suffix: '.cleaned' })
+    await cleaned.seal()
+    const segments = new SegmentList(deps, [old, active])
+    time.soon = (resume) => {
+      void segments
+        .replace([old], cleaned, 0)
+        .then(() => old.close())
+        .then(resume)
+    }
+    const bounds = { logStartOffset: BASE, highWatermark: end, logEndOffset: end, latestEpoch: 0, epochAt: () => 0 }
+    const reader = new LogReader(deps, bounds, new LogState(deps, noop), segments, new TailCache(deps.tailBudget))
+    const { bytes, nextOffset } = await reader.read(ALL)
+    expect([bytes.length, nextOffset]).to.deep.equal([BATCH_BYTES, end])
   })
 
   it('yields to the event loop, and restarts if the segment is truncated in the meantime', async () => {

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { PushStream } from '../../broker/replica/push-stream.ts'
-import { noop } from '../../src/base/async.ts'
+import { ErrorCode } from '../../src/base/error-code.ts'
 import { ErrorBoundary } from '../../src/error-boundary.ts'
 import { batch } from '../log/samples.ts'
 import { failOnInternalError, fakeData } from '../support/fake-ports.ts'
@@ -20,7 +20,8 @@ describe('a stream with many lagging subscriptions', () => {
   let time: FakeTime
   let broker: ReplicaFixture
   let stream: PushStream
-  let sent: { id: number; from: number }[]
+  let sent: { id: number; from: number; code: number }[]
+  let credit: number
   let hasRoom: boolean
   const partition = () => broker.replicas.partition(TOPIC_ID, 0)!
   const subscribe = (id: number, offset: number) => {
@@ -34,16 +35,19 @@ describe('a stream with many lagging subscriptions', () => {
     await broker.apply(...topic(TOPIC_ID, 'orders', [1]))
     for (let left = BATCHES; left > 0; left--) partition().leader!.append(batch(0, { valueBytes: VALUE_BYTES }))
     sent = []
+    credit = Infinity
     hasRoom = false
     stream = new PushStream(
       {
         bound: ({ log }) => log.logEndOffset,
         followsAppends: true,
-        budget: () => Infinity,
-        spent: noop,
+        budget: () => credit,
+        spent: (_subscription, bytes) => {
+          credit -= bytes
+        },
         highWatermarkDelayMs: undefined,
         emit: (pushes) => {
-          sent.push(...pushes.map(({ from, subscription }) => ({ id: subscription.id, from })))
+          sent.push(...pushes.map(({ code, from, subscription }) => ({ id: subscription.id, from, code })))
           return hasRoom
         }
       },
@@ -65,6 +69,29 @@ describe('a stream with many lagging subscriptions', () => {
     subscribe(99, BATCHES - 1)
     await time.advance(100)
     expect(sent[0]).to.include({ id: 99 })
+  })
+
+  it('closes those whose records are deleted during the read', async () => {
+    await time.advance(100)
+    const { log } = partition()
+    log.read = async ({ offset }) => {
+      log.deleteRecordsBefore(BATCHES)
+      return { bytes: new Uint8Array(0), nextOffset: offset }
+    }
+    hasRoom = true
+    stream.drained()
+    await time.advance(100)
+    expect(sent.filter(({ code }) => code === ErrorCode.OFFSET_OUT_OF_RANGE).map(({ id }) => id)).to.have.members(IDS)
+  })
+
+  it('serves them in turn when the reader runs out of credit', async () => {
+    hasRoom = true
+    for (let grants = 0; grants < 5; grants++) {
+      credit = 1
+      stream.replenished()
+      await time.advance(100)
+    }
+    for (const id of IDS) expect(offsetsOf(id)).to.deep.equal([0, 1])
   })
 
   it('serves them in turn, except for one that was removed while it waited', async () => {
