@@ -1,5 +1,6 @@
 // Splits each mutating Admin request into the resources that it affects, for the audit log.
 
+import { LIST_ITEMS_MAX } from '../../src/access/audit.ts'
 import { adminResource } from '../../src/config/admin-resources.ts'
 import { aclKey, aclOf } from '../../src/metadata/acl.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -130,7 +131,10 @@ export const ADMIN_CHANGES: ReadonlyMap<string, SplitChanges<unknown, unknown>> 
   ),
   row(admin.alterQuotas, ({ quotas }, response) =>
     quotas.map(({ entity, ...request }, index) => ({
-      resource: `QUOTA:${entity.map(({ name, type }) => `${type}=${name ?? '*'}`).join()}`,
+      resource: `QUOTA:${entity
+        .slice(0, LIST_ITEMS_MAX)
+        .map(({ name, type }) => `${type}=${name ?? '*'}`)
+        .join()}`,
       request,
       status: response?.quotas[index]
     }))

@@ -2,6 +2,7 @@
 // soon as it has replayed the record.
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
+import { StringMap } from '../../src/base/string-map.ts'
 import { ADMIN_KEYS, checkTopicConfigs, normalizeSetting } from '../../src/config/admin-keys.ts'
 import type { AdminScope } from '../../src/config/admin-resources.ts'
 import { lookup, unknownKey, type GroupLimits } from '../../src/config/keys.ts'
@@ -162,7 +163,7 @@ function checkTopicKey(name: string): Fault | undefined {
 
 /** Rejects unsetting an unknown key, which is probably misspelled. Unsetting a known key that is not set is allowed. */
 function checkUnset(resource: ConfigAlteration, check: (key: string) => Fault | undefined): Fault | undefined {
-  const setKeys = new Set(resource.set.map(({ key }) => key))
+  const setKeys = new StringMap(resource.set.map(({ key }) => [key, true]))
   for (const key of resource.unset) {
     if (setKeys.has(key)) {
       return fault('INVALID_REQUEST', `${key} is both set and unset`)
@@ -174,7 +175,7 @@ function checkUnset(resource: ConfigAlteration, check: (key: string) => Fault | 
 }
 
 function altered(before: ConfigEntries, { set, unset }: ConfigAlteration): ConfigEntries {
-  const after = new Map(before)
+  const after = new StringMap(before)
   for (const key of unset) after.delete(key)
   for (const { key, value } of set) after.set(key, value)
   return after

@@ -3,6 +3,7 @@
 // and more brokers have become available.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
+import { StringMap } from '../../src/base/string-map.ts'
 import { normalizeSetting } from '../../src/config/admin-keys.ts'
 import { COORDINATOR_POLICY, coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import { topicByName, type ConfigEntries, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
@@ -25,9 +26,9 @@ export function newTopicConfigs(
   name: string,
   configs: readonly { readonly key: string; readonly value: string }[]
 ): ConfigEntries {
-  const entries = new Map(configs.map(({ key, value }) => [key, normalizeSetting('topic', key, value)]))
+  const entries = new StringMap(configs.map(({ key, value }) => [key, normalizeSetting('topic', key, value)]))
   const { key, value } = COORDINATOR_POLICY
-  return isInternalTopic(name) && !entries.has(key) ? new Map([[key, value], ...entries]) : entries
+  return isInternalTopic(name) && !entries.has(key) ? new StringMap([[key, value], ...entries]) : entries
 }
 
 export function compactionFault(name: string, configs: ConfigEntries): Fault | undefined {

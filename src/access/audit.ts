@@ -12,7 +12,7 @@ const LINES_MAX = 100
 const PERIOD_MS = 10_000
 const TEXT_CHARS_MAX = 500
 /** Lists are cut to this length before serialization. More items would not fit in `TEXT_CHARS_MAX` anyway. */
-const LIST_ITEMS_MAX = TEXT_CHARS_MAX / 2
+export const LIST_ITEMS_MAX = TEXT_CHARS_MAX / 2
 const USER_CHARS_MAX = 250
 
 /** Authorization errors, which the authorizer has already written to the audit log as denials. */

@@ -3,6 +3,7 @@
 
 import { errFrom, ErrorCode, fault, ok, weirError, type Fault, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
+import { StringMap } from '../../../src/base/string-map.ts'
 import { ADMIN_KEYS } from '../../../src/config/admin-keys.ts'
 import { storedEntries, wireResource } from '../../../src/config/admin-resources.ts'
 import { formatValue, lookup, type Key } from '../../../src/config/keys.ts'
@@ -214,7 +215,7 @@ function checkLoggerOperation({ name, value, configOperation }: ConfigOperation)
 function replacement(image: MetadataImage, resource: AlterableResource): ConfigAlteration {
   const target = toAdminResource(resource)
   const set = resource.configs.map(({ name, value }) => ({ key: name, value: value ?? '' }))
-  const kept = new Set(set.map(({ key }) => key))
+  const kept = new StringMap(set.map(({ key }) => [key, true]))
   const unset = [...storedEntries(image, target).keys()].filter((key) => !kept.has(key))
   return { resource: wireResource(target), set, unset }
 }

@@ -1,6 +1,7 @@
 // Builds the response to a request that failed as a whole, with the error code in every field that clients check.
 
 import { ErrorCode, type Fault } from '../../../src/base/error-code.ts'
+import { StringMap } from '../../../src/base/string-map.ts'
 import type { Api } from '../../../src/kafka/api.ts'
 import {
   alterClientQuotas,
@@ -354,7 +355,10 @@ const RESPONSES: ReadonlyMap<number, ErrorResponseRow[1]> = new Map<number, Erro
     results: (users ?? []).map(() => ({ user: '', errorCode, credentialInfos: [] }))
   })),
   row(alterUserScramCredentials, ({ deletions, upsertions }, errorCode) => ({
-    results: [...new Set([...deletions, ...upsertions].map(({ name }) => name))].map((user) => ({ user, errorCode }))
+    results: [...new StringMap([...deletions, ...upsertions].map(({ name }) => [name, true])).keys()].map((user) => ({
+      user,
+      errorCode
+    }))
   })),
   row(describeClientQuotas, (_request, errorCode) => ({ errorCode, entries: null })),
   row(alterClientQuotas, ({ entries }, errorCode, errorMessage) => ({

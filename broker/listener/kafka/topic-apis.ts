@@ -2,6 +2,7 @@
 
 import { hiddenTopicIdFault } from '../../../src/access/visible-topics.ts'
 import { err, errFrom, ErrorCode, fault, ok, type Result } from '../../../src/base/error-code.ts'
+import { StringMap } from '../../../src/base/string-map.ts'
 import { ADMIN_KEYS, checkTopicConfigs, describeValues, normalizeSetting } from '../../../src/config/admin-keys.ts'
 import { publishedLayers, topicLayers } from '../../../src/config/resolver.ts'
 import { createPartitions, createTopics, deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
@@ -79,7 +80,7 @@ async function create(
   const result = await resultOf(
     deps.calls.createTopics({ topics: valid, validateOnly, requestId: deps.random.id() }, caller)
   )
-  const indexes = new Map(valid.map(({ name }, index) => [name, index]))
+  const indexes = new StringMap(valid.map(({ name }, index) => [name, index]))
   return mapPaced(
     byName,
     ([name, topic]) => {
@@ -117,7 +118,7 @@ function configsOf(
   image: MetadataImage,
   { name, configs: set }: ControllerNewTopic
 ): KafkaCreateTopicResult['configs'] {
-  const entries = new Map(set.map(({ key, value }) => [key, value]))
+  const entries = new StringMap(set.map(({ key, value }) => [key, value]))
   const [brokerId = -1] = image.brokers.keys()
   const layers = topicLayers(name, entries, publishedLayers(image, brokerId))
   return configEntries(describeValues(ADMIN_KEYS.topic, layers)).map((entry) => ({
@@ -145,7 +146,7 @@ function validateTopic(
       (image().topicIdByName.has(name) ? fault('TOPIC_ALREADY_EXISTS', `topic ${name} already exists`) : undefined) ??
       existing.check(name) ??
       checkTopicConfigs(
-        new Map(
+        new StringMap(
           configs.flatMap(({ name: key, value }) =>
             value === null ? [] : [[key, normalizeSetting('topic', key, value)]]
           )
