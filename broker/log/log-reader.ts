@@ -66,7 +66,9 @@ export class LogReader {
         this.#reportCorruption(segment)
       })
       .then((result) =>
-        result.bytes.length === 0 && this.#wasReplaced(segment, request.offset) ? this.read(request, usesCache) : result
+        result.bytes.length === 0 && this.#wasReplaced(segment, request.offset)
+          ? this.read({ ...request, onlyIfImmediate: false }, usesCache)
+          : result
       )
   }
 

@@ -69,7 +69,7 @@ function hasCompressed(batches: Uint8Array): boolean {
 export class PushStream<Subscription extends PushSubscription = PushSubscription> {
   readonly #policy: PushPolicy<Subscription>
   readonly #boundary: ErrorBoundary
-  /** The subscriptions by ID, least recently served first. New budget is offered to them in this order. */
+  /** The subscriptions by ID, least recently served first. */
   readonly #entries = new Map<number, SubscriptionState<Subscription>>()
   readonly #ready = new Set<SubscriptionState<Subscription>>()
   /** The subscriptions waiting to start an asynchronous read. They do not delay those with cached records. */
@@ -139,10 +139,18 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
 
   /** Resumes sending after the budget has increased for the subscription `id`, or for all subscriptions. */
   replenished(id?: number): void {
-    if (id === undefined) for (const entry of this.#entries.values()) this.#readSoon(entry)
-    else {
-      const entry = this.#entries.get(id)
-      if (entry !== undefined) this.#readSoon(entry)
+    if (id === undefined) return this.#requeueLagging()
+    const entry = this.#entries.get(id)
+    if (entry !== undefined) this.#readSoon(entry)
+  }
+
+  /** Queues the subscriptions that have records to send, least recently served first. */
+  #requeueLagging(): void {
+    for (const entry of this.#entries.values()) {
+      const { offset, partition } = entry.subscription
+      if (offset >= this.#policy.bound(partition)) continue
+      this.#ready.delete(entry)
+      this.#readSoon(entry)
     }
   }
 

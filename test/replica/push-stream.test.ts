@@ -12,7 +12,7 @@ import { start, topic, type ReplicaFixture } from './replica-fixture.ts'
 
 const TOPIC_ID = '1'.repeat(32)
 const IDS = Array.from({ length: 40 }, (_, id) => id)
-/** One read returns one batch, and the tail cache holds only the last two. */
+/** One read returns one batch, and the first batches do not fit in the tail cache. */
 const BATCHES = 5
 const VALUE_BYTES = 300_000
 
@@ -92,6 +92,19 @@ describe('a stream with many lagging subscriptions', () => {
       await time.advance(100)
     }
     for (const id of IDS) expect(offsetsOf(id)).to.deep.equal([0, 1])
+  })
+
+  it('serves cached ones in turn, among many idle ones, if credit arrives while the stream is full', async () => {
+    for (let left = 2; left > 0; left--) partition().leader!.append(batch(0))
+    for (let id = 100; id < 1_600; id++) subscribe(id, BATCHES + 2)
+    for (const id of IDS) subscribe(id, BATCHES)
+    for (let grants = 0; grants < IDS.length; grants++) {
+      credit = 1
+      stream.replenished()
+      stream.drained()
+      await time.advance(1)
+    }
+    expect(sent.map(({ id }) => id)).to.deep.equal(IDS)
   })
 
   it('serves them in turn, except for one that was removed while it waited', async () => {
