@@ -1,14 +1,18 @@
 // Creates temporary directories that are removed after the tests of the enclosing `describe`.
 
-import { after } from 'mocha'
+import { before } from 'mocha'
 
 import { makeTempDir } from './paths.ts'
 
 /** Returns a function that creates an empty directory and returns its path. Must be called inside a `describe`. */
 export function scratch(name: string): () => string {
   const created: ReturnType<typeof makeTempDir>[] = []
-  after(() => {
-    for (const dir of created.splice(0)) dir.remove()
+  // Mocha runs `after` hooks in the order of their registration. Register this one last, because the suite's own hooks
+  // stop the servers that write to the directories.
+  before(function () {
+    this.test!.parent!.afterAll(() => {
+      for (const dir of created.splice(0)) dir.remove()
+    })
   })
   return () => {
     const dir = makeTempDir(name)
