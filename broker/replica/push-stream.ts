@@ -76,6 +76,8 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
   readonly #awaitingDisk = new Set<SubscriptionState<Subscription>>()
   readonly #movedOffsets = new Set<SubscriptionState<Subscription>>()
   #scheduled = false
+  /** True if the shared budget has increased since the last message. Many increases then cost only one scan. */
+  #mustRequeue = false
   readonly #events: SubscriptionEvents<Subscription>
   #offsetsScheduled = false
   /** True if `#movedOffsets` has an update to which `busyHighWatermarkDelayMs` does not apply. */
@@ -139,13 +141,17 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
 
   /** Resumes sending after the budget has increased for the subscription `id`, or for all subscriptions. */
   replenished(id?: number): void {
-    if (id === undefined) return this.#requeueLagging()
+    if (id === undefined) {
+      this.#mustRequeue = true
+      return this.#schedule()
+    }
     const entry = this.#entries.get(id)
     if (entry !== undefined) this.#readSoon(entry)
   }
 
   /** Queues the subscriptions that have records to send, least recently served first. */
   #requeueLagging(): void {
+    this.#mustRequeue = false
     for (const entry of this.#entries.values()) {
       const { offset, partition } = entry.subscription
       if (offset >= this.#policy.bound(partition)) continue
@@ -190,7 +196,7 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
   }
 
   get #hasWork(): boolean {
-    return this.#ready.size > 0 || (this.#awaitingDisk.size > 0 && this.#canStartRead)
+    return this.#mustRequeue || this.#ready.size > 0 || (this.#awaitingDisk.size > 0 && this.#canStartRead)
   }
 
   get #quotaBytesMax(): number {
@@ -276,6 +282,7 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
 
   #pump(): void {
     if (this.#blocked || this.#closed) return
+    if (this.#mustRequeue) this.#requeueLagging()
     const pushes = this.#readMessage()
     if (pushes.length > 0) {
       // Add pending offset updates to this message, to avoid sending a separate message for them.

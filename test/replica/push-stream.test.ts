@@ -23,6 +23,7 @@ describe('a stream with many lagging subscriptions', () => {
   let sent: { id: number; from: number; code: number }[]
   let credit: number
   let hasRoom: boolean
+  let boundLookups = 0
   const partition = () => broker.replicas.partition(TOPIC_ID, 0)!
   const subscribe = (id: number, offset: number) => {
     stream.add({ id, offset, partition: partition(), leaderEpoch: 0, sentHighWatermark: -1, sentLogStart: -1 })
@@ -39,7 +40,10 @@ describe('a stream with many lagging subscriptions', () => {
     hasRoom = false
     stream = new PushStream(
       {
-        bound: ({ log }) => log.logEndOffset,
+        bound: ({ log }) => {
+          boundLookups++
+          return log.logEndOffset
+        },
         followsAppends: true,
         budget: () => credit,
         spent: (_subscription, bytes) => {
@@ -104,6 +108,31 @@ describe('a stream with many lagging subscriptions', () => {
       stream.drained()
       await time.advance(1)
     }
+    expect(sent.map(({ id }) => id)).to.deep.equal(IDS)
+  })
+
+  it('does not scan them again for each of many credit grants', async () => {
+    hasRoom = true
+    credit = 0
+    await time.advance(100)
+    boundLookups = 0
+    for (; credit < 1_000; credit++) stream.replenished()
+    await time.advance(100)
+    expect(sent).to.not.have.length(0)
+    expect(boundLookups).to.be.below(5 * IDS.length)
+  })
+
+  it('resumes them if the credit ran out, and more arrived while the stream was full', async () => {
+    for (const id of IDS) subscribe(id, BATCHES)
+    partition().leader!.append(batch(0))
+    credit = 1
+    await time.advance(100)
+    credit = Infinity
+    stream.replenished()
+    await time.advance(100)
+    expect(sent).to.have.length(1)
+    stream.drained()
+    await time.advance(100)
     expect(sent.map(({ id }) => id)).to.deep.equal(IDS)
   })
 
