@@ -7,11 +7,17 @@ import { makeTempDir } from './paths.ts'
 /** Returns a function that creates an empty directory and returns its path. Must be called inside a `describe`. */
 export function scratch(name: string): () => string {
   const created: ReturnType<typeof makeTempDir>[] = []
+  const removeAll = () => {
+    for (const dir of created.splice(0)) dir.remove()
+  }
   // Mocha runs `after` hooks in the order of their registration. Register this one last, because the suite's own hooks
   // stop the servers that write to the directories.
   before(function () {
+    // Mocha skips the remaining hooks if one of them fails.
+    process.once('exit', removeAll)
     this.test!.parent!.afterAll(() => {
-      for (const dir of created.splice(0)) dir.remove()
+      process.off('exit', removeAll)
+      removeAll()
     })
   })
   return () => {
