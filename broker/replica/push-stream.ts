@@ -149,15 +149,16 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
     if (entry !== undefined) this.#readSoon(entry)
   }
 
-  /** Queues the subscriptions that have records to send, least recently served first. */
+  /** Moves the subscriptions that have records to send to the front of the queue, least recently served first. */
   #requeueLagging(): void {
     this.#mustRequeue = false
+    const queued = [...this.#ready]
+    this.#ready.clear()
     for (const entry of this.#entries.values()) {
       const { offset, partition } = entry.subscription
-      if (offset >= this.#policy.bound(partition)) continue
-      this.#ready.delete(entry)
-      this.#readSoon(entry)
+      if (offset < this.#policy.bound(partition)) this.#readSoon(entry)
     }
+    for (const entry of queued) this.#ready.add(entry)
   }
 
   drained(): void {

@@ -111,6 +111,16 @@ describe('a stream with many lagging subscriptions', () => {
     expect(sent.map(({ id }) => id)).to.deep.equal(IDS)
   })
 
+  it('offers new credit to them before queued subscriptions that have nothing to send', async () => {
+    partition().leader!.append(batch(0))
+    for (const id of IDS) subscribe(id, BATCHES)
+    // Together with the lagging subscriptions, these are more than one message can read.
+    for (let id = 100; id < 1_090; id++) subscribe(id, BATCHES + 1)
+    stream.replenished()
+    await time.advance(100)
+    expect(sent.map(({ id }) => id)).to.deep.equal(IDS)
+  })
+
   it('does not scan them again for each of many credit grants', async () => {
     hasRoom = true
     credit = 0
