@@ -26,6 +26,11 @@ export class RaftSafety {
   readonly #decoded = new WeakMap<Uint8Array, DurableRaftState>()
   readonly #cluster: ObservedCluster
   readonly #leaders = new Map<number, string>()
+  /**
+   * The terms in which a sole voter elected itself, but which it has neither persisted nor sent to another node. A crash
+   * erases such an election, so another node may then win the same term.
+   */
+  readonly #volatileTerms = new Set<number>()
   readonly #committed = new Map<number, { readonly value: Uint8Array; readonly by: string }>()
   readonly #seen = new Map<string, LastRaftState>()
 
@@ -39,7 +44,9 @@ export class RaftSafety {
     if (inside === undefined) return
     const { role, term, commit, membership } = inside.driver.raft
     const seen = this.#seenOf(node)
-    if (seen.startCount !== node.startCount) {
+    const hasRestarted = seen.startCount !== node.startCount
+    if (this.#volatileTerms.size > 0) this.#updateVolatileTerms(node, hasRestarted)
+    if (hasRestarted) {
       seen.startCount = node.startCount
       // A term that was never sent to another node need not be durable, so the term may decrease across a restart.
       seen.term = 0
@@ -48,7 +55,7 @@ export class RaftSafety {
     }
     if (term < seen.term) this.#fail(`the term of ${node.name} decreased from ${seen.term} to ${term}`)
     if (role === 'leader') {
-      if (!this.#leaders.has(term)) this.#recordLeader(node, term)
+      if (!this.#leaders.has(term)) this.#recordLeader(node, term, membership)
       const leader = this.#leaders.get(term)!
       if (leader !== node.name) this.#fail(`${leader} and ${node.name} are both leader in term ${term}`)
     }
@@ -63,7 +70,7 @@ export class RaftSafety {
     if (seen.checkedTo < applied) this.#compareLog(node, seen, applied)
   }
 
-  #recordLeader(node: ControllerNode, term: number): void {
+  #recordLeader(node: ControllerNode, term: number, { members }: Membership): void {
     const { coverage } = this.#cluster.world
     if (term > 1 && !this.#leaders.has(term - 1)) coverage.reached('a term ends without an elected leader')
     const others = this.#cluster.controllers.filter((other) => other !== node)
@@ -71,11 +78,23 @@ export class RaftSafety {
       coverage.reached('two controllers act as leader at the same time')
     }
     this.#leaders.set(term, node.name)
+    const isSoleVoter = members.every(({ id, voter }) => voter === (id === node.id))
+    if (isSoleVoter && this.#durable(node).hardState.term < term) this.#volatileTerms.add(term)
+  }
+
+  #updateVolatileTerms(node: ControllerNode, hasRestarted: boolean): void {
+    for (const term of this.#volatileTerms) {
+      if (this.#leaders.get(term) !== node.name) continue
+      const isDurable = this.#durable(node).hardState.term >= term
+      if (isDurable || hasRestarted) this.#volatileTerms.delete(term)
+      if (!isDurable && hasRestarted) this.#leaders.delete(term)
+    }
   }
 
   /** Checks that the votes and acknowledgments that a controller sends are durable on its disk (R2). */
   checkSent(node: ControllerNode, { messages }: RaftEnvelope): void {
     for (const { kind, to, term, index, reject } of messages) {
+      if (this.#leaders.get(term) === node.name) this.#volatileTerms.delete(term)
       if (reject) continue
       if (kind === 'vote-reply') this.#checkVote(node, to, term)
       else if (kind === 'append-reply') {

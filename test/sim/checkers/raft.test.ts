@@ -6,6 +6,7 @@ import { expect } from 'chai'
 import { plainMessage, type LogEntry } from '../../../controller/raft/types.ts'
 import { seededRandom } from '../../../src/base/seeded-random.ts'
 import type { Random } from '../../../src/ports.ts'
+import type { RaftEnvelope } from '../../../src/rpc/messages.ts'
 import { dataOf } from '../../raft-sim/raft-oracle.ts'
 import { ModelRaft, type ModelVoter } from './model-raft.ts'
 
@@ -249,6 +250,57 @@ describe('Raft checkers', () => {
       if (ofCore !== undefined) expect(thrown).to.match(ofCore)
     })
   }
+
+  // In swarm seed 494285, a follower with a full disk received the entry that made it the sole voter, elected itself in
+  // memory, and was killed. It then voted for the previous leader in the same term.
+  describe('a second leader in a term that the first leader entered before persisting it', () => {
+    const TWO_LEADERS = ['raft-safety: c2 and c1 are both leader in term 2']
+
+    function violationsAfter(between: (raft: ModelRaft, first: ModelVoter) => void, voterIds = [2]) {
+      const { raft, voters } = settled()
+      const [one, two] = voters
+      const members = two.membership.members.map((member) => ({ ...member, voter: voterIds.includes(member.id) }))
+      two.membership = { ...two.membership, members }
+      two.status = { ...two.status, term: 2, role: 'leader' }
+      raft.safety.check(two)
+      between(raft, two)
+      one.status = { ...one.status, term: 2 }
+      raft.safety.check(one)
+      return raft.violations
+    }
+
+    it('is accepted if the first was the sole voter and lost the term in a crash', () => {
+      expect(violationsAfter((raft, first) => raft.restart(first))).to.deep.equal([])
+    })
+
+    it('is reported if the first was not the sole voter', () => {
+      expect(violationsAfter((raft, first) => raft.restart(first), [1, 2])).to.deep.equal(TWO_LEADERS)
+    })
+
+    it('is reported if only another node restarted', () => {
+      const violations = violationsAfter((raft, first) => {
+        raft.restart(raft.controllers[2]!)
+        raft.safety.check(first)
+      })
+      expect(violations).to.deep.equal(TWO_LEADERS)
+    })
+
+    it('is reported if the first persisted the term before the crash', () => {
+      const violations = violationsAfter((raft, first) => {
+        raft.save(first, { hardState: { term: 2, vote: 2, commit: 2 } })
+        raft.restart(first)
+      })
+      expect(violations).to.deep.equal(TWO_LEADERS)
+    })
+
+    it('is reported if the first sent a message in the term before the crash', () => {
+      const violations = violationsAfter((raft, first) => {
+        raft.safety.checkSent(first, { messages: [plainMessage('heartbeat', 2, 3, 2)] } as unknown as RaftEnvelope)
+        raft.restart(first)
+      })
+      expect(violations).to.deep.equal(TWO_LEADERS)
+    })
+  })
 
   it('reports nothing for 1,000 random valid histories', () => {
     const reached = { elections: 0, commits: 0, overwritten: 0, restarts: 0 }
