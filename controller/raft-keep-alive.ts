@@ -14,6 +14,8 @@ export interface RaftKeepAliveDependencies {
   readonly clock: Clock
   readonly heartbeatIntervalMs: number
   raft(): Pick<RaftNode, 'role' | 'term' | 'membership'>
+  /** Returns the term that is on disk. */
+  durableTerm(): number
   send(messages: readonly Message[]): void
 }
 
@@ -49,6 +51,8 @@ export class RaftKeepAlive {
     const { nodeId } = this.#deps
     const { membership, role, term } = this.#deps.raft()
     if (role !== 'leader') return this.#lastReply?.term === term ? [this.#lastReply] : []
+    // A sole voter is elected before its term is durable, and must not reveal that term yet. See `RaftNode.ready`.
+    if (term > this.#deps.durableTerm()) return []
     return membership.members
       .filter(({ id }) => id !== nodeId)
       .map(({ id }) => plainMessage('heartbeat', nodeId, id, term, {}))

@@ -62,6 +62,7 @@ export function connectRaft(
     clock,
     heartbeatIntervalMs,
     raft: () => driver.raft,
+    durableTerm: () => store.saved.term,
     send: (messages) => {
       transport.send(messages)
     }

@@ -7,7 +7,7 @@ import { plainMessage, type Message, type RaftRole } from '../../controller/raft
 import { initialMembership } from './initial-membership.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
-function sentDuringWork(role: RaftRole, before: readonly Message[] = []): readonly (readonly Message[])[] {
+function sentDuringWork(role: RaftRole, before: readonly Message[] = [], durableTerm = 5) {
   const clock = new FakeTime()
   const sent: (readonly Message[])[] = []
   const keepAlive = new RaftKeepAlive({
@@ -15,6 +15,7 @@ function sentDuringWork(role: RaftRole, before: readonly Message[] = []): readon
     clock,
     heartbeatIntervalMs: 60,
     raft: () => ({ role, term: 5, membership: initialMembership([1, 2, 3]) }),
+    durableTerm: () => durableTerm,
     send: (messages) => {
       sent.push(messages)
     }
@@ -31,6 +32,10 @@ describe('a busy controller', () => {
   it('as leader sends heartbeats on schedule, which commit nothing and confirm no read', () => {
     const beat = [2, 3].map((to) => plainMessage('heartbeat', 1, to, 5, { commit: 0, context: 0 }))
     expect(sentDuringWork('leader')).to.deep.equal(Array.from({ length: 17 }, () => beat))
+  })
+
+  it('as leader sends nothing until its term is durable', () => {
+    expect(sentDuringWork('leader', [], 4).flat()).to.deep.equal([])
   })
 
   it('as follower repeats its last heartbeat reply, unless that reply is from another term', () => {
