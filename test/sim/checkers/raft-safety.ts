@@ -27,8 +27,8 @@ export class RaftSafety {
   readonly #cluster: ObservedCluster
   readonly #leaders = new Map<number, string>()
   /**
-   * The terms in which a sole voter elected itself, but which it has neither persisted nor sent to another node. A crash
-   * erases such an election, so another node may then win the same term.
+   * The terms in which a sole voter elected itself, but which it has not persisted yet. A crash erases such an election,
+   * so another node may then win the same term. `checkSent` verifies that no other controller learns of it.
    */
   readonly #volatileTerms = new Set<number>()
   readonly #committed = new Map<number, { readonly value: Uint8Array; readonly by: string }>()
@@ -91,17 +91,16 @@ export class RaftSafety {
     }
   }
 
-  /** Checks that the votes and acknowledgments that a controller sends are durable on its disk (R2). */
+  /** Checks that the terms, votes and acknowledgments that a controller sends are durable on its disk (R2). */
   checkSent(node: ControllerNode, { messages }: RaftEnvelope): void {
     for (const { kind, to, term, index, reject } of messages) {
-      if (this.#leaders.get(term) === node.name) this.#volatileTerms.delete(term)
-      if (reject) continue
+      if (reject || kind === 'pre-vote' || kind === 'pre-vote-reply' || kind === 'bootstrap-probe') continue
+      const { hardState, lastIndex } = this.#durable(node)
       if (kind === 'vote-reply') this.#checkVote(node, to, term)
-      else if (kind === 'append-reply') {
-        const { lastIndex } = this.#durable(node)
-        if (lastIndex < index) {
-          this.#fail(`${node.name} acknowledged entry ${index}, but its last durable entry is ${lastIndex}`)
-        }
+      else if (hardState.term < term) {
+        this.#fail(`${node.name} sent ${kind} in term ${term}, but its durable term is ${hardState.term}`)
+      } else if (kind === 'append-reply' && lastIndex < index) {
+        this.#fail(`${node.name} acknowledged entry ${index}, but its last durable entry is ${lastIndex}`)
       }
     }
   }

@@ -6,7 +6,6 @@ import { expect } from 'chai'
 import { plainMessage, type LogEntry } from '../../../controller/raft/types.ts'
 import { seededRandom } from '../../../src/base/seeded-random.ts'
 import type { Random } from '../../../src/ports.ts'
-import type { RaftEnvelope } from '../../../src/rpc/messages.ts'
 import { dataOf } from '../../raft-sim/raft-oracle.ts'
 import { ModelRaft, type ModelVoter } from './model-raft.ts'
 
@@ -77,6 +76,13 @@ const GOLDEN: Readonly<
     },
     /c3 voted for 2 in term 2, but its durable vote is for 1 in term 1/,
     /R2: 3→2 vote-reply .* with term 1 on disk/
+  ],
+  'a heartbeat in a term that is not on disk': [
+    ({ raft, voters: [one] }) => {
+      raft.send(one, plainMessage('heartbeat', 1, 2, 2))
+    },
+    /c1 sent heartbeat in term 2, but its durable term is 1/,
+    /R2: 1→2 heartbeat .* with term 1 on disk/
   ],
   'an acknowledgment of an entry that is not on disk': [
     ({ raft, voters: [one, two] }) => {
@@ -293,12 +299,12 @@ describe('Raft checkers', () => {
       expect(violations).to.deep.equal(TWO_LEADERS)
     })
 
-    it('is reported if the first sent a message in the term before the crash', () => {
+    it('is accepted if the first only requested a pre-vote for the term before the crash', () => {
       const violations = violationsAfter((raft, first) => {
-        raft.safety.checkSent(first, { messages: [plainMessage('heartbeat', 2, 3, 2)] } as unknown as RaftEnvelope)
+        raft.send(first, plainMessage('pre-vote', 2, 3, 2))
         raft.restart(first)
       })
-      expect(violations).to.deep.equal(TWO_LEADERS)
+      expect(violations).to.deep.equal([])
     })
   })
 
