@@ -35,7 +35,6 @@ const POLL_MS = 10
 /** The part of the Raft driver that this service uses. */
 export interface QuorumDriver {
   status(): {
-    readonly term: number
     readonly commit: number
     readonly last: number
     readonly leaderId: number
@@ -203,7 +202,7 @@ function listPartitions(topics: readonly TopicImage[], onlyUnhealthy: boolean): 
 // ---- controllers --------------------------------------------------------------------------------------------
 
 export function describeQuorum(deps: ClusterServiceDependencies): DescribeQuorumResponse {
-  const { term, commit, last, followers } = deps.quorum.status()
+  const { commit, last, followers } = deps.quorum.status()
   const nowMs = deps.clock.monotonicMs()
   const describe = ({ id, address }: NodeAddress, role: string): QuorumVoter => {
     if (id === deps.nodeId) return { id, address, role: 'leader', matchIndex: last, lastContactMs: 0 }
@@ -221,7 +220,8 @@ export function describeQuorum(deps: ClusterServiceDependencies): DescribeQuorum
   const members = deps.controllers()
   return {
     leaderId: deps.nodeId,
-    term,
+    // While a disk write is blocked, the Raft core may already be in a later term with another leader.
+    term: deps.controller.leadership.term,
     commitIndex: commit,
     voters: members.filter(({ voter }) => voter).map((member) => describe(member, 'follower')),
     learners: members.filter(({ voter }) => !voter).map((member) => describe(member, 'learner'))
