@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { noop } from '../../src/base/async.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { scenario, type Scenario } from './scenario.ts'
 import type { SimNode } from './sim-node.ts'
@@ -36,6 +37,23 @@ describe('membership scenarios', () => {
       expect(error).to.have.property('name', 'VOTER_NOT_FOUND')
       expect(cluster.voters).to.have.length(2)
       await first
+    }))
+
+  it('does not report a deposed controller whose disk is stalled as the leader of the next term', () =>
+    scenario(1, 1, async ({ cluster, weir, world }) => {
+      const leader = cluster.activeController!
+      const peer = cluster.clientPorts('operator').network.dial(leader.address)
+      const describeQuorum = () => peer.call(methods.admin.describeQuorum, {}, 1_000)
+      const { term } = await describeQuorum()
+      leader.stores.stall(2_000)
+      weir.admin.createTopic({ name: 'blocked', partitions: 1 }).catch(noop)
+      const terms = new Set<number>()
+      for (let poll = 0; poll < 1_500; poll++) {
+        describeQuorum().then((quorum) => quorum.leaderId === leader.id && terms.add(quorum.term), noop)
+        await world.sleep(1)
+      }
+      expect(cluster.activeController!.id).not.to.equal(leader.id)
+      expect([...terms]).to.deep.equal([term])
     }))
 
   // Swarm seed 170062: the simulator forgot a committed removal, and reported a violation of M14.
