@@ -1,4 +1,4 @@
-// Measures throttled moves on a simulated cluster, where rates and latencies do not depend on the machine's load.
+// Tests partition moves on a simulated cluster, where rates and latencies do not depend on the machine's load.
 
 import { expect } from 'chai'
 
@@ -54,4 +54,34 @@ describe('move scenarios', () => {
       },
       10_000
     ))
+})
+
+describe('a new replica that one event removes and adds back', () => {
+  // Swarm seed 610770: the checker missed the removal, and reported the new, empty log as data loss.
+  it('copies the partition again', () =>
+    scenario(1, 1, async ({ cluster, leader, weir, world }) => {
+      const [target, offline] = cluster.brokers.filter((node) => node !== leader())
+      const move = (replicas: number[]) => weir.admin.movePartitions([{ topic: 'u', partition: 0, replicas }])
+      const replica = () => [...target!.broker!.replicas.partitions()].find(({ topic }) => topic === 'u')!
+      for (const id of [2, 3]) await weir.admin.removeController(id)
+      await weir.admin.createTopic({ name: 'u', assignment: [[leader().id]] })
+      await weir.producer().send({ topic: 'u', value: 'x' })
+      offline!.kill()
+      await move([1, 2, 3])
+      await world.sleep(2_000)
+      const first = replica()
+      expect(first.log.flushedOffset).to.equal(1)
+
+      // A sole voter applies both moves in one event, but sends them to the brokers separately.
+      for (const { stores } of cluster.controllers) stores.stall(50)
+      const moves = []
+      for (const replicas of [[leader().id], [1, 2, 3]]) {
+        moves.push(move(replicas))
+        await world.sleep(10)
+      }
+      await Promise.all(moves)
+      await world.sleep(2_000)
+      expect(replica()).not.to.equal(first)
+      expect(replica().log.flushedOffset).to.equal(1)
+    }))
 })

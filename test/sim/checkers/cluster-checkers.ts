@@ -1,5 +1,6 @@
 // Runs all invariant checkers after every event.
 
+import type { ActiveController } from '../../../controller/active-controller.ts'
 import type { RaftEnvelope } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import type { SimCluster } from '../cluster.ts'
@@ -19,6 +20,7 @@ export class ClusterCheckers {
   readonly #histories: MetadataHistories
   readonly #producers: ProducerLogs
   readonly #cluster: SimCluster
+  readonly #observedControllers = new WeakSet<ActiveController>()
   #stableTerm: number | undefined
 
   constructor(cluster: SimCluster) {
@@ -49,12 +51,27 @@ export class ClusterCheckers {
         this.#producers.check(node, node.broker?.replicas.partitions() ?? [])
         if (node.broker !== undefined) this.images.check(node, node.broker.metadata.image)
       } else {
+        if (node.controller !== undefined) this.#observeEntries(node.controller.controller)
         this.raft.check(node)
         levels.checkController(node)
         if (node.controller !== undefined) this.images.check(node, node.controller.controller.image)
         if (node.controller !== undefined) this.#histories.check(name, node.controller.controller)
         this.metadata.check()
         this.replication.checkIsrMembers()
+      }
+    }
+  }
+
+  /** Lets the replication checker see the images between the entries that a controller applies within one event. */
+  #observeEntries(controller: ActiveController): void {
+    if (this.#observedControllers.has(controller)) return
+    this.#observedControllers.add(controller)
+    const apply = controller.committed.bind(controller)
+    controller.committed = (entries) => {
+      for (const entry of entries) {
+        const before = controller.image
+        apply([entry])
+        this.replication.recordRemovedReplicas(before, controller.image)
       }
     }
   }

@@ -4,7 +4,6 @@
 // survive a restart.
 
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { originalReplicas } from '../../../src/metadata/reassignment.ts'
 import { RECOVERY_GAP } from '../../../src/metadata/recovered-partition.ts'
 import type { GroundTruth } from '../history.ts'
 import { mayBeCompacted } from './keyed-history.ts'
@@ -315,6 +314,8 @@ export class Replication implements GroundTruth {
     if (image === undefined || image === before) return
     this.#image = image
     if (image.topics === before?.topics) return
+    // A restore replaces the image without applying an entry.
+    if (before !== undefined) this.recordRemovedReplicas(before, image)
     for (const [topicId, { name: topic, partitions }] of image.topics) {
       const old = before?.topics.get(topicId)?.partitions
       if (old === undefined || old === partitions) continue
@@ -324,10 +325,6 @@ export class Replication implements GroundTruth {
         if (leaderRecovering && leaderEpoch < RECOVERY_GAP) this.#markLossy({ topicId, topic, index })
         const history = this.#histories.of({ topicId, index })
         if (adding.length + removing.length === 0) history.isrSizes.set(partitionEpoch, isr.length)
-        for (const id of old[index]?.replicas ?? []) if (!replicas.includes(id)) history.removedReplicas.add(id)
-        // A replica that is now being added was removed in a skipped image.
-        const original = old[index] === undefined ? [] : originalReplicas(old[index])
-        for (const id of adding) if (original.includes(id)) history.removedReplicas.add(id)
         const startOffset = history.leaders.get(leaderEpoch)?.startOffset
         if (old[index] === undefined || isr === old[index].isr || startOffset === undefined) continue
         for (const id of isr) {
@@ -339,6 +336,18 @@ export class Replication implements GroundTruth {
             `joined the ISR of leader ${leader} (epoch ${leaderEpoch}, start offset ${startOffset}) and must have`
           )
         }
+      }
+    }
+  }
+
+  /** Call this method for every applied entry, because one event can remove a replica and add it again. */
+  recordRemovedReplicas(before: MetadataImage, after: MetadataImage): void {
+    for (const [topicId, { partitions }] of after.topics) {
+      const old = before.topics.get(topicId)?.partitions
+      if (old === undefined || old === partitions) continue
+      for (const [index, { replicas }] of partitions.entries()) {
+        const removed = old[index]?.replicas.filter((id) => !replicas.includes(id)) ?? []
+        for (const id of removed) this.#histories.of({ topicId, index }).removedReplicas.add(id)
       }
     }
   }
