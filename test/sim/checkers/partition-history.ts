@@ -12,9 +12,9 @@ export interface PartitionHistory {
   /** The latest leader epoch in which each broker was a follower, keyed by broker id. */
   readonly followerEpochs: Map<number, number>
   /** The flushed offset of each replica, keyed by broker id. A restart must not lose any record below this offset. */
-  readonly flushedOffsets: Map<number, number>
-  /** The brokers that were removed from the replica set. Their logs were deleted, including flushed records. */
-  readonly removedReplicas: Set<number>
+  readonly flushedOffsets: Map<number, { readonly offset: number; readonly partitionEpoch: number }>
+  /** The partition epoch in which each broker was last removed from the replica set, which deletes its log. */
+  readonly removalEpochs: Map<number, number>
   /** The ISR size in each partition epoch that was observed in the committed metadata, except during a reassignment. */
   readonly isrSizes: Map<number, number>
   readonly knownBatches: KnownBatches
@@ -61,7 +61,7 @@ export class PartitionHistories {
         leaders: new Map(),
         followerEpochs: new Map(),
         flushedOffsets: new Map(),
-        removedReplicas: new Set(),
+        removalEpochs: new Map(),
         knownBatches,
         isrSizes: new Map(),
         durable: new Map(),

@@ -212,6 +212,18 @@ const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
     },
     /b2 t-0: restarted with log end offset 2, but had flushed up to 3/
   ],
+  'a restart that lost flushed records on a replica that was removed and added back earlier': [
+    ({ partition, brokers: [, second], check }) => {
+      partition.commit({ replicas: [1, 3], isr: [1, 3] })
+      check()
+      partition.commit({ replicas: [1, 2, 3] })
+      partition.learn(second)
+      check(second)
+      second.cutTo(2)
+      partition.restart(second, seededRandom(1))
+    },
+    /b2 t-0: restarted with log end offset 2, but had flushed up to 3/
+  ],
   'lost writes that are not logged': [
     ({ partition, brokers: [, second] }) => {
       second.disk.hasLostWrites = true

@@ -102,7 +102,7 @@ export class Replication implements GroundTruth {
       seen.reader.advance({ start: partition.log.logStartOffset, end: logEndOffset, highWatermark }, history.isLossy)
     }
     this.#note(partition, seen, frozen)
-    history.flushedOffsets.set(node.id, flushedOffset)
+    history.flushedOffsets.set(node.id, { offset: flushedOffset, partitionEpoch: image.partitionEpoch })
     seen.image = image
     seen.config = config
     seen.leaderEpoch = leaderEpoch
@@ -115,7 +115,7 @@ export class Replication implements GroundTruth {
 
   /** Starts tracking a replica after its broker has started, and checks that previously flushed records survived. */
   #begin(node: BrokerNode, partition: ObservedReplica): LastReplicaState {
-    const { knownBatches, flushedOffsets, removedReplicas } = this.#histories.of(partition)
+    const { knownBatches, flushedOffsets, removalEpochs } = this.#histories.of(partition)
     const name = nameOf(node, partition)
     const fail = (what: string) => {
       this.#fail(what)
@@ -133,10 +133,11 @@ export class Replication implements GroundTruth {
       reader: new ReplicaLogReader(name, node.files, logDir(node, partition), knownBatches, fail)
     }
     this.#seen.set(partition, seen)
-    const promised = flushedOffsets.get(node.id) ?? 0
+    const { offset: promised, partitionEpoch } = flushedOffsets.get(node.id) ?? { offset: 0, partitionEpoch: 0 }
+    const wasRemoved = (removalEpochs.get(node.id) ?? -1) >= partitionEpoch
     const { offline, logEndOffset } = partition.log
     const isReported = node.disk.hasLostWrites && node.loggedProblems.has(LOST)
-    if (!offline && logEndOffset < promised && !removedReplicas.has(node.id) && !isReported) {
+    if (!offline && logEndOffset < promised && !wasRemoved && !isReported) {
       this.#fail(
         `${name}: restarted with log end offset ${logEndOffset}, but had flushed up to ${promised}` +
           (node.disk.hasLostWrites ? ', and did not log the data loss' : '')
@@ -345,9 +346,11 @@ export class Replication implements GroundTruth {
     for (const [topicId, { partitions }] of after.topics) {
       const old = before.topics.get(topicId)?.partitions
       if (old === undefined || old === partitions) continue
-      for (const [index, { replicas }] of partitions.entries()) {
+      for (const [index, { replicas, partitionEpoch }] of partitions.entries()) {
         const removed = old[index]?.replicas.filter((id) => !replicas.includes(id)) ?? []
-        for (const id of removed) this.#histories.of({ topicId, index }).removedReplicas.add(id)
+        const { removalEpochs } = this.#histories.of({ topicId, index })
+        // A controller that lags or restarts applies earlier removals again.
+        for (const id of removed) removalEpochs.set(id, Math.max(removalEpochs.get(id) ?? -1, partitionEpoch))
       }
     }
   }
