@@ -107,22 +107,21 @@ describe('calls over gRPC', () => {
   }
 
   it("times out, and aborts the handler's signal", async () => {
-    let aborted: (() => void) | undefined
-    const known = new Promise<void>((resolve) => {
-      aborted = resolve
-    })
+    const aborts: Promise<unknown>[] = []
     const peer = await serve(
       (_request, { signal }) =>
         new Promise(() => {
-          signal.addEventListener('abort', () => {
-            aborted!()
-          })
+          if (!signal.aborted) aborts.push(new Promise((resolve) => signal.addEventListener('abort', resolve)))
         })
     )
-    expect(await failureOf(call(peer, REQUEST, 50)))
-      .to.be.instanceOf(NetworkError)
-      .with.property('code', 'TIMEOUT')
-    await known
+    // On a busy machine, a call can time out before it reaches the handler.
+    for (const timeoutMs of [50, 500, 5_000]) {
+      expect(await failureOf(call(peer, REQUEST, timeoutMs)))
+        .to.be.instanceOf(NetworkError)
+        .with.property('code', 'TIMEOUT')
+      if (aborts.length > 0) break
+    }
+    expect(await Promise.all(aborts)).not.to.have.length(0)
   })
 
   it('uses a default deadline of 30 s, or 660 s for requests that specify a wait time', async () => {
