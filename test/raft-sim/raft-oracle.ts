@@ -349,13 +349,14 @@ export class RaftOracle {
     const isReply = kind === 'append-reply' || kind === 'heartbeat-reply' || kind === 'snapshot-reply'
     const follows = isReply && (nonVoting || reject || index === 0)
     assert(persisted.voterState.canVote || follows, () => `R14: ${rendered(message)} was sent by a non-voting store`)
-    if (reject || kind === 'pre-vote' || kind === 'pre-vote-reply') return
+    if (kind === 'pre-vote' || (kind === 'pre-vote-reply' && !reject)) return
     const bytes = node.durableState()
     const state = bytes === undefined ? undefined : stateOf(bytes)
     assert(
       state !== undefined && state.hardState.term >= term,
       () => `R2: ${rendered(message)} was sent with term ${state?.hardState.term ?? 0} on disk`
     )
+    if (reject) return
     if (kind === 'vote' || kind === 'vote-reply') {
       const candidate = kind === 'vote' ? from : to
       assert(

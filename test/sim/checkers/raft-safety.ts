@@ -94,12 +94,12 @@ export class RaftSafety {
   /** Checks that the terms, votes and acknowledgments that a controller sends are durable on its disk (R2). */
   checkSent(node: ControllerNode, { messages }: RaftEnvelope): void {
     for (const { kind, to, term, index, reject } of messages) {
-      if (reject || kind === 'pre-vote' || kind === 'pre-vote-reply' || kind === 'bootstrap-probe') continue
+      if (kind === 'pre-vote' || (kind === 'pre-vote-reply' && !reject) || kind === 'bootstrap-probe') continue
       const { hardState, lastIndex } = this.#durable(node)
-      if (kind === 'vote-reply') this.#checkVote(node, to, term)
+      if (kind === 'vote-reply' && !reject) this.#checkVote(node, to, term)
       else if (hardState.term < term) {
         this.#fail(`${node.name} sent ${kind} in term ${term}, but its durable term is ${hardState.term}`)
-      } else if (kind === 'append-reply' && lastIndex < index) {
+      } else if (kind === 'append-reply' && !reject && lastIndex < index) {
         this.#fail(`${node.name} acknowledged entry ${index}, but its last durable entry is ${lastIndex}`)
       }
     }

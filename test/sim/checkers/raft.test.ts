@@ -84,6 +84,13 @@ const GOLDEN: Readonly<
     /c1 sent heartbeat in term 2, but its durable term is 1/,
     /R2: 1→2 heartbeat .* with term 1 on disk/
   ],
+  'a rejection in a term that is not on disk': [
+    ({ raft, voters: [, two] }) => {
+      raft.send(two, plainMessage('pre-vote-reply', 2, 3, 2, { reject: true }))
+    },
+    /c2 sent pre-vote-reply in term 2, but its durable term is 1/,
+    /R2: 2→3 pre-vote-reply .* with term 1 on disk/
+  ],
   'an acknowledgment of an entry that is not on disk': [
     ({ raft, voters: [one, two] }) => {
       two.store([one.log[2]!])
