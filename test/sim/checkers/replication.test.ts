@@ -11,6 +11,7 @@ import { Replication } from './replication.ts'
 
 interface ReplicationFixture {
   readonly partition: ModelPartition
+  readonly replication: Replication
   readonly brokers: readonly [ModelBroker, ModelBroker, ModelBroker]
   /** Runs the checkers in the same way as the simulator would if an event had just occurred on `brokers`. */
   readonly check: (...brokers: readonly ModelBroker[]) => void
@@ -26,7 +27,7 @@ function begin(): ReplicationFixture {
     for (const broker of brokers) replication.check(broker)
   }
   check(...partition.brokers)
-  return { partition, check, brokers: partition.brokers }
+  return { partition, replication, check, brokers: partition.brokers }
 }
 
 /** Returns a partition with three batches that are committed on every replica. */
@@ -214,7 +215,7 @@ const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
   ],
   'a restart that lost flushed records on a replica that was removed and added back earlier': [
     ({ partition, brokers: [, second], check }) => {
-      partition.commit({ replicas: [1, 3], isr: [1, 3] })
+      partition.commit({ replicas: [1, 3], isr: [1, 3], leaderEpoch: partition.state.leaderEpoch + 1 })
       check()
       partition.commit({ replicas: [1, 2, 3] })
       partition.learn(second)
@@ -424,6 +425,28 @@ describe('replication and metadata checkers', () => {
     partition.learn(second)
     check(second)
     expect(second.end).to.equal(1)
+    expect(partition.violations).to.deep.equal([])
+  })
+
+  it('accepts the empty log of a removed replica after a controller replays an earlier removal', () => {
+    const { partition, replication, check, brokers } = settled()
+    const second = brokers[1]
+    const removeAndAddBack = () => {
+      const before = partition.image
+      partition.commit({ replicas: [1, 3], isr: [1, 3], leaderEpoch: partition.state.leaderEpoch + 1 })
+      const after = partition.image
+      check()
+      partition.commit({ replicas: [1, 2, 3] })
+      return { before, after }
+    }
+    const earlier = removeAndAddBack()
+    partition.learn(second)
+    check(second)
+    removeAndAddBack()
+    replication.recordRemovedReplicas(earlier.before, earlier.after)
+    second.cutTo(0)
+    partition.restart(second, seededRandom(1))
+    check(second)
     expect(partition.violations).to.deep.equal([])
   })
 
