@@ -4,6 +4,7 @@
 // The records are decompressed within a size limit and then checked without allocating objects.
 
 import { fault, type Fault } from '../base/error-code.ts'
+import { readInt32 } from '../base/int64.ts'
 import { PRODUCED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import * as batch from './batch.ts'
 import { codecById, type CompressionCodec } from './compression.ts'
@@ -57,6 +58,11 @@ function checkEnvelope(bytes: Uint8Array, limits: BatchLimits): Fault | undefine
       `the record batch has only ${bytes.length} bytes, but its header alone needs ${batch.BATCH_HEADER_BYTES}`
     )
   }
+  // A batch with several defects gets the same error as from Kafka, which checks in this order.
+  return checkSingleBatch(bytes) ?? checkBaseOffset(bytes) ?? checkSize(bytes, limits) ?? checkIntegrity(bytes)
+}
+
+function checkSize(bytes: Uint8Array, limits: BatchLimits): Fault | undefined {
   if (bytes.length > limits.maxMessageBytes) {
     return fault(
       'MESSAGE_TOO_LARGE',
@@ -72,28 +78,34 @@ function checkEnvelope(bytes: Uint8Array, limits: BatchLimits): Fault | undefine
       'send smaller batches'
     )
   }
-  const notSingle = checkSingleBatch(bytes)
-  if (notSingle !== undefined) return notSingle
-  if (batch.magic(bytes) < batch.BATCH_MAGIC) {
-    return invalid(
-      `message format v${batch.magic(bytes)} (clients older than Kafka 0.11) is not supported; use message format v2`
-    )
+  return undefined
+}
+
+/** Returns an error unless `bytes` is exactly one batch in message format v2. `bytes` must hold a complete header. */
+export function checkSingleBatch(bytes: Uint8Array): Fault | undefined {
+  const magic = batch.magic(bytes)
+  if (magic < batch.BATCH_MAGIC) {
+    return invalid(`message format v${magic} (clients older than Kafka 0.11) is not supported; use message format v2`)
   }
+  const size = batch.batchBytes(bytes)
+  if (magic > batch.BATCH_MAGIC || size < batch.BATCH_HEADER_BYTES) return checkIntegrity(bytes)
+  return size === bytes.length
+    ? undefined
+    : invalid(`the batch declares ${size} bytes, but ${bytes.length} were sent; send exactly one complete batch`)
+}
+
+function checkBaseOffset(bytes: Uint8Array): Fault | undefined {
+  // `batch.baseOffset` would throw for a value beyond 2^53.
+  if (readInt32(bytes, 0) === 0 && readInt32(bytes, 4) === 0) return undefined
+  const offset = new DataView(bytes.buffer, bytes.byteOffset).getBigInt64(0)
+  return invalid(`invalid base offset ${offset}: producers must send 0`)
+}
+
+function checkIntegrity(bytes: Uint8Array): Fault | undefined {
   const problem = batch.checkFrame(bytes, 0, bytes.length)
   return problem === undefined
     ? undefined
     : fault('CORRUPT_MESSAGE', `the batch is corrupt: ${problem}`, 'resend the batch')
-}
-
-/**
- * Returns an error if `bytes` is not exactly one batch. `bytes` must hold a complete header. An invalid magic byte or
- * an impossible length may mean that the data is corrupt, so the caller must check for those separately.
- */
-export function checkSingleBatch(bytes: Uint8Array): Fault | undefined {
-  const size = batch.batchBytes(bytes)
-  return batch.magic(bytes) === batch.BATCH_MAGIC && size >= batch.BATCH_HEADER_BYTES && size !== bytes.length
-    ? invalid(`the batch declares ${size} bytes, but ${bytes.length} were sent; send exactly one complete batch`)
-    : undefined
 }
 
 function checkHeader(bytes: Uint8Array): Fault | undefined {
@@ -101,8 +113,6 @@ function checkHeader(bytes: Uint8Array): Fault | undefined {
   if (wrongTime !== undefined) return fault('INVALID_TIMESTAMP', wrongTime, 'send milliseconds since the Unix epoch')
   const problem = batch.checkNumbers(bytes, 0)
   if (problem !== undefined) return invalid(problem)
-  const first = batch.baseOffset(bytes)
-  if (first !== 0) return invalid(`invalid base offset ${first}: producers must send 0`)
   const count = batch.recordCount(bytes)
   const delta = batch.lastOffsetDelta(bytes)
   if (count < 1) return invalid('the batch has no records')

@@ -98,6 +98,15 @@ describe('validate: batch framing', () => {
       .and.to.contain('92')
   })
 
+  it('checks the format, base offset, size and checksum in the same order as Kafka', () => {
+    const corrupt = Uint8Array.from(GOLDEN).fill(0, 17, 21)
+    const limits = { maxMessageBytes: 90 }
+    expect(verdict(corrupt, limits)).to.equal('MESSAGE_TOO_LARGE')
+    expect(message(corrupt.with(7, 5), limits)).to.contain('invalid base offset 5')
+    expect(message(corrupt.with(7, 5).with(16, 1), limits)).to.contain('message format v1')
+    expect(verdict(corrupt.with(7, 5).with(16, 3), limits)).to.equal('CORRUPT_MESSAGE')
+  })
+
   it('reports the size, limit and setting for a batch that is too large', () => {
     expect(verdict(GOLDEN, { maxMessageBytes: 91 })).to.equal('fine')
     expect(verdict(GOLDEN, { maxMessageBytes: 90 })).to.equal('MESSAGE_TOO_LARGE')

@@ -7,7 +7,14 @@ import type { Principal } from '../../../src/base/principal.ts'
 import { initProducerId, produce as produceApi } from '../../../src/kafka/messages/record-messages.ts'
 import type { Received } from '../../../src/kafka/schema.ts'
 import type { Timers } from '../../../src/ports.ts'
-import { BATCH_HEADER_BYTES, batchBytes, codecOf, isTransactional } from '../../../src/records/batch.ts'
+import {
+  BATCH_HEADER_BYTES,
+  BATCH_MAGIC,
+  batchBytes,
+  codecOf,
+  isTransactional,
+  magic
+} from '../../../src/records/batch.ts'
 import { checkSingleBatch } from '../../../src/records/validate.ts'
 import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
 import { authorizeAndFindLeader } from '../../replica/lookup.ts'
@@ -152,8 +159,9 @@ function envelopeFault(records: Uint8Array, version: number): Fault | undefined 
       `record batch of ${records.length} bytes is shorter than the ${BATCH_HEADER_BYTES}-byte batch header`
     )
   }
-  // A truncated batch is invalid whatever its compression type.
-  if (version < ZSTD_FROM && codecOf(records) === ZSTD && batchBytes(records) <= records.length) {
+  // A truncated batch, or one in another message format, is invalid whatever its compression type.
+  const isReadable = magic(records) === BATCH_MAGIC && batchBytes(records) <= records.length
+  if (version < ZSTD_FROM && isReadable && codecOf(records) === ZSTD) {
     return fault('UNSUPPORTED_COMPRESSION_TYPE', `zstd requires Produce v${ZSTD_FROM} or later, got v${version}`)
   }
   return checkSingleBatch(records)
