@@ -12,6 +12,7 @@ import {
   isAfterDowngrade,
   isEpochOfDeletedGroup,
   isEpochOfPredecessor,
+  isEpochReusedByKafka,
   hasAbortedEpoch,
   isPreviousEpoch,
   isJoinedAfterOversizedCommit,
@@ -132,7 +133,8 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here: 'A JoinGroup request with an unknown member id leaves an empty consumer protocol group unchanged',
-    kafka: 'The coordinator drops the group from memory, although its records remain in the log',
+    kafka:
+      'The coordinator drops the group from memory, which resets its epoch, although its records remain in the log',
     why: 'A rejected request must not make a group and its offsets disappear',
     cost: 'None: both brokers return `UNKNOWN_MEMBER_ID`, and the client rejoins without a member id',
     allows: (one) =>
@@ -141,6 +143,7 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
         (one.api.endsWith('OffsetCommit') && hasErrors(one, 'ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID')) ||
         (one.api === 'OffsetFetch' && hasErrors(one, 'NONE', 'UNKNOWN_MEMBER_ID')) ||
         (one.path.endsWith('committedOffset') && one.kafka === -1) ||
+        isEpochReusedByKafka(one) ||
         (/^(ListGroups|OffsetFetch)$/.test(one.api) && one.kafka === undefined)),
     changesState: true
   },

@@ -6,6 +6,7 @@ import { readConsumerAssignment } from '../../src/kafka/consumer-protocol.ts'
 import { decodeBatches } from './batches.ts'
 import type { Difference } from './compare.ts'
 import { callsOf, errorAt, structsIn, type RecordedCall } from './difference-patterns.ts'
+import { FIRST_EPOCH_SYMBOL } from './fields.ts'
 import { isStruct, toJson, type Struct } from './script.ts'
 
 const EPOCH_FIELDS = ['memberEpoch', 'groupEpoch', 'assignmentEpoch', 'generationId']
@@ -91,6 +92,20 @@ export function isEpochOfDeletedGroup({ history, path, kafka, weir }: Difference
     )
   )
   return EPOCH_FIELDS.includes(path.split('.').at(-1)!) && (former.has(kafka) || former.has(weir))
+}
+
+/** True if a joining member got an epoch from Kafka that had been used before, and a new epoch from Weir. */
+export function isEpochReusedByKafka({ history, request, path, kafka, weir }: Difference): boolean {
+  const used = new Set(
+    structsIn(history.map(({ outcome }) => outcome)).flatMap((one) => EPOCH_FIELDS.map((field) => one[field]))
+  )
+  return (
+    path === 'memberEpoch' &&
+    request['memberEpoch'] === 0 &&
+    Math.min(Number(kafka), Number(weir)) > FIRST_EPOCH_SYMBOL &&
+    used.has(kafka) &&
+    !used.has(weir)
+  )
 }
 
 // ---- classic groups ---------------------------------------------------------------------------------------

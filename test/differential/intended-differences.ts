@@ -358,6 +358,12 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       'idempotence, duplicates the batches that were accepted'
   },
   {
+    here: 'A batch with an undefined compression type (5 to 7) gets `UNSUPPORTED_COMPRESSION_TYPE`',
+    kafka: 'Returns `UNKNOWN_SERVER_ERROR`',
+    why: 'The error is in the request, not in the broker',
+    cost: 'None: both brokers reject the batch, and neither error is retriable'
+  },
+  {
     here: 'DeleteRecords (`weir topic trim`) works on a topic with `cleanup.policy=compact`',
     kafka: 'Returns `POLICY_VIOLATION`',
     why: 'An operator can free a full disk or discard corrupt records without changing the cleanup policy',
