@@ -39,6 +39,8 @@ export interface ProducePartition {
    * log stores a copy of it.
    */
   readonly batch: Uint8Array | ConversionFault
+  /** The bytes that count toward the producer's quota if `batch` is an error. Default: 0. */
+  readonly rejectedBytes?: number
 }
 
 export interface ProduceRequest {
@@ -92,7 +94,10 @@ export function produce(
 }
 
 function totalBatchBytes({ partitions }: ProduceRequest): number {
-  return partitions.reduce((sum, { batch }) => sum + (batch instanceof Uint8Array ? batch.length : 0), 0)
+  return partitions.reduce(
+    (sum, { batch, rejectedBytes = 0 }) => sum + (batch instanceof Uint8Array ? batch.length : rejectedBytes),
+    0
+  )
 }
 
 function processPartition(

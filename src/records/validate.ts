@@ -58,7 +58,7 @@ function checkEnvelope(bytes: Uint8Array, limits: BatchLimits): Fault | undefine
       `the record batch has only ${bytes.length} bytes, but its header alone needs ${batch.BATCH_HEADER_BYTES}`
     )
   }
-  // A batch with several defects gets the same error as from Kafka, which checks in this order.
+  // Kafka checks in this order, which determines the error for a batch with several defects.
   return checkSingleBatch(bytes) ?? checkBaseOffset(bytes) ?? checkSize(bytes, limits) ?? checkIntegrity(bytes)
 }
 

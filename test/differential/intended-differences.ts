@@ -358,10 +358,22 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       'idempotence, duplicates the batches that were accepted'
   },
   {
-    here: 'A batch with an undefined compression type (5 to 7) gets `UNSUPPORTED_COMPRESSION_TYPE`',
+    here:
+      'A batch with an undefined compression type (5 to 7) gets `UNSUPPORTED_COMPRESSION_TYPE`, and one with ' +
+      'undecodable zstd data gets `INVALID_RECORD`',
     kafka: 'Returns `UNKNOWN_SERVER_ERROR`',
     why: 'The error is in the request, not in the broker',
-    cost: 'None: both brokers reject the batch, and neither error is retriable'
+    cost: 'None: both brokers reject the batch, and none of these errors is retriable'
+  },
+  {
+    here:
+      'A batch with an unknown magic byte, a wrong length or trailing bytes fails only its own partition, with ' +
+      '`CORRUPT_MESSAGE` or `INVALID_RECORD`',
+    kafka:
+      'An unknown magic byte or an impossible length fails the whole request with `CORRUPT_MESSAGE`. A few ' +
+      'trailing bytes are ignored, and more of them may get `CORRUPT_MESSAGE`',
+    why: 'Each partition is validated separately, and bytes are never discarded silently',
+    cost: 'None: clients send exactly one batch per partition, and compute its length from the bytes that they write'
   },
   {
     here: 'DeleteRecords (`weir topic trim`) works on a topic with `cleanup.policy=compact`',

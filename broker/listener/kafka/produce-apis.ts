@@ -148,7 +148,16 @@ function toPartition(
   { index, records }: KafkaProduceRequest['topicData'][number]['partitionData'][number],
   version: number
 ): ProducePartition {
-  return { topic, partition: index, leaderEpoch: -1, batch: envelopeFault(records ?? NO_BYTES, version) ?? records! }
+  const bytes = records ?? NO_BYTES
+  const batch = envelopeFault(bytes, version) ?? bytes
+  return { topic, partition: index, leaderEpoch: -1, batch, rejectedBytes: bytes.length }
+}
+
+/** True if `records` starts with a complete batch in message format v2. Otherwise its attributes are meaningless. */
+function startsWithBatch(records: Uint8Array): boolean {
+  if (records.length < BATCH_HEADER_BYTES || magic(records) !== BATCH_MAGIC) return false
+  const size = batchBytes(records)
+  return size >= BATCH_HEADER_BYTES && size <= records.length
 }
 
 /** Performs the batch checks that Kafka runs before it accesses the log or validates `acks`. */
@@ -159,9 +168,7 @@ function envelopeFault(records: Uint8Array, version: number): Fault | undefined 
       `record batch of ${records.length} bytes is shorter than the ${BATCH_HEADER_BYTES}-byte batch header`
     )
   }
-  // A truncated batch, or one in another message format, is invalid whatever its compression type.
-  const isReadable = magic(records) === BATCH_MAGIC && batchBytes(records) <= records.length
-  if (version < ZSTD_FROM && isReadable && codecOf(records) === ZSTD) {
+  if (version < ZSTD_FROM && startsWithBatch(records) && codecOf(records) === ZSTD) {
     return fault('UNSUPPORTED_COMPRESSION_TYPE', `zstd requires Produce v${ZSTD_FROM} or later, got v${version}`)
   }
   return checkSingleBatch(records)
@@ -177,9 +184,7 @@ function checkTransactionalId(
   { topicData, transactionalId }: KafkaProduceRequest
 ): void {
   const hasTransaction = topicData.some(({ partitionData }) =>
-    partitionData.some(
-      ({ records }) => records !== null && records.length >= BATCH_HEADER_BYTES && isTransactional(records)
-    )
+    partitionData.some(({ records }) => records !== null && startsWithBatch(records) && isTransactional(records))
   )
   if (!hasTransaction) return
   const denied =
