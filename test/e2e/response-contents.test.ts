@@ -58,7 +58,11 @@ describe('response contents', () => {
       secure: true,
       logLevel: 'error',
       controllerConfig: SETTINGS,
-      brokerConfig: { ...SETTINGS, 'group.consumer.session.timeout.ms': String(SESSION_MS) }
+      brokerConfig: {
+        ...SETTINGS,
+        'group.consumer.session.timeout.ms': String(SESSION_MS),
+        'group.share.session.timeout.ms': String(SESSION_MS)
+      }
     })
     callers = new RequestSender(cluster)
     weir = await connect(readClientFile(cluster.clientFile!))
