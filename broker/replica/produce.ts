@@ -74,6 +74,7 @@ export function produce(
   request: ProduceRequest,
   done: (outcomes: ProduceOutcome[]) => void
 ): void {
+  deps.quotas.record(request, 'producer_byte_rate', totalBatchBytes(request))
   if (request.acks !== 0 && request.acks !== 1 && request.acks !== -1) {
     const error = fault('INVALID_REQUIRED_ACKS', `invalid acks=${request.acks}: expected 0, 1 or -1 (all)`)
     done(
@@ -84,7 +85,6 @@ export function produce(
     )
     return
   }
-  deps.quotas.record(request, 'producer_byte_rate', totalBatchBytes(request))
   const pending = new PendingProduce(deps, request, done)
   pending.boundary.run(() => {
     for (const [index, requested] of request.partitions.entries())

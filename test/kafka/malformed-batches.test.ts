@@ -33,10 +33,10 @@ describe('Kafka listener: malformed batches', () => {
       topics: [{ name: 't', numPartitions: 2, replicationFactor: 1, assignments: [], configs: [] }]
     })
 
-  const send = (...batches: Uint8Array[]) =>
+  const send = (acks: number, ...batches: Uint8Array[]) =>
     client.send(produce, 6, {
       transactionalId: null,
-      acks: 1,
+      acks,
       timeoutMs: 30_000,
       topicData: [{ name: 't', partitionData: batches.map((records, index) => ({ index, records })) }]
     })
@@ -44,19 +44,19 @@ describe('Kafka listener: malformed batches', () => {
   it('does not read the timestamp of a v1 message as the attributes of a batch', async () => {
     await createTopic()
     for (const [name, bits] of Object.entries({ transactional: 0x10, zstd: 0x04 })) {
-      const { responses } = await send(VALID.with(MAGIC_AT, 1).with(ATTRIBUTES_LOW_AT, bits), VALID)
+      const { responses } = await send(1, VALID.with(MAGIC_AT, 1).with(ATTRIBUTES_LOW_AT, bits), VALID)
       const errors = responses[0]!.partitionResponses.map(({ errorCode }) => errorName(errorCode))
       expect(errors, name).to.deep.equal(['INVALID_RECORD', 'NONE'])
     }
   })
 
-  it('counts a rejected batch toward the producer quota', async () => {
+  it('counts a rejected batch toward the producer quota, even with invalid acks', async () => {
     const entity = [{ entityType: 'user', entityName: null }]
     const ops = [{ key: 'producer_byte_rate', value: 1_000, remove: false }]
     await client.send(alterClientQuotas, 0, { entries: [{ entity, ops }], validateOnly: false })
     // Once the broker knows the topic, it has also applied the earlier quota.
     await createTopic()
-    const { throttleTimeMs } = await send(VALID.with(MAGIC_AT, 3))
+    const { throttleTimeMs } = await send(2, VALID.with(MAGIC_AT, 3))
     expect(throttleTimeMs).to.be.above(0)
   })
 })
