@@ -1,6 +1,7 @@
 // The interface that classic groups and consumer protocol groups have in common.
 
 import type { Fault } from '../../src/base/error-code.ts'
+import type { StringSet } from '../../src/base/string-map.ts'
 import type { GroupRecord } from './group-records.ts'
 import type { CommitRequest, GroupDescription, GroupState, GroupType, OffsetFetchRequest } from './requests.ts'
 
@@ -13,7 +14,7 @@ export interface Group {
   /** The wall-clock time at which the last member left. Undefined if the group has members or has never had any. */
   readonly emptySinceMs: number | undefined
   /** Returns the subscribed topics, or undefined if the subscriptions cannot be decoded and any topic may be in use. */
-  subscribedTopics(): ReadonlySet<string> | undefined
+  subscribedTopics(): StringSet | undefined
   /**
    * Returns an error if the request is not allowed to commit offsets. In a classic group, a commit also renews the
    * member's session.

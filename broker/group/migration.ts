@@ -2,6 +2,7 @@
 // joins, and downgraded again when the last such member leaves.
 
 import { err, ok, type Result } from '../../src/base/error-code.ts'
+import { StringSet } from '../../src/base/string-map.ts'
 import {
   readConsumerAssignment,
   readConsumerSubscription,
@@ -77,7 +78,7 @@ function memberRecords(
         rackId: subscription.value.rackId,
         clientId,
         clientHost,
-        subscribedTopicNames: [...new Set(subscription.value.topics)].sort(),
+        subscribedTopicNames: [...new StringSet(subscription.value.topics)].sort(),
         subscribedTopicRegex: null,
         rebalanceTimeoutMs: member.rebalanceTimeoutMs,
         serverAssignor: null,

@@ -5,6 +5,7 @@ import type { Access } from '../../src/access/authorizer.ts'
 import { assert } from '../../src/base/assert.ts'
 import { yieldToEventLoop } from '../../src/base/async.ts'
 import { ErrorCode, WeirError, type Fault } from '../../src/base/error-code.ts'
+import { StringSet } from '../../src/base/string-map.ts'
 import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
 import type { Caller, Timers } from '../../src/ports.ts'
 import { faultOf } from '../../src/rpc/status-codec.ts'
@@ -47,7 +48,7 @@ export class AdminAudit {
       // The image already includes the changes of a retried request, so it does not show the state before the request.
       const before = { image: isRepeat ? EMPTY_IMAGE : latestImage, activeControllerId: leadership.leaderId }
       const log = async (changes: Iterable<ResourceChange>, failure: Fault | undefined, onlyFailures = false) => {
-        const seen = new Set<string>()
+        const seen = new StringSet()
         let count = 0
         for (const { status, ...change } of changes) {
           if (++count % CHANGES_PER_TICK === 0) await yieldToEventLoop(this.#timers)

@@ -5,6 +5,7 @@ import { runAuthorized } from '../../src/access/batch-authorization.ts'
 import { authorizeConfigs } from '../../src/access/config-access.ts'
 import type { Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
+import { StringSet } from '../../src/base/string-map.ts'
 import { ADMIN_SCOPES, adminResource, resourceNames } from '../../src/config/admin-resources.ts'
 import { DEAD_LETTER_TOPIC_KEY } from '../../src/config/keys.ts'
 import { checkItemCount } from '../../src/metadata/item-limit.ts'
@@ -33,7 +34,7 @@ export function configService(deps: ConfigServiceDependencies): readonly Handler
     forwarder.active(methods.admin.describeConfigs, async ({ keys, resources }, { principal }) => {
       checkItemCount(resources)
       checkItemCount(keys)
-      const wanted = new Set(keys)
+      const wanted = new StringSet(keys)
       const image = await controller.read()
       return {
         resources: await runAuthorized(resources, {

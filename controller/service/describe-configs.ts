@@ -1,6 +1,7 @@
 // Describes the configuration of a topic, group or broker, listing every key with its value and its source.
 
 import { err, ok, type Result } from '../../src/base/error-code.ts'
+import type { StringSet } from '../../src/base/string-map.ts'
 import {
   ADMIN_KEYS,
   controllerValues,
@@ -39,7 +40,7 @@ export async function describeConfigs(
   deps: ConfigDependencies,
   image: MetadataImage,
   resource: ConfigResource,
-  keys: ReadonlySet<string>
+  keys: StringSet
 ): Promise<ConfigDescription> {
   const described = await valuesOf(deps, image, adminResource(resource))
   return described.ok

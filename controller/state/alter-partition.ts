@@ -3,6 +3,7 @@
 // stale leader receives (KIP-497, KIP-903).
 
 import { errFrom, fault, type Fault } from '../../src/base/error-code.ts'
+import { StringSet } from '../../src/base/string-map.ts'
 import { withChange, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
 import { isReassigning } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
@@ -46,7 +47,7 @@ export function alterPartition(
   const stale = checkBrokerEpoch(image, command.brokerId, command.brokerEpoch)
   if (stale !== undefined) return errFrom(stale)
   const records: MetadataRecord[] = []
-  const seen = new Set<string>()
+  const seen = new StringSet()
   const reply = command.partitions.map((proposal): AlterPartitionResult => {
     const { topicId, partition } = proposal
     const name = `${topicId}/${partition}`

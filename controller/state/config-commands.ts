@@ -2,7 +2,7 @@
 // soon as it has replayed the record.
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
-import { StringMap } from '../../src/base/string-map.ts'
+import { StringMap, StringSet } from '../../src/base/string-map.ts'
 import { ADMIN_KEYS, checkTopicConfigs, normalizeSetting } from '../../src/config/admin-keys.ts'
 import type { AdminScope } from '../../src/config/admin-resources.ts'
 import { lookup, unknownKey, type GroupLimits } from '../../src/config/keys.ts'
@@ -49,7 +49,7 @@ export interface AlterConfigResult {
 
 export function alterConfigs(image: MetadataImage, command: AlterConfigs): CommandResult<readonly AlterConfigResult[]> {
   const records: MetadataRecord[] = []
-  const seen = new Set<string>()
+  const seen = new StringSet()
   const groups = { limits: command.groupLimits, count: image.configs.groups.size }
   const reply = command.resources.map((resource): AlterConfigResult => {
     const { scope, name } = resource

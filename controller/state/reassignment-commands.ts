@@ -4,6 +4,7 @@
 // A reassignment may also wait in the queue of moves, from which `startQueuedMoves` starts it.
 
 import { err, ok, type Fault, type Result } from '../../src/base/error-code.ts'
+import { StringSet } from '../../src/base/string-map.ts'
 import {
   isActive,
   topicByName,
@@ -41,7 +42,7 @@ export interface MoveResult {
 
 export function movePartitions(image: MetadataImage, command: MovePartitions): CommandResult<readonly MoveResult[]> {
   const records: MetadataRecord[] = []
-  const seen = new Set<string>()
+  const seen = new StringSet()
   const reply = command.moves.map(({ topic: name, partition, replicas }): MoveResult => {
     const topic = topicByName(image, name)
     const key = `${name}/${partition}`

@@ -1,6 +1,7 @@
 // The command that creates, changes and deletes the SCRAM credentials of users.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
+import { StringSet } from '../../src/base/string-map.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord, ScramCredential, ScramMechanism } from '../../src/metadata/records.ts'
 import { accept, type CommandResult } from './command-result.ts'
@@ -32,7 +33,7 @@ export interface AlterUserResult {
 /** Alters credentials. The changes for each user are applied atomically. */
 export function alterUsers(image: MetadataImage, { users }: AlterUsers): CommandResult<readonly AlterUserResult[]> {
   const records: MetadataRecord[] = []
-  const seen = new Set<string>()
+  const seen = new StringSet()
   let left = USERS_MAX - image.users.size
   const reply = users.map((alteration): AlterUserResult => {
     const { remove, set, user } = alteration

@@ -8,9 +8,14 @@ interface LongKey {
   readonly text: string
 }
 
+/** A node of a trie whose edges are chunks of at most `HASHED_LENGTH_MAX` characters. */
+interface TrieNode {
+  readonly children: Map<string, TrieNode>
+  key: LongKey | undefined
+}
+
 export class StringMap<V> extends Map<string, V> {
-  /** The long keys, indexed by their first `HASHED_LENGTH_MAX` characters and then by the remainder. */
-  #longKeys: Map<string, StringMap<LongKey>> | undefined
+  #longKeys: TrieNode | undefined
   /** Caches the last lookup, because a request often looks up the same key once per partition. */
   #lastLookup: { readonly text: string; readonly found: LongKey | undefined } | undefined
 
@@ -26,7 +31,9 @@ export class StringMap<V> extends Map<string, V> {
   #find(text: string): string {
     if (text.length <= HASHED_LENGTH_MAX) return text
     if (this.#lastLookup?.text !== text) {
-      this.#lastLookup = { text, found: this.#longKeys?.get(headOf(text))?.get(tailOf(text)) }
+      let node = this.#longKeys
+      for (const chunk of chunksOf(text)) node = node?.children.get(chunk)
+      this.#lastLookup = { text, found: node?.key }
     }
     return this.#lastLookup.found as never
   }
@@ -40,9 +47,13 @@ export class StringMap<V> extends Map<string, V> {
 
   override set(key: string, value: V): this {
     if (key.length <= HASHED_LENGTH_MAX || this.has(key)) return super.set(this.#find(key), value)
-    const [head, found] = [headOf(key), { text: key }]
-    this.#longKeys ??= new Map()
-    this.#longKeys.set(head, (this.#longKeys.get(head) ?? new StringMap<LongKey>()).set(tailOf(key), found))
+    let node = (this.#longKeys ??= emptyNode())
+    for (const chunk of chunksOf(key)) {
+      const child = node.children.get(chunk) ?? emptyNode()
+      node.children.set(chunk, child)
+      node = child
+    }
+    const found = (node.key = { text: key })
     this.#lastLookup = { text: key, found }
     return super.set(found as never, value)
   }
@@ -50,10 +61,18 @@ export class StringMap<V> extends Map<string, V> {
   override delete(key: string): boolean {
     const wasPresent = super.delete(this.#find(key))
     if (!wasPresent || key.length <= HASHED_LENGTH_MAX) return wasPresent
-    const head = headOf(key)
-    const tails = this.#longKeys!.get(head)!
-    tails.delete(tailOf(key))
-    if (tails.size === 0) this.#longKeys!.delete(head)
+    const chunks = chunksOf(key)
+    const parents: TrieNode[] = []
+    let node = this.#longKeys!
+    for (const chunk of chunks) {
+      parents.push(node)
+      node = node.children.get(chunk)!
+    }
+    node.key = undefined
+    while (parents.length > 0 && node.key === undefined && node.children.size === 0) {
+      node = parents.pop()!
+      node.children.delete(chunks.pop()!)
+    }
     this.#lastLookup = undefined
     return true
   }
@@ -80,12 +99,41 @@ export class StringMap<V> extends Map<string, V> {
   }
 }
 
-function headOf(text: string): string {
-  return text.slice(0, HASHED_LENGTH_MAX)
+/** A set that is safe for client-supplied strings. */
+export class StringSet {
+  readonly #items = new StringMap<true>()
+
+  constructor(items: Iterable<string> = []) {
+    for (const item of items) this.add(item)
+  }
+
+  get size(): number {
+    return this.#items.size
+  }
+
+  has(item: string): boolean {
+    return this.#items.has(item)
+  }
+
+  add(item: string): void {
+    this.#items.set(item, true)
+  }
+
+  [Symbol.iterator](): Iterator<string> {
+    return this.#items.keys()
+  }
 }
-function tailOf(text: string): string {
-  return text.slice(HASHED_LENGTH_MAX)
+
+function emptyNode(): TrieNode {
+  return { children: new Map(), key: undefined }
 }
+
+function chunksOf(text: string): string[] {
+  const chunks: string[] = []
+  for (let at = 0; at < text.length; at += HASHED_LENGTH_MAX) chunks.push(text.slice(at, at + HASHED_LENGTH_MAX))
+  return chunks
+}
+
 function textOf(key: string | LongKey): string {
   return typeof key === 'string' ? key : key.text
 }

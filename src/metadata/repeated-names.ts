@@ -2,6 +2,7 @@
 // many duplicates could otherwise produce a response of several gigabytes.
 
 import { weirError } from '../base/error-code.ts'
+import { StringSet } from '../base/string-map.ts'
 import type { TopicPartition } from '../base/topic-partition.ts'
 import { topicByName, type MetadataImage } from './image.ts'
 
@@ -36,7 +37,7 @@ export function repeatedTopicChecker(image: MetadataImage): (name: string) => vo
 
 /** Throws INVALID_REQUEST if `ids` contains too many duplicate group ids or transactional ids. */
 export function checkRepeatedIds(ids: readonly string[]): void {
-  const duplicates = ids.length - new Set(ids).size
+  const duplicates = ids.length - new StringSet(ids).size
   if (duplicates <= REPEATED_IDS_MAX) return
   throw weirError(
     'INVALID_REQUEST',

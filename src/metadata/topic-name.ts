@@ -30,6 +30,19 @@ export function topicNameFault(name: string): Fault | undefined {
   )
 }
 
+/** Returns an error if a topic name or id is too long to identify any topic. Use it before keeping them as keys. */
+export function checkTopicLengths(
+  partitions: readonly { readonly topic?: string; readonly topicId?: string | undefined }[]
+): Fault | undefined {
+  for (const { topic = '', topicId = '' } of partitions) {
+    const length = Math.max(topic.length, topicId.length)
+    if (length > LENGTH_MAX) {
+      return fault('INVALID_REQUEST', `a topic name or id has ${length} characters, the limit is ${LENGTH_MAX}`)
+    }
+  }
+  return undefined
+}
+
 /** Detects topic names that collide in metric names, where both `.` and `_` become an underscore (KAFKA-2337). */
 export class TopicCollisions {
   readonly #byFolded = new Map<string, string>()

@@ -3,12 +3,12 @@
 import { expect } from 'chai'
 
 import { seededRandom } from '../../src/base/seeded-random.ts'
-import { StringMap } from '../../src/base/string-map.ts'
+import { StringMap, StringSet } from '../../src/base/string-map.ts'
 
 describe('StringMap', () => {
   it('has the same entries and order as a Map after the same operations', () => {
-    const keys = [0, 16_382, 16_383, 32_765, 32_766].flatMap((length) =>
-      ['a', 'b'].flatMap((end) => ['x'.repeat(length) + end, end + 'x'.repeat(length)])
+    const keys = [0, 16_382, 16_383, 32_765, 32_766, 49_149].flatMap((length) =>
+      ['a', 'b', 'x'].flatMap((end) => ['x'.repeat(length) + end, end + 'x'.repeat(length)])
     )
     const random = seededRandom(1)
     const [map, model] = [new StringMap<number>(), new Map<string, number>()]
@@ -29,5 +29,13 @@ describe('StringMap', () => {
   it('never stores a key that V8 would hash by length only', () => {
     const map = new StringMap([['x'.repeat(16_384), 1]])
     expect([...Map.prototype.keys.call(map)].map((key) => typeof key)).to.deep.equal(['object'])
+  })
+})
+
+describe('StringSet', () => {
+  it('distinguishes long strings that differ only at the end', () => {
+    const long = 'x'.repeat(16_384)
+    const set = new StringSet([`${long}a`, `${long}b`, `${long}a`, 'a'])
+    expect([set.size, set.has(`${long}b`), set.has(`${long}c`)]).to.deep.equal([3, true, false])
   })
 })

@@ -1,8 +1,9 @@
-// Tests offset commits of a gRPC group member that overlap with its rejoin or its leave.
+// Tests the rejoin of a gRPC group member, and offset commits that overlap with its rejoin or its leave.
 
 import { expect } from 'chai'
 
 import { StreamMember } from '../../broker/group/stream/stream-member.ts'
+import type { MemberUpdate } from '../../broker/group/stream/stream-messages.ts'
 import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
 import { deferred, noop } from '../../src/base/async.ts'
 import { ok } from '../../src/base/error-code.ts'
@@ -12,7 +13,11 @@ import { CoordinatorFixture } from './coordinator-fixture.ts'
 
 type Join = ConstructorParameters<typeof StreamMember>[1]['join']
 
-function streamMember(fixture: CoordinatorFixture, join: Partial<Join>, onSend: () => void = noop): StreamMember {
+function streamMember(
+  fixture: CoordinatorFixture,
+  join: Partial<Join>,
+  onSend: (update: MemberUpdate) => void = noop
+): StreamMember {
   const { groups, time } = fixture
   return new StreamMember(
     {
@@ -27,8 +32,8 @@ function streamMember(fixture: CoordinatorFixture, join: Partial<Join>, onSend: 
     {
       memberId: 'm',
       stream: {
-        send: () => {
-          onSend()
+        send: (update) => {
+          onSend(update)
           return true
         },
         end: noop
@@ -89,6 +94,21 @@ describe('a commit that a leave has overtaken', () => {
       member.leave()
       await time.result(ended)
       expect((await commit()).ok).to.equal(false)
+      fixture.close()
+    })
+  }
+})
+
+describe('a rejoin with partitions', () => {
+  for (const field of ['topic', 'topicId']) {
+    it(`is rejected if a ${field} is too long`, async () => {
+      const fixture = await new CoordinatorFixture().start()
+      const first = deferred<MemberUpdate>()
+      const partitions = [{ topic: 't', partition: 0, [field]: 'x'.repeat(250) }]
+      const ended = streamMember(fixture, { partitions }, (update) => first.resolve(update)).run()
+      const { fault } = await fixture.time.result(first.promise)
+      expect(fault?.message).to.equal('a topic name or id has 250 characters, the limit is 249')
+      await fixture.time.result(ended)
       fixture.close()
     })
   }

@@ -7,7 +7,7 @@
 // new generation, and requests from older generations are rejected.
 
 import { err, errFrom, ErrorCode, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
+import { StringMap, type StringSet } from '../../../src/base/string-map.ts'
 import type { Timer } from '../../../src/ports.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
 import { checkClassicJoin, joinErrorResponse } from './classic-join.ts'
@@ -537,7 +537,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
 
   // ---- offsets and administration ---------------------------------------------------------------------------
 
-  subscribedTopics(): ReadonlySet<string> | undefined {
+  subscribedTopics(): StringSet | undefined {
     return subscribedTopics(this)
   }
 

@@ -1,5 +1,6 @@
 // Read-only views of a classic group: its stored record, its description and its subscribed topics.
 
+import { StringSet } from '../../../src/base/string-map.ts'
 import { readConsumerAssignment, readSubscribedTopics } from '../../../src/kafka/consumer-protocol.ts'
 import { metadataOf, type ClassicMember } from './classic-member.ts'
 import type { ClassicMemberRegistry } from './member-registry.ts'
@@ -46,18 +47,18 @@ export function classicGroupRecord(
 }
 
 /** Returns the topics that the members subscribe to, or undefined if their metadata cannot be decoded. */
-export function subscribedTopics(group: ClassicGroupView): ReadonlySet<string> | undefined {
+export function subscribedTopics(group: ClassicGroupView): StringSet | undefined {
   const { members, protocolType } = group
-  if (members.size === 0) return new Set()
+  if (members.size === 0) return new StringSet()
   if (protocolType !== CONSUMER) return undefined
   const subscriptions = members.all.map((member) => topicsOf(group, member))
-  return subscriptions.includes(undefined) ? undefined : new Set(subscriptions.flatMap((topics) => topics ?? []))
+  return subscriptions.includes(undefined) ? undefined : new StringSet(subscriptions.flatMap((topics) => topics ?? []))
 }
 
 /** Compares only the topics, because other subscription fields, such as owned partitions, change on every restart. */
 export function hasSameTopics(group: ClassicGroupView, one: ClassicMember, other: ClassicMember): boolean {
   if (group.protocolType !== CONSUMER) return true
-  const [topics, otherTopics] = [new Set(topicsOf(group, one)), new Set(topicsOf(group, other))]
+  const [topics, otherTopics] = [new StringSet(topicsOf(group, one)), new StringSet(topicsOf(group, other))]
   return topics.size === otherTopics.size && [...topics].every((topic) => otherTopics.has(topic))
 }
 

@@ -3,6 +3,7 @@
 // its partitions, and is told to rejoin for every reconciliation step.
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
+import { StringSet } from '../../../src/base/string-map.ts'
 import {
   readConsumerSubscription,
   writeConsumerAssignment,
@@ -143,7 +144,7 @@ function metadataOf(
     rackId,
     clientId: client.clientId,
     clientHost: client.host,
-    subscribedTopicNames: [...new Set(topics)].sort(),
+    subscribedTopicNames: [...new StringSet(topics)].sort(),
     subscribedTopicRegex: null,
     rebalanceTimeoutMs,
     serverAssignor: null,

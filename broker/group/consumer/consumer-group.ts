@@ -6,6 +6,7 @@
 // in consumer-heartbeats.ts, and classic protocol members are handled in classic-member-requests.ts.
 
 import { fault, type Fault, type Result } from '../../../src/base/error-code.ts'
+import type { StringSet } from '../../../src/base/string-map.ts'
 import type { Timer } from '../../../src/ports.ts'
 import { checkPartitionExists } from '../../coordinator/partition-check.ts'
 import type { ShardContext, ShardWrite } from '../../coordinator/shard.ts'
@@ -430,7 +431,7 @@ export class ConsumerGroup implements Group {
 
   // ---- offsets and administration ---------------------------------------------------------------------------
 
-  subscribedTopics(): ReadonlySet<string> {
+  subscribedTopics(): StringSet {
     return subscribedTopics(this.#state, this.#deps.permissions)
   }
 

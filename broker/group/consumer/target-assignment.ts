@@ -1,7 +1,7 @@
 // Computes the target assignment of a consumer protocol group, using the assignor that most members request.
 
 import { getOrCreate } from '../../../src/base/maps.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
+import { StringMap, StringSet } from '../../../src/base/string-map.ts'
 import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
 import { ASSIGNORS, DEFAULT_ASSIGNOR } from './assignor-registry.ts'
 import type { ConsumerState } from './consumer-state.ts'
@@ -48,8 +48,8 @@ export function subscribedTopics(
   state: ConsumerState,
   permissions: RegexPermissions,
   isKept = (_name: string) => true
-): ReadonlySet<string> {
-  const names = new Set<string>()
+): StringSet {
+  const names = new StringSet()
   const matches = new Set<readonly string[]>()
   for (const { metadata } of state.members.values()) {
     for (const name of metadata.subscribedTopicNames) if (isKept(name)) names.add(name)

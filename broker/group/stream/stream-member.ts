@@ -16,6 +16,7 @@ import {
 import { pacer, sortedNames } from '../../../src/base/pacer.ts'
 import { hostOf, type Principal } from '../../../src/base/principal.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { checkTopicLengths } from '../../../src/metadata/topic-name.ts'
 import type { Caller, Clock, Timers } from '../../../src/ports.ts'
 import { JOIN_EPOCH, LEAVE_EPOCH, STATIC_LEAVE_EPOCH } from '../consumer/consumer-checks.ts'
 import type { CommitTransaction, GroupCoordinator } from '../group-coordinator.ts'
@@ -284,6 +285,8 @@ export class StreamMember {
    */
   async #join(): Promise<Fault | undefined> {
     const { partitions: held, topics } = this.#options.join
+    const tooLong = checkTopicLengths(held)
+    if (tooLong !== undefined) return tooLong
     // Sort large subscriptions incrementally here. The coordinator sorts synchronously, which is fast on sorted input.
     if (topics.length > SORTED_TOPICS_MIN) {
       const sorted = sortedNames(topics, pacer(this.#deps.timers))

@@ -5,6 +5,7 @@ import { yieldToEventLoop } from '../../../src/base/async.ts'
 import type { Access } from '../../../src/access/authorizer.ts'
 import { ErrorCode, valueOf } from '../../../src/base/error-code.ts'
 import { pacer } from '../../../src/base/pacer.ts'
+import { StringSet } from '../../../src/base/string-map.ts'
 import type { Timers } from '../../../src/ports.ts'
 import type { GroupSelection, GroupSummary, LagPartition, PartitionLag } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
@@ -38,7 +39,7 @@ export async function summarizeGroups(
   { groups: names, topic }: GroupSelection,
   caller: BrokerCaller
 ): Promise<readonly GroupSummary[]> {
-  const named = new Set(names)
+  const named = new StringSet(names)
   const selected = listed.filter(
     ({ groupId }) =>
       (named.size === 0 || named.has(groupId)) && deps.access.isAuthorized(caller.principal, 'describeGroup', groupId)
@@ -83,7 +84,7 @@ async function readProgress(
   const listing = valueOf(found)
   const committed = valueOf(await groups.fetchOffsets({ groupId, ...NOT_A_MEMBER, partitions: null }, principal))
   const all = progressOf(committed, listing.members)
-  const topics = new Set([
+  const topics = new StringSet([
     ...all.map((one) => one.topic),
     ...listing.members.flatMap((one) => one.subscribedTopicNames)
   ])

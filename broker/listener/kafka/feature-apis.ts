@@ -2,6 +2,7 @@
 // the feature `weir.version`. It is not called `metadata.version`, because they map that to Kafka's own releases.
 
 import { fault, type Fault } from '../../../src/base/error-code.ts'
+import { StringMap } from '../../../src/base/string-map.ts'
 import { updateFeatures } from '../../../src/kafka/messages/cluster-messages.ts'
 import { NEWEST_FEATURE_LEVEL, OLDEST_FEATURE_LEVEL } from '../../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
@@ -67,9 +68,8 @@ export function updateFeaturesHandler({ access, calls, image, random }: AdminDep
     const { featureUpdates, timeoutMs, validateOnly } = request
     const denied = access.authorize(client.principal, 'alterCluster')
     if (denied !== undefined) return faultResponse(updateFeatures, request, denied)
-    const updates = featureUpdates.filter(
-      ({ feature }, at) => featureUpdates.findLastIndex((other) => other.feature === feature) === at
-    )
+    const lastIndexes = new StringMap(featureUpdates.map(({ feature }, at) => [feature, at]))
+    const updates = featureUpdates.filter(({ feature }, at) => lastIndexes.get(feature) === at)
     for (const update of updates) {
       const invalid = checkUpdate(image(), update)
       if (invalid !== undefined) return faultResponse(updateFeatures, request, invalid)

@@ -4,6 +4,7 @@ import type { Access } from '../../../../src/access/authorizer.ts'
 import { yieldToEventLoop } from '../../../../src/base/async.ts'
 import { valueOf, type Fault } from '../../../../src/base/error-code.ts'
 import { NODE } from '../../../../src/base/principal.ts'
+import { StringSet } from '../../../../src/base/string-map.ts'
 import type { Clock, Timers } from '../../../../src/ports.ts'
 import type {
   DescribeQueueResponse,
@@ -135,7 +136,7 @@ function summarize(
   { groupId, groupState, members }: StoredQueue,
   partitions: readonly QueuePartition[]
 ): QueueSummary {
-  const topics = new Set([
+  const topics = new StringSet([
     ...partitions.map(({ topic }) => topic),
     ...members.flatMap((one) => one.subscribedTopicNames)
   ])

@@ -2,6 +2,7 @@
 // through a `Replica.RelayJobs` stream, whose end closes the source.
 
 import { streamBoundary, type BoundaryDependencies, type ErrorBoundary } from '../../../../src/error-boundary.ts'
+import { checkTopicLengths } from '../../../../src/metadata/topic-name.ts'
 import type { MessageStream, Random } from '../../../../src/ports.ts'
 import type { RelayedWorker, RelayRequest, RelayResponse } from '../../../../src/rpc/messages.ts'
 import { methods } from '../../../../src/rpc/protos.ts'
@@ -108,5 +109,5 @@ function findExcess({ assignment, settle }: RelayRequest): string | undefined {
   if (partitions > PARTITIONS_MAX) return `too many partitions for one worker: ${partitions} (limit ${PARTITIONS_MAX})`
   return settle.length > SETTLEMENTS_MAX
     ? `too many settlements: ${settle.length} (limit ${SETTLEMENTS_MAX})`
-    : undefined
+    : checkTopicLengths(assignment?.partitions ?? [])?.message
 }
