@@ -160,6 +160,26 @@ export function longStringConversations({ messages }: Protocol): FuzzConversatio
   )
 }
 
+/**
+ * Returns one conversation for each string field in a list. It fills the list with distinct strings that V8 hashes by
+ * length only, which takes quadratic time in a plain Map or Set.
+ */
+export function longKeyConversations({ messages }: Protocol, identity: ClientIdentity): FuzzConversation[] {
+  return messages.flatMap(({ name, versions }) => {
+    const all = fieldsByPath(versions.at(-1)!)
+    return all.flatMap(([path, field]): FuzzConversation[] => {
+      const list = all.findLast(([outer, { repeated }]) => repeated === true && `${path}.`.startsWith(`${outer}.`))
+      if (list === undefined || field.kind !== 'string' || field.isShared === true || isAddress(field)) return []
+      const [listPath, { fields = [] }] = list
+      const edits: FieldEdit[] = [
+        { path, change: { to: 'text', unit: 'a', bytes: 16_500 } },
+        { path: listPath, change: { to: 'list', count: 900, vary: Math.max(fields.indexOf(field), 0) } }
+      ]
+      return [{ identity, opening: [], steps: [{ ...validStep(name), edits }] }]
+    })
+  })
+}
+
 function steps({ name, versions }: FuzzMessage, changes: FieldChanges): fc.Arbitrary<FuzzStep> {
   return fc.oneof(
     ...versions.toReversed().map((fields, age) => {

@@ -79,13 +79,17 @@ export class Fuzzer {
     const arbitrary =
       this.#arbitraries.get(listener) ?? conversations(listener.protocol, listener.identities, this.#options.sizes)
     this.#arbitraries.set(listener, arbitrary)
-    const conversation = fc.sample(arbitrary, { seed, numRuns: 1 })[0]!
+    const found = await this.runConversation(listener, seed, fc.sample(arbitrary, { seed, numRuns: 1 })[0]!)
+    if (this.#options.shrinkMs > 0) for (const finding of found) await this.#shrink(listener, arbitrary, finding)
+    return found
+  }
+
+  /** Runs one conversation and returns the new findings, without shrinking them. */
+  async runConversation(listener: FuzzListener, seed: number, conversation: FuzzConversation): Promise<FuzzFinding[]> {
     const report = this.#report(listener)
     report.conversations++
     const violations = await this.play(listener, seed, conversation, report)
-    const found = this.#record(listener, violations, seed, describeConversation(conversation))
-    if (this.#options.shrinkMs > 0) for (const finding of found) await this.#shrink(listener, arbitrary, finding)
-    return found
+    return this.#record(listener, violations, seed, describeConversation(conversation))
   }
 
   /**

@@ -2,11 +2,14 @@
 // docs/contributing.md.
 //
 // Variables, with defaults in parentheses: LISTENER=a,b (all), DURATION=seconds per listener (60) or
-// RUNS=conversations, SEED=first seed (1), SIZES=small, SHRINK=seconds per finding (20), FORMAT=json.
+// RUNS=conversations, SEED=first seed (1), SIZES=small, SHRINK=seconds per finding (20), LONG_KEYS=1, FORMAT=json.
 
 import { startProgress } from '../../src/cli/output/progress-bar.ts'
+import { longKeyConversations } from './conversation.ts'
 import { Fuzzer, type FuzzFinding, type ListenerReport } from './fuzzer.ts'
 import { LISTENERS, type FuzzListener } from './listeners.ts'
+
+const useLongKeys = process.env.LONG_KEYS === '1'
 
 function setting(name: string, byDefault: number): number {
   if (process.env[name] === undefined) return byDefault
@@ -26,7 +29,11 @@ function selectedListeners(): readonly FuzzListener[] {
 }
 
 async function fuzz(fuzzer: Fuzzer, listener: FuzzListener): Promise<void> {
-  const [first, runs] = [setting('SEED', 1), setting('RUNS', Infinity)]
+  const fixed = useLongKeys
+    ? [...new Set(listener.identities)].flatMap((identity) => longKeyConversations(listener.protocol, identity))
+    : undefined
+  const first = setting('SEED', useLongKeys ? 0 : 1)
+  const runs = Math.min(setting('RUNS', Infinity), (fixed?.length ?? Infinity) - first)
   const seconds = setting('DURATION', runs === Infinity ? 60 : Infinity)
   const startMs = performance.now()
   const elapsed = () => (performance.now() - startMs) / 1000
@@ -41,17 +48,19 @@ async function fuzz(fuzzer: Fuzzer, listener: FuzzListener): Promise<void> {
     }
   })
   for (let done = 0; done < runs && elapsed() < seconds; done++) {
-    for (const finding of await fuzzer.run(listener, first + done)) console.error(describeFinding(finding))
-    progress.update(elapsed(), `seed ${first + done}`)
+    const seed = first + done
+    const found =
+      fixed === undefined ? fuzzer.run(listener, seed) : fuzzer.runConversation(listener, seed, fixed[seed]!)
+    for (const finding of await found) console.error(describeFinding(finding))
+    progress.update(elapsed(), `seed ${seed}`)
   }
   for (const finding of await fuzzer.finish(listener)) console.error(describeFinding(finding))
   progress.stop()
 }
 
 function describeFinding({ conversation, detail, listener, property, seed }: FuzzFinding): string {
-  return [`FAILED ${property}: ${detail}`, `make fuzz LISTENER=${listener} SEED=${seed} RUNS=1`, ...conversation].join(
-    '\n  '
-  )
+  const command = `make fuzz LISTENER=${listener} SEED=${seed} RUNS=1${useLongKeys ? ' LONG_KEYS=1' : ''}`
+  return [`FAILED ${property}: ${detail}`, command, ...conversation].join('\n  ')
 }
 
 function summary(
