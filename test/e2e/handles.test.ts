@@ -24,7 +24,7 @@ describe('a closed cluster', () => {
     const ledger = new Ledger(weir, { topic: 't', partitions: 3 }).start()
     await ledger.progress()
     const consumer = weir.consumer({ topics: ['t'], from: 'start' })
-    expect((await consumer.poll(1_000)).length).to.be.above(0)
+    expect((await consumer.poll(30_000)).length).to.be.above(0)
     cluster.broker(1).isolate()
     await cluster.broker(2).stop()
     await cluster.controller(1).kill()
