@@ -27,6 +27,8 @@ import type { StrandedBrokers } from '../stranded-brokers.ts'
 
 /** The maximum number of partitions in one request. */
 const PARTITIONS_MAX = 10_000
+/** The maximum number of settings in a heartbeat. A broker publishes only a few dozen known ones. */
+const SETTINGS_MAX = 1_000
 /** The maximum time that a controlled shutdown waits for the other brokers to learn the new leaders. */
 const DRAIN_WAIT_MS = 2_000
 
@@ -231,6 +233,12 @@ export class BrokerStream {
     if (!controller.isActive) return this.redirect()
     const broker = controller.image.brokers.get(id)
     if (broker?.epoch !== epoch) return this.#rejectStale(id, epoch)
+    const settings = message.file?.settings.length ?? 0
+    if (settings > SETTINGS_MAX) {
+      return this.#reject(
+        fault('INVALID_REQUEST', `too many settings in a heartbeat: ${settings} (limit ${SETTINGS_MAX})`)
+      )
+    }
     sessions.heartbeat(id, epoch, message.metadataOffset, message.missesResponses)
     sessions.storage(id, epoch, message)
     sessions.moves.heartbeat(id, message)

@@ -194,6 +194,15 @@ describe('broker service', () => {
       expect(broker.closed).to.equal(true)
     })
 
+    it('rejects a heartbeat with too many settings', async () => {
+      await alone()
+      const broker = await fixture.broker(1)
+      broker.heartbeatFields = { file: { settings: Array.from({ length: 1_001 }, () => ({ key: 'k', value: 'v' })) } }
+      await fixture.time.advance(200)
+      expect(broker.last!.status!.message).to.equal('too many settings in a heartbeat: 1001 (limit 1000)')
+      expect(broker.closed).to.equal(true)
+    })
+
     it('is rejected and closed by a standby, which returns the active controller', async () => {
       fixture = await new ControllerFixture(3).start()
       const broker = await fixture.registered(1)
