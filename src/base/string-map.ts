@@ -1,6 +1,8 @@
 // A Map that is safe for client-supplied keys. V8 hashes strings longer than 16,383 characters by length only, so in a
 // plain Map a lookup of such a key compares it with every other key of the same length.
 
+import { getOrCreate } from './maps.ts'
+
 const HASHED_LENGTH_MAX = 16_383
 
 /** Represents a long key in the underlying Map. */
@@ -48,11 +50,7 @@ export class StringMap<V> extends Map<string, V> {
   override set(key: string, value: V): this {
     if (key.length <= HASHED_LENGTH_MAX || this.has(key)) return super.set(this.#find(key), value)
     let node = (this.#longKeys ??= emptyNode())
-    for (const chunk of chunksOf(key)) {
-      const child = node.children.get(chunk) ?? emptyNode()
-      node.children.set(chunk, child)
-      node = child
-    }
+    for (const chunk of chunksOf(key)) node = getOrCreate(node.children, chunk, emptyNode)
     const found = (node.key = { text: key })
     this.#lastLookup = { text: key, found }
     return super.set(found as never, value)
