@@ -150,7 +150,7 @@ drill-smoke: export WEIR_FAIL_FAST = 1
 drill-smoke: build
 	@passed=0; failed=0; for drill in $(DRILLS); do \
 		if $(WEIR) drill $$drill --trials $(TRIALS); then passed=$$((passed + 1)); \
-		else failed=$$((failed + 1)); fi; \
+		else echo "FAILED drill $$drill: exit code $$?"; failed=$$((failed + 1)); fi; \
 	done; \
 	echo "$$passed passed, $$failed failed"; [ $$failed -eq 0 ]
 
