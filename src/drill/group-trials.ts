@@ -52,6 +52,8 @@ export class GroupDrill {
       await untilSteady(this.#deps, partitions, (partition) => gaps.lastMs(partition), faultMs)
       return gaps.longestMs(clock.monotonicMs())
     }
+    // Gaps from the initial backlog or from the previous rebalance must not be attributed to this fault.
+    await steady(clock.monotonicMs())
     if (target === 'member') {
       const faultMs = clock.monotonicMs()
       gaps.watch(partitions, faultMs)

@@ -86,6 +86,7 @@ export class QueueDrill {
 
   async #killWorker(random: Random): Promise<number> {
     for (;;) {
+      await this.#untilSteady()
       await until(this.#deps, 'the workers to start jobs', () => this.#workers.areBusy)
       const faultMs = this.#deps.clock.monotonicMs()
       const unfinished = await this.#workers.killOne(random)
@@ -107,15 +108,25 @@ export class QueueDrill {
     await until(this.#deps, 'all replicas to be in sync', async () => {
       return (await weir.admin.listPartitions([this.#deps.topic, OFFSETS_TOPIC], true)).length === 0
     })
+    await this.#untilSteady()
     const id = await choose()
     const faultMs = clock.monotonicMs()
     let silentMs = 0
     accepts.watch(partitions, faultMs)
     await this.#deps.killBroker(id, async () => {
-      await untilSteady(this.#deps, partitions, (partition) => accepts.lastMs(partition), faultMs)
+      await this.#untilSteady(faultMs)
       silentMs = accepts.longestMs(clock.monotonicMs())
     })
     return silentMs
+  }
+
+  /**
+   * Waits until jobs are accepted steadily in all partitions. Every kill waits for this first: while the workers drain
+   * the backlog from startup or from the previous kill, partitions have long gaps that the next kill did not cause.
+   */
+  #untilSteady(sinceMs: number = this.#deps.clock.monotonicMs()): Promise<void> {
+    const { accepts } = this.#workers
+    return untilSteady(this.#deps, this.#deps.partitions, (partition) => accepts.lastMs(partition), sinceMs)
   }
 
   /** Avoids the coordinator, unless it leads all partitions. */
