@@ -31,7 +31,7 @@ export async function untilSteady(
     if (nowMs - faultMs > RECOVERY_MAX_MS) {
       throw weirError(
         'REQUEST_TIMED_OUT',
-        `the cluster did not recover within ${RECOVERY_MAX_MS} ms`,
+        `timed out after ${RECOVERY_MAX_MS} ms waiting for steady progress in every partition`,
         'check the node logs'
       )
     }
