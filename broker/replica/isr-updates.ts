@@ -122,9 +122,9 @@ export class IsrUpdates {
     if (!isCurrent(proposal)) return false
     const code = result?.status?.code ?? 0
     if (result !== undefined && code === 0) {
-      // The new ISR may have completed a reassignment. That would also change the replica set, so wait for the metadata
-      // update instead of applying the result.
-      if (isReassigning(proposal.partition.image)) return false
+      // The result does not include the replica set, so wait for the metadata update if that may have changed too. The
+      // new ISR may have completed a reassignment, and the result of a retry may include any number of later changes.
+      if (isReassigning(proposal.partition.image) || result.partitionEpoch > proposal.partitionEpoch + 1) return false
       proposal.partition.update({
         ...proposal.partition.image,
         isr: result.isr,

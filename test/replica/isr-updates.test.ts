@@ -27,6 +27,8 @@ class IsrFixture {
   readonly requests: AlterPartitionsRequest[] = []
   /** The error that the fake controller returns from now on, or 'silence' to make it stop responding. */
   response: ErrorName | 'silence' | undefined
+  /** The number of changes that the fake controller has made to a partition after accepting its proposal. */
+  laterChanges = 0
   broker!: ReplicaFixture
   updates!: IsrUpdates
 
@@ -52,7 +54,7 @@ class IsrFixture {
             partition,
             status,
             leaderEpoch,
-            partitionEpoch: partitionEpoch + 1,
+            partitionEpoch: partitionEpoch + 1 + this.laterChanges,
             isr: newIsr.map(({ brokerId }) => brokerId)
           }))
         }
@@ -159,6 +161,20 @@ describe('ISR proposals', () => {
       isr: [1]
     })
     expect(proposing.broker.proposals.length, 'proposed anew').to.equal(2)
+    await proposing.stop()
+  })
+
+  it('do not hide a reassignment that started before a retry was answered', async () => {
+    const proposing = await new IsrFixture().start()
+    proposing.laterChanges = 1
+    proposing.join(0)
+    await proposing.time.advance(5_000)
+    const { leader } = proposing.partition(0)
+    expect([proposing.requests.length, leader!.proposedIsr]).to.deep.equal([1, [1, 2]])
+    const change = { kind: 'partitionChange', topicId: TOPIC_ID, partition: 0 } as const
+    await proposing.broker.apply({ ...change, partitionEpoch: 2, isr: [1, 2] })
+    await proposing.broker.apply(...brokers(3), { ...change, partitionEpoch: 3, replicas: [1, 2, 3], adding: [3] })
+    expect([[...leader!.followers.keys()], leader!.proposedIsr]).to.deep.equal([[2, 3], undefined])
     await proposing.stop()
   })
 
