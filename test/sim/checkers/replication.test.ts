@@ -178,6 +178,13 @@ const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
     },
     /b1 leads t-0 with partition epoch 1, but the committed epoch is 0/
   ],
+  'a leader that has the committed partition epoch but outdated replicas': [
+    ({ partition, brokers: [leader] }) => {
+      partition.commit({ replicas: [1, 2, 3, 4], adding: [4] })
+      leader.replica.image = { ...leader.replica.image, partitionEpoch: 1 }
+    },
+    /b1 leads t-0 with {"replicas":\[1,2,3\],.* but the committed state of that partition epoch is/
+  ],
   'a leader that was not elected': [
     ({ partition, brokers: [, second] }) => {
       partition.elect(3)

@@ -3,6 +3,8 @@
 // durable on every member of the maximal ISR. Acknowledgments from other epochs are ignored, and flushed records
 // survive a restart.
 
+import { isDeepStrictEqual } from 'node:util'
+
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { RECOVERY_GAP } from '../../../src/metadata/recovered-partition.ts'
 import type { GroundTruth } from '../history.ts'
@@ -234,6 +236,12 @@ export class Replication implements GroundTruth {
       if (committed.leaderEpoch === leaderEpoch && committed.leader !== node.id) {
         this.#fail(
           `${node.name} leads ${name} in epoch ${leaderEpoch}, but the elected leader is broker ${committed.leader}`
+        )
+      }
+      if (committed.partitionEpoch === image.partitionEpoch && !isDeepStrictEqual(committed, image)) {
+        this.#fail(
+          `${node.name} leads ${name} with ${JSON.stringify(image)}, but the committed state of that partition epoch ` +
+            `is ${JSON.stringify(committed)}`
         )
       }
     }
