@@ -12,7 +12,8 @@ function topologyWith(...faults: readonly string[]): Topology {
   return {
     voterSets: () => [['c1', 'c2', 'c3']],
     canCommunicate: (one, other) =>
-      ![one, other, `${one}|${other}`, `${other}|${one}`].some((name) => faults.includes(name))
+      ![one, other, `${one}|${other}`, `${other}|${one}`].some((name) => faults.includes(name)),
+    stoppedAtMs: () => -Infinity
   }
 }
 
@@ -55,6 +56,22 @@ describe('write progress checker', () => {
       failWrites(0, 3 * WITHIN_MS, topologyWith(...faults))
     }
     expect(failures).to.deep.equal([])
+  })
+
+  it('restarts the deadline when an ISR member is stopped, but not for another replica', () => {
+    const stopping = (stopped: string): Topology => ({
+      ...topologyWith(),
+      stoppedAtMs: (node) => (node === stopped ? 4_000 : -Infinity)
+    })
+    const state = { ...IN_SYNC, isr: ['b1', 'b2'] }
+    failWrites(0, 4_000, topologyWith(), state)
+    failWrites(4_000, 4_000 + WITHIN_MS, stopping('b2'), state)
+    expect(failures).to.deep.equal([])
+    failWrites(4_000 + WITHIN_MS, 4_500 + WITHIN_MS, stopping('b2'), state)
+    expect(failures).to.have.length(1)
+    progress.succeeded(state)
+    failWrites(0, WITHIN_MS + 500, stopping('b3'), state)
+    expect(failures).to.have.length(2)
   })
 
   it('expects no write from a restarted broker that has left the ISR', () => {

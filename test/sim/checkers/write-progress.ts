@@ -12,6 +12,8 @@ export interface Topology {
    * true if that node is up.
    */
   canCommunicate(one: string, other: string): boolean
+  /** Returns the time at which an admin operation last stopped the node during this outage, or -Infinity. */
+  stoppedAtMs(node: string): number
 }
 
 export interface PartitionState {
@@ -95,9 +97,14 @@ export class WriteProgress {
       (broker) => state.isr.includes(broker) || !(this.#deleted.has(broker) || this.#crashed.has(broker))
     )
     const able = deadline && findWritableSet({ ...state, isr }, deadline.topology)
-    this.#overdueSinceMs = able && (this.#overdueSinceMs ?? write.beganMs)
-    if (deadline === undefined || able === undefined || write.endedMs - this.#overdueSinceMs! <= deadline.withinMs)
+    if (deadline === undefined || able === undefined) {
+      this.#overdueSinceMs = undefined
       return
+    }
+    // The loss of another ISR member is a new fault, which needs its own failover.
+    const stopTimes = state.isr.map((broker) => deadline.topology.stoppedAtMs(broker))
+    this.#overdueSinceMs = Math.max(this.#overdueSinceMs ?? write.beganMs, ...stopTimes)
+    if (write.endedMs - this.#overdueSinceMs <= deadline.withinMs) return
     this.#fail(
       `L6: writes did not resume during a fault: ${this.#name} accepted none for ${deadline.withinMs} ms, although ` +
         `${able.join(', ')} reach each other (ISR ${state.isr.join()}, min.insync.replicas ${state.minIsr})`

@@ -35,10 +35,15 @@ export async function runOutage(swarm: Swarm, prober: Prober, random: Random): P
   const faults = Array.from({ length: pick(random, [1, 1, 2]) }, () => drawFault(swarm, random))
   const undo = faults.map((fault) => startFault(swarm, fault, random))
   const { links } = cluster.network
+  const startMs = world.nowMs
   prober.topology = {
     voterSets: () => cluster.voterSets,
     canCommunicate: (one, other) =>
-      cluster.node(one).isUp && cluster.node(other).isUp && !links.isCut(one, other) && !links.isCut(other, one)
+      cluster.node(one).isUp && cluster.node(other).isUp && !links.isCut(one, other) && !links.isCut(other, one),
+    stoppedAtMs: (name) => {
+      const { lastExitMs } = cluster.node(name)
+      return lastExitMs > startMs ? lastExitMs : -Infinity
+    }
   }
   await world.sleep(OUTAGE_MS)
   // No timeout is needed, because the write progress checker fails the run if writes do not resume.
