@@ -206,4 +206,15 @@ describe('a large gRPC Produce', () => {
     expect(service.written()).to.equal(4)
     await Promise.all(calls)
   })
+
+  it('is charged to the quota even if its records cannot be converted', async () => {
+    await using service = await startDataService(31_500)
+    await service.time.result(Promise.resolve(service.run(methods.data.produce, 'a', oneRecord(63_000, 'no-codec'))))
+    const call = service.run(methods.data.produce, 'a', oneRecord(1))
+    await service.time.advance(500)
+    expect(service.written()).to.equal(0)
+    await service.time.advance(1_000)
+    expect(service.written()).to.equal(1)
+    await call
+  })
 })

@@ -43,10 +43,13 @@ export function timeoutOf({ timeoutMs }: ProduceRequest): number {
 /** Estimates the size of a request in bytes, before compression. */
 export function sizeOf(request: ProduceRequest): number {
   let bytes = 64
-  for (const { batch, records } of request.partitions) {
-    bytes += 64 + (batch?.length ?? 0)
-    for (const record of records?.records ?? []) bytes += 64 + 2 * record.headers.length + payloadBytes(record)
-  }
+  for (const wire of request.partitions) bytes += partitionBytes(wire)
+  return bytes
+}
+
+function partitionBytes({ batch, records }: WirePartition): number {
+  let bytes = 64 + (batch?.length ?? 0)
+  for (const record of records?.records ?? []) bytes += 64 + 2 * record.headers.length + payloadBytes(record)
   return bytes
 }
 
@@ -229,8 +232,10 @@ function payloadBytes({ headers, key, value }: WireRecord): number {
   return bytes
 }
 
-function withBatch({ leaderEpoch, partition, topic }: WirePartition, batch: Uint8Array | Fault): ProducePartition {
-  return { topic, partition, leaderEpoch: leaderEpoch ?? -1, batch }
+function withBatch(wire: WirePartition, batch: Uint8Array | Fault): ProducePartition {
+  const { leaderEpoch, partition, topic } = wire
+  const rejectedBytes = batch instanceof Uint8Array ? 0 : partitionBytes(wire)
+  return { topic, partition, leaderEpoch: leaderEpoch ?? -1, batch, rejectedBytes }
 }
 
 type PartitionContent = Uint8Array | RecordsToConvert | Fault
