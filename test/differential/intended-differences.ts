@@ -327,6 +327,12 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       'below the quota: at 100 kB/s, kcat reads 3.4 MB from Weir in 35 s, and 1.8 MB from Kafka'
   },
   {
+    here: 'Only the record batches of a Produce request count toward `producer_byte_rate`',
+    kafka: 'Counts the whole request, including its header and topic names',
+    why: 'The same batches use the same quota through the Kafka protocol and through gRPC',
+    cost: 'A producer of very small batches is throttled later than by Kafka'
+  },
+  {
     here: 'A Produce request from a client that has exceeded its quota is delayed, even on a new connection',
     kafka: 'Only the connection that exceeded the quota is muted',
     why: 'Reconnecting must not bypass the quota',
