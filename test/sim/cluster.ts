@@ -121,6 +121,7 @@ export class SimCluster {
     this.world.note(node.name, 'RETIRED')
     node.kill()
     node.isRetired = true
+    node.retiredAtMs = this.world.nowMs
     this.#register(node)
   }
 

@@ -80,10 +80,10 @@ export class SimNode {
    * a quorum.
    */
   wasWiped = false
-  /** The virtual time at which the node's most recent process ended. */
-  lastExitMs = -Infinity
   /** True if the node is out of service; see `SimCluster.retire`. */
   isRetired = false
+  /** The virtual time at which the node was last taken out of service. */
+  retiredAtMs = -Infinity
   /** Called when the process ends, while its state can still be read. */
   onExit: (() => void) | undefined
   /** Called when the process has failed. Returns true if the manual describes this failure as the intended behavior. */
@@ -229,7 +229,6 @@ export class SimNode {
     if (lifetime !== undefined && this.#server === undefined) coverage.reached('a process is killed during startup')
     if (lifetime !== undefined && this.#stopping) coverage.reached('a process is killed during shutdown')
     if (lifetime !== undefined) this.onExit?.()
-    if (lifetime !== undefined) this.lastExitMs = this.#world.nowMs
     this.#lifetime = undefined
     this.#server = undefined
     this.broker = undefined

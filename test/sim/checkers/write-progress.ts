@@ -12,7 +12,7 @@ export interface Topology {
    * true if that node is up.
    */
   canCommunicate(one: string, other: string): boolean
-  /** Returns the time at which an admin operation last stopped the node during this outage, or -Infinity. */
+  /** Returns the time at which a decommission last stopped the node during this outage, or -Infinity. */
   stoppedAtMs(node: string): number
 }
 

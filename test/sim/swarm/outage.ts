@@ -41,8 +41,8 @@ export async function runOutage(swarm: Swarm, prober: Prober, random: Random): P
     canCommunicate: (one, other) =>
       cluster.node(one).isUp && cluster.node(other).isUp && !links.isCut(one, other) && !links.isCut(other, one),
     stoppedAtMs: (name) => {
-      const { lastExitMs } = cluster.node(name)
-      return lastExitMs > startMs ? lastExitMs : -Infinity
+      const { retiredAtMs } = cluster.node(name)
+      return retiredAtMs > startMs ? retiredAtMs : -Infinity
     }
   }
   await world.sleep(OUTAGE_MS)
