@@ -42,8 +42,14 @@ export interface IsrUpdatesDependencies {
 interface PendingIsrChange {
   readonly partition: Partition
   readonly isr: readonly number[]
+  /**
+   * The members of `isr` with their broker epochs at the time of the proposal (KIP-903). A retry must not use newer
+   * epochs, because a follower that has restarted since may have lost the records that it acknowledged.
+   */
+  readonly newIsr: AlterPartition['newIsr']
   readonly leaderEpoch: number
   readonly partitionEpoch: number
+  readonly isRetry: boolean
 }
 
 export class IsrUpdates {
@@ -60,8 +66,10 @@ export class IsrUpdates {
     this.#waiting.set(partition, {
       partition,
       isr,
+      newIsr: isr.map((brokerId) => ({ brokerId, brokerEpoch: this.#brokerEpochFor(partition, brokerId) })),
       leaderEpoch: partition.leaderEpoch,
-      partitionEpoch: partition.image.partitionEpoch
+      partitionEpoch: partition.image.partitionEpoch,
+      isRetry: false
     })
     if (this.#sending || this.#closed) return
     this.#sending = true
@@ -87,7 +95,7 @@ export class IsrUpdates {
       await sleep(this.#deps.timers, RETRY_MS)
       for (const proposal of retries) {
         if (!isCurrent(proposal) || this.#waiting.has(proposal.partition)) continue
-        this.#waiting.set(proposal.partition, proposal)
+        this.#waiting.set(proposal.partition, { ...proposal, isRetry: true })
       }
     }
     this.#sending = false
@@ -104,7 +112,7 @@ export class IsrUpdates {
         {
           brokerId: this.#deps.brokerId,
           brokerEpoch: this.#deps.brokerEpoch(),
-          partitions: batch.map((proposal) => this.#toWire(proposal))
+          partitions: batch.map(toWire)
         },
         REQUEST_TIMEOUT_MS
       )
@@ -122,8 +130,8 @@ export class IsrUpdates {
     if (!isCurrent(proposal)) return false
     const code = result?.status?.code ?? 0
     if (result !== undefined && code === 0) {
-      // The result does not include the replica set, so wait for the metadata update if that may have changed too. The
-      // new ISR may have completed a reassignment, and the result of a retry may include any number of later changes.
+      // The result omits the replica set, so wait for the metadata update if the replica set may have changed. The new
+      // ISR may have completed a reassignment, and the result of a retry may include any number of later changes.
       if (isReassigning(proposal.partition.image) || result.partitionEpoch > proposal.partitionEpoch + 1) return false
       proposal.partition.update({
         ...proposal.partition.image,
@@ -146,19 +154,6 @@ export class IsrUpdates {
     return !WAIT_FOR_METADATA.has(code)
   }
 
-  #toWire(proposal: PendingIsrChange): AlterPartition {
-    return {
-      topicId: proposal.partition.topicId,
-      partition: proposal.partition.index,
-      leaderEpoch: proposal.leaderEpoch,
-      partitionEpoch: proposal.partitionEpoch,
-      newIsr: proposal.isr.map((brokerId) => ({
-        brokerId,
-        brokerEpoch: this.#brokerEpochFor(proposal.partition, brokerId)
-      }))
-    }
-  }
-
   /**
    * Returns the broker epoch in which a follower sent its acknowledgements. The controller uses this epoch to reject a
    * follower that restarted after sending them.
@@ -168,6 +163,10 @@ export class IsrUpdates {
     const acknowledged = partition.leader?.followers.get(brokerId)?.brokerEpoch ?? -1
     return acknowledged >= 0 ? acknowledged : this.#deps.brokerEpochOf(brokerId)
   }
+}
+
+function toWire({ isRetry, leaderEpoch, newIsr, partition, partitionEpoch }: PendingIsrChange): AlterPartition {
+  return { topicId: partition.topicId, partition: partition.index, leaderEpoch, partitionEpoch, newIsr, isRetry }
 }
 
 /**

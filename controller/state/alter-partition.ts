@@ -2,7 +2,7 @@
 // leader epoch, the partition epoch and the members' broker epochs. The order of the checks determines which error a
 // stale leader receives (KIP-497, KIP-903).
 
-import { errFrom, fault, type Fault } from '../../src/base/error-code.ts'
+import { errFrom, ErrorCode, fault, type Fault } from '../../src/base/error-code.ts'
 import { StringSet } from '../../src/base/string-map.ts'
 import { withChange, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
 import { isReassigning } from '../../src/metadata/reassignment.ts'
@@ -23,6 +23,8 @@ export interface IsrProposal {
   readonly leaderEpoch: number
   readonly partitionEpoch: number
   readonly newIsr: readonly IsrMember[]
+  /** True if an earlier request with this proposal may still arrive. */
+  readonly isRetry?: boolean | undefined
 }
 
 export interface AlterPartition {
@@ -61,6 +63,11 @@ export function alterPartition(
     const isr = old.replicas.filter((id) => proposal.newIsr.some(({ brokerId }) => brokerId === id))
     if (isAlreadyApplied(old, proposal, command.brokerId)) return { topicId, partition, fault: undefined, image: old }
     const invalid = checkEpochs(old, proposal, command.brokerId) ?? checkIsr(image, old, proposal, command.brokerId)
+    // After this error, the high watermark no longer waits for the proposed members. A new partition epoch keeps a
+    // delayed copy of the proposal from adding them once they are eligible again.
+    if (invalid?.code === ErrorCode.INELIGIBLE_REPLICA && proposal.isRetry === true) {
+      records.push(partitionChange(topic, partition, {}))
+    }
     if (invalid !== undefined) return { topicId, partition, fault: invalid, image: undefined }
     const recovered = old.leaderRecovering ? { leaderRecovering: false } : {}
     const completed = isReassigning(old) ? completeReassignment(image, { ...old, isr }) : undefined

@@ -13,7 +13,7 @@ import { okStatus, statusOf } from '../../src/rpc/status-codec.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeNetwork } from '../support/fake-network.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { brokers, start, topic, type ReplicaFixture } from './replica-fixture.ts'
+import { brokers, registered, start, topic, type ReplicaFixture } from './replica-fixture.ts'
 
 const TOPIC_ID = '1'.repeat(32)
 
@@ -134,6 +134,20 @@ describe('ISR proposals', () => {
     await proposing.stop()
   })
 
+  it('are marked as retries, and keep the broker epoch in which the follower caught up', async () => {
+    const proposing = await new IsrFixture().start()
+    proposing.response = 'silence'
+    proposing.join(0)
+    await proposing.time.advance(10)
+    await proposing.broker.apply(...registered(2, 20))
+    const ack = { replicaId: 2, brokerEpoch: 20, leaderEpoch: 0, offset: 0, logStartOffset: 0 }
+    proposing.partition(0).leader!.acknowledge(ack)
+    await proposing.time.advance(1_500)
+    const sent = proposing.requests.map(({ partitions: [first] }) => [first!.isRetry, first!.newIsr[1]])
+    expect(sent).to.deep.equal([false, true].map((isRetry) => [isRetry, { brokerId: 2, brokerEpoch: 2 }]))
+    await proposing.stop()
+  })
+
   it('are dropped when the new member is ineligible, and can be proposed again', async () => {
     const proposing = await new IsrFixture().start()
     proposing.response = 'INELIGIBLE_REPLICA'
@@ -164,7 +178,7 @@ describe('ISR proposals', () => {
     await proposing.stop()
   })
 
-  it('do not hide a reassignment that started before a retry was answered', async () => {
+  it('do not hide a reassignment that started before the response to a retry', async () => {
     const proposing = await new IsrFixture().start()
     proposing.laterChanges = 1
     proposing.join(0)

@@ -44,6 +44,17 @@ describe('alter partition', () => {
     expect(result!.image).to.deep.equal(cluster.partition())
   })
 
+  it('rejects a delayed proposal after its retry was rejected as ineligible', () => {
+    const cluster = start()
+    const before = cluster.partition()
+    const delayed = cluster.proposal([1, 2, 3])
+    cluster.fence(3)
+    expect(cluster.run(changed(delayed, { isRetry: true })).map(nameOf)).to.deep.equal(['INELIGIBLE_REPLICA'])
+    cluster.unfence(3)
+    expect(cluster.run(delayed).map(nameOf)).to.deep.equal(['INVALID_UPDATE_VERSION'])
+    expect(cluster.partition()).to.deep.equal({ ...before, partitionEpoch: 4 })
+  })
+
   it('responds to a retry with the current state, and writes nothing', () => {
     const cluster = start()
     const command = cluster.proposal([1, 2, 3])

@@ -8,6 +8,8 @@ export interface AlterPartition {
   'leaderEpoch'?: (number);
   'partitionEpoch'?: (number);
   'newIsr'?: (_weir_v1_IsrMember)[];
+  'isRetry'?: (boolean);
+  '_isRetry'?: "isRetry";
 }
 
 export interface AlterPartition__Output {
@@ -16,4 +18,6 @@ export interface AlterPartition__Output {
   'leaderEpoch': (number);
   'partitionEpoch': (number);
   'newIsr': (_weir_v1_IsrMember__Output)[];
+  'isRetry'?: (boolean);
+  '_isRetry'?: "isRetry";
 }
