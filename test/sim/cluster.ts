@@ -119,9 +119,9 @@ export class SimCluster {
   /** Kills a node and takes it out of service. It keeps its disks, but is neither restarted nor given any fault. */
   retire(node: SimNode): void {
     this.world.note(node.name, 'RETIRED')
+    if (node.isUp) node.retiredAtMs = this.world.nowMs
     node.kill()
     node.isRetired = true
-    node.retiredAtMs = this.world.nowMs
     this.#register(node)
   }
 

@@ -82,7 +82,7 @@ export class SimNode {
   wasWiped = false
   /** True if the node is out of service; see `SimCluster.retire`. */
   isRetired = false
-  /** The virtual time at which the node was last taken out of service. */
+  /** The virtual time at which the node was last taken out of service while it was running. */
   retiredAtMs = -Infinity
   /** Called when the process ends, while its state can still be read. */
   onExit: (() => void) | undefined
