@@ -152,10 +152,12 @@ export class ControllerLink {
       readonly isIdempotent?: boolean
       readonly skipsOtherClusters?: boolean
       readonly forwarded?: ForwardedCaller
+      /** Builds the request for the later attempts. Even after NOT_CONTROLLER, an earlier one may still be committed. */
+      readonly retryRequest?: () => Req
     } = {}
   ): Promise<Res> {
     const deadlineMs = this.#deps.clock.monotonicMs() + timeoutMs
-    for (;;) {
+    for (let attempt = request; ; attempt = options.retryRequest?.() ?? request) {
       const leftMs = deadlineMs - this.#deps.clock.monotonicMs()
       if (leftMs <= 0) {
         throw weirError(
@@ -166,7 +168,7 @@ export class ControllerLink {
       }
       const peer = this.current()
       try {
-        return await peer.call(method, request, leftMs, options.forwarded)
+        return await peer.call(method, attempt, leftMs, options.forwarded)
       } catch (error) {
         if (error instanceof WeirError && error.code === ErrorCode.NOT_CONTROLLER) {
           this.switchController(peer, error.leader?.address)

@@ -95,7 +95,7 @@ export class IsrUpdates {
       await sleep(this.#deps.timers, RETRY_MS)
       for (const proposal of retries) {
         if (!isCurrent(proposal) || this.#waiting.has(proposal.partition)) continue
-        this.#waiting.set(proposal.partition, { ...proposal, isRetry: true })
+        this.#waiting.set(proposal.partition, asRetry(proposal))
       }
     }
     this.#sending = false
@@ -106,16 +106,12 @@ export class IsrUpdates {
    * already have accepted those proposals, so they still count toward the maximal ISR.
    */
   async #request(batch: readonly PendingIsrChange[]): Promise<readonly PendingIsrChange[]> {
+    const { brokerId, link } = this.#deps
+    const request = { brokerId, brokerEpoch: this.#deps.brokerEpoch(), partitions: batch.map(toWire) }
     try {
-      const response = await this.#deps.link.call(
-        methods.brokerLink.alterPartitions,
-        {
-          brokerId: this.#deps.brokerId,
-          brokerEpoch: this.#deps.brokerEpoch(),
-          partitions: batch.map(toWire)
-        },
-        REQUEST_TIMEOUT_MS
-      )
+      const response = await link.call(methods.brokerLink.alterPartitions, request, REQUEST_TIMEOUT_MS, {
+        retryRequest: () => ({ ...request, partitions: batch.map(asRetry).map(toWire) })
+      })
       const whole = response.status?.code ?? 0
       if (whole !== 0) return batch
       return batch.filter((proposal, index) => this.#handleResult(proposal, response.partitions[index]))
@@ -163,6 +159,10 @@ export class IsrUpdates {
     const acknowledged = partition.leader?.followers.get(brokerId)?.brokerEpoch ?? -1
     return acknowledged >= 0 ? acknowledged : this.#deps.brokerEpochOf(brokerId)
   }
+}
+
+function asRetry(proposal: PendingIsrChange): PendingIsrChange {
+  return { ...proposal, isRetry: true }
 }
 
 function toWire({ isRetry, leaderEpoch, newIsr, partition, partitionEpoch }: PendingIsrChange): AlterPartition {

@@ -23,7 +23,7 @@ export interface IsrProposal {
   readonly leaderEpoch: number
   readonly partitionEpoch: number
   readonly newIsr: readonly IsrMember[]
-  /** True if an earlier request with this proposal may still arrive. */
+  /** True if an earlier request with this proposal may still arrive or be committed. */
   readonly isRetry?: boolean | undefined
 }
 

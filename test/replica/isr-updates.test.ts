@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { ControllerLink } from '../../broker/cluster/controller-link.ts'
 import { IsrUpdates } from '../../broker/replica/isr-updates.ts'
 import type { Partition } from '../../broker/replica/partition.ts'
-import { fault, type ErrorName } from '../../src/base/error-code.ts'
+import { fault, weirError, type ErrorName } from '../../src/base/error-code.ts'
 import { unary } from '../../src/ports.ts'
 import type { AlterPartitionsRequest } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
@@ -42,6 +42,7 @@ class IsrFixture {
     await network.node('c1').listen('c1', [
       unary(methods.brokerLink.alterPartitions, async (request) => {
         this.requests.push(request)
+        if (this.response === 'NOT_CONTROLLER') throw weirError(this.response, 'deposed by the test')
         if (this.response === 'silence')
           return new Promise<never>(() => {
             /* Never responds. */
@@ -145,6 +146,18 @@ describe('ISR proposals', () => {
     await proposing.time.advance(1_500)
     const sent = proposing.requests.map(({ partitions: [first] }) => [first!.isRetry, first!.newIsr[1]])
     expect(sent).to.deep.equal([false, true].map((isRetry) => [isRetry, { brokerId: 2, brokerEpoch: 2 }]))
+    await proposing.stop()
+  })
+
+  it('are marked as retries after NOT_CONTROLLER, because a deposed controller may have appended them', async () => {
+    const proposing = await new IsrFixture().start()
+    proposing.response = 'NOT_CONTROLLER'
+    proposing.join(0)
+    await proposing.time.advance(10)
+    proposing.response = undefined
+    await proposing.time.advance(100)
+    expect(proposing.requests.map(({ partitions: [first] }) => first!.isRetry)).to.deep.equal([false, true])
+    expect(proposing.partition(0).image.isr).to.deep.equal([1, 2])
     await proposing.stop()
   })
 
