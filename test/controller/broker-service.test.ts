@@ -408,6 +408,26 @@ describe('broker service', () => {
       expect(brokers[1]!.image.topics.get(topicId)!.partitions[0]!.isr).to.deep.equal([1])
     })
 
+    it('AlterPartitions starts a new partition epoch only when it rejects a retry as ineligible', async () => {
+      await alone()
+      const [leader, follower] = [await fixture.broker(1), await fixture.broker(2)]
+      const { topicId } = await fixture.create('a', { assignment: [{ brokers: [1, 2] }] })
+      await fixture.time.settle()
+      const state = () => leader.image.topics.get(topicId)!.partitions[0]!
+      const { leaderEpoch } = state()
+      const propose = async (partitionEpoch: number, isRetry: boolean, ...followerEpochs: number[]) => {
+        const self = { brokerId: 1, brokerEpoch: leader.epoch }
+        const newIsr = [self, ...followerEpochs.map((brokerEpoch) => ({ brokerId: 2, brokerEpoch }))]
+        const partitions = [{ topicId, partition: 0, leaderEpoch, partitionEpoch, newIsr, isRetry }]
+        const response = await fixture.call(methods.brokerLink.alterPartitions, { ...self, partitions })
+        await fixture.time.settle()
+        return [response.partitions[0]!.status!.name, state().partitionEpoch]
+      }
+      expect(await propose(0, false)).to.deep.equal(['NONE', 1])
+      expect(await propose(1, false, follower.epoch - 1)).to.deep.equal(['INELIGIBLE_REPLICA', 1])
+      expect(await propose(1, true, follower.epoch - 1)).to.deep.equal(['INELIGIBLE_REPLICA', 2])
+    })
+
     it('AlterPartitions is rejected from a previous incarnation, or with too many partitions', async () => {
       await alone()
       const broker = await fixture.broker(1)
