@@ -258,19 +258,25 @@ export class GroupShard implements Shard<GroupRecord> {
     if (this.shares.has(request.groupId)) return notConsumerGroup(request.groupId)
     const namesMember = generationIdOrMemberEpoch >= 0 || memberId !== '' || groupInstanceId !== null
     const group = this.groups.get(request.groupId)
+    if (group === undefined) {
+      return generationIdOrMemberEpoch >= 0 ? unknownGroup(request.groupId) : this.groups.checkLimit()
+    }
     // TxnOffsetCommit has no member fields before version 3, and many clients omit them in later versions too.
-    if (group !== undefined) return isTxnOffsetCommit && !namesMember ? undefined : group.checkCommit(request)
-    if (generationIdOrMemberEpoch >= 0) return unknownGroup(request.groupId)
-    return this.groups.checkLimit()
+    if (isTxnOffsetCommit && !namesMember) return undefined
+    // As in Kafka, an offset with oversized metadata fails on its own, whether or not the member owns its partition.
+    const offsets = request.offsets.filter(({ metadata }) => this.#checkMetadata(metadata) === undefined)
+    return group.checkCommit({ ...request, offsets })
   }
 
   #checkOffset(image: MetadataImage, { metadata, partition, topic, topicId = '' }: OffsetToCommit): Fault | undefined {
     if (topicId !== '' && topicId !== image.topicIdByName.get(topic)) {
       return fault('UNKNOWN_TOPIC_ID', `topic ${topic.slice(0, 249)} with id ${topicId.slice(0, 100)} does not exist`)
     }
-    const unknown = checkPartitionExists(image, { topic, partition })
+    return checkPartitionExists(image, { topic, partition }) ?? this.#checkMetadata(metadata)
+  }
+
+  #checkMetadata(metadata: string): Fault | undefined {
     const { metadataBytesMax } = this.#settings
-    if (unknown !== undefined) return unknown
     const bytes = Buffer.byteLength(metadata)
     if (bytes > STRING_BYTES_MAX) {
       return fault(

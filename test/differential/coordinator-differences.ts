@@ -14,6 +14,7 @@ import {
   isEpochOfPredecessor,
   isEpochReusedByKafka,
   hasAbortedEpoch,
+  hasOldEpochAndWrongId,
   isPreviousEpoch,
   isJoinedAfterOversizedCommit,
   isStaticRejoin,
@@ -271,6 +272,18 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
       one.version === ABORTABLE_FROM[one.api]
         ? hasErrors(one, 'INVALID_TXN_STATE', 'TRANSACTION_ABORTABLE')
         : one.version < (ABORTABLE_FROM[one.api] ?? 0) && hasErrors(one, 'TRANSACTION_ABORTABLE', 'INVALID_TXN_STATE')
+  },
+  {
+    here:
+      'A TxnOffsetCommit request with both an old producer epoch and the wrong transactional id gets ' +
+      '`INVALID_PRODUCER_ID_MAPPING`',
+    kafka: 'Returns `INVALID_PRODUCER_EPOCH` if the offsets partition has seen the newer epoch',
+    why: 'The transaction coordinator checks the producer before the offsets partition does',
+    cost: 'None: both errors are fatal for the producer in Java, librdkafka and kafka-python',
+    allows: (one) =>
+      one.api === 'TxnOffsetCommit' &&
+      hasErrors(one, 'INVALID_PRODUCER_EPOCH', 'INVALID_PRODUCER_ID_MAPPING') &&
+      hasOldEpochAndWrongId(one)
   },
   {
     here:

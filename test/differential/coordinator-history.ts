@@ -138,12 +138,18 @@ export function isUpgradeAfterInterruption(one: Difference): boolean {
 /** True if the last consumer protocol member has left and the classic members have not completed a rebalance since. */
 export function isAfterDowngrade({ history }: Difference): boolean {
   const members = new Set<unknown>()
+  const memberByInstance = new Map<unknown, unknown>()
   let [hasClassic, isAfter] = [false, false]
-  for (const { api, response } of callsOf(history, 'ConsumerGroupHeartbeat', 'DescribeGroups', 'JoinGroup')) {
+  for (const { api, request, response } of callsOf(history, 'ConsumerGroupHeartbeat', 'DescribeGroups', 'JoinGroup')) {
     const { errorCode, memberEpoch, memberId } = response
     const state = structsIn(response).find((one) => 'groupState' in one)?.['groupState']
     if (state === 'Stable' || state === 'Empty') [hasClassic, isAfter] = [state === 'Stable', false]
     if (api === 'DescribeGroups' || errorCode !== 0) continue
+    // A static member replaces the earlier member with the same instance id.
+    if (request['memberEpoch'] === 0 && typeof request['instanceId'] === 'string') {
+      members.delete(memberByInstance.get(request['instanceId']))
+      memberByInstance.set(request['instanceId'], memberId)
+    }
     if (api === 'JoinGroup') hasClassic = true
     else if (memberEpoch !== -1) members.add(memberId)
     else if (members.delete(memberId) && members.size === 0) isAfter = hasClassic
@@ -284,6 +290,16 @@ export function hasAbortedEpoch({ history, request }: Difference): boolean {
     .findLast(({ producerId }) => producerId === request['producerId'])
   return (
     state?.['transactionState'] === 'CompleteAbort' && state['producerEpoch'] === Number(request['producerEpoch']) + 1
+  )
+}
+
+/** True if the request's producer has since got a higher epoch, and belongs to another transactional id. */
+export function hasOldEpochAndWrongId({ history, request }: Difference): boolean {
+  return callsOf(history, 'InitProducerId', 'EndTxn').some(
+    (call) =>
+      call.response['producerId'] === request['producerId'] &&
+      Number(call.response['producerEpoch']) > Number(request['producerEpoch']) &&
+      call.request['transactionalId'] !== request['transactionalId']
   )
 }
 
