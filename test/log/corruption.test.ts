@@ -240,6 +240,39 @@ describe('a flipped bit in a log', () => {
   })
 })
 
+describe('a flipped bit in a base offset next to another corrupt batch', () => {
+  const batches = Array.from({ length: 6 }, (_, offset) => batch(offset, { records: 1, timestamp: 1000 + offset }))
+  const { length: size } = batches[0]!
+  const ONE_SEGMENT = orders()
+  const cases = [...batches.keys()].flatMap((corrupt) =>
+    [...batches.keys()].flatMap((moved) => [1, 2, 4].map((mask) => ({ corrupt, moved, mask })))
+  )
+
+  for (const [start, without] of Object.entries(STARTS)) {
+    it(`never serves or keeps a batch at the wrong offset, after ${start}`, async () => {
+      const sound = await stopped(batches, ONE_SEGMENT)
+      const peer = await (await copyOf(sound).open()).open(ONE_SEGMENT)
+      for (const { corrupt, moved, mask } of cases) {
+        const why = `batch ${corrupt} is corrupt, and the base offset of batch ${moved} ^ ${mask}`
+        const fixture = copyOf(sound, without)
+        flip(fixture, `${FILES[0]}.log`, (corrupt + 1) * size - 2)
+        flip(fixture, `${FILES[0]}.log`, moved * size + 7, mask)
+        const log = await (await fixture.open()).open(ONE_SEGMENT)
+        for (const [offset, expected] of batches.entries()) {
+          try {
+            const { bytes } = await log.read({ offset, endOffset: offset + 1, maxBytes: 1e6, atLeastOneBatch: true })
+            expect(hex(bytes), `${why}: offset ${offset}`).to.equal(hex(expected))
+          } catch (error) {
+            if (!(error instanceof CorruptRangeError)) throw error
+          }
+        }
+        await repair(log, peer)
+        expect(hex(await readAll(log)), why).to.equal(hex(concat(...batches)))
+      }
+    })
+  }
+})
+
 describe('log repair', () => {
   /** Creates a log with three corrupt batches: the last two of the first segment, and the last one of the log. */
   async function corrupted() {

@@ -75,16 +75,35 @@ export function baseOffsetOrEpochFault(
   expected: SegmentExpectations
 ): string | undefined {
   if (baseOffset(bytes, at) > before.offset) {
-    const size = batchBytes(bytes, at)
-    const position = before.position + size
-    const next =
-      at + size + BATCH_HEADER_BYTES <= bytes.length ? bytes.subarray(at + size) : headerAt(expected.file, position)
-    const isBatch = headerFault(next, 0, expected.end.position - position) === undefined
-    const limit = isBatch ? baseOffset(next) : expected.end.offset
+    const limit = nextBaseOffset(bytes, at, before.position, expected)
     if (lastOffset(bytes, at) >= limit)
       return `base offset ${baseOffset(bytes, at)} makes the batch overlap the next batch at offset ${limit}`
   }
   return epochMismatch(bytes, at, expected.epochs)
+}
+
+/**
+ * Returns the base offset of the batch after the one at file position `position`, or the expected end offset if no
+ * batch follows. Throws DiskError.
+ */
+function nextBaseOffset(bytes: Uint8Array, at: number, position: number, { end, file }: SegmentExpectations): number {
+  const size = batchBytes(bytes, at)
+  const next =
+    at + size + BATCH_HEADER_BYTES <= bytes.length ? bytes.subarray(at + size) : headerAt(file, position + size)
+  return headerFault(next, 0, end.position - position - size) === undefined ? baseOffset(next) : end.offset
+}
+
+/**
+ * Returns true if one cleared bit in the batch's base offset would explain the offset gap after the batch. After a
+ * corrupt batch, nothing else reveals a base offset that is too low. Compaction can leave the same gap, in which case
+ * an intact batch is needlessly repaired. Throws DiskError.
+ */
+function mayHaveLowBaseOffset(batch: Uint8Array, position: number, expected: SegmentExpectations): boolean {
+  const next = nextBaseOffset(batch, 0, position, expected)
+  // The expected end lies between two batches, so a gap that spans it is real.
+  if (next > expected.end.offset) return false
+  const gap = next - lastOffset(batch) - 1
+  return Number.isInteger(Math.log2(gap)) && Math.floor(baseOffset(batch) / gap) % 2 === 0
 }
 
 /** Reads the batch header at `position`, padded with zeros past the end of the file. Throws DiskError. */
@@ -114,14 +133,12 @@ export async function findNextValidBatch(
       if (offset <= from.offset || (position !== claimedEnd && !isBatchEnd(position + size, expected))) continue
       const batch = new Uint8Array(size)
       await file.read(batch, position)
-      // If the batch starts at `end.offset`, it was appended after `expected` was captured. In that case its base
-      // offset and leader epoch cannot be checked against `expected`.
+      // If the batch starts at `end.offset`, it was appended after `expected` was captured. In that case it can be
+      // checked only against the batch that follows it.
+      const known = offset === end.offset ? { file, end: { ...end, offset: Infinity }, epochs: undefined } : expected
       const fault =
-        checkBatch(batch, 0, size) ??
-        (offset === end.offset
-          ? undefined
-          : baseOffsetOrEpochFault(batch, 0, { position, offset: from.offset }, expected))
-      if (fault === undefined) return { position, offset }
+        checkBatch(batch, 0, size) ?? baseOffsetOrEpochFault(batch, 0, { position, offset: from.offset }, known)
+      if (fault === undefined && !mayHaveLowBaseOffset(batch, position, expected)) return { position, offset }
     }
   }
   return undefined
