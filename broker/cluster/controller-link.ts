@@ -152,7 +152,7 @@ export class ControllerLink {
       readonly isIdempotent?: boolean
       readonly skipsOtherClusters?: boolean
       readonly forwarded?: ForwardedCaller
-      /** Builds the request for the later attempts. Even after NOT_CONTROLLER, an earlier one may still be committed. */
+      /** Builds the request for each retry. An attempt that failed with NOT_CONTROLLER may still be committed. */
       readonly retryRequest?: () => Req
     } = {}
   ): Promise<Res> {

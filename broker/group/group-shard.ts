@@ -263,7 +263,7 @@ export class GroupShard implements Shard<GroupRecord> {
     }
     // TxnOffsetCommit has no member fields before version 3, and many clients omit them in later versions too.
     if (isTxnOffsetCommit && !namesMember) return undefined
-    // As in Kafka, an offset with oversized metadata fails on its own, whether or not the member owns its partition.
+    // As in Kafka, partition ownership is not checked for an offset with oversized metadata.
     const offsets = request.offsets.filter(({ metadata }) => this.#checkMetadata(metadata) === undefined)
     return group.checkCommit({ ...request, offsets })
   }

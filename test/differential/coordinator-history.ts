@@ -293,7 +293,7 @@ export function hasAbortedEpoch({ history, request }: Difference): boolean {
   )
 }
 
-/** True if the request's producer has since got a higher epoch, and belongs to another transactional id. */
+/** True if the request's producer has since received a higher epoch, and belongs to another transactional id. */
 export function hasOldEpochAndWrongId({ history, request }: Difference): boolean {
   return callsOf(history, 'InitProducerId', 'EndTxn').some(
     (call) =>
