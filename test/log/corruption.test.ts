@@ -126,6 +126,22 @@ describe('a flipped bit in a log', () => {
     expect(hex(await readAll(log))).to.equal(hex(concat(...BATCHES.slice(0, 3))))
   })
 
+  it('is detected when it moves the first batch of a segment partly into the previous segment', async () => {
+    const batches = [0, 3, 6, 9].map((offset) => batch(offset, { records: 3 }))
+    const twoSegments = orders({ segmentBytes: 2 * batches[0]!.length })
+    const sound = await stopped(batches, twoSegments)
+    const peer = await (await copyOf(sound).open()).open(twoSegments)
+    for (const offset of [6, 7, 8]) {
+      const fixture = copyOf(sound)
+      flip(fixture, `${FILES[1]}.log`, 7, 2)
+      const log = await (await fixture.open()).open(twoSegments)
+      const read = Promise.resolve(log.read({ offset, endOffset: 12, maxBytes: 1e6, atLeastOneBatch: true }))
+      expect(await failureOf(read), `offset ${offset}`).to.be.instanceOf(CorruptRangeError)
+      await repair(log, peer)
+      expect(hex(await readAll(log))).to.equal(hex(concat(...batches)))
+    }
+  })
+
   it('at any byte of an index does not change any lookup result', async () => {
     const sound = await stopped()
     for (const path of FILES.flatMap((file) => [`${file}.index`, `${file}.timeindex`])) {
@@ -245,7 +261,8 @@ describe('a flipped bit in a base offset next to another corrupt batch', () => {
   const { length: size } = batches[0]!
   const ONE_SEGMENT = orders()
   const cases = [...batches.keys()].flatMap((corrupt) =>
-    [...batches.keys()].flatMap((moved) => [1, 2, 4].map((mask) => ({ corrupt, moved, mask })))
+    // The last batch has no successor that could contradict its base offset.
+    [...batches.keys()].slice(0, -1).flatMap((moved) => [1, 2, 4].map((mask) => ({ corrupt, moved, mask })))
   )
 
   for (const [start, without] of Object.entries(STARTS)) {

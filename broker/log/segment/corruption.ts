@@ -9,8 +9,10 @@ import {
   batchBytes,
   checkBatch,
   lastOffset,
+  lastOffsetDelta,
   magic,
-  partitionLeaderEpoch
+  partitionLeaderEpoch,
+  recordCount
 } from '../../../src/records/batch.ts'
 import { headerFault } from '../../../src/storage/batch-format.ts'
 import type { BatchBoundary } from './batch-scan.ts'
@@ -41,7 +43,10 @@ export class CorruptRangeError extends Error {
   }
 }
 
-export type KnownEpochs = Pick<LeaderEpochs, 'epochAt'>
+export interface KnownEpochs extends Pick<LeaderEpochs, 'epochAt'> {
+  /** If set, only the segment that contains this offset may start in the middle of a batch. */
+  readonly logStartOffset?: number
+}
 
 /** A segment file with its expected end position and leader epochs, which are used to validate its batches. */
 export interface SegmentExpectations {
@@ -63,6 +68,21 @@ export function epochMismatch(bytes: Uint8Array, at: number, epochs: KnownEpochs
 }
 
 /**
+ * Returns an error message if a batch starts before `offset`. Only the first batch of a log may start early, because
+ * records can be deleted up to the middle of a batch.
+ */
+export function earlyStartFault(
+  bytes: Uint8Array,
+  at: number,
+  offset: number,
+  log: KnownEpochs | undefined
+): string | undefined {
+  return baseOffset(bytes, at) < offset && offset > (log?.logStartOffset ?? Infinity)
+    ? `base offset ${baseOffset(bytes, at)} is below the next expected offset ${offset}`
+    : undefined
+}
+
+/**
  * Validates the base offset and leader epoch of the batch that starts at the boundary `before`. Returns an error
  * message if either is invalid. The batch must have passed all other checks. A base offset that is higher than expected
  * is normally accepted, because compaction leaves gaps. It is rejected if the batch's offsets then overlap those of the
@@ -79,7 +99,7 @@ export function baseOffsetOrEpochFault(
     if (lastOffset(bytes, at) >= limit)
       return `base offset ${baseOffset(bytes, at)} makes the batch overlap the next batch at offset ${limit}`
   }
-  return epochMismatch(bytes, at, expected.epochs)
+  return earlyStartFault(bytes, at, before.offset, expected.epochs) ?? epochMismatch(bytes, at, expected.epochs)
 }
 
 /**
@@ -94,16 +114,21 @@ function nextBaseOffset(bytes: Uint8Array, at: number, position: number, { end, 
 }
 
 /**
- * Returns true if one cleared bit in the batch's base offset would explain the offset gap after the batch. After a
- * corrupt batch, nothing else reveals a base offset that is too low. Compaction can leave the same gap, in which case
- * an intact batch is needlessly repaired. Throws DiskError.
+ * Returns true if the neighbors of a batch contradict its base offset: the corrupt batches that start at `from` and the
+ * next batch leave exactly enough offsets for it, but not the ones that it claims. An offset gap alone proves nothing,
+ * because compaction leaves gaps. Throws DiskError.
  */
-function mayHaveLowBaseOffset(batch: Uint8Array, position: number, expected: SegmentExpectations): boolean {
-  const next = nextBaseOffset(batch, 0, position, expected)
-  // The expected end lies between two batches, so a gap that spans it is real.
-  if (next > expected.end.offset) return false
-  const gap = next - lastOffset(batch) - 1
-  return Number.isInteger(Math.log2(gap)) && Math.floor(baseOffset(batch) / gap) % 2 === 0
+function isMisplaced(batch: Uint8Array, position: number, from: BatchBoundary, expected: SegmentExpectations): boolean {
+  const impliedOffset = nextBaseOffset(batch, 0, position, expected) - lastOffsetDelta(batch) - 1
+  if (impliedOffset === baseOffset(batch)) return false
+  let { offset, position: at } = from
+  while (at < position) {
+    const header = headerAt(expected.file, at)
+    if (batchBytes(header) < BATCH_HEADER_BYTES || lastOffsetDelta(header) + 1 !== recordCount(header)) return false
+    offset += recordCount(header)
+    at += batchBytes(header)
+  }
+  return at === position && offset === impliedOffset
 }
 
 /** Reads the batch header at `position`, padded with zeros past the end of the file. Throws DiskError. */
@@ -133,12 +158,14 @@ export async function findNextValidBatch(
       if (offset <= from.offset || (position !== claimedEnd && !isBatchEnd(position + size, expected))) continue
       const batch = new Uint8Array(size)
       await file.read(batch, position)
-      // If the batch starts at `end.offset`, it was appended after `expected` was captured. In that case it can be
-      // checked only against the batch that follows it.
-      const known = offset === end.offset ? { file, end: { ...end, offset: Infinity }, epochs: undefined } : expected
+      // A batch that starts at `end.offset` is the one at the recovery point. Its base offset and leader epoch cannot be
+      // checked against `expected`.
       const fault =
-        checkBatch(batch, 0, size) ?? baseOffsetOrEpochFault(batch, 0, { position, offset: from.offset }, known)
-      if (fault === undefined && !mayHaveLowBaseOffset(batch, position, expected)) return { position, offset }
+        checkBatch(batch, 0, size) ??
+        (offset === end.offset
+          ? undefined
+          : baseOffsetOrEpochFault(batch, 0, { position, offset: from.offset }, expected))
+      if (fault === undefined && !isMisplaced(batch, position, from, expected)) return { position, offset }
     }
   }
   return undefined

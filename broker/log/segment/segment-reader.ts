@@ -19,6 +19,7 @@ import { headerFault, offsetFault } from '../../../src/storage/batch-format.ts'
 import { HeaderWindow, scanBatches, type BatchBoundary } from './batch-scan.ts'
 import {
   CorruptRangeError,
+  earlyStartFault,
   findNextValidBatch,
   baseOffsetOrEpochFault,
   type SegmentExpectations,
@@ -138,6 +139,7 @@ export class SegmentReader {
     if (from === to) return
     const batch = Buffer.allocUnsafe(to - from)
     this.#check(from, checkBatch(batch, 0, this.#content.file.readNow(batch, from)))
+    if (from === 0) this.#check(from, earlyStartFault(batch, 0, this.#content.baseOffset, this.#epochs))
   }
 
   /**

@@ -187,11 +187,9 @@ async function findEndOfCorruption(
   // The file may end in preallocated space or a torn write, so use the batch's length field to find the end of the
   // range. If that field is corrupt too, the repair rewrites the whole segment.
   const claimedEnd = from.position + Math.max(batchBytes(headerAt(file, from.position)), BATCH_HEADER_BYTES)
-  // End the range at least one byte before the next batch. If the range ended exactly at that batch, the scan would
-  // accept the batch, and mistake missing offsets or a corrupt base offset for a compaction gap.
-  const isBatch = headerFault(headerAt(file, claimedEnd), 0, end.position - claimedEnd) === undefined
-  const nextPosition = Math.min(next?.position ?? Infinity, isBatch ? claimedEnd : Infinity)
-  return { position: Math.min(claimedEnd, end.position, nextPosition - 1), offset: durableEnd }
+  // End the range at least one byte before the next valid batch. If the range ended exactly at that batch, the scan
+  // would accept the batch and mistake the missing offsets for a compaction gap.
+  return { position: Math.min(claimedEnd, next === undefined ? end.position : next.position - 1), offset: durableEnd }
 }
 
 async function rewriteFrom({ file, sizeBytes: end }: SegmentContent, from: number): Promise<void> {
