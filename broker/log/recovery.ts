@@ -294,6 +294,7 @@ async function recoverSegments(
       nextSegment,
       onBatch: assign,
       epochs: readsEpochs ? undefined : epochs,
+      logStartOffset: start,
       skipsDurable: segment.needsRecovery === UNSYNCED && !readsEpochs
     })
     if (reason === undefined) continue

@@ -142,6 +142,21 @@ describe('a flipped bit in a log', () => {
     }
   })
 
+  it('in the base offset of the only batch of a segment does not make recovery drop later segments', async () => {
+    const batches = [0, 3, 6].map((offset) => batch(offset, { records: 3 }))
+    const threeSegments = orders({ segmentBytes: batches[0]!.length })
+    const sound = await stopped(batches, threeSegments)
+    const peer = await (await copyOf(sound).open()).open(threeSegments)
+    for (const [start, without] of Object.entries(STARTS)) {
+      const fixture = copyOf(sound, without)
+      flip(fixture, `${DIR}/00000000000000000003.log`, 7)
+      const log = await (await fixture.open()).open(threeSegments)
+      expect(await failureOf(readAll(log)), start).to.be.instanceOf(CorruptRangeError)
+      await repair(log, peer)
+      expect(hex(await readAll(log)), start).to.equal(hex(concat(...batches)))
+    }
+  })
+
   it('at any byte of an index does not change any lookup result', async () => {
     const sound = await stopped()
     for (const path of FILES.flatMap((file) => [`${file}.index`, `${file}.timeindex`])) {

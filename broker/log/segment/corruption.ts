@@ -43,8 +43,10 @@ export class CorruptRangeError extends Error {
   }
 }
 
-export interface KnownEpochs extends Pick<LeaderEpochs, 'epochAt'> {
-  /** If set, only the segment that contains this offset may start in the middle of a batch. */
+export type KnownEpochs = Pick<LeaderEpochs, 'epochAt'>
+
+/** The parts of a log against which its batches are validated. Without `logStartOffset`, any segment may start early. */
+export interface LogExpectations extends KnownEpochs {
   readonly logStartOffset?: number
 }
 
@@ -53,6 +55,8 @@ export interface SegmentExpectations {
   readonly file: DiskFile
   readonly end: BatchBoundary
   readonly epochs: KnownEpochs | undefined
+  /** See `earlyStartFault`. Infinity if it is unknown. */
+  readonly logStartOffset: number
 }
 
 /**
@@ -75,9 +79,9 @@ export function earlyStartFault(
   bytes: Uint8Array,
   at: number,
   offset: number,
-  log: KnownEpochs | undefined
+  logStartOffset: number
 ): string | undefined {
-  return baseOffset(bytes, at) < offset && offset > (log?.logStartOffset ?? Infinity)
+  return baseOffset(bytes, at) < offset && offset > logStartOffset
     ? `base offset ${baseOffset(bytes, at)} is below the next expected offset ${offset}`
     : undefined
 }
@@ -99,7 +103,7 @@ export function baseOffsetOrEpochFault(
     if (lastOffset(bytes, at) >= limit)
       return `base offset ${baseOffset(bytes, at)} makes the batch overlap the next batch at offset ${limit}`
   }
-  return earlyStartFault(bytes, at, before.offset, expected.epochs) ?? epochMismatch(bytes, at, expected.epochs)
+  return earlyStartFault(bytes, at, before.offset, expected.logStartOffset) ?? epochMismatch(bytes, at, expected.epochs)
 }
 
 /**
@@ -124,11 +128,13 @@ function isMisplaced(batch: Uint8Array, position: number, from: BatchBoundary, e
   let { offset, position: at } = from
   while (at < position) {
     const header = headerAt(expected.file, at)
-    if (batchBytes(header) < BATCH_HEADER_BYTES || lastOffsetDelta(header) + 1 !== recordCount(header)) return false
+    // The count is reliable only if the header is consistent and none of its records precedes the segment.
+    if (headerFault(header, 0, position - at) !== undefined || baseOffset(header) < offset) return false
+    if (lastOffsetDelta(header) + 1 !== recordCount(header)) return false
     offset += recordCount(header)
     at += batchBytes(header)
   }
-  return at === position && offset === impliedOffset
+  return offset === impliedOffset
 }
 
 /** Reads the batch header at `position`, padded with zeros past the end of the file. Throws DiskError. */
@@ -158,8 +164,8 @@ export async function findNextValidBatch(
       if (offset <= from.offset || (position !== claimedEnd && !isBatchEnd(position + size, expected))) continue
       const batch = new Uint8Array(size)
       await file.read(batch, position)
-      // A batch that starts at `end.offset` is the one at the recovery point. Its base offset and leader epoch cannot be
-      // checked against `expected`.
+      // A batch that starts at `end.offset` is the one at the recovery point. Its base offset and leader epoch cannot
+      // be checked against `expected`.
       const fault =
         checkBatch(batch, 0, size) ??
         (offset === end.offset

@@ -23,7 +23,8 @@ import {
   findNextValidBatch,
   baseOffsetOrEpochFault,
   type SegmentExpectations,
-  type KnownEpochs
+  type KnownEpochs,
+  type LogExpectations
 } from './corruption.ts'
 import type { TimestampOffset } from './index-file.ts'
 import { borrowBuffer } from '../buffer-pool.ts'
@@ -86,16 +87,19 @@ export class InconsistentSegmentError extends DiskError {
 export class SegmentReader {
   readonly #content: SegmentContent
   readonly #epochs: KnownEpochs | undefined
+  /** The value at the start of the read, so that the scan for a corrupt range applies the same rules as the read. */
+  readonly #logStartOffset: number
   readonly #timers: Timers | undefined
 
   /**
-   * If `epochs` is omitted, the leader epochs of batches are not validated. If `timers` is omitted, a read validates
-   * all its batches without yielding to the event loop.
+   * If `log` is omitted, the leader epochs of batches are not validated. If `timers` is omitted, a read validates all
+   * its batches without yielding to the event loop.
    */
-  constructor(content: SegmentContent, epochs?: KnownEpochs, timers?: Timers) {
+  constructor(content: SegmentContent, log?: LogExpectations, timers?: Timers) {
     this.#timers = timers
     this.#content = content
-    this.#epochs = epochs
+    this.#epochs = log
+    this.#logStartOffset = log?.logStartOffset ?? Infinity
   }
 
   /**
@@ -139,7 +143,7 @@ export class SegmentReader {
     if (from === to) return
     const batch = Buffer.allocUnsafe(to - from)
     this.#check(from, checkBatch(batch, 0, this.#content.file.readNow(batch, from)))
-    if (from === 0) this.#check(from, earlyStartFault(batch, 0, this.#content.baseOffset, this.#epochs))
+    if (from === 0) this.#check(from, earlyStartFault(batch, 0, this.#content.baseOffset, this.#logStartOffset))
   }
 
   /**
@@ -175,7 +179,8 @@ export class SegmentReader {
   }
 
   get #expected(): SegmentExpectations {
-    return { file: this.#content.file, end: this.#content.end, epochs: this.#epochs }
+    const { end, file } = this.#content
+    return { file, end, epochs: this.#epochs, logStartOffset: this.#logStartOffset }
   }
 
   /**

@@ -28,6 +28,8 @@ export interface RecoveryRequest {
   readonly nextSegment?: number | undefined
   /** The leader epochs of the batches before the recovery point. */
   readonly epochs?: KnownEpochs | undefined
+  /** If set, only the segment that contains this offset may start in the middle of a batch. */
+  readonly logStartOffset?: number
   /**
    * If true, the scan starts at an index entry shortly before the recovery point instead of at the start of the file.
    */
@@ -97,13 +99,14 @@ export async function recoverContent(
   content: SegmentContent,
   request: RecoveryRequest
 ): Promise<SegmentRecoveryResult> {
-  const { epochs, nextSegment, recoveryPoint = 0, skipsDurable = false } = request
+  const { epochs, logStartOffset = Infinity, nextSegment, recoveryPoint = 0, skipsDurable = false } = request
   const { file } = content
   const fileBytes = file.size()
   const durableEnd = Math.min(recoveryPoint, nextSegment ?? Infinity)
   const expected: SegmentExpectations = {
     file,
     epochs,
+    logStartOffset,
     end: { position: fileBytes, offset: nextSegment ?? recoveryPoint }
   }
   await rewind(content, skipsDurable ? recoveryPoint : 0)

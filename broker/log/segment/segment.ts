@@ -22,7 +22,7 @@ import {
   type CLEANED_SUFFIX
 } from '../../../src/storage/file-names.ts'
 import type { SegmentSummary } from '../../../src/storage/log-summaries.ts'
-import type { CorruptRange, KnownEpochs } from './corruption.ts'
+import type { CorruptRange, LogExpectations } from './corruption.ts'
 import type { FilePool, PooledFile } from './file-pool.ts'
 import type { TimestampOffset } from './index-file.ts'
 import { SegmentContent } from './segment-content.ts'
@@ -412,8 +412,8 @@ export class Segment {
   }
 
   /** See `SegmentReader.read`. */
-  read(request: SegmentReadRequest, epochs?: KnownEpochs, timers?: Timers): SegmentRead | Promise<SegmentRead> {
-    return new SegmentReader(this.#content, epochs, timers).read(request)
+  read(request: SegmentReadRequest, log?: LogExpectations, timers?: Timers): SegmentRead | Promise<SegmentRead> {
+    return new SegmentReader(this.#content, log, timers).read(request)
   }
 
   /** See `SegmentReader.offsetForTimestamp`. */
