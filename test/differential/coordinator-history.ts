@@ -138,7 +138,7 @@ export function isUpgradeAfterInterruption(one: Difference): boolean {
 /** True if the last consumer protocol member has left and the classic members have not completed a rebalance since. */
 export function isAfterDowngrade({ history }: Difference): boolean {
   const members = new Set<unknown>()
-  const memberByInstance = new Map<unknown, unknown>()
+  const memberByInstance = new Map<string, unknown>()
   let [hasClassic, isAfter] = [false, false]
   for (const { api, request, response } of callsOf(history, 'ConsumerGroupHeartbeat', 'DescribeGroups', 'JoinGroup')) {
     const { errorCode, memberEpoch, memberId } = response
@@ -147,8 +147,9 @@ export function isAfterDowngrade({ history }: Difference): boolean {
     if (api === 'DescribeGroups' || errorCode !== 0) continue
     // A static member replaces the earlier member with the same instance id.
     if (request['memberEpoch'] === 0 && typeof request['instanceId'] === 'string') {
-      members.delete(memberByInstance.get(request['instanceId']))
-      memberByInstance.set(request['instanceId'], memberId)
+      const instance = toJson([request['groupId'], request['instanceId']])
+      members.delete(memberByInstance.get(instance))
+      memberByInstance.set(instance, memberId)
     }
     if (api === 'JoinGroup') hasClassic = true
     else if (memberEpoch !== -1) members.add(memberId)

@@ -12,8 +12,8 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/group/group-shard.ts',
-        find: 'isTxnOffsetCommit && !namesMember ? undefined : group.checkCommit(request)',
-        replace: 'group.checkCommit(request)'
+        find: 'if (isTxnOffsetCommit && !namesMember) return undefined',
+        replace: ''
       }
     ]
   },
