@@ -127,7 +127,7 @@ export class LogReader {
 
   async #findTimestamp(segment: Segment, timestamp: number): Promise<TimestampOffset | undefined> {
     try {
-      return await segment.offsetForTimestamp(timestamp, this.#log.logStartOffset)
+      return await segment.offsetForTimestamp(timestamp, this.#log.logStartOffset, this.#log)
     } catch (error) {
       if (error instanceof CorruptRangeError) throw error
       if (!(error instanceof DiskError)) {

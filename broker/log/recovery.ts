@@ -8,7 +8,7 @@
 import type { Clock, Disk, Logger, Metrics } from '../../src/ports.ts'
 import { baseOffset, lastOffset, partitionLeaderEpoch } from '../../src/records/batch.ts'
 import { decodeAborted } from '../../src/storage/aborted-index.ts'
-import { decodeEpochs, encodeEpochs, EPOCH_FILE } from '../../src/storage/checkpoint-format.ts'
+import { decodeEpochs, encodeEpochs, EPOCH_FILE, type EpochStart } from '../../src/storage/checkpoint-format.ts'
 import {
   INDEX_SUFFIX,
   isLeftover,
@@ -266,6 +266,7 @@ async function recoverSegments(
   const readsEpochs = (epochs.entries[0]?.startOffset ?? Infinity) > start
   // Epochs at or after this offset are rebuilt from the batches.
   const epochsEnd = readsEpochs ? 0 : hints.clean ? Infinity : hints.recoveryPoint
+  const stored = [...epochs.entries]
   epochs.truncateFromEnd(epochsEnd)
   const assign = (bytes: Uint8Array, at: number) => {
     if (lastOffset(bytes, at) >= epochsEnd) epochs.assign(partitionLeaderEpoch(bytes, at), baseOffset(bytes, at))
@@ -303,11 +304,30 @@ async function recoverSegments(
     // segment whose truncation was followed by a failed fsync.
     if (segment.nextOffset !== nextSegment) break
   }
+  if (readsEpochs) restoreEpochsOfCorruptRanges(epochs, stored, valid)
   const dropped = segments.slice(valid.length)
   // Delete the last segment first, so that a crash leaves a prefix of the log.
   for (const later of dropped.toReversed()) await later.remove()
   report(deps, hints, { end: valid.at(-1)?.nextOffset, truncation, dropped: dropped.length })
   return valid
+}
+
+/**
+ * Adds the `stored` epochs that start in a corrupt range to the `epochs` that were rebuilt from the valid batches. No
+ * replica provides a copy of a range whose epoch differs from its own.
+ */
+function restoreEpochsOfCorruptRanges(
+  epochs: LeaderEpochs,
+  stored: readonly EpochStart[],
+  segments: readonly Segment[]
+): void {
+  const ranges = segments.flatMap(({ corruptRanges }) => corruptRanges)
+  const skipped = stored.filter(({ startOffset }) =>
+    ranges.some(({ from, to }) => from.offset <= startOffset && startOffset < to.offset)
+  )
+  const merged = [...epochs.entries, ...skipped].sort((a, b) => a.startOffset - b.startOffset)
+  epochs.clear()
+  for (const { epoch, startOffset } of merged) epochs.assign(epoch, startOffset)
 }
 
 function report(

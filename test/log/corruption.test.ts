@@ -10,6 +10,7 @@ import { Repairs } from '../../broker/replica/repairs.ts'
 import { weirError } from '../../src/base/error-code.ts'
 import { buildBatch, buildControlBatch } from '../../src/records/builder.ts'
 import { failureOf } from '../support/failures.ts'
+import { flip, repair } from './bit-rot.ts'
 import { createDataDirFixture, orders, outline, rawLog, readAll, type DataDirFixture } from './log-fixture.ts'
 import { batch, concat, DIR } from './samples.ts'
 
@@ -43,12 +44,6 @@ function copyOf({ disk }: DataDirFixture, without: readonly string[] = []): Data
   return fixture
 }
 
-function flip({ disk }: DataDirFixture, path: string, at: number, mask = 1): void {
-  const bytes = disk.copyOf(path)
-  bytes[at]! ^= mask
-  disk.put(path, bytes)
-}
-
 async function started(fixture: DataDirFixture): Promise<PartitionLog> {
   return (await fixture.open()).open(LOG)
 }
@@ -79,15 +74,6 @@ function allBut(...corrupted: readonly number[]): readonly string[] {
     one,
     one
   ])
-}
-
-async function repair(log: PartitionLog, peer: PartitionLog): Promise<void> {
-  for (const range of log.corruptRanges) {
-    await log.repairer.repair(range, async (request) => {
-      const { batches, found } = await readCopy(peer, request)
-      return found ? batches : undefined
-    })
-  }
 }
 
 describe('a flipped bit in a log', () => {

@@ -107,29 +107,64 @@ export function baseOffsetOrEpochFault(
 }
 
 /**
+ * Returns an error message if one flipped bit in the base offset explains why the last batch of a sealed segment ends
+ * before the next segment. Any other shortfall is more likely a truncated or missing file.
+ */
+export function earlyEndFault(
+  bytes: Uint8Array,
+  at: number,
+  position: number,
+  { end }: SegmentExpectations
+): string | undefined {
+  if (position + batchBytes(bytes, at) < end.position || lastOffset(bytes, at) + 1 >= end.offset) return undefined
+  const flipped = BigInt(baseOffset(bytes, at)) ^ BigInt(end.offset - lastOffsetDelta(bytes, at) - 1)
+  return (flipped & (flipped - 1n)) === 0n
+    ? `base offset ${baseOffset(bytes, at)} makes the batch end before the next segment at offset ${end.offset}`
+    : undefined
+}
+
+/** Returns true if no batch follows the one at file position `position`. Throws DiskError. */
+export function isLastBatch(bytes: Uint8Array, at: number, position: number, { file }: SegmentExpectations): boolean {
+  return nextHeader(bytes, at, position, file).every((byte) => byte === 0)
+}
+
+function nextHeader(bytes: Uint8Array, at: number, position: number, file: DiskFile): Uint8Array {
+  const size = batchBytes(bytes, at)
+  const header = bytes.subarray(at + size, at + size + BATCH_HEADER_BYTES)
+  return header.length === BATCH_HEADER_BYTES ? header : headerAt(file, position + size)
+}
+
+/**
  * Returns the base offset of the batch after the one at file position `position`, or the expected end offset if no
  * batch follows. Throws DiskError.
  */
 function nextBaseOffset(bytes: Uint8Array, at: number, position: number, { end, file }: SegmentExpectations): number {
-  const size = batchBytes(bytes, at)
-  const next =
-    at + size + BATCH_HEADER_BYTES <= bytes.length ? bytes.subarray(at + size) : headerAt(file, position + size)
-  return headerFault(next, 0, end.position - position - size) === undefined ? baseOffset(next) : end.offset
+  const next = nextHeader(bytes, at, position, file)
+  return headerFault(next, 0, end.position - position - batchBytes(bytes, at)) === undefined
+    ? baseOffset(next)
+    : end.offset
 }
 
 /**
- * Returns true if the neighbors of a batch contradict its base offset: the corrupt batches that start at `from` and the
- * next batch leave exactly enough offsets for it, but not the ones that it claims. An offset gap alone proves nothing,
- * because compaction leaves gaps. Throws DiskError.
+ * Returns true if the neighbors of a batch contradict its base offset. Either the corrupt batches that start at `from`
+ * and the next batch leave exactly enough offsets for it, but not the ones that it claims. Or it overlaps the batch at
+ * `from` although there is room after that batch, so that either of the two may have moved. An offset gap alone proves
+ * nothing, because compaction leaves gaps. Throws DiskError.
  */
 function isMisplaced(batch: Uint8Array, position: number, from: BatchBoundary, expected: SegmentExpectations): boolean {
   const impliedOffset = nextBaseOffset(batch, 0, position, expected) - lastOffsetDelta(batch) - 1
   if (impliedOffset === baseOffset(batch)) return false
+  const isAtEnd = (bytes: Uint8Array) => lastOffset(bytes) + 1 === expected.end.offset
   let { offset, position: at } = from
   while (at < position) {
     const header = headerAt(expected.file, at)
-    // The count is reliable only if the header is consistent and none of its records precedes the segment.
-    if (headerFault(header, 0, position - at) !== undefined || baseOffset(header) < offset) return false
+    if (headerFault(header, 0, position - at) !== undefined) return false
+    // During recovery, `end.offset` can be the recovery point, which does not limit the offsets of later batches.
+    // A batch that ends exactly there has not moved, unless the other one claims that end too.
+    const hasRoom = isAtEnd(header) || (lastOffset(header) < impliedOffset && !isAtEnd(batch))
+    if (hasRoom && baseOffset(batch) <= lastOffset(header)) return true
+    // The count is reliable only if none of the records precedes the segment, and compaction has removed none.
+    if (at === 0 && baseOffset(header) < offset && offset <= expected.logStartOffset) return false
     if (lastOffsetDelta(header) + 1 !== recordCount(header)) return false
     offset += recordCount(header)
     at += batchBytes(header)

@@ -289,6 +289,9 @@ export class SegmentReader {
     const to = reason === undefined ? undefined : ((await findNextValidBatch(from, expected)) ?? expected.end)
     if (generation !== content.generation) return
     if (reason === undefined || to === undefined || to.offset <= from.offset) throw error
+    // The range must include the compaction gap before the batch, which a scan from an index entry has not seen.
+    if (from.position === start.position && this.boundaryBefore(start.offset).position < start.position)
+      return this.#locateCorruption(start.offset, error)
     content.addCorruptRange({ from, to, reason })
   }
 

@@ -7,7 +7,10 @@ import { BATCH_HEADER_BYTES, batchBytes, lastOffset, maxTimestamp } from '../../
 import { headerFault } from '../../../src/storage/batch-format.ts'
 import { scanBatches, type BatchBoundary } from './batch-scan.ts'
 import {
+  earlyEndFault,
+  earlyStartFault,
   headerAt,
+  isLastBatch,
   findNextValidBatch,
   baseOffsetOrEpochFault,
   type SegmentExpectations,
@@ -28,7 +31,7 @@ export interface RecoveryRequest {
   readonly nextSegment?: number | undefined
   /** The leader epochs of the batches before the recovery point. */
   readonly epochs?: KnownEpochs | undefined
-  /** If set, only the segment that contains this offset may start in the middle of a batch. */
+  /** If set, a segment that starts after this offset must not start in the middle of a batch. */
   readonly logStartOffset?: number
   /**
    * If true, the scan starts at an index entry shortly before the recovery point instead of at the start of the file.
@@ -109,20 +112,27 @@ export async function recoverContent(
     logStartOffset,
     end: { position: fileBytes, offset: nextSegment ?? recoveryPoint }
   }
+  const isSealed = durableEnd === nextSegment
+  const fault = (bytes: Uint8Array, at: number, before: BatchBoundary) => {
+    if (before.offset >= durableEnd) {
+      // A batch that starts early would end the log in the middle of the leader's batch. If it has a successor, it is
+      // kept, because a read then finds it and it is repaired.
+      const earlyStart = earlyStartFault(bytes, at, before.offset, logStartOffset)
+      return earlyStart !== undefined && isLastBatch(bytes, at, before.position, expected) ? earlyStart : undefined
+    }
+    const known = lastOffset(bytes, at) < durableEnd ? expected : { ...expected, epochs: undefined }
+    return (
+      baseOffsetOrEpochFault(bytes, at, before, known) ??
+      (isSealed ? earlyEndFault(bytes, at, before.position, expected) : undefined)
+    )
+  }
   await rewind(content, skipsDurable ? recoveryPoint : 0)
   let unsyncedFrom: number | undefined
   for (;;) {
+    const start = content.end
     const { end: from, reason } = await scanBatches(file, content.baseOffset, {
-      from: content.end,
-      fault: (bytes, at, before) =>
-        before.offset >= durableEnd
-          ? undefined
-          : baseOffsetOrEpochFault(
-              bytes,
-              at,
-              before,
-              lastOffset(bytes, at) < durableEnd ? expected : { ...expected, epochs: undefined }
-            ),
+      from: start,
+      fault,
       batch: (bytes, at, position) => {
         if (lastOffset(bytes, at) >= recoveryPoint) unsyncedFrom ??= position
         content.appended(bytes, at)
@@ -134,7 +144,12 @@ export async function recoverContent(
       () => `the scan ended at position ${from.position}, but the segment size is ${content.sizeBytes}`
     )
     if (reason !== undefined && from.offset < durableEnd) {
-      const to = await findEndOfCorruption(from, { durableEnd, isSealed: durableEnd === nextSegment }, expected)
+      // The range must include the compaction gap before the batch, which a scan from an index entry has not seen.
+      if (from.position === start.position && start.position > 0 && content.corruptRanges.length === 0) {
+        await rewind(content, start.offset)
+        continue
+      }
+      const to = await findEndOfCorruption(from, { durableEnd, isSealed }, expected)
       content.addCorruptRange({ from, to, reason })
       content.end = to
       continue

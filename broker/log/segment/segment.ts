@@ -417,9 +417,13 @@ export class Segment {
   }
 
   /** See `SegmentReader.offsetForTimestamp`. */
-  async offsetForTimestamp(timestamp: number, fromOffset: number): Promise<TimestampOffset | undefined> {
+  async offsetForTimestamp(
+    timestamp: number,
+    fromOffset: number,
+    log?: LogExpectations
+  ): Promise<TimestampOffset | undefined> {
     if (timestamp > this.#content.largestTimestamp) return undefined
-    return new SegmentReader(this.#content).offsetForTimestamp(timestamp, fromOffset)
+    return new SegmentReader(this.#content, log).offsetForTimestamp(timestamp, fromOffset)
   }
 
   // ---- truncate -------------------------------------------------------------------------------------------

@@ -1,0 +1,146 @@
+// Flips bits in base offsets, which the batch checksum does not cover, in logs with and without compaction gaps.
+
+import { expect } from 'chai'
+
+import type { PartitionLog } from '../../broker/log/partition-log.ts'
+import { CorruptRangeError } from '../../broker/log/segment/corruption.ts'
+import { failureOf } from '../support/failures.ts'
+import { flip, repair } from './bit-rot.ts'
+import { createLogFixture, outline, readAll } from './log-fixture.ts'
+import { batch, concat, DIR } from './samples.ts'
+
+const RECORDS = 3
+const DENSE = [0, 3, 6, 9, 12, 15]
+const COMPACTED = [
+  [0, 5, 8, 14, 17, 23],
+  [1, 5, 15, 20, 28, 31],
+  [2, 6, 9, 13, 24, 30]
+]
+const COMPACTION = { minDirtyRatio: 0, minLagMs: 0, maxLagMs: 0, deleteRetentionMs: 1 }
+const BASE_OFFSET_BYTE = 7
+const RECORD_BYTE = 65
+
+interface Layout {
+  /** The base offset of each batch. */
+  readonly offsets: readonly number[]
+  readonly batchesPerSegment: number
+  /** The base offset of the first segment. */
+  readonly startAt?: number
+  readonly trimTo?: number
+  /** If set, the broker crashed with this recovery point. Otherwise it shut down cleanly. */
+  readonly recoveryPoint?: number | undefined
+}
+
+type Flip = readonly [batch: number, byte: number, mask: number]
+
+const batchAt = (offset: number) => batch(offset, { records: RECORDS, leaderEpoch: 1, timestamp: 1000 + offset })
+
+/** Writes a log, flips bits in its files, and reopens it. */
+async function reopened(layout: Layout, ...flips: readonly Flip[]): Promise<PartitionLog> {
+  const { offsets, batchesPerSegment, startAt = 0, trimTo = startAt, recoveryPoint } = layout
+  const size = batchAt(0).length
+  const hasGaps = offsets.some((offset, index) => index > 0 && offset > offsets[index - 1]! + RECORDS)
+  const config = { segmentBytes: batchesPerSegment * size, compaction: hasGaps ? COMPACTION : undefined }
+  const fixture = await createLogFixture()
+  const log = await fixture.open({ logStartOffset: startAt }, config)
+  expect(log.appendReplicated(concat(...offsets.map(batchAt))).ok).to.equal(true)
+  await log.flushNow()
+  await log.prepareCheckpoint()
+  await log.close()
+  const files = (await fixture.disk.list(DIR)).filter((name) => name.endsWith('.log')).sort()
+  for (const [index, byte, mask] of flips) {
+    const file = files[Math.floor(index / batchesPerSegment)]!
+    flip(fixture, `${DIR}/${file}`, (index % batchesPerSegment) * size + byte, mask)
+  }
+  const clean = recoveryPoint === undefined
+  return fixture.open({ clean, recoveryPoint: recoveryPoint ?? log.logEndOffset, logStartOffset: trimTo }, config)
+}
+
+async function readAt(log: PartitionLog, offset: number) {
+  return log.read({ offset, endOffset: log.logEndOffset, maxBytes: 1e6, atLeastOneBatch: true })
+}
+
+/** Asserts that a corrupt replica equals an intact one after it has been read, repaired, and has caught up. */
+async function expectRestored(layout: Layout, ...flips: readonly Flip[]): Promise<void> {
+  const why = JSON.stringify({ ...layout, flips })
+  const [peer, log] = [await reopened(layout), await reopened(layout, ...flips)]
+  expect(log.logEndOffset, why).to.be.at.least(layout.recoveryPoint ?? peer.logEndOffset)
+  for (let offset = log.logStartOffset; offset < log.logEndOffset; offset++) {
+    await readAt(log, offset).catch((error: unknown) => expect(error, why).to.be.instanceOf(CorruptRangeError))
+  }
+  await repair(log, peer)
+  expect(log.appendReplicated(await readAll(peer, log.logEndOffset)), why).to.not.have.property('fault')
+  expect(outline(await readAll(log)), why).to.equal(outline(await readAll(peer)))
+  expect(await readAll(log), why).to.deep.equal(await readAll(peer))
+}
+
+function layoutsOf(offsets: readonly number[]): readonly Layout[] {
+  const recoveryPoints = [undefined, ...offsets.map((offset) => offset + RECORDS)]
+  return [1, 2, 3, 6].flatMap((batchesPerSegment) =>
+    recoveryPoints.map((recoveryPoint) => ({ offsets, batchesPerSegment, recoveryPoint }))
+  )
+}
+
+/** Returns false for the cases that docs/troubleshooting.md lists as limitations. */
+function isDetectable({ offsets, batchesPerSegment, recoveryPoint }: Layout, index: number, mask: number): boolean {
+  const moved = offsets[index]! ^ mask
+  const overlapsPrevious = moved < (offsets[index - 1] ?? -RECORDS) + RECORDS
+  if (offsets[index]! >= (recoveryPoint ?? Infinity)) return overlapsPrevious
+  if (index === offsets.length - 1) return overlapsPrevious || moved > offsets[index]!
+  return overlapsPrevious || (index + 1) % batchesPerSegment === 0 || moved + RECORDS > offsets[index + 1]!
+}
+
+describe('a flipped bit in a base offset', () => {
+  for (const offsets of [DENSE, ...COMPACTED]) {
+    it(`loses no record of a log with batches at ${offsets.join(', ')}`, async () => {
+      for (const layout of layoutsOf(offsets)) {
+        for (const index of offsets.keys()) {
+          await expectRestored(layout, [index, RECORD_BYTE, 1])
+          for (const mask of [1, 2, 4, 8, 16, 32].filter((bit) => isDetectable(layout, index, bit))) {
+            await expectRestored(layout, [index, BASE_OFFSET_BYTE, mask])
+          }
+        }
+      }
+    })
+  }
+
+  it('of two adjacent batches loses neither', () =>
+    expectRestored({ offsets: DENSE, batchesPerSegment: 6 }, [1, BASE_OFFSET_BYTE, 1], [2, BASE_OFFSET_BYTE, 2]))
+
+  it('at or before the log start offset does not make recovery drop later segments', async () => {
+    for (const trimTo of [3, 4, 7]) {
+      await expectRestored({ offsets: DENSE, batchesPerSegment: 1, trimTo }, [1, BASE_OFFSET_BYTE, 1])
+    }
+    await expectRestored({ offsets: DENSE.slice(1), batchesPerSegment: 1, startAt: 3 }, [0, BASE_OFFSET_BYTE, 1])
+  })
+
+  it('does not truncate the batches after a gap at the recovery point', async () => {
+    const log = await reopened({ offsets: [0, 3, 9], batchesPerSegment: 3, recoveryPoint: 6 }, [0, BASE_OFFSET_BYTE, 1])
+    expect(outline(await readAll(log, 3))).to.equal('3-5@1 9-11@1')
+  })
+
+  it('is not suspected in the successor of a corrupt batch that starts before the log', async () => {
+    const log = await reopened({ offsets: [0, 3, 7, 10], batchesPerSegment: 4, startAt: 1 }, [0, RECORD_BYTE, 1])
+    expect(await failureOf(readAt(log, 1))).to.be.instanceOf(CorruptRangeError)
+    expect(outline(await readAll(log, 3))).to.equal('3-5@1 7-9@1 10-12@1')
+  })
+
+  it('does not take the log offline if the log is trimmed during the read', async () => {
+    const log = await reopened({ offsets: DENSE, batchesPerSegment: 2 }, [2, BASE_OFFSET_BYTE, 2])
+    const read = readAt(log, 6)
+    log.deleteRecordsBefore(6)
+    expect(await failureOf(read)).to.be.instanceOf(CorruptRangeError)
+    expect(log.offline).to.equal(false)
+  })
+
+  it('or a record is reported for the preceding compaction gap too, whichever offset is read first', async () => {
+    const log = await reopened({ offsets: COMPACTED[1]!, batchesPerSegment: 6 }, [2, RECORD_BYTE, 1])
+    for (const offset of [18, 9]) expect(await failureOf(readAt(log, offset))).to.be.instanceOf(CorruptRangeError)
+    expect(log.corruptRanges.map(({ from, to }) => [from.offset, to.offset])).to.deep.equal([[8, 20]])
+  })
+
+  it('is detected by a timestamp lookup', async () => {
+    const log = await reopened({ offsets: DENSE, batchesPerSegment: 2 }, [2, BASE_OFFSET_BYTE, 2])
+    expect(await failureOf(log.offsetForTimestamp(1006))).to.be.instanceOf(CorruptRangeError)
+  })
+})
