@@ -17,7 +17,8 @@ const V8_FLAGS = [
   '--no-flush-bytecode',
   ...(execFileSync(process.execPath, ['--v8-options']).includes(EXTERNAL_MEMORY_FLAG)
     ? [EXTERNAL_MEMORY_FLAG, '--heap-growing-percent=150']
-    : [])
+    : []),
+  ...(process.env['V8_FLAGS']?.match(/\S+/g) ?? [])
 ]
 const STDERR_TAIL_CHARS = 2_000
 
