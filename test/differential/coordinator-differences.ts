@@ -6,6 +6,7 @@ import {
   dropsTopicWhileRevoking,
   followsDuplicate,
   followsFencedInit,
+  followsLeave,
   followsOversizedCommit,
   followsRejectedEpoch,
   followsStaleJoin,
@@ -110,6 +111,17 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
           Number(one.weir) > FIRST_EPOCH_SYMBOL &&
           (isEpochOfDeletedGroup(one) ||
             (one.path === 'memberEpoch' && one.request['memberEpoch'] === 0 && classicStates(one).at(-1) === 'Empty')),
+    changesState: true
+  },
+  {
+    here:
+      'After a member has left a consumer protocol group, the next SyncGroup or Heartbeat of a classic member gets ' +
+      '`REBALANCE_IN_PROGRESS`',
+    kafka: 'These requests succeed until a JoinGroup or ConsumerGroupHeartbeat request has computed the new assignment',
+    why: 'The assignment is computed as soon as the member leaves',
+    cost: 'None: the member rejoins, as in any rebalance',
+    allows: (one) =>
+      /^(SyncGroup|Heartbeat)$/.test(one.api) && hasErrors(one, 'NONE', 'REBALANCE_IN_PROGRESS') && followsLeave(one),
     changesState: true
   },
   {

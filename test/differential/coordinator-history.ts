@@ -135,6 +135,19 @@ export function isUpgradeAfterInterruption(one: Difference): boolean {
   )
 }
 
+/** True if a member has left a consumer protocol group, and no request has made Kafka compute an assignment since. */
+export function followsLeave(one: Difference): boolean {
+  const last = callsOf(one.history, 'ConsumerGroupHeartbeat', 'JoinGroup', 'LeaveGroup').findLast(
+    ({ request, response }) =>
+      request['groupId'] === one.request['groupId'] &&
+      response['errorCode'] === 0 &&
+      response['memberEpoch'] !== -2 &&
+      (!('members' in request) || structsIn(response['members']).some(({ errorCode }) => errorCode === 0))
+  )
+  // DescribeGroups reports a consumer protocol group as dead.
+  return classicStates(one).at(-1) === 'Dead' && (last?.api === 'LeaveGroup' || last?.response['memberEpoch'] === -1)
+}
+
 /** True if the last consumer protocol member has left and the classic members have not completed a rebalance since. */
 export function isAfterDowngrade({ history }: Difference): boolean {
   const members = new Set<unknown>()

@@ -12,6 +12,7 @@ import {
   acknowledgesTwice,
   BEYOND_LOG,
   countsLockedDeleted,
+  endsBeyondFinished,
   endsBeyondLog,
   endsInUnacquiredPart,
   isSuccess,
@@ -140,11 +141,12 @@ function stallsAtDeleted(one: Difference): boolean {
   return deletion >= 0 && (isEmpty ? hasEnded || structsIn(sent).some(releases) : isAboutTrimmed(one, sent, hasEnded))
 }
 
-/** True if the member has joined again since it was given the epoch in its request. */
-function hasRejoined({ history, request: { memberEpoch, memberId } }: Difference): boolean {
-  const accepted = callsOf(history, 'ShareGroupHeartbeat').filter(({ response }) => response['memberId'] === memberId)
-  const last = accepted.findLastIndex(({ response }) => response['memberEpoch'] === memberEpoch)
-  return last >= 0 && accepted.slice(last + 1).some(({ request }) => request['memberEpoch'] === 0)
+/** True if the request has the same epoch as the member's last accepted heartbeat. */
+function repeatsEpoch({ history, request: { groupId, memberEpoch, memberId } }: Difference): boolean {
+  const last = callsOf(history, 'ShareGroupHeartbeat').findLast(
+    ({ request, response }) => request['groupId'] === groupId && response['memberId'] === memberId
+  )
+  return last?.request['memberEpoch'] === memberEpoch
 }
 
 function existingTopicIds(history: Difference['history']): unknown[] {
@@ -364,7 +366,8 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'Finished records are forgotten at once',
     cost: 'None: the acknowledgement fails with both',
     allows: (one) =>
-      isErrorPair(one, 'INVALID_REQUEST', 'INVALID_RECORD_STATE') && sentForPartition(one).some(endsBeyondLog)
+      isErrorPair(one, 'INVALID_REQUEST', 'INVALID_RECORD_STATE') &&
+      (sentForPartition(one).some(endsBeyondLog) || endsBeyondFinished(one))
   },
   {
     here: 'An acknowledgement that extends into the undelivered part of a batch gets `INVALID_REQUEST`',
@@ -449,12 +452,12 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
         )
   },
   {
-    here: 'After a member of a share group has joined again, its earlier epochs get `FENCED_MEMBER_EPOCH`',
-    kafka: 'The previous epoch is still accepted',
-    why: 'The accepted previous epoch is the last one that the member has sent',
-    cost: 'None: a member that joins again discards its epoch',
+    here: 'A member of a share group may repeat the epoch of its last heartbeat, however many responses it has missed',
+    kafka: 'Returns `FENCED_MEMBER_EPOCH` once the member is two epochs behind',
+    why: 'Members share partitions, so an outdated assignment does no harm',
+    cost: 'None: the member gets its current epoch and assignment without rejoining',
     allows: (one) =>
-      one.api === 'ShareGroupHeartbeat' && hasErrors(one, 'NONE', 'FENCED_MEMBER_EPOCH') && hasRejoined(one),
+      one.api === 'ShareGroupHeartbeat' && hasErrors(one, 'FENCED_MEMBER_EPOCH', 'NONE') && repeatsEpoch(one),
     changesState: true
   },
   {

@@ -154,6 +154,18 @@ function isFinished(one: Difference, offset: number): boolean {
     })
 }
 
+/** True if an acknowledgement ends after the last delivered offset, and every delivered record is finished or deleted. */
+export function endsBeyondFinished(one: Difference): boolean {
+  const fetched = callsOf(one.history, 'ShareFetch').flatMap(({ response }) => partitionItemsOf(one, response))
+  const delivered = offsetsBefore(BEYOND_LOG).filter((offset) => fetched.some((range) => contains(range, offset)))
+  return (
+    validBatchesOf(one).some(({ lastOffset }) => Number(lastOffset) > (delivered.at(-1) ?? Infinity)) &&
+    delivered.every(
+      (offset) => isFinished(one, offset) || (offset < logStartOf(one) && holderOf(one, offset) === undefined)
+    )
+  )
+}
+
 /**
  * True if the member acknowledges a record that a fetch skipped after an abort, and all records that it does not hold
  * precede the unfinished ones.

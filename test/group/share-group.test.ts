@@ -116,6 +116,17 @@ describe('a share group', () => {
       expect(await b.heartbeat({ groupId: 'other', memberEpoch: 1 })).to.equal('GROUP_ID_NOT_FOUND')
     })
 
+    it('may use the previous epoch after a heartbeat with an even older one', async () => {
+      await a.join()
+      const oldest = a.epoch
+      await b.join()
+      await a.heartbeat()
+      const previous = a.epoch
+      await b.leave()
+      for (const memberEpoch of [oldest, oldest, previous]) expect(await a.heartbeat({ memberEpoch })).to.equal('NONE')
+      expect(await a.heartbeat({ memberEpoch: oldest })).to.equal('FENCED_MEMBER_EPOCH')
+    })
+
     it('are removed after the session timeout, even if the first removal cannot be written', async () => {
       await joinBoth()
       await fixture.time.advance(44_000)

@@ -16,13 +16,22 @@ import type { ShareGroupDescription, ShareHeartbeat } from './share-requests.ts'
 import { StoredStates } from './stored-states.ts'
 import { Subscription } from './subscription.ts'
 
+interface SentState {
+  readonly epoch: number
+  /** The epoch that was sent before `epoch`. */
+  readonly previousEpoch: number
+  /** The epoch in the member's last heartbeat. It is older than `previousEpoch` if several responses were lost. */
+  readonly reportedEpoch: number
+  readonly assignment: Partitions
+}
+
 interface ShareMember extends SessionMember {
   readonly id: string
   sessionTimeoutMs: number
   metadata: ShareMemberRecord
   subscription: Subscription<ShareMember>
   /** What this coordinator last told the member. Undefined until its first heartbeat here. */
-  sent: { readonly epoch: number; readonly previousEpoch: number; readonly assignment: Partitions } | undefined
+  sent: SentState | undefined
   /** The stream of a worker that joined last. It is not stored, so after a failover it is the first one to be heard. */
   streamId: string | undefined
 }
@@ -166,9 +175,8 @@ export class ShareGroup {
     const bumped = needsEpoch ? this.#context.write([this.nextEpoch()]) : undefined
     if (bumped?.isAppended === false) return (await bumped.replication) as Result<never>
     const epoch = this.#epoch
-    // The member's own epoch remains valid until it has sent the new one.
-    const previousEpoch = memberEpoch === epoch ? (sent?.previousEpoch ?? epoch) : memberEpoch
-    member.sent = { epoch, previousEpoch, assignment }
+    const previousEpoch = sent?.epoch === epoch ? sent.previousEpoch : (sent?.epoch ?? memberEpoch)
+    member.sent = { epoch, previousEpoch, reportedEpoch: memberEpoch, assignment }
 
     const replicated = await ((bumped ?? written)?.replication ?? this.#context.awaitReplication())
     if (!replicated.ok) return replicated
@@ -190,7 +198,9 @@ export class ShareGroup {
     const { sent } = member
     // After a failover, the member may have any epoch that the previous coordinator could have sent.
     const isValid =
-      sent === undefined ? memberEpoch <= this.#epoch : memberEpoch === sent.epoch || memberEpoch === sent.previousEpoch
+      sent === undefined
+        ? memberEpoch <= this.#epoch
+        : [sent.epoch, sent.previousEpoch, sent.reportedEpoch].includes(memberEpoch)
     if (isValid || memberEpoch === LEAVE_EPOCH) return undefined
     return fault(
       'FENCED_MEMBER_EPOCH',
