@@ -263,7 +263,9 @@ async function recoverSegments(
   const valid: Segment[] = []
   // The epoch file may have been trimmed to a log start offset that was never checkpointed.
   const start = Math.max(hints.logStartOffset, segments[0]?.baseOffset ?? 0)
-  const readsEpochs = (epochs.entries[0]?.startOffset ?? Infinity) > start
+  const epochsStart = epochs.entries[0]?.startOffset ?? Infinity
+  // A replica that has copied a compacted log may have no batches before its first epoch.
+  const readsEpochs = epochsStart > start && epochsStart !== segments[0]?.readFirstBatchOffset()
   // Epochs at or after this offset are rebuilt from the batches.
   const epochsEnd = readsEpochs ? 0 : hints.clean ? Infinity : hints.recoveryPoint
   const stored = [...epochs.entries]

@@ -18,6 +18,7 @@ const COMPACTED = [
 ]
 const COMPACTION = { minDirtyRatio: 0, minLagMs: 0, maxLagMs: 0, deleteRetentionMs: 1 }
 const BASE_OFFSET_BYTE = 7
+const EPOCH_BYTE = 15
 const RECORD_BYTE = 65
 
 interface Layout {
@@ -117,6 +118,11 @@ describe('a flipped bit in a base offset', () => {
   it('does not truncate the batches after a gap at the recovery point', async () => {
     const log = await reopened({ offsets: [0, 3, 9], batchesPerSegment: 3, recoveryPoint: 6 }, [0, BASE_OFFSET_BYTE, 1])
     expect(outline(await readAll(log, 3))).to.equal('3-5@1 9-11@1')
+  })
+
+  it('or a leader epoch is repaired in a log that starts with a gap', async () => {
+    const layout = { offsets: COMPACTED[2]!, batchesPerSegment: 3 }
+    for (const index of layout.offsets.keys()) await expectRestored(layout, [index, EPOCH_BYTE, 64])
   })
 
   it('is not suspected in the successor of a corrupt batch that starts before the log', async () => {

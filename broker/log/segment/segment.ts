@@ -10,9 +10,14 @@
 import { assert } from '../../../src/base/assert.ts'
 import { noop } from '../../../src/base/async.ts'
 import { DiskError, type Timers } from '../../../src/ports.ts'
-import { BATCH_HEADER_BYTES, batchBytes, lastOffset } from '../../../src/records/batch.ts'
+import {
+  BATCH_HEADER_BYTES,
+  baseOffset as batchBaseOffset,
+  batchBytes,
+  lastOffset
+} from '../../../src/records/batch.ts'
 import { preallocation } from '../../../src/records/preallocation.ts'
-import { offsetFault } from '../../../src/storage/batch-format.ts'
+import { headerFault, offsetFault } from '../../../src/storage/batch-format.ts'
 import {
   DELETED_SUFFIX,
   INDEX_SUFFIX,
@@ -22,7 +27,7 @@ import {
   type CLEANED_SUFFIX
 } from '../../../src/storage/file-names.ts'
 import type { SegmentSummary } from '../../../src/storage/log-summaries.ts'
-import type { CorruptRange, LogExpectations } from './corruption.ts'
+import { headerAt, type CorruptRange, type LogExpectations } from './corruption.ts'
 import type { FilePool, PooledFile } from './file-pool.ts'
 import type { TimestampOffset } from './index-file.ts'
 import { SegmentContent } from './segment-content.ts'
@@ -398,6 +403,13 @@ export class Segment {
   }
 
   // ---- look up and read -----------------------------------------------------------------------------------
+
+  /** Returns the base offset of the first batch, or undefined if there is no valid header. Throws DiskError. */
+  readFirstBatchOffset(): number | undefined {
+    if (this.fileBytes === 0) return undefined
+    const header = headerAt(this.#content.file, 0)
+    return headerFault(header, 0, this.fileBytes) === undefined ? batchBaseOffset(header) : undefined
+  }
 
   /** Returns the position of the batch that contains or follows `offset`, or `sizeBytes` if there is none. */
   positionOf(offset: number): number {
