@@ -115,9 +115,9 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here:
-      'After a member has left a consumer protocol group, the next SyncGroup or Heartbeat of a classic member gets ' +
-      '`REBALANCE_IN_PROGRESS`',
-    kafka: 'These requests succeed until a JoinGroup or ConsumerGroupHeartbeat request has computed the new assignment',
+      'After a member has been removed from a consumer protocol group, a classic member gets `REBALANCE_IN_PROGRESS` ' +
+      'for its next Heartbeat, and for its next SyncGroup unless it is revoking partitions',
+    kafka: 'These requests may succeed until the next JoinGroup or ConsumerGroupHeartbeat computes the assignment',
     why: 'The assignment is computed as soon as the member leaves',
     cost: 'None: the member rejoins, as in any rebalance',
     allows: (one) =>

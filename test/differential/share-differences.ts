@@ -453,7 +453,7 @@ export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here: 'A member of a share group may repeat the epoch of its last heartbeat, however many responses it has missed',
-    kafka: 'Returns `FENCED_MEMBER_EPOCH` once the member is two epochs behind',
+    kafka: 'Returns `FENCED_MEMBER_EPOCH` once the member has missed two responses that each changed its epoch',
     why: 'Members share partitions, so an outdated assignment does no harm',
     cost: 'None: the member gets its current epoch and assignment without rejoining',
     allows: (one) =>

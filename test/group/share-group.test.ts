@@ -123,7 +123,12 @@ describe('a share group', () => {
       await a.heartbeat()
       const previous = a.epoch
       await b.leave()
-      for (const memberEpoch of [oldest, oldest, previous]) expect(await a.heartbeat({ memberEpoch })).to.equal('NONE')
+      for (const memberEpoch of [oldest, oldest, previous]) {
+        a.assignment = []
+        expect(await a.heartbeat({ memberEpoch })).to.equal('NONE')
+        expect(a.epoch).to.be.above(previous)
+        expect(a.partitions()).to.have.length.above(0)
+      }
       expect(await a.heartbeat({ memberEpoch: oldest })).to.equal('FENCED_MEMBER_EPOCH')
     })
 
