@@ -135,6 +135,12 @@ export function isUpgradeAfterInterruption(one: Difference): boolean {
   )
 }
 
+/** LeaveGroup responses before version 3 list no members. */
+function hasOnlyFailedMembers(response: Struct): boolean {
+  const members = structsIn(response['members'])
+  return members.length > 0 && members.every(({ errorCode = 0 }) => errorCode !== 0)
+}
+
 /** True if a member has left a consumer protocol group, and no request has made Kafka compute an assignment since. */
 export function followsLeave(one: Difference): boolean {
   const last = callsOf(one.history, 'ConsumerGroupHeartbeat', 'JoinGroup', 'LeaveGroup').findLast(
@@ -142,7 +148,7 @@ export function followsLeave(one: Difference): boolean {
       request['groupId'] === one.request['groupId'] &&
       response['errorCode'] === 0 &&
       response['memberEpoch'] !== -2 &&
-      (!('members' in request) || structsIn(response['members']).some(({ errorCode }) => errorCode === 0))
+      !hasOnlyFailedMembers(response)
   )
   // DescribeGroups reports a consumer protocol group as dead.
   return classicStates(one).at(-1) === 'Dead' && (last?.api === 'LeaveGroup' || last?.response['memberEpoch'] === -1)
