@@ -117,8 +117,10 @@ export function earlyEndFault(
   { end }: SegmentExpectations
 ): string | undefined {
   if (position + batchBytes(bytes, at) < end.position || lastOffset(bytes, at) + 1 >= end.offset) return undefined
-  const flipped = BigInt(baseOffset(bytes, at)) ^ BigInt(end.offset - lastOffsetDelta(bytes, at) - 1)
-  return (flipped & (flipped - 1n)) === 0n
+  const shortfall = end.offset - lastOffset(bytes, at) - 1
+  // Offsets can exceed 32 bits, which rules out bitwise operators.
+  const isPowerOfTwo = 2 ** Math.round(Math.log2(shortfall)) === shortfall
+  return isPowerOfTwo && Math.floor(baseOffset(bytes, at) / shortfall) % 2 === 0
     ? `base offset ${baseOffset(bytes, at)} makes the batch end before the next segment at offset ${end.offset}`
     : undefined
 }
