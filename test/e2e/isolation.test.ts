@@ -50,7 +50,11 @@ describe('isolation under load', () => {
     await Promise.all([alone, safe].map((producer) => producer.send(before)))
     // The followers must stay in the ISR, however long a busy machine takes for the next steps.
     const everyNode = { scope: 'broker', name: '' } as const
-    const patient = { 'broker.session.timeout.ms': '60000', 'replica.lag.time.max.ms': '60000' }
+    const patient = {
+      'broker.session.timeout.ms': '60000',
+      'broker.fence.on.connection.loss': 'false',
+      'replica.lag.time.max.ms': '60000'
+    }
     await fixture.weir.admin.alterConfigs(everyNode, { set: patient })
     for (const follower of followers) follower.isolate()
     let confirmed = false
@@ -65,6 +69,9 @@ describe('isolation under load', () => {
     expect(confirmed, 'acknowledged without followers').to.equal(false)
     fixture.cluster.broker(leader).isolate()
     for (const follower of followers) follower.heal()
+    // A write to a new topic shows that both followers have reconnected to the controller, so they will not be fenced.
+    await fixture.weir.admin.createTopic({ name: 'probe', assignment: [othersOf(leader)] })
+    await fixture.weir.producer().send({ topic: 'probe', value: 'x' })
     await fixture.weir.admin.alterConfigs(everyNode, { unset: Object.keys(patient) })
     const delivery = await waiting
     expect(delivery.offset).to.equal(divergent[0]!.offset)
