@@ -435,6 +435,21 @@ describe('replication and metadata checkers', () => {
     expect(partition.violations).to.deep.equal([])
   })
 
+  it('accepts a rebuild that finishes without a leader only if the replica is outside the ISR', () => {
+    const violationsWith = (isr: readonly number[]) => {
+      const { partition, check, brokers } = settled()
+      const second = brokers[1]
+      partition.elect(-1, isr)
+      Object.assign(second.replica, { topic: 'kept', role: 'offline', image: partition.state })
+      second.loggedProblems.add("replica cannot resume from the leader's compacted log; rebuilding the replica")
+      second.cutTo(0)
+      check(second)
+      return partition.violations.join()
+    }
+    expect(violationsWith([1])).to.equal('')
+    expect(violationsWith([2])).to.contain('the log was truncated to 0, below the high watermark 3')
+  })
+
   it('accepts the empty log of a removed replica after a controller replays an earlier removal', () => {
     const { partition, replication, check, brokers } = settled()
     const second = brokers[1]

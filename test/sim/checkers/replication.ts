@@ -169,8 +169,9 @@ export class Replication implements GroundTruth {
       this.#fail(`${name}: log start offset ${logStartOffset} is beyond the high watermark ${highWatermark}`)
     }
     // A follower may clear its copy of a compacted log and replicate it again. `#checkCandidate` verifies that such a
-    // follower is no longer in the ISR.
-    const isCleared = role === 'follower' && mayBeCompacted(partition.topic) && logEndOffset === logStartOffset
+    // follower is no longer in the ISR. The partition can lose its leader before the log has been cleared.
+    const mayRebuild = role === 'follower' || (role === 'offline' && !image.isr.includes(node.id))
+    const isCleared = mayRebuild && mayBeCompacted(partition.topic) && logEndOffset === logStartOffset
     if (isCleared && node.loggedProblems.has(REBUILT)) return
     if (logEndOffset < seen.highWatermark && !(isLossy && node.loggedProblems.has(TRUNCATED))) {
       this.#fail(
