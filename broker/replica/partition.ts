@@ -55,6 +55,8 @@ export class Partition {
   #isFollower = false
   /** The latest high watermark received from the leader. */
   #leaderHighWatermark = 0
+  /** The monotonic time at which the partition last had no leader or too few in-sync replicas. */
+  #outageEndMs = -Infinity
   /** Called on a follower when `ackableEnd` advances or a new log start offset becomes durable. */
   onAckable: (() => void) | undefined
 
@@ -140,12 +142,27 @@ export class Partition {
     return Math.max(this.#leaderHighWatermark - this.log.logEndOffset, 0)
   }
 
+  /** The time since the partition regained a leader and enough in-sync replicas, or Infinity if it has not. */
+  get sinceOutageMs(): number {
+    return this.#isUnwritable ? Infinity : this.#deps.clock.monotonicMs() - this.#outageEndMs
+  }
+
+  get #isUnwritable(): boolean {
+    return this.#image.leader < 0 || this.#image.isr.length < this.minIsr
+  }
+
+  /** Must be called before each change of the image or the configuration, because any of them can end an outage. */
+  #trackOutage(): void {
+    if (this.#isUnwritable) this.#outageEndMs = this.#deps.clock.monotonicMs()
+  }
+
   /** True if the replica is in the ISR, or if this leader has proposed to add it. */
   isInSync(replicaId: number): boolean {
     return this.#image.isr.includes(replicaId) || this.#leader?.proposedIsr?.includes(replicaId) === true
   }
 
   setConfig(config: TopicConfig): void {
+    this.#trackOutage()
     this.#config = config
     this.#leader?.advanceHighWatermark()
   }
@@ -220,6 +237,7 @@ export class Partition {
       image.leaderEpoch === this.#image.leaderEpoch,
       `expected an update in leader epoch ${this.#image.leaderEpoch}, got ${image.leaderEpoch}`
     )
+    this.#trackOutage()
     this.#setImage(image)
     this.#leader?.imageChanged()
   }
@@ -241,6 +259,7 @@ export class Partition {
   }
 
   #leaveRole(image: PartitionImage): void {
+    this.#trackOutage()
     this.#setImage(image)
     this.retire(ErrorCode.NOT_LEADER_OR_FOLLOWER)
   }

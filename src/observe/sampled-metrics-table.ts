@@ -82,7 +82,8 @@ export const BROKER_METRICS: readonly MetricRow[] = [
   },
   gauge(
     'weir_partitions_stalled',
-    'Number of in-sync replicas on this broker that have uncommitted records and have committed none for 3 seconds.'
+    'Number of in-sync replicas on this broker that have uncommitted records and have committed none for 3 seconds ' +
+      '(or for 0.5 seconds, if the stall directly follows an outage).'
   ),
   gauge(
     'weir_coordinators_unavailable',

@@ -15,6 +15,9 @@ import type { UsageMeter } from '../../replica/usage-meter.ts'
 
 /** Work that makes no progress for this long is reported as stalled. */
 const STALL_MS = 3_000
+/** A stall that begins this soon after an outage prolongs it, and is reported after `STALL_AFTER_OUTAGE_MS`. */
+const AFTER_OUTAGE_MS = 2_000
+const STALL_AFTER_OUTAGE_MS = 500
 
 interface CoordinatorShardCounter {
   countUnavailable(loadingMs: number): number
@@ -48,10 +51,11 @@ export function countStalled(deps: Pick<NodeServiceDependencies, 'brokerId' | 'c
 } {
   const { brokerId, coordinators, replicas } = deps
   let stalledPartitions = 0
-  for (const { image, log } of replicas.partitions()) {
+  for (const { image, log, sinceOutageMs } of replicas.partitions()) {
+    const limitMs = sinceOutageMs - log.stalledMs <= AFTER_OUTAGE_MS ? STALL_AFTER_OUTAGE_MS : STALL_MS
     // Followers count too. After a leader change, the new leader may have a new replica that has not seen the start of
     // the stall, or a hung disk that keeps it from learning of its role.
-    if (image.isr.includes(brokerId) && log.stalledMs >= STALL_MS) stalledPartitions++
+    if (image.isr.includes(brokerId) && log.stalledMs >= limitMs) stalledPartitions++
   }
   const unavailableCoordinators = coordinators.reduce((sum, shards) => sum + shards.countUnavailable(STALL_MS), 0)
   return { stalledPartitions, unavailableCoordinators }

@@ -29,7 +29,7 @@ export interface NodeStatus {
   readonly disconnectedBrokers: readonly number[]
   /**
    * The number of stalled partitions of which this broker is an in-sync replica. A partition is stalled if it has new
-   * records but its high watermark has not advanced for 3 s.
+   * records but its high watermark has not advanced for 3 s, or for 0.5 s if the stall directly follows an outage.
    */
   readonly stalledPartitions: number
   /** True if the broker has been applying a single metadata change for at least 3 s. */
