@@ -91,9 +91,9 @@ function isDetectable({ offsets, batchesPerSegment, recoveryPoint }: Layout, ind
   return overlapsPrevious || (index + 1) % batchesPerSegment === 0 || moved + RECORDS > offsets[index + 1]!
 }
 
-describe('a flipped bit in a base offset', () => {
+describe('a log with flipped bits', () => {
   for (const offsets of [DENSE, ...COMPACTED]) {
-    it(`loses no record of a log with batches at ${offsets.join(', ')}`, async () => {
+    it(`loses no record with batches at ${offsets.join(', ')}`, async () => {
       for (const layout of layoutsOf(offsets)) {
         for (const index of offsets.keys()) {
           await expectRestored(layout, [index, RECORD_BYTE, 1])
@@ -105,10 +105,10 @@ describe('a flipped bit in a base offset', () => {
     })
   }
 
-  it('of two adjacent batches loses neither', () =>
+  it('repairs the base offsets of two adjacent batches', () =>
     expectRestored({ offsets: DENSE, batchesPerSegment: 6 }, [1, BASE_OFFSET_BYTE, 1], [2, BASE_OFFSET_BYTE, 2]))
 
-  it('at or before the log start offset does not make recovery drop later segments', async () => {
+  it('keeps later segments if a base offset at or before the log start offset is corrupt', async () => {
     for (const trimTo of [3, 4, 7]) {
       await expectRestored({ offsets: DENSE, batchesPerSegment: 1, trimTo }, [1, BASE_OFFSET_BYTE, 1])
     }
@@ -120,18 +120,18 @@ describe('a flipped bit in a base offset', () => {
     expect(outline(await readAll(log, 3))).to.equal('3-5@1 9-11@1')
   })
 
-  it('or a leader epoch is repaired in a log that starts with a gap', async () => {
+  it('repairs a corrupt leader epoch if the log starts with a gap', async () => {
     const layout = { offsets: COMPACTED[2]!, batchesPerSegment: 3 }
     for (const index of layout.offsets.keys()) await expectRestored(layout, [index, EPOCH_BYTE, 64])
   })
 
-  it('is not suspected in the successor of a corrupt batch that starts before the log', async () => {
+  it('serves the successor of a corrupt batch that starts before the log', async () => {
     const log = await reopened({ offsets: [0, 3, 7, 10], batchesPerSegment: 4, startAt: 1 }, [0, RECORD_BYTE, 1])
     expect(await failureOf(readAt(log, 1))).to.be.instanceOf(CorruptRangeError)
     expect(outline(await readAll(log, 3))).to.equal('3-5@1 7-9@1 10-12@1')
   })
 
-  it('does not take the log offline if the log is trimmed during the read', async () => {
+  it('stays online if it is trimmed while a corrupt batch is read', async () => {
     const log = await reopened({ offsets: DENSE, batchesPerSegment: 2 }, [2, BASE_OFFSET_BYTE, 2])
     const read = readAt(log, 6)
     log.deleteRecordsBefore(6)
@@ -139,13 +139,13 @@ describe('a flipped bit in a base offset', () => {
     expect(log.offline).to.equal(false)
   })
 
-  it('or a record is reported for the preceding compaction gap too, whichever offset is read first', async () => {
+  it('includes the preceding compaction gap in a corrupt range', async () => {
     const log = await reopened({ offsets: COMPACTED[1]!, batchesPerSegment: 6 }, [2, RECORD_BYTE, 1])
     for (const offset of [18, 9]) expect(await failureOf(readAt(log, offset))).to.be.instanceOf(CorruptRangeError)
     expect(log.corruptRanges.map(({ from, to }) => [from.offset, to.offset])).to.deep.equal([[8, 20]])
   })
 
-  it('is detected by a timestamp lookup', async () => {
+  it('detects a corrupt base offset during a timestamp lookup', async () => {
     const log = await reopened({ offsets: DENSE, batchesPerSegment: 2 }, [2, BASE_OFFSET_BYTE, 2])
     expect(await failureOf(log.offsetForTimestamp(1006))).to.be.instanceOf(CorruptRangeError)
   })
