@@ -113,6 +113,7 @@ export class PartitionLog {
   #highWatermark: number
   /** The last time that the high watermark advanced or was at the log end offset, on the monotonic clock. */
   #commitProgressMs: number
+  #lastDiskFullMs = -Infinity
   #bytesSinceSnapshot = 0
   #isTruncating = false
   /** Set from the start of a clear until its marker is durable. See `checkpointOffsets`. */
@@ -332,6 +333,7 @@ export class PartitionLog {
     }
     const full = this.#deps.space.lowSpaceFault(batch.length)
     if (full !== undefined) {
+      this.#lastDiskFullMs = this.#deps.clock.monotonicMs()
       this.expectRetry(batch)
       return errFrom(full)
     }
@@ -795,6 +797,11 @@ export class PartitionLog {
   /** True if the volume has less than log.min.free.bytes free. */
   get isDiskFull(): boolean {
     return this.#deps.space.isFull
+  }
+
+  /** The monotonic time at which a write was last rejected for lack of disk space, or -Infinity. */
+  get lastDiskFullMs(): number {
+    return this.#lastDiskFullMs
   }
 
   #retentionInput(nowMs: number): RetentionInput {

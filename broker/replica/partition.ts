@@ -55,7 +55,7 @@ export class Partition {
   #isFollower = false
   /** The latest high watermark received from the leader. */
   #leaderHighWatermark = 0
-  /** The monotonic time at which the partition last had no leader or too few in-sync replicas. */
+  /** The monotonic time at which the partition last failed over, or had no leader or too few in-sync replicas. */
   #outageEndMs = -Infinity
   /** Called on a follower when `ackableEnd` advances or a new log start offset becomes durable. */
   onAckable: (() => void) | undefined
@@ -142,9 +142,13 @@ export class Partition {
     return Math.max(this.#leaderHighWatermark - this.log.logEndOffset, 0)
   }
 
-  /** The time since the partition regained a leader and enough in-sync replicas, or Infinity if it has not. */
+  /**
+   * The time since the last outage ended, or Infinity if there was none or the partition still lacks a leader or enough
+   * in-sync replicas. A failover and a write that was rejected for lack of disk space also count as outages.
+   */
   get sinceOutageMs(): number {
-    return this.#isUnwritable ? Infinity : this.#deps.clock.monotonicMs() - this.#outageEndMs
+    if (this.#isUnwritable) return Infinity
+    return this.#deps.clock.monotonicMs() - Math.max(this.#outageEndMs, this.log.lastDiskFullMs)
   }
 
   get #isUnwritable(): boolean {
@@ -152,8 +156,10 @@ export class Partition {
   }
 
   /** Must be called before each change of the image or the configuration, because any of them can end an outage. */
-  #trackOutage(): void {
-    if (this.#isUnwritable) this.#outageEndMs = this.#deps.clock.monotonicMs()
+  #trackOutage(next: PartitionImage = this.#image): void {
+    const { leader } = this.#image
+    const isFailover = next.replicas.includes(leader) && !next.isr.includes(leader)
+    if (this.#isUnwritable || isFailover) this.#outageEndMs = this.#deps.clock.monotonicMs()
   }
 
   /** True if the replica is in the ISR, or if this leader has proposed to add it. */
@@ -237,7 +243,7 @@ export class Partition {
       image.leaderEpoch === this.#image.leaderEpoch,
       `expected an update in leader epoch ${this.#image.leaderEpoch}, got ${image.leaderEpoch}`
     )
-    this.#trackOutage()
+    this.#trackOutage(image)
     this.#setImage(image)
     this.#leader?.imageChanged()
   }
@@ -259,7 +265,7 @@ export class Partition {
   }
 
   #leaveRole(image: PartitionImage): void {
-    this.#trackOutage()
+    this.#trackOutage(image)
     this.#setImage(image)
     this.retire(ErrorCode.NOT_LEADER_OR_FOLLOWER)
   }

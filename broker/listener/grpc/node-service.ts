@@ -15,7 +15,10 @@ import type { UsageMeter } from '../../replica/usage-meter.ts'
 
 /** Work that makes no progress for this long is reported as stalled. */
 const STALL_MS = 3_000
-/** A stall that begins this soon after an outage prolongs it, and is reported after `STALL_AFTER_OUTAGE_MS`. */
+/**
+ * A stall that begins this soon after an outage is reported after `STALL_AFTER_OUTAGE_MS`. This holds even if some
+ * records were committed in between, because a client that was backing off sees one continuous outage.
+ */
 const AFTER_OUTAGE_MS = 2_000
 const STALL_AFTER_OUTAGE_MS = 500
 
