@@ -113,7 +113,9 @@ export class PartitionLog {
   #highWatermark: number
   /** The last time that the high watermark advanced or was at the log end offset, on the monotonic clock. */
   #commitProgressMs: number
-  #lastDiskFullMs = -Infinity
+  /** True if the latest write was rejected for lack of disk space. */
+  #wasDiskFull = false
+  #writableAgainMs = -Infinity
   #bytesSinceSnapshot = 0
   #isTruncating = false
   /** Set from the start of a clear until its marker is durable. See `checkpointOffsets`. */
@@ -333,10 +335,11 @@ export class PartitionLog {
     }
     const full = this.#deps.space.lowSpaceFault(batch.length)
     if (full !== undefined) {
-      this.#lastDiskFullMs = this.#deps.clock.monotonicMs()
+      this.#wasDiskFull = true
       this.expectRetry(batch)
       return errFrom(full)
     }
+    if (this.#wasDiskFull) this.markWritableAgain()
     const first = this.#logEndOffset
     setBaseOffset(batch, 0, first)
     setLeaderEpoch(batch, 0, leaderEpoch)
@@ -799,9 +802,14 @@ export class PartitionLog {
     return this.#deps.space.isFull
   }
 
-  /** The monotonic time at which a write was last rejected for lack of disk space, or -Infinity. */
-  get lastDiskFullMs(): number {
-    return this.#lastDiskFullMs
+  /** The monotonic time at which the log last resumed accepting writes after a full disk or a failure, or -Infinity. */
+  get writableAgainMs(): number {
+    return this.#writableAgainMs
+  }
+
+  markWritableAgain(): void {
+    this.#wasDiskFull = false
+    this.#writableAgainMs = this.#deps.clock.monotonicMs()
   }
 
   #retentionInput(nowMs: number): RetentionInput {

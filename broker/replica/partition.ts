@@ -144,11 +144,11 @@ export class Partition {
 
   /**
    * The time since the last outage ended, or Infinity if there was none or the partition still lacks a leader or enough
-   * in-sync replicas. A failover and a write that was rejected for lack of disk space also count as outages.
+   * in-sync replicas. A failover, a full disk and a failed log also count as outages.
    */
   get sinceOutageMs(): number {
     if (this.#isUnwritable) return Infinity
-    return this.#deps.clock.monotonicMs() - Math.max(this.#outageEndMs, this.log.lastDiskFullMs)
+    return this.#deps.clock.monotonicMs() - Math.max(this.#outageEndMs, this.log.writableAgainMs)
   }
 
   get #isUnwritable(): boolean {
@@ -243,7 +243,7 @@ export class Partition {
       image.leaderEpoch === this.#image.leaderEpoch,
       `expected an update in leader epoch ${this.#image.leaderEpoch}, got ${image.leaderEpoch}`
     )
-    this.#trackOutage(image)
+    this.#trackOutage()
     this.#setImage(image)
     this.#leader?.imageChanged()
   }

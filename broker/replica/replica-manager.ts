@@ -238,7 +238,8 @@ export class ReplicaManager {
     if (before === undefined) return undefined
     try {
       // Open the log outside `#changes`, so that a long recovery does not delay changes to other partitions.
-      await this.#openLog(before, this.#image)
+      const log = await this.#openLog(before, this.#image)
+      log.markWritableAgain()
     } catch (error) {
       if (error instanceof DiskError) return error
       throw error

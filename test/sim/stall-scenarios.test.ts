@@ -19,6 +19,12 @@ async function moveTo(fixture: Scenario, replicas: number[]): Promise<void> {
   await waitFor(fixture, () => partitionOf(fixture).replicas.join() === replicas.join())
 }
 
+async function expectRejectedWrite({ weir }: Scenario): Promise<void> {
+  const producer = weir.producer({ idempotent: false, deliveryTimeoutMs: 500 })
+  const [result] = await Promise.allSettled([producer.send({ topic: 't', value: 'rejected' })])
+  expect(result.status).to.equal('rejected')
+}
+
 /** Hangs every disk for 2 s, sends a record, and returns true if health reports the stall halfway through. */
 async function reportsShortStall({ cluster, weir, world }: Scenario): Promise<boolean> {
   // The brokers must first apply the metadata change that ended the outage.
@@ -81,16 +87,34 @@ describe('a stall of one second', () => {
       await waitFor(fixture, () => partitionOf(fixture).leader !== leader.id)
     }))
 
-  it('is reported after a full disk rejected writes', () =>
+  it('is reported after a full disk rejected a write, however long the client backs off', () =>
     stallAfter(1, true, async (fixture) => {
       const { disk, id } = fixture.leader()
       await moveTo(fixture, [id])
       disk.fill(1e6)
       await fixture.world.sleep(3_000)
-      const retried = fixture.weir.producer().send({ topic: 't', value: 'rejected at first' })
+      await expectRejectedWrite(fixture)
+      disk.heal()
+      await fixture.world.sleep(5_000)
+    }))
+
+  it('is reported after a failed replica is reopened', () =>
+    stallAfter(1, true, async (fixture) => {
+      const { disk, id } = fixture.leader()
+      await moveTo(fixture, [id])
+      disk.failNext('write', /./, 'EIO', false)
+      await expectRejectedWrite(fixture)
       await fixture.world.sleep(5_000)
       disk.heal()
-      await retried
+      await fixture.weir.producer().send({ topic: 't', value: 'retried until the replica is reopened' })
+    }))
+
+  it('is not reported after a preferred election', () =>
+    stallAfter(2, false, async (fixture) => {
+      const leader = fixture.leader()
+      await moveTo(fixture, [...followersOf(fixture).map(({ id }) => id), leader.id])
+      await fixture.weir.admin.electLeaders([{ topic: 't', partition: 0 }])
+      await waitFor(fixture, () => partitionOf(fixture).leader !== leader.id)
     }))
 
   it('is not reported after a reassignment replaces the leader', () =>
