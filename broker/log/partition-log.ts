@@ -113,7 +113,7 @@ export class PartitionLog {
   #highWatermark: number
   /** The last time that the high watermark advanced or was at the log end offset, on the monotonic clock. */
   #commitProgressMs: number
-  /** True if the latest write was rejected for lack of disk space. */
+  /** True if the latest write in this leader epoch was rejected for lack of disk space. */
   #wasDiskFull = false
   #writableAgainMs = -Infinity
   #bytesSinceSnapshot = 0
@@ -512,6 +512,7 @@ export class PartitionLog {
    * restarted broker can only become leader in a later epoch.
    */
   beginEpoch(epoch: number): void {
+    this.#wasDiskFull = false
     if (this.#state.isOpen) this.#epochs.assign(epoch, this.#logEndOffset)
     this.compaction.capPurgedOffset(this.#logEndOffset)
   }

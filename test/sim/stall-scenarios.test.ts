@@ -117,6 +117,22 @@ describe('a stall of one second', () => {
       await waitFor(fixture, () => partitionOf(fixture).leader !== leader.id)
     }))
 
+  it('is not reported when leadership returns to a broker whose disk was full earlier', () =>
+    stallAfter(2, false, async (fixture) => {
+      const { weir, world } = fixture
+      const { disk, id } = fixture.leader()
+      const producer = weir.producer()
+      disk.fill(1e6)
+      for (let sent = 0; sent < 5_000 && partitionOf(fixture).leader === id; sent++) {
+        await producer.send({ topic: 't', value: 'v' })
+      }
+      expect(partitionOf(fixture).leader).to.not.equal(id)
+      disk.heal()
+      await world.sleep(10_000)
+      await weir.admin.electLeaders([{ topic: 't', partition: 0 }])
+      await waitFor(fixture, () => partitionOf(fixture).leader === id)
+    }))
+
   it('is not reported after a reassignment replaces the leader', () =>
     stallAfter(2, false, async (fixture) => {
       const others = followersOf(fixture).map(({ id }) => id)
