@@ -62,6 +62,19 @@ describe('ClusterView', () => {
     expect(leaderOf(view)).to.deep.include({ leader: 2, leaderEpoch: 0 })
   })
 
+  it('remembers that metadata of a re-created topic replaced a hint with a higher epoch', () => {
+    const view = new ClusterView()
+    view.update(metadataResponse(10, 1, 5))
+    view.applyLeaderHint('t', 0, { id: 2, address: 'broker-2:7201', leaderEpoch: 13 })
+    view.forgetObsoleteHint('t', 0)
+    expect(view.isBehindHint('t', 0)).to.equal(false)
+    const stale = metadataResponse(12, 1, 12)
+    view.update({ ...stale, topics: [{ ...stale.topics[0]!, topicId: 'b'.repeat(32) }] })
+    expect(view.isBehindHint('t', 0)).to.equal(true)
+    view.forgetObsoleteHint('t', 0)
+    expect(view.isBehindHint('t', 0)).to.equal(false)
+  })
+
   it('removes a topic that is missing from a newer response, but not from an older one', () => {
     const view = new ClusterView()
     view.update(metadataResponse(10, 1, 5))

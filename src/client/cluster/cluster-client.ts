@@ -115,6 +115,24 @@ export class ClusterClient {
     if (this.#view.applyLeaderHint(topic, partition, leader)) this.#notify([topic])
   }
 
+  /** Returns true if the cached leader may be older than one that this client has already used. */
+  isBehindHint(topic: string, partition: number): boolean {
+    return this.#view.isBehindHint(topic, partition)
+  }
+
+  /** Updates the cached leaders of `partitions` from the active controller. */
+  async confirmLeaders(topic: string, partitions: readonly number[], deadlineMs: number): Promise<void> {
+    // A stale leader is probably cut off from the controller, and could not forward the request.
+    for (const partition of partitions) this.markSuspect(this.partition(topic, partition)?.address ?? '')
+    const { topics } = await this.callAny(methods.admin.describeTopics, { names: [topic] }, deadlineMs)
+    for (const partition of partitions) {
+      const current = topics[0]?.topic?.partitions[partition]
+      if (current === undefined) continue
+      this.applyLeaderHint(topic, partition, { id: current.leader, address: '', leaderEpoch: current.leaderEpoch })
+      this.#view.forgetObsoleteHint(topic, partition)
+    }
+  }
+
   /** Notes that a node timed out or dropped its connection. Other nodes are preferred until it responds again. */
   markSuspect(address: string): void {
     this.#failedMs.set(address, this.nowMs)

@@ -30,6 +30,8 @@ export class ClusterView {
    */
   readonly #topicOffsets = new Map<string, number>()
   readonly #authorizationErrors = new Map<string, WeirError>()
+  /** The highest leader epoch from a leader hint, by partition. An entry outlives its topic. */
+  readonly #hintedEpochs = new Map<string, number>()
   #brokersOffset = -1
   #clusterId = ''
 
@@ -90,10 +92,26 @@ export class ClusterView {
     if (view === undefined || known === undefined || leader.leaderEpoch < known.leaderEpoch) return false
     const address = leader.address === '' ? this.#addressOf(leader.id) : leader.address
     if (leader.leaderEpoch === known.leaderEpoch && (known.address !== '' || address === '')) return false
+    const key = `${topic}-${partition}`
+    this.#hintedEpochs.set(key, Math.max(this.#hintedEpochs.get(key) ?? -1, leader.leaderEpoch))
     const partitions = [...view.partitions]
     partitions[partition] = { partition, leader: leader.id, address, leaderEpoch: leader.leaderEpoch }
     this.#topics.set(topic, { ...view, partitions })
     return true
+  }
+
+  /**
+   * Returns true if an earlier hint had a higher leader epoch than the cached one. Hints carry no topic id, so metadata
+   * of a re-created topic replaces them. Either the hint was about the deleted topic, or that metadata is stale.
+   */
+  isBehindHint(topic: string, partition: number): boolean {
+    const known = this.#topics.get(topic)?.partitions[partition]
+    return known !== undefined && known.leaderEpoch < (this.#hintedEpochs.get(`${topic}-${partition}`) ?? -1)
+  }
+
+  /** Forgets a hint that the cache is behind, after the active controller has confirmed the cached leader. */
+  forgetObsoleteHint(topic: string, partition: number): void {
+    if (this.isBehindHint(topic, partition)) this.#hintedEpochs.delete(`${topic}-${partition}`)
   }
 
   #addressOf(broker: number): string {

@@ -85,16 +85,7 @@ export async function nearestOffset(
   if (found >= offset) return found
   // The end offset may be too low because it came from a stale leader. Ask the controller for the current leader and
   // try again.
-  cluster.markSuspect(cluster.partition(request.topic, request.partition)?.address ?? '')
-  const { topics } = await cluster.callAny(methods.admin.describeTopics, { names: [request.topic] }, deadlineMs)
-  const now = topics[0]?.topic?.partitions[request.partition]
-  if (now !== undefined) {
-    cluster.applyLeaderHint(request.topic, request.partition, {
-      id: now.leader,
-      address: '',
-      leaderEpoch: now.leaderEpoch
-    })
-  }
+  await cluster.confirmLeaders(request.topic, [request.partition], deadlineMs)
   return nearest()
 }
 
@@ -142,6 +133,9 @@ async function listOffsets(
     }
     for (const topic of new Set([...open.values()].map((query) => query.topic)))
       await cluster.trackTopic(topic, deadlineMs)
+    for (const [topic, partitions] of findStaleLeaders(cluster, open)) {
+      await cluster.confirmLeaders(topic, partitions, deadlineMs)
+    }
     const failures = await Promise.all(
       [...groupByLeader(cluster, open)].map(([address, indices]) =>
         queryLeader(cluster, address, indices, open, resolved, deadlineMs)
@@ -156,6 +150,17 @@ async function listOffsets(
       )
   }
   return resolved
+}
+
+/** Returns, by topic, the partitions whose cached leader may lack records that this client has written or read. */
+function findStaleLeaders(cluster: ClusterClient, open: ReadonlyMap<number, ListOffsetsQuery>): Map<string, number[]> {
+  const stale = new Map<string, number[]>()
+  for (const { topic, partition } of open.values()) {
+    if (!cluster.isBehindHint(topic, partition)) continue
+    if (!stale.has(topic)) stale.set(topic, [])
+    stale.get(topic)!.push(partition)
+  }
+  return stale
 }
 
 function groupByLeader(cluster: ClusterClient, open: ReadonlyMap<number, ListOffsetsQuery>): Map<string, number[]> {
