@@ -65,14 +65,14 @@ describe('ClusterView', () => {
   it('remembers that metadata of a re-created topic replaced a hint with a higher epoch', () => {
     const view = new ClusterView()
     view.update(metadataResponse(10, 1, 5))
-    view.applyLeaderHint('t', 0, { id: 2, address: 'broker-2:7201', leaderEpoch: 13 })
-    view.forgetObsoleteHint('t', 0)
-    expect(view.isBehindHint('t', 0)).to.equal(false)
+    const hint = { id: 2, address: 'broker-2:7201', leaderEpoch: 13 }
+    view.applyLeaderHint('t', 0, hint)
+    expect(view.conflictingHint('t', 0)).to.equal(undefined)
     const stale = metadataResponse(12, 1, 12)
     view.update({ ...stale, topics: [{ ...stale.topics[0]!, topicId: 'b'.repeat(32) }] })
-    expect(view.isBehindHint('t', 0)).to.equal(true)
-    view.forgetObsoleteHint('t', 0)
-    expect(view.isBehindHint('t', 0)).to.equal(false)
+    expect(view.conflictingHint('t', 0)).to.deep.equal(hint)
+    view.forgetObsoleteHint('t', 0, view.conflictingHint('t', 0)!)
+    expect(view.conflictingHint('t', 0)).to.equal(undefined)
   })
 
   it('removes a topic that is missing from a newer response, but not from an older one', () => {

@@ -116,21 +116,28 @@ export class ClusterClient {
   }
 
   /** Returns true if the cached leader may be older than one that this client has already used. */
-  isBehindHint(topic: string, partition: number): boolean {
-    return this.#view.isBehindHint(topic, partition)
+  hasConflictingHint(topic: string, partition: number): boolean {
+    return this.#view.conflictingHint(topic, partition) !== undefined
   }
 
-  /** Updates the cached leaders of `partitions` from the active controller. */
-  async confirmLeaders(topic: string, partitions: readonly number[], deadlineMs: number): Promise<void> {
+  /** Updates the cached leader from the broker that a conflicting hint named, or else from the active controller. */
+  async resolveConflictingHint(topic: string, partition: number, deadlineMs: number): Promise<void> {
+    const hint = this.#view.conflictingHint(topic, partition)
+    if (hint === undefined) return
+    const isUpdated =
+      hint.address !== '' && (await this.#waitBriefly(this.#queryNode(hint.address, [topic]), deadlineMs))
+    if (!isUpdated) await this.confirmLeader(topic, partition, deadlineMs)
+    this.#view.forgetObsoleteHint(topic, partition, hint)
+  }
+
+  /** Updates the cached leader from the active controller. */
+  async confirmLeader(topic: string, partition: number, deadlineMs: number): Promise<void> {
     // A stale leader is probably cut off from the controller, and could not forward the request.
-    for (const partition of partitions) this.markSuspect(this.partition(topic, partition)?.address ?? '')
+    this.markSuspect(this.partition(topic, partition)?.address ?? '')
     const { topics } = await this.callAny(methods.admin.describeTopics, { names: [topic] }, deadlineMs)
-    for (const partition of partitions) {
-      const current = topics[0]?.topic?.partitions[partition]
-      if (current === undefined) continue
-      this.applyLeaderHint(topic, partition, { id: current.leader, address: '', leaderEpoch: current.leaderEpoch })
-      this.#view.forgetObsoleteHint(topic, partition)
-    }
+    const current = topics[0]?.topic?.partitions[partition]
+    if (current === undefined) return
+    this.applyLeaderHint(topic, partition, { id: current.leader, address: '', leaderEpoch: current.leaderEpoch })
   }
 
   /** Notes that a node timed out or dropped its connection. Other nodes are preferred until it responds again. */
@@ -229,7 +236,7 @@ export class ClusterClient {
    * that partition.
    */
   async refreshTopic(name: string, deadlineMs: number, partition = -1): Promise<TopicView> {
-    if (this.#view.topic(name) !== undefined) await this.#refreshBriefly(deadlineMs)
+    if (this.#view.topic(name) !== undefined) await this.#waitBriefly(this.refresh(), deadlineMs)
     let topic = await this.trackTopic(name, deadlineMs)
     if (partition < topic.partitions.length) return topic
     const count = Math.min(await this.#confirmedPartitions(name, deadlineMs), partition + 1)
@@ -239,20 +246,21 @@ export class ClusterClient {
         deadlineMs,
         weirError('UNKNOWN_TOPIC_OR_PARTITION', `partition ${name}-${count - 1} is not in the broker metadata yet`)
       )
-      await this.#refreshBriefly(deadlineMs)
+      await this.#waitBriefly(this.refresh(), deadlineMs)
       topic = await this.trackTopic(name, deadlineMs)
     }
     return topic
   }
 
-  /**
-   * Waits a short time for a refresh. Never rejects, because the cached metadata is still usable if the refresh fails.
-   */
-  #refreshBriefly(deadlineMs: number): Promise<void> {
+  /** Waits a short time for a metadata request, and returns true if it succeeded. Never rejects. */
+  #waitBriefly(request: Promise<unknown>, deadlineMs: number): Promise<boolean> {
     const atMs = Math.min(deadlineMs, this.nowMs + UPDATE_WAIT_MS)
     return this.lifetime
-      .within(this.refresh(), { atMs, error: () => this.#timeoutError('the metadata request', undefined) })
-      .catch(noop)
+      .within(request, { atMs, error: () => this.#timeoutError('the metadata request', undefined) })
+      .then(
+        () => true,
+        () => false
+      )
   }
 
   /** Returns the partition count according to the active controller, or 0 if the topic is unknown or the call fails. */

@@ -30,8 +30,8 @@ export class ClusterView {
    */
   readonly #topicOffsets = new Map<string, number>()
   readonly #authorizationErrors = new Map<string, WeirError>()
-  /** The highest leader epoch from a leader hint, by partition. An entry outlives its topic. */
-  readonly #hintedEpochs = new Map<string, number>()
+  /** The leader hint with the highest epoch, by partition. An entry outlives its topic. */
+  readonly #hints = new Map<string, LeaderHint>()
   #brokersOffset = -1
   #clusterId = ''
 
@@ -93,7 +93,7 @@ export class ClusterView {
     const address = leader.address === '' ? this.#addressOf(leader.id) : leader.address
     if (leader.leaderEpoch === known.leaderEpoch && (known.address !== '' || address === '')) return false
     const key = `${topic}-${partition}`
-    this.#hintedEpochs.set(key, Math.max(this.#hintedEpochs.get(key) ?? -1, leader.leaderEpoch))
+    if (leader.leaderEpoch >= (this.#hints.get(key)?.leaderEpoch ?? -1)) this.#hints.set(key, { ...leader, address })
     const partitions = [...view.partitions]
     partitions[partition] = { partition, leader: leader.id, address, leaderEpoch: leader.leaderEpoch }
     this.#topics.set(topic, { ...view, partitions })
@@ -101,17 +101,18 @@ export class ClusterView {
   }
 
   /**
-   * Returns true if an earlier hint had a higher leader epoch than the cached one. Hints carry no topic id, so metadata
-   * of a re-created topic replaces them. Either the hint was about the deleted topic, or that metadata is stale.
+   * Returns an earlier hint whose leader epoch is higher than the cached one. Hints carry no topic id, so metadata of a
+   * re-created topic replaces them. Either the hint was about the deleted topic, or that metadata is stale.
    */
-  isBehindHint(topic: string, partition: number): boolean {
-    const known = this.#topics.get(topic)?.partitions[partition]
-    return known !== undefined && known.leaderEpoch < (this.#hintedEpochs.get(`${topic}-${partition}`) ?? -1)
+  conflictingHint(topic: string, partition: number): LeaderHint | undefined {
+    const hint = this.#hints.get(`${topic}-${partition}`)
+    const cachedEpoch = this.#topics.get(topic)?.partitions[partition]?.leaderEpoch ?? Infinity
+    return hint !== undefined && hint.leaderEpoch > cachedEpoch ? hint : undefined
   }
 
-  /** Forgets a hint that the cache is behind, after the active controller has confirmed the cached leader. */
-  forgetObsoleteHint(topic: string, partition: number): void {
-    if (this.isBehindHint(topic, partition)) this.#hintedEpochs.delete(`${topic}-${partition}`)
+  /** Forgets `hint` if it still conflicts with the cache. Call this after the cached leader has been verified. */
+  forgetObsoleteHint(topic: string, partition: number, hint: LeaderHint): void {
+    if (this.conflictingHint(topic, partition) === hint) this.#hints.delete(`${topic}-${partition}`)
   }
 
   #addressOf(broker: number): string {

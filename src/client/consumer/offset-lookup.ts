@@ -85,7 +85,7 @@ export async function nearestOffset(
   if (found >= offset) return found
   // The end offset may be too low because it came from a stale leader. Ask the controller for the current leader and
   // try again.
-  await cluster.confirmLeaders(request.topic, [request.partition], deadlineMs)
+  await cluster.confirmLeader(request.topic, request.partition, deadlineMs)
   return nearest()
 }
 
@@ -133,8 +133,11 @@ async function listOffsets(
     }
     for (const topic of new Set([...open.values()].map((query) => query.topic)))
       await cluster.trackTopic(topic, deadlineMs)
-    for (const [topic, partitions] of findStaleLeaders(cluster, open)) {
-      await cluster.confirmLeaders(topic, partitions, deadlineMs)
+    for (const { topic, partition, timestamp } of open.values()) {
+      // A stale leader may lack records that this client has written. Its start offset hides none of them.
+      if (timestamp !== START && cluster.hasConflictingHint(topic, partition)) {
+        await cluster.resolveConflictingHint(topic, partition, deadlineMs)
+      }
     }
     const failures = await Promise.all(
       [...groupByLeader(cluster, open)].map(([address, indices]) =>
@@ -150,17 +153,6 @@ async function listOffsets(
       )
   }
   return resolved
-}
-
-/** Returns, by topic, the partitions whose cached leader may lack records that this client has written or read. */
-function findStaleLeaders(cluster: ClusterClient, open: ReadonlyMap<number, ListOffsetsQuery>): Map<string, number[]> {
-  const stale = new Map<string, number[]>()
-  for (const { topic, partition } of open.values()) {
-    if (!cluster.isBehindHint(topic, partition)) continue
-    if (!stale.has(topic)) stale.set(topic, [])
-    stale.get(topic)!.push(partition)
-  }
-  return stale
 }
 
 function groupByLeader(cluster: ClusterClient, open: ReadonlyMap<number, ListOffsetsQuery>): Map<string, number[]> {
