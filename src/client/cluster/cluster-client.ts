@@ -120,24 +120,42 @@ export class ClusterClient {
     return this.#view.conflictingHint(topic, partition) !== undefined
   }
 
-  /** Updates the cached leader from the broker that a conflicting hint named, or else from the active controller. */
+  /**
+   * Updates the cached leader from the broker that a conflicting hint named or from the active controller, trying them
+   * in turn. The response also resolves the topic's other conflicts, so that a silent broker causes only one delay.
+   */
   async resolveConflictingHint(topic: string, partition: number, deadlineMs: number): Promise<void> {
-    const hint = this.#view.conflictingHint(topic, partition)
-    if (hint === undefined) return
-    const isUpdated =
-      hint.address !== '' && (await this.#waitBriefly(this.#queryNode(hint.address, [topic]), deadlineMs))
-    if (!isUpdated) await this.confirmLeader(topic, partition, deadlineMs)
-    this.#view.forgetObsoleteHint(topic, partition, hint)
+    for (let attempt = 0; this.hasConflictingHint(topic, partition); attempt++) {
+      const { address } = this.#view.conflictingHint(topic, partition)!
+      let conflicts = this.topic(topic)!.partitions.flatMap(({ partition: index }) => {
+        const hint = this.#view.conflictingHint(topic, index)
+        return hint === undefined ? [] : [{ index, hint }]
+      })
+      try {
+        if (address !== '' && (await this.#waitBriefly(this.#queryNode(address, [topic]), deadlineMs))) {
+          conflicts = conflicts.filter(({ hint }) => hint.address === address)
+        } else {
+          const indices = conflicts.map(({ index }) => index)
+          await this.confirmLeaders(topic, indices, Math.min(deadlineMs, this.nowMs + METADATA_TIMEOUT_MS))
+        }
+        for (const { index, hint } of conflicts) this.#view.forgetObsoleteHint(topic, index, hint)
+      } catch (error) {
+        if (!isRetriableError(error)) throw error
+        await this.backOff(attempt, deadlineMs, error)
+      }
+    }
   }
 
-  /** Updates the cached leader from the active controller. */
-  async confirmLeader(topic: string, partition: number, deadlineMs: number): Promise<void> {
+  /** Updates the cached leaders of `partitions` from the active controller. */
+  async confirmLeaders(topic: string, partitions: readonly number[], deadlineMs: number): Promise<void> {
     // A stale leader is probably cut off from the controller, and could not forward the request.
-    this.markSuspect(this.partition(topic, partition)?.address ?? '')
+    for (const partition of partitions) this.markSuspect(this.partition(topic, partition)?.address ?? '')
     const { topics } = await this.callAny(methods.admin.describeTopics, { names: [topic] }, deadlineMs)
-    const current = topics[0]?.topic?.partitions[partition]
-    if (current === undefined) return
-    this.applyLeaderHint(topic, partition, { id: current.leader, address: '', leaderEpoch: current.leaderEpoch })
+    for (const partition of partitions) {
+      const current = topics[0]?.topic?.partitions[partition]
+      if (current === undefined) continue
+      this.applyLeaderHint(topic, partition, { id: current.leader, address: '', leaderEpoch: current.leaderEpoch })
+    }
   }
 
   /** Notes that a node timed out or dropped its connection. Other nodes are preferred until it responds again. */
