@@ -67,4 +67,12 @@ describe('a leader that does not know that it was replaced', () => {
       const [ends] = await Promise.all([client.admin.offsets('t', 'end'), world.sleep(3_000).then(heal)])
       expect(ends.map(({ offset }) => offset)).to.deep.equal([1])
     }))
+
+  it('makes an offset lookup time out if neither its successor nor a controller responds', () =>
+    scenario(61, 1, async (fixture) => {
+      const client = await writeAfterFailover(fixture, 1)
+      for (const name of [...CONTROLLERS, 'b2', 'b3']) fixture.cluster.node(name).kill()
+      const outcome = await client.admin.offsets('t', 'end').then(JSON.stringify, String)
+      expect(outcome.match(/the operation timed out/g), outcome).to.have.length(1)
+    }))
 })

@@ -121,29 +121,32 @@ export class ClusterClient {
   }
 
   /**
-   * Updates the cached leader from the broker that a conflicting hint named or from the active controller, trying them
-   * in turn. The response also resolves the topic's other conflicts, so that a silent broker causes only one delay.
+   * Updates the cached leader from the broker that a conflicting hint named. If that broker does not respond, also asks
+   * the active controller. The response resolves the topic's other conflicts too, so that the delays do not add up.
    */
   async resolveConflictingHint(topic: string, partition: number, deadlineMs: number): Promise<void> {
-    for (let attempt = 0; this.hasConflictingHint(topic, partition); attempt++) {
-      const { address } = this.#view.conflictingHint(topic, partition)!
-      let conflicts = this.topic(topic)!.partitions.flatMap(({ partition: index }) => {
-        const hint = this.#view.conflictingHint(topic, index)
-        return hint === undefined ? [] : [{ index, hint }]
-      })
-      try {
-        if (address !== '' && (await this.#waitBriefly(this.#queryNode(address, [topic]), deadlineMs))) {
-          conflicts = conflicts.filter(({ hint }) => hint.address === address)
-        } else {
-          const indices = conflicts.map(({ index }) => index)
-          await this.confirmLeaders(topic, indices, Math.min(deadlineMs, this.nowMs + METADATA_TIMEOUT_MS))
-        }
-        for (const { index, hint } of conflicts) this.#view.forgetObsoleteHint(topic, index, hint)
-      } catch (error) {
-        if (!isRetriableError(error)) throw error
-        await this.backOff(attempt, deadlineMs, error)
+    const original = this.#view.conflictingHint(topic, partition)
+    if (original === undefined) return
+    const conflicts = this.topic(topic)!.partitions.flatMap(({ partition: index }) => {
+      const hint = this.#view.conflictingHint(topic, index)
+      return hint === undefined ? [] : [{ index, hint }]
+    })
+    const forget = (resolved: typeof conflicts) => {
+      for (const { index, hint } of resolved) this.#view.forgetObsoleteHint(topic, index, hint)
+    }
+    const indices = conflicts.map(({ index }) => index)
+    const { address } = original
+    const askBroker = async () => address !== '' && this.#waitBriefly(this.#queryNode(address, [topic]), deadlineMs)
+    let confirming: Promise<boolean> | undefined
+    while (!(await askBroker())) {
+      // This call spans all iterations, and ends the loop by rejecting at the deadline.
+      confirming ??= this.confirmLeaders(topic, indices, deadlineMs).then(() => true)
+      if ((await Promise.race([confirming, this.lifetime.sleep(RETRY_MAX_MS)])) === true) {
+        forget(conflicts)
+        return
       }
     }
+    forget(conflicts.filter(({ hint }) => hint.address === address))
   }
 
   /** Updates the cached leaders of `partitions` from the active controller. */
