@@ -75,4 +75,23 @@ describe('a leader that does not know that it was replaced', () => {
       const outcome = await client.admin.offsets('t', 'end').then(JSON.stringify, String)
       expect(outcome.match(/the operation timed out/g), outcome).to.have.length(1)
     }))
+
+  it('stops delaying an offset lookup once another lookup has found the current leader', () =>
+    scenario(61, 1, async (fixture) => {
+      const { cluster, leader, world } = fixture
+      const client = await writeAfterFailover(fixture, 1)
+      const endOffset = async () => (await client.admin.offsets('t', 'end'))[0]!.offset
+      const heal = cluster.split(['b2'], ['writer'], 'both')
+      cluster.node('b3').kill()
+      expect(await world.until(() => leader().id === 2, 5_000), 'second failover').to.equal(true)
+      await world.sleep(300)
+      for (const name of CONTROLLERS) cluster.node(name).kill()
+      const first = endOffset()
+      await world.sleep(1_500)
+      heal()
+      await world.sleep(1_000)
+      cluster.node('b1').kill()
+      await world.sleep(500)
+      expect(await Promise.all([first, endOffset()])).to.deep.equal([1, 1])
+    }))
 })

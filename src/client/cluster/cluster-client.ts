@@ -8,7 +8,7 @@
 import { ErrorCode, WeirError, weirError, type LeaderHint } from '../../base/error-code.ts'
 import { backoffMs, noop } from '../../base/async.ts'
 import { NetworkError, type Method, type Peer } from '../../ports.ts'
-import type { GetMetadataResponse } from '../../rpc/messages.ts'
+import type { DescribeTopicsResponse, GetMetadataResponse } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
 import { ClusterView, type PartitionView, type TopicView } from './cluster-view.ts'
 import { asWeirError, isRetriableError } from '../errors.ts'
@@ -121,44 +121,52 @@ export class ClusterClient {
   }
 
   /**
-   * Updates the cached leader from the broker that a conflicting hint named. If that broker does not respond, also asks
-   * the active controller. The response resolves the topic's other conflicts too, so that the delays do not add up.
+   * Updates the cached leader from the broker that a conflicting hint named or from the active controller, trying them
+   * in turn. The response also resolves the topic's other conflicts, so that a silent broker causes only one delay.
    */
   async resolveConflictingHint(topic: string, partition: number, deadlineMs: number): Promise<void> {
-    const original = this.#view.conflictingHint(topic, partition)
-    if (original === undefined) return
-    const conflicts = this.topic(topic)!.partitions.flatMap(({ partition: index }) => {
-      const hint = this.#view.conflictingHint(topic, index)
-      return hint === undefined ? [] : [{ index, hint }]
-    })
-    const forget = (resolved: typeof conflicts) => {
-      for (const { index, hint } of resolved) this.#view.forgetObsoleteHint(topic, index, hint)
-    }
-    const indices = conflicts.map(({ index }) => index)
-    const { address } = original
-    const askBroker = async () => address !== '' && this.#waitBriefly(this.#queryNode(address, [topic]), deadlineMs)
-    let confirming: Promise<boolean> | undefined
-    while (!(await askBroker())) {
-      // This call spans all iterations, and ends the loop by rejecting at the deadline.
-      confirming ??= this.confirmLeaders(topic, indices, deadlineMs).then(() => true)
-      if ((await Promise.race([confirming, this.lifetime.sleep(RETRY_MAX_MS)])) === true) {
-        forget(conflicts)
-        return
+    this.#suspectLeader(topic, partition)
+    // Each attempt reaches the controller through the next of these nodes.
+    const nodes = this.knownAddresses
+    for (let attempt = 0; this.hasConflictingHint(topic, partition); attempt++) {
+      const { address } = this.#view.conflictingHint(topic, partition)!
+      let conflicts = this.topic(topic)!.partitions.flatMap(({ partition: index }) => {
+        const hint = this.#view.conflictingHint(topic, index)
+        return hint === undefined ? [] : [{ index, hint }]
+      })
+      try {
+        if (address !== '' && (await this.#waitBriefly(this.#queryNode(address, [topic]), deadlineMs))) {
+          conflicts = conflicts.filter(({ hint }) => hint.address === address)
+        } else {
+          const node = nodes[attempt % nodes.length]!
+          const timeoutMs = Math.min(deadlineMs - this.nowMs, METADATA_TIMEOUT_MS)
+          const response = await this.callAt(node, methods.admin.describeTopics, { names: [topic] }, timeoutMs)
+          for (const { index } of conflicts) this.#applyDescribedLeader(topic, index, response)
+        }
+        for (const { index, hint } of conflicts) this.#view.forgetObsoleteHint(topic, index, hint)
+      } catch (error) {
+        if (!isRetriableError(error)) throw asWeirError(error)
+        await this.backOff(attempt, deadlineMs, error)
       }
     }
-    forget(conflicts.filter(({ hint }) => hint.address === address))
   }
 
-  /** Updates the cached leaders of `partitions` from the active controller. */
-  async confirmLeaders(topic: string, partitions: readonly number[], deadlineMs: number): Promise<void> {
-    // A stale leader is probably cut off from the controller, and could not forward the request.
-    for (const partition of partitions) this.markSuspect(this.partition(topic, partition)?.address ?? '')
-    const { topics } = await this.callAny(methods.admin.describeTopics, { names: [topic] }, deadlineMs)
-    for (const partition of partitions) {
-      const current = topics[0]?.topic?.partitions[partition]
-      if (current === undefined) continue
-      this.applyLeaderHint(topic, partition, { id: current.leader, address: '', leaderEpoch: current.leaderEpoch })
-    }
+  /** Updates the cached leader from the active controller. */
+  async confirmLeader(topic: string, partition: number, deadlineMs: number): Promise<void> {
+    this.#suspectLeader(topic, partition)
+    const response = await this.callAny(methods.admin.describeTopics, { names: [topic] }, deadlineMs)
+    this.#applyDescribedLeader(topic, partition, response)
+  }
+
+  /** A stale leader is probably cut off from the controller, and could not forward a request to it. */
+  #suspectLeader(topic: string, partition: number): void {
+    this.markSuspect(this.partition(topic, partition)?.address ?? '')
+  }
+
+  #applyDescribedLeader(topic: string, partition: number, { topics }: DescribeTopicsResponse): void {
+    const current = topics[0]?.topic?.partitions[partition]
+    if (current === undefined) return
+    this.applyLeaderHint(topic, partition, { id: current.leader, address: '', leaderEpoch: current.leaderEpoch })
   }
 
   /** Notes that a node timed out or dropped its connection. Other nodes are preferred until it responds again. */

@@ -85,7 +85,7 @@ export async function nearestOffset(
   if (found >= offset) return found
   // The end offset may be too low because it came from a stale leader. Ask the controller for the current leader and
   // try again.
-  await cluster.confirmLeaders(request.topic, [request.partition], deadlineMs)
+  await cluster.confirmLeader(request.topic, request.partition, deadlineMs)
   return nearest()
 }
 
