@@ -174,6 +174,12 @@ export class ClusterClient {
     this.#failedMs.set(address, this.nowMs)
   }
 
+  /** Makes the next refresh start with another broker, because the preferred one may have stale metadata. */
+  switchMetadataBroker(): void {
+    const preferred = this.healthiestBroker
+    if (preferred !== undefined) this.markSuspect(preferred)
+  }
+
   /** Starts a metadata refresh, or joins the one in progress. Rejects if no node responds. */
   refresh(): Promise<void> {
     this.#round ??= this.#refresh(() => [...this.#topics]).finally(() => {
@@ -247,8 +253,7 @@ export class ClusterClient {
         if (this.nowMs - startMs >= UNKNOWN_TOPIC_GRACE_MS) {
           if ((await this.#confirmedPartitions(name, deadlineMs)) === 0) throw failure
           // The topic exists, so the broker's metadata is stale. The broker may still be creating a large topic's logs.
-          const staleBroker = this.healthiestBroker
-          if (staleBroker !== undefined) this.markSuspect(staleBroker)
+          this.switchMetadataBroker()
           startMs = this.nowMs
         }
       } catch (error) {
