@@ -2,6 +2,7 @@
 //
 // - Any broker or controller can be a bootstrap node. A controller returns the list of brokers.
 // - Only one refresh runs at a time. If a node has not responded after 50 ms, the refresh also queries a second node.
+// - Every eighth refresh also queries another broker, in case the preferred one has stale metadata.
 // - A new topic is looked up separately from the known topics, which may have thousands of partitions.
 // - A leader hint in an error response is applied immediately.
 
@@ -17,6 +18,7 @@ import { runMetadataRound } from './metadata-round.ts'
 import type { ClientPorts } from '../types.ts'
 
 const HEDGE_MS = 50
+const REFRESHES_PER_CROSS_CHECK = 8
 /** The timeout of a metadata request to one node. */
 const METADATA_TIMEOUT_MS = 2_000
 /** The timeout of one attempt of a unary call, so that an unresponsive node cannot consume the whole deadline. */
@@ -51,6 +53,7 @@ export class ClusterClient {
   #round: Promise<void> | undefined
   #lookup: Promise<void> | undefined
   #refreshedMs: number
+  #refreshCount = 0
 
   constructor(ports: ClientPorts, bootstrap: readonly string[], timeoutMs: number) {
     this.ports = ports
@@ -174,19 +177,30 @@ export class ClusterClient {
     this.#failedMs.set(address, this.nowMs)
   }
 
-  /** Makes the next refresh start with another broker, because the preferred one may have stale metadata. */
-  switchMetadataBroker(): void {
-    const preferred = this.healthiestBroker
-    if (preferred !== undefined) this.markSuspect(preferred)
-  }
-
   /** Starts a metadata refresh, or joins the one in progress. Rejects if no node responds. */
   refresh(): Promise<void> {
+    if (this.#round === undefined && ++this.#refreshCount % REFRESHES_PER_CROSS_CHECK === 0) {
+      this.#crossCheck(this.#refreshCount / REFRESHES_PER_CROSS_CHECK).catch(noop)
+    }
     this.#round ??= this.#refresh(() => [...this.#topics]).finally(() => {
       this.#round = undefined
       this.#refreshedMs = this.nowMs
     })
     return this.#round
+  }
+
+  /**
+   * Requests metadata from one of the other brokers, in rotation. The view keeps whichever response is newer. This
+   * bypasses `callAt`, because a response from a stale broker must not make that broker the preferred one again.
+   */
+  async #crossCheck(turn: number): Promise<void> {
+    this.lifetime.throwIfEnded()
+    const [preferred] = this.knownAddresses
+    const others = this.#view.brokerAddresses().filter((address) => address !== preferred)
+    if (others.length === 0 || this.#topics.size === 0) return
+    const peer = this.peer(others[turn % others.length]!)
+    const response = peer.call(methods.data.getMetadata, { topics: [...this.#topics] }, METADATA_TIMEOUT_MS)
+    this.#notify(this.#view.update(await this.lifetime.within(response)) ?? [])
   }
 
   /** Starts a refresh unless one is running, and ignores its failure. */
@@ -253,7 +267,8 @@ export class ClusterClient {
         if (this.nowMs - startMs >= UNKNOWN_TOPIC_GRACE_MS) {
           if ((await this.#confirmedPartitions(name, deadlineMs)) === 0) throw failure
           // The topic exists, so the broker's metadata is stale. The broker may still be creating a large topic's logs.
-          this.switchMetadataBroker()
+          const staleBroker = this.healthiestBroker
+          if (staleBroker !== undefined) this.markSuspect(staleBroker)
           startMs = this.nowMs
         }
       } catch (error) {

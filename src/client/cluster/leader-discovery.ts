@@ -7,8 +7,6 @@ import type { ClusterClient } from './cluster-client.ts'
 
 const RETRY_FIRST_MS = 10
 const RETRY_MAX_MS = 100
-/** If refreshes do not help for this long, the broker that answers them may be cut off from the controllers. */
-const SWITCH_BROKER_MS = 3_000
 
 export interface LeaderDiscoveryEvents {
   /** Returns true while a leader is unknown, unresponsive or possibly outdated. */
@@ -47,12 +45,7 @@ export class LeaderDiscovery {
   }
 
   async #run(): Promise<void> {
-    let switchedMs = this.#cluster.nowMs
     for (let backoffMs = RETRY_FIRST_MS; ; backoffMs = Math.min(backoffMs * 2, RETRY_MAX_MS)) {
-      if (this.#cluster.nowMs - switchedMs >= SWITCH_BROKER_MS) {
-        this.#cluster.switchMetadataBroker()
-        switchedMs = this.#cluster.nowMs
-      }
       await this.#cluster.refresh().then(
         () => {
           this.#failure = undefined
