@@ -31,10 +31,12 @@ async function expectWrite(client: Weir): Promise<void> {
 describe('a broker with stale metadata', () => {
   it('does not keep a producer from finding the leader', () => withStaleBroker('b1', 0, expectWrite))
 
-  it('does not keep an offset lookup from finding the leader', () =>
-    withStaleBroker('b1', 0, async (client) => {
-      expect((await client.admin.offsets('t', 'end')).map(({ offset }) => offset)).to.deep.equal([0])
-    }))
+  for (const offlineMs of [0, 7_500]) {
+    it(`does not keep an offset lookup from finding a leader that returns after ${offlineMs} ms`, () =>
+      withStaleBroker('b1', offlineMs, async (client) => {
+        expect((await client.admin.offsets('t', 'end')).map(({ offset }) => offset)).to.deep.equal([0])
+      }))
+  }
 
   it('does not delay a client that prefers a healthy broker', () => withStaleBroker('b2', 3_300, expectWrite))
 })

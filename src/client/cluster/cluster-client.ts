@@ -2,7 +2,8 @@
 //
 // - Any broker or controller can be a bootstrap node. A controller returns the list of brokers.
 // - Only one refresh runs at a time. If a node has not responded after 50 ms, the refresh also queries a second node.
-// - Every eighth refresh also queries another broker, in case the preferred one has stale metadata.
+// - Every eighth refresh also queries another broker, in case the preferred one has stale metadata. Every refresh
+//   does so while the responses are known to be stale.
 // - A new topic is looked up separately from the known topics, which may have thousands of partitions.
 // - A leader hint in an error response is applied immediately.
 
@@ -54,6 +55,9 @@ export class ClusterClient {
   #lookup: Promise<void> | undefined
   #refreshedMs: number
   #refreshCount = 0
+  #crossCheckCount = 0
+  /** True if the latest response to a refresh was older than the view. */
+  #isSourceStale = false
 
   constructor(ports: ClientPorts, bootstrap: readonly string[], timeoutMs: number) {
     this.ports = ports
@@ -179,8 +183,8 @@ export class ClusterClient {
 
   /** Starts a metadata refresh, or joins the one in progress. Rejects if no node responds. */
   refresh(): Promise<void> {
-    if (this.#round === undefined && ++this.#refreshCount % REFRESHES_PER_CROSS_CHECK === 0) {
-      this.#crossCheck(this.#refreshCount / REFRESHES_PER_CROSS_CHECK).catch(noop)
+    if (this.#round === undefined && (this.#isSourceStale || ++this.#refreshCount % REFRESHES_PER_CROSS_CHECK === 0)) {
+      this.#crossCheck(++this.#crossCheckCount).catch(noop)
     }
     this.#round ??= this.#refresh(() => [...this.#topics]).finally(() => {
       this.#round = undefined
@@ -442,6 +446,7 @@ export class ClusterClient {
     if (response !== undefined) {
       const changed = this.#view.update(response)
       if (changed === undefined) throw this.#wrongClusterError(address, response.clusterId)
+      this.#isSourceStale = response.metadataOffset < this.#view.metadataOffset
       this.#notify(changed)
       return undefined
     }

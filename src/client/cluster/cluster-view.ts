@@ -39,6 +39,11 @@ export class ClusterView {
     return this.#clusterId
   }
 
+  /** The highest metadata offset of any response. */
+  get metadataOffset(): number {
+    return this.#brokersOffset
+  }
+
   /** Returns true if `clusterId` matches the cluster of this view. The first call determines the expected id. */
   matchesCluster(clusterId: string): boolean {
     if (this.#clusterId === '') this.#clusterId = clusterId
