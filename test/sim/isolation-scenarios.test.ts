@@ -309,6 +309,34 @@ describe('brokers that cannot reach each other', () => {
       DEFAULT_LAG_MS
     ))
 
+  // Swarm seed 880686: a disk hung just as the ISR recovered, and the outage went unreported for the next 3 s.
+  it('reports a stall sooner if it directly follows an outage', () =>
+    scenario(
+      59,
+      3,
+      async (fixture) => {
+        const { cluster, leader, weir, world } = fixture
+        const follower = cluster.node(otherBrokers(fixture, leader().name)[0]!)
+        const problemsDuringStall = async () => {
+          follower.disk.stall(2_000)
+          await weir.producer({ acks: 1 }).send({ topic: 't', value: 'uncommitted' })
+          await world.sleep(1_000)
+          const { problems } = await weir.admin.describeHealth()
+          await world.sleep(2_000)
+          return problems.map(({ code }) => code)
+        }
+        await weir.producer().send({ topic: 't', value: 'before' })
+        follower.kill()
+        await weir.producer({ acks: 1 }).send({ topic: 't', value: 'committed after the outage' })
+        await world.sleep(5_000)
+        follower.start()
+        await expectFullIsr(fixture)
+        expect(await problemsDuringStall()).to.include('partitions-stalled')
+        expect(await problemsDuringStall()).to.deep.equal([])
+      },
+      DEFAULT_LAG_MS
+    ))
+
   it('keeps the leader and the ISR during a 500 ms cut', () =>
     scenario(
       55,

@@ -56,7 +56,7 @@ export class ClusterClient {
   #refreshedMs: number
   #refreshCount = 0
   #crossCheckCount = 0
-  /** True if the latest response to a refresh was older than the view. */
+  /** True if the latest metadata response, not counting cross-checks, was older than the view. */
   #isSourceStale = false
 
   constructor(ports: ClientPorts, bootstrap: readonly string[], timeoutMs: number) {
@@ -129,7 +129,7 @@ export class ClusterClient {
 
   /**
    * Updates the cached leader from the broker that a conflicting hint named or from the active controller, trying them
-   * in turn. The response also resolves the topic's other conflicts, so that a silent broker causes only one delay.
+   * in turn. The response also resolves the topic's other conflicts, so that the delays do not add up.
    */
   async resolveConflictingHint(topic: string, partition: number, deadlineMs: number): Promise<void> {
     this.#suspectLeader(topic, partition)
