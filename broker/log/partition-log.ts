@@ -703,11 +703,14 @@ export class PartitionLog {
     return found === undefined ? undefined : { ...found, leaderEpoch: this.#epochs.epochAt(found.offset) }
   }
 
-  /** Finds the first record that has the largest timestamp, ignoring records before the log start offset. */
+  /**
+   * Finds the first record that has the largest timestamp, ignoring records before the log start offset. As in Kafka,
+   * this is the first record if no record has a timestamp.
+   */
   async offsetOfMaxTimestamp(): ReturnType<PartitionLog['offsetForTimestamp']> {
-    const find = (timestamp: number) => (timestamp < 0 ? undefined : this.offsetForTimestamp(timestamp))
+    const found = await this.offsetForTimestamp(largestTimestampOf(this.#segments.all))
     // The largest timestamp of a segment may belong to a deleted record.
-    return (await find(largestTimestampOf(this.#segments.all))) ?? find(await this.#reader.largestTimestampSinceStart())
+    return found ?? this.offsetForTimestamp(await this.#reader.largestTimestampSinceStart())
   }
 
   // ---- corruption -----------------------------------------------------------------------------------------

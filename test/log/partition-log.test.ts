@@ -265,6 +265,19 @@ describe('partition log, read', () => {
     }
     expect(found).to.deep.equal([0, 1, 4, 4, 4, 5, 7, 7, 8, undefined])
   })
+
+  it('returns the first remaining record for the largest timestamp if no record has a timestamp', async () => {
+    const log = await (await createLogFixture()).open({}, { segmentBytes: 2 * BATCH_BYTES })
+    append(log, { timestamp: -1 }, 1)
+    expect(await log.offsetOfMaxTimestamp()).to.deep.equal({ offset: 0, timestamp: -1, leaderEpoch: 1 })
+    for (const timestamp of [-1, 100, -1, -1]) append(log, { timestamp }, 1)
+    const found = []
+    for (let start = 0; start <= log.logEndOffset; start++) {
+      log.deleteRecordsBefore(start)
+      found.push((await log.offsetOfMaxTimestamp())?.offset)
+    }
+    expect(found).to.deep.equal([2, 2, 2, 3, 4, undefined])
+  })
 })
 
 describe('partition log, idempotence', () => {
