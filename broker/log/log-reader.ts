@@ -1,7 +1,7 @@
 // Reads batches from the tail cache or the segments of a partition log, and looks up records by timestamp.
 
 import { DiskError, type Logger, type Timers } from '../../src/ports.ts'
-import { baseOffset, batchBytes, maxTimestamp } from '../../src/records/batch.ts'
+import { baseOffset, batchBytes, maxTimestamp, recordCount } from '../../src/records/batch.ts'
 import { walkRecordsIn } from '../../src/records/record.ts'
 import { CorruptRangeError, type KnownEpochs } from './segment/corruption.ts'
 import type { TimestampOffset } from './segment/index-file.ts'
@@ -101,6 +101,7 @@ export class LogReader {
       if (segment.largestTimestamp < timestamp || segment.nextOffset <= this.#log.logStartOffset) continue
       const found = await this.#findTimestamp(segment, timestamp)
       if (found !== undefined) return found
+      if (this.#wasReplaced(segment, segment.nextOffset - 1)) return this.offsetForTimestamp(timestamp)
     }
     return undefined
   }
@@ -149,7 +150,7 @@ export class LogReader {
 }
 
 export function largestTimestampOf(segments: readonly Segment[]): number {
-  return segments.reduce((max, { largestTimestamp }) => Math.max(max, largestTimestamp), -1)
+  return segments.reduce((max, segment) => Math.max(max, segment.largestRetainedTimestamp), -1)
 }
 
 /**
@@ -159,6 +160,7 @@ export function largestTimestampOf(segments: readonly Segment[]): number {
 function largestTimestampIn(bytes: Uint8Array, fromOffset: number): number {
   let largest = -1
   for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
+    if (recordCount(bytes, at) === 0) continue
     if (baseOffset(bytes, at) >= fromOffset) largest = Math.max(largest, maxTimestamp(bytes, at))
     else {
       for (const { offset, timestamp } of walkRecordsIn(bytes.subarray(at, at + batchBytes(bytes, at)))) {

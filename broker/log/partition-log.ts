@@ -708,6 +708,7 @@ export class PartitionLog {
    * this is the first record if no record has a timestamp.
    */
   async offsetOfMaxTimestamp(): ReturnType<PartitionLog['offsetForTimestamp']> {
+    if (this.logStartOffset >= this.logEndOffset) return undefined
     const found = await this.offsetForTimestamp(largestTimestampOf(this.#segments.all))
     // The largest timestamp of a segment may belong to a deleted record.
     return found ?? this.offsetForTimestamp(await this.#reader.largestTimestampSinceStart())

@@ -196,6 +196,11 @@ export class Segment {
     return largestTimestamp < 0 ? emptiedTimestamp : largestTimestamp
   }
 
+  /** The largest timestamp of the records that compaction has kept, or -1 if there is none. */
+  get largestRetainedTimestamp(): number {
+    return this.#content.largestTimestamp
+  }
+
   /** The last offset of the first batch that has the largest timestamp, or the base offset if there is no timestamp. */
   get offsetOfLargestTimestamp(): number {
     return this.#content.offsetOfLargestTimestamp
