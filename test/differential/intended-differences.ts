@@ -390,8 +390,9 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
-    here: 'ListOffsets for the largest timestamp ignores records that DeleteRecords has removed',
-    kafka: 'Can return the offset of a deleted record until its segment is deleted',
+    here: 'ListOffsets for the largest timestamp ignores records that DeleteRecords or compaction has removed',
+    kafka:
+      'Can return the offset of a deleted record until its segment is deleted, or -1 if compaction emptied its batch',
     why: 'A consumer that seeks to that offset gets `OFFSET_OUT_OF_RANGE`',
     cost: 'None: clients return the result unchanged, and Kafka also returns -1 for an empty partition',
     allows: (one) =>
