@@ -68,6 +68,7 @@ export class PendingOffsets {
   }
 }
 
+/** Avoids JSON, because escaping a huge name from a request would block the event loop. */
 function keyOf({ group, partition, topic }: Pick<OffsetRecord, 'group' | 'topic' | 'partition'>): string {
-  return JSON.stringify([group, topic, partition])
+  return `${partition}:${group.length}:${group}${topic}`
 }

@@ -64,6 +64,7 @@ export class StreamMemberRegistry {
   }
 }
 
+/** Avoids JSON, because escaping a huge name from a request would block the event loop. */
 function keyOf(groupId: string, memberId: string): string {
-  return JSON.stringify([groupId, memberId])
+  return `${groupId.length}:${groupId}${memberId}`
 }
