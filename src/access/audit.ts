@@ -144,7 +144,9 @@ function truncate(text: string): string {
 /** Returns a copy of `value` without empty fields and without byte fields, which may contain secrets. */
 function loggable(value: unknown): unknown {
   if (value instanceof Uint8Array || value === '' || value === null || value === false) return undefined
+  // Escaping a huge string for JSON would block the event loop.
+  if (typeof value === 'string') return truncate(value)
   if (typeof value !== 'object') return value
   if (Array.isArray(value)) return value.length === 0 ? undefined : value.slice(0, LIST_ITEMS_MAX).map(loggable)
-  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, loggable(field)]))
+  return Object.fromEntries(Object.entries(value).map(([name, field]) => [truncate(name), loggable(field)]))
 }
