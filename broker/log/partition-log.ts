@@ -700,7 +700,10 @@ export class PartitionLog {
     | undefined
   > {
     const found = await this.#reader.offsetForTimestamp(timestamp)
-    return found === undefined ? undefined : { ...found, leaderEpoch: this.#epochs.epochAt(found.offset) }
+    if (found === undefined) return undefined
+    // The record may have been deleted during the search.
+    if (found.offset < this.logStartOffset) return this.offsetForTimestamp(timestamp)
+    return { ...found, leaderEpoch: this.#epochs.epochAt(found.offset) }
   }
 
   /**
@@ -708,10 +711,13 @@ export class PartitionLog {
    * this is the first record if no record has a timestamp.
    */
   async offsetOfMaxTimestamp(): ReturnType<PartitionLog['offsetForTimestamp']> {
-    if (this.logStartOffset >= this.logEndOffset) return undefined
-    const found = await this.offsetForTimestamp(largestTimestampOf(this.#segments.all))
+    const start = this.logStartOffset
+    if (start >= this.logEndOffset) return undefined
     // The largest timestamp of a segment may belong to a deleted record.
-    return found ?? this.offsetForTimestamp(await this.#reader.largestTimestampSinceStart())
+    const found =
+      (await this.offsetForTimestamp(largestTimestampOf(this.#segments.all))) ??
+      (await this.offsetForTimestamp(await this.#reader.largestTimestampSinceStart()))
+    return found === undefined && this.logStartOffset > start ? this.offsetOfMaxTimestamp() : found
   }
 
   // ---- corruption -----------------------------------------------------------------------------------------

@@ -1,4 +1,4 @@
-// Tests how lookups by timestamp interact with compaction and concurrent appends.
+// Tests how lookups by timestamp interact with compaction, concurrent appends and concurrent trims.
 
 import { expect } from 'chai'
 
@@ -49,6 +49,21 @@ describe('timestamp lookup', () => {
       return this.offsetForTimestamp(...args)
     }
     expect(await log.offsetForTimestamp(50).finally(restore)).to.include({ offset: 1, timestamp: 100 })
+  })
+
+  it('returns a remaining record if its first match is deleted during the lookup', async () => {
+    for (let delay = 0; delay < 70; delay++) {
+      const log = await (await createLogFixture()).open()
+      for (const [epoch, timestamp] of [900, 500, 20].entries()) log.append(batch(0, { timestamp }), epoch)
+      log.deleteRecordsBefore(1)
+      const lookup = log.offsetOfMaxTimestamp()
+      for (let microtask = 0; microtask < delay; microtask++) await Promise.resolve()
+      log.deleteRecordsBefore(2)
+      expect(await lookup, `after ${delay} microtasks`).to.be.deep.oneOf([
+        { offset: 1, timestamp: 500, leaderEpoch: 1 },
+        { offset: 2, timestamp: 20, leaderEpoch: 2 }
+      ])
+    }
   })
 
   it('does not mistake the first record for the largest timestamp if it is appended during the lookup', async () => {
