@@ -11,7 +11,7 @@ import type { Clock, LogFields, Logger } from '../ports.ts'
 const LINES_MAX = 100
 const PERIOD_MS = 10_000
 const TEXT_CHARS_MAX = 500
-/** Lists are cut to this length before serialization. More items would not fit in `TEXT_CHARS_MAX` anyway. */
+/** Lists and objects are cut to this many items before serialization. More would not fit in `TEXT_CHARS_MAX`. */
 export const LIST_ITEMS_MAX = TEXT_CHARS_MAX / 2
 const USER_CHARS_MAX = 250
 
@@ -148,5 +148,6 @@ function loggable(value: unknown): unknown {
   if (typeof value === 'string') return truncate(value)
   if (typeof value !== 'object') return value
   if (Array.isArray(value)) return value.length === 0 ? undefined : value.slice(0, LIST_ITEMS_MAX).map(loggable)
-  return Object.fromEntries(Object.entries(value).map(([name, field]) => [truncate(name), loggable(field)]))
+  const fields = Object.entries(value).map(([name, field]) => [truncate(name), loggable(field)] as const)
+  return Object.fromEntries(fields.filter(([, field]) => field !== undefined).slice(0, LIST_ITEMS_MAX))
 }

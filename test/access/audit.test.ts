@@ -87,6 +87,12 @@ describe('the audit log', () => {
     expect(linesOf('changed')[0]!['request']).to.have.length(501)
   })
 
+  it('logs a long key although a later key with the same prefix has an empty value', () => {
+    const prefix = 'k'.repeat(500)
+    audit.record(alice, { ...change, request: { [`${prefix}a`]: 'x', [`${prefix}b`]: '' } })
+    expect(linesOf('changed')[0]!['request']).to.match(/^\{"k{498}…$/)
+  })
+
   it('processes a huge rejected request over several event loop iterations and counts every item', async () => {
     const controller = { latestImage: EMPTY_IMAGE, leadership: { leaderId: 1 }, commandsWithoutEffect: 0 }
     let recorded = 0
