@@ -1,6 +1,7 @@
 // Exports consumer lag metrics for the groups that this broker coordinates.
 
 import { NODE } from '../../src/base/principal.ts'
+import { StringMap } from '../../src/base/string-map.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../../src/error-boundary.ts'
 import type { Clock, Metrics, Timer } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
@@ -85,12 +86,12 @@ export class GroupLagMetrics {
       principal: NODE,
       timeoutMs: CALL_TIMEOUT_MS
     })
-    const lags = new Map<string, GroupTopicLag>()
+    const lags = new StringMap<GroupTopicLag>()
     const nowMs = clock.wallMs()
     for (const [index, { group, topic }] of committed.entries()) {
       const lag = found[index]!
       if (!('status' in lag) || lag.status?.code !== 0) continue
-      const name = JSON.stringify([group, topic])
+      const name = `${topic}:${group}`
       const before = lags.get(name)
       const ageMs = lag.timestamp < 0 ? 0 : Math.max(nowMs - lag.timestamp, 0)
       lags.set(name, {

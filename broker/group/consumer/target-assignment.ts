@@ -72,7 +72,7 @@ export function subscriptionHash(state: ConsumerState, image: MetadataImage, per
     const topic = topicByName(image, name)!
     add(`${topic.id}:${topic.partitions.length};`)
   }
-  const permitted = new Map<string, readonly string[]>()
+  const permitted = new StringMap<readonly string[]>()
   for (const { metadata } of state.members.values()) {
     if (metadata.regexSubscriber === undefined) continue
     permitted.set(`${subscriberKey(metadata)}${metadata.subscribedTopicRegex}`, permissions.topicsOf(state, metadata))

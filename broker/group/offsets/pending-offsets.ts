@@ -1,6 +1,7 @@
 // Offsets committed in transactions that are still open. They take effect at the commit marker, unless a later offset
 // for the same group and partition has taken effect in the meantime.
 
+import { getOrCreate } from '../../../src/base/maps.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import type { GroupRecord } from '../group-records.ts'
 
@@ -11,64 +12,70 @@ interface PendingOffset {
   readonly offset: number
 }
 
+type OffsetsByProducer = Map<number, PendingOffset>
+
 export class PendingOffsets {
-  /** The pending offsets, keyed by group and partition, then by producer id. */
-  readonly #byPartition = new StringMap<Map<number, PendingOffset>>()
-  readonly #producers = new Map<number, StringMap<true>>()
+  /**
+   * The pending offsets by group, topic, partition and producer id. With a combined key, a request would copy and hash
+   * a long group id once per partition.
+   */
+  readonly #byGroup = new StringMap<Map<string, Map<number, OffsetsByProducer>>>()
+  readonly #byProducer = new Map<number, Set<PendingOffset>>()
 
   /** Returns the offsets of `group` for this partition that are pending in open transactions. */
   get(group: string, topic: string, partition: number): readonly OffsetRecord[] {
-    if (this.#byPartition.size === 0) return []
-    return Array.from(this.#byPartition.get(keyOf({ group, topic, partition }))?.values() ?? [], ({ record }) => record)
+    const producers = this.#find(group, topic, partition)
+    return producers === undefined ? [] : Array.from(producers.values(), ({ record }) => record)
   }
 
   /** The pending offsets of all open transactions. */
   get all(): readonly OffsetRecord[] {
-    return [...this.#byPartition.values()].flatMap((byProducer) =>
-      Array.from(byProducer.values(), ({ record }) => record)
-    )
+    return [...this.#byProducer.values()].flatMap((offsets) => Array.from(offsets, ({ record }) => record))
   }
 
   add(producerId: number, record: OffsetRecord, offset: number): void {
-    const key = keyOf(record)
-    const byProducer = this.#byPartition.get(key) ?? new Map<number, PendingOffset>()
-    this.#byPartition.set(key, byProducer.set(producerId, { record, offset }))
-    const keys = this.#producers.get(producerId) ?? new StringMap<true>()
-    this.#producers.set(producerId, keys.set(key, true))
+    const topics = getOrCreate(this.#byGroup, record.group, () => new Map())
+    const partitions = getOrCreate(topics, record.topic, () => new Map())
+    const producers = getOrCreate(partitions, record.partition, () => new Map())
+    const offsets = getOrCreate(this.#byProducer, producerId, () => new Set())
+    const previous = producers.get(producerId)
+    if (previous !== undefined) offsets.delete(previous)
+    const pending = { record, offset }
+    producers.set(producerId, pending)
+    offsets.add(pending)
   }
 
   /**
    * Discards the pending offsets that `record` supersedes: those for the same partition that are earlier in the log.
    */
   replace(record: OffsetRecord, offset: number): void {
-    if (this.#byPartition.size === 0) return
-    const key = keyOf(record)
-    for (const [producerId, pending] of this.#byPartition.get(key) ?? []) {
-      if (pending.offset < offset) this.#remove(producerId, key)
+    for (const [producerId, pending] of this.#find(record.group, record.topic, record.partition) ?? []) {
+      if (pending.offset < offset) this.#remove(producerId, pending)
     }
   }
 
   /** Removes the pending offsets of a producer's transaction and returns them in log order. */
   end(producerId: number): readonly PendingOffset[] {
-    const ended = [...(this.#producers.get(producerId)?.keys() ?? [])].map((key) => {
-      const pending = this.#byPartition.get(key)!.get(producerId)!
-      this.#remove(producerId, key)
-      return pending
-    })
+    const ended = [...(this.#byProducer.get(producerId) ?? [])]
+    for (const pending of ended) this.#remove(producerId, pending)
     return ended.sort((a, b) => a.offset - b.offset)
   }
 
-  #remove(producerId: number, key: string): void {
-    const byProducer = this.#byPartition.get(key)
-    const keys = this.#producers.get(producerId)
-    byProducer?.delete(producerId)
-    if (byProducer?.size === 0) this.#byPartition.delete(key)
-    keys?.delete(key)
-    if (keys?.size === 0) this.#producers.delete(producerId)
+  #find(group: string, topic: string, partition: number): OffsetsByProducer | undefined {
+    return this.#byGroup.get(group)?.get(topic)?.get(partition)
   }
-}
 
-/** Avoids JSON, because escaping a huge name from a request would block the event loop. */
-function keyOf({ group, partition, topic }: Pick<OffsetRecord, 'group' | 'topic' | 'partition'>): string {
-  return `${partition}:${group.length}:${group}${topic}`
+  #remove(producerId: number, pending: PendingOffset): void {
+    const { group, partition, topic } = pending.record
+    const topics = this.#byGroup.get(group)!
+    const partitions = topics.get(topic)!
+    const producers = partitions.get(partition)!
+    producers.delete(producerId)
+    if (producers.size === 0) partitions.delete(partition)
+    if (partitions.size === 0) topics.delete(topic)
+    if (topics.size === 0) this.#byGroup.delete(group)
+    const offsets = this.#byProducer.get(producerId)!
+    offsets.delete(pending)
+    if (offsets.size === 0) this.#byProducer.delete(producerId)
+  }
 }

@@ -2,6 +2,7 @@
 
 import { err, errFrom, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
+import { StringMap } from '../../../src/base/string-map.ts'
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { Random } from '../../../src/ports.ts'
 import type { PartitionCommitResult } from '../requests.ts'
@@ -19,7 +20,7 @@ export interface StreamMemberRegistryDependencies extends StreamMemberDependenci
 export class StreamMemberRegistry {
   readonly #deps: StreamMemberRegistryDependencies
   /** The connected members, keyed by group id and member id. */
-  readonly #members = new Map<string, StreamMember>()
+  readonly #members = new StringMap<StreamMember>()
 
   constructor(deps: StreamMemberRegistryDependencies) {
     this.#deps = deps

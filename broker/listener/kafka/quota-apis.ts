@@ -50,7 +50,7 @@ export function quotaHandlers({ calls, random }: AdminDependencies): readonly Ap
       // As in Kafka, if an entity appears more than once, its first entry is applied but the response reports an error.
       const keys = entries.map(({ entity }) =>
         entity
-          .map((part) => JSON.stringify(part))
+          .map(({ entityName: name, entityType: type }) => `${type.length}:${type}${name?.length ?? -1}:${name ?? ''}`)
           .sort()
           .join()
       )
