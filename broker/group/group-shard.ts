@@ -98,6 +98,7 @@ export class GroupShard implements Shard<GroupRecord> {
     this.groups.start()
     this.shares.start()
     for (const id of this.#offsets.groups) this.groups.getOrCreate(id)
+    for (const { group } of this.#pending.all) this.groups.getOrCreate(group)
     this.#addMissingTopicIds()
     this.#deleteOffsetsOfDeletedTopics()
     this.#scheduleExpiry()

@@ -233,6 +233,15 @@ describe('stored offsets', () => {
     }
   })
 
+  it('can be deleted with their group after a reload, even if all of them are pending', async () => {
+    const coordinator = new Coordinator()
+    await coordinator.commit(5, { inTransaction: true })
+    coordinator.load()
+    expect(await coordinator.shard.delete('g')).to.equal(undefined)
+    coordinator.endTransaction(true)
+    expect(await coordinator.fetch()).to.equal(-1)
+  })
+
   it('are unstable during a transaction even when all of them are fetched', async () => {
     const coordinator = new Coordinator()
     await coordinator.commit(5)

@@ -26,7 +26,7 @@ const RESET_ID_BYTES_MAX = 8 * 1024 * 1024
 /** The other kinds of groups in the shard, with which share groups have the ids and the limit in common. */
 export interface OtherGroups {
   has(groupId: string): boolean
-  /** After a failover, a group that has only pending offsets does not exist until their transaction commits. */
+  /** A deleted group has pending offsets if a transaction added them while the deletion was being replicated. */
   hasPendingOffsets(groupId: string): boolean
   checkLimit(): Fault | undefined
 }
