@@ -3,7 +3,6 @@
 import type { Access } from '../../src/access/authorizer.ts'
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
-import { StringMap } from '../../src/base/string-map.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -66,7 +65,6 @@ export class GroupShard implements Shard<GroupRecord> {
     this.groups = new GroupRegistry(context, settings, compile, access, checkLimit, (id) => this.shares.has(id))
     this.shares = new ShareGroups(context, settings, {
       has: (id) => this.groups.get(id) !== undefined,
-      hasPendingOffsets: (id) => this.#pending.all.some(({ group }) => group === id),
       checkLimit
     })
   }
@@ -168,7 +166,6 @@ export class GroupShard implements Shard<GroupRecord> {
   #expire(): void {
     this.#deleteOffsetsOfDeletedTopics()
     const nowMs = this.#context.clock.wallMs()
-    const groupsInTransactions = new StringMap(this.#pending.all.map(({ group }) => [group, true]))
     for (const group of [...this.groups.all]) {
       const offsets = this.#offsets.of(group.id)
       const expired = expiredOffsets(group, offsets, { nowMs, retentionMs: this.#settings.offsetsRetentionMs }).filter(
@@ -177,10 +174,7 @@ export class GroupShard implements Shard<GroupRecord> {
       // Keep the group if a pending member is about to join it.
       const awaitsMember = group instanceof ClassicGroup && group.members.pendingCount > 0
       const isExpired =
-        group.state === 'Empty' &&
-        !awaitsMember &&
-        expired.length === offsets.length &&
-        !groupsInTransactions.has(group.id)
+        group.state === 'Empty' && !awaitsMember && expired.length === offsets.length && !this.#pending.has(group.id)
       this.#writeInBatches([
         ...expired.map((one) => offsetTombstone(group.id, one)),
         ...(isExpired ? group.tombstones() : [])
@@ -389,6 +383,8 @@ export class GroupShard implements Shard<GroupRecord> {
     if (!written.ok) return written.fault
     // A member may have joined while the tombstones were being replicated.
     if (group.state === 'Empty') this.groups.remove(group)
+    // As in Kafka, an offset that was committed after the tombstones creates a new group.
+    if (this.#offsets.has(groupId) || this.#pending.has(groupId)) this.groups.getOrCreate(groupId)
     return undefined
   }
 }

@@ -242,6 +242,17 @@ describe('stored offsets', () => {
     expect(await coordinator.fetch()).to.equal(-1)
   })
 
+  it('create a new group if they are committed while its deletion is being replicated', async () => {
+    for (const inTransaction of [false, true]) {
+      const coordinator = new Coordinator()
+      await coordinator.commit(5)
+      await Promise.all([coordinator.shard.delete('g'), coordinator.commit(6, { inTransaction })])
+      expect(coordinator.shard.groups.get('g')?.state).to.equal('Empty')
+      coordinator.endTransaction(true)
+      expect(await coordinator.fetch()).to.equal(6)
+    }
+  })
+
   it('are unstable during a transaction even when all of them are fetched', async () => {
     const coordinator = new Coordinator()
     await coordinator.commit(5)

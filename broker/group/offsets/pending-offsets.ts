@@ -22,6 +22,10 @@ export class PendingOffsets {
   readonly #byGroup = new StringMap<Map<string, Map<number, OffsetsByProducer>>>()
   readonly #byProducer = new Map<number, Set<PendingOffset>>()
 
+  has(group: string): boolean {
+    return this.#byGroup.has(group)
+  }
+
   /** Returns the offsets of `group` for this partition that are pending in open transactions. */
   get(group: string, topic: string, partition: number): readonly OffsetRecord[] {
     const producers = this.#find(group, topic, partition)

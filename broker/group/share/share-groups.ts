@@ -26,8 +26,6 @@ const RESET_ID_BYTES_MAX = 8 * 1024 * 1024
 /** The other kinds of groups in the shard, with which share groups have the ids and the limit in common. */
 export interface OtherGroups {
   has(groupId: string): boolean
-  /** A deleted group has pending offsets if a transaction added them while the deletion was being replicated. */
-  hasPendingOffsets(groupId: string): boolean
   checkLimit(): Fault | undefined
 }
 
@@ -62,7 +60,6 @@ export class ShareGroups {
   /** A new group is added to the shard when its first record is written. */
   #findOrPrepare(groupId: string): Result<ShareGroup> {
     if (this.#groups.has(groupId) || this.#others.has(groupId)) return this.find(groupId)
-    if (this.#others.hasPendingOffsets(groupId)) return errFrom(notShareGroup(groupId))
     const error = checkShareGroupsEnabled(this.#context.image()) ?? this.#others.checkLimit()
     return error === undefined ? ok(new ShareGroup(this.#context, this.#settings, groupId)) : errFrom(error)
   }
