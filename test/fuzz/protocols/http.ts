@@ -2,6 +2,7 @@
 
 import type { Socket } from 'node:net'
 
+import { noop } from '../../../src/base/async.ts'
 import type { FuzzStep } from '../step.ts'
 import { framed } from '../corruption.ts'
 import { bytesOf, join, text, WrongLength, type FuzzField, type FuzzStruct } from '../message.ts'
@@ -43,27 +44,16 @@ export const HTTP: Protocol = {
 class HttpSession implements Session {
   readonly #endpoint: FuzzEndpoint
   #socket: Socket | undefined
+  #onReply: (reply: FuzzReply) => void = noop
 
   constructor(endpoint: FuzzEndpoint) {
     this.#endpoint = endpoint
   }
 
   async send(step: FuzzStep, request: FuzzStruct): Promise<FuzzReply> {
-    const socket = this.#socket?.writable === true ? this.#socket : dial(this.#endpoint).resume()
-    this.#socket = socket
+    const socket = this.#socket?.writable === true ? this.#socket : this.#connect()
     const reply = new Promise<FuzzReply>((resolve) => {
-      const onData = (bytes: Buffer) => {
-        const status = /HTTP\/1\.1 (\d+)/.exec(bytes.toString('latin1'))?.[1]
-        if (status !== undefined) settle(status === '200' ? 'accepted' : 'rejected')
-      }
-      const onClose = () => {
-        settle('closed')
-      }
-      const settle = (outcome: FuzzReply['outcome']) => {
-        socket.off('data', onData).off('close', onClose)
-        resolve({ outcome })
-      }
-      socket.on('data', onData).on('close', onClose)
+      this.#onReply = resolve
     })
     await deliver(
       socket,
@@ -72,6 +62,20 @@ class HttpSession implements Session {
     )
     if (step.delivery === 'last') socket.end()
     return reply
+  }
+
+  #connect(): Socket {
+    const socket = dial(this.#endpoint)
+    const settle = (outcome: FuzzReply['outcome']) => {
+      if (socket === this.#socket) this.#onReply({ outcome })
+    }
+    this.#socket = socket
+    return socket
+      .on('data', (bytes: Buffer) => {
+        const status = /HTTP\/1\.1 (\d+)/.exec(bytes.toString('latin1'))?.[1]
+        if (status !== undefined) settle(status === '200' ? 'accepted' : 'rejected')
+      })
+      .on('close', () => settle('closed'))
   }
 
   #encode({ body, headers, ...request }: FuzzStruct): Buffer {
