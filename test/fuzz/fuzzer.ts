@@ -16,7 +16,7 @@ import {
 import type { FuzzListener } from './listeners.ts'
 import type { FuzzReply } from './protocol.ts'
 import { outgoing } from './protocols/connection.ts'
-import { buildRequest } from './request-builder.ts'
+import { buildRequest, recordReply } from './request-builder.ts'
 import type { FuzzStep } from './step.ts'
 import { TargetCluster } from './target-cluster.ts'
 import { IssuedValues } from './vocabulary.ts'
@@ -193,9 +193,7 @@ export class Fuzzer {
       const result = await awaitReply(cluster, sent, IDLE_POLLS[kind], report)
       report.requests++
       report.outcomes[step.message]![result.reply?.outcome ?? 'unanswered']++
-      issued.learn(result.reply?.response)
-      if (result.reply?.outcome === 'accepted') accepted.add(step.message)
-      else if (result.reply !== undefined) accepted.delete(step.message)
+      if (result.reply !== undefined) recordReply(step, result.reply, context)
       add(result.violations, step.message)
       if (violations.some(needsNewCluster)) break
     }

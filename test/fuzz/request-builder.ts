@@ -6,6 +6,7 @@ import type { FieldChange, FuzzStep } from './step.ts'
 import { corrupt } from './corruption.ts'
 import { embeddedContent } from './embedded-content.ts'
 import { WrongLength, type FuzzField, type Sample, type FuzzStruct, type Value } from './message.ts'
+import type { FuzzReply } from './protocol.ts'
 import { samplesOf, type IssuedValues, type ConversationResources } from './vocabulary.ts'
 
 /** The maximum encoded size of a list, slightly below the default of max.request.bytes. */
@@ -24,11 +25,18 @@ export interface BuildContext {
   readonly issued: IssuedValues
   readonly elementsMax: number
   /** The messages whose latest request was accepted. If such a message belongs to a stream, that stream is open. */
-  readonly accepted: ReadonlySet<string>
+  readonly accepted: Set<string>
 }
 
 export function buildRequest(step: FuzzStep, fields: readonly FuzzField[], context: BuildContext): FuzzStruct {
   return new RequestBuilder(step, context).struct(fields, '')
+}
+
+/** Updates `context`, so that later requests can build on the reply. */
+export function recordReply({ message }: FuzzStep, { outcome, response }: FuzzReply, context: BuildContext): void {
+  context.issued.learn(response)
+  if (outcome === 'accepted') context.accepted.add(message)
+  else context.accepted.delete(message)
 }
 
 class RequestBuilder {

@@ -35,6 +35,7 @@ const PARTITIONS_MAX = 300
 const FIRST_RECORD_BYTES = 256 * 1024
 /** The first record does not fit in the cache, so every read of it allocates a buffer. */
 const BROKER_CONFIG = { 'log.tail.cache.bytes': String(FIRST_RECORD_BYTES / 2) }
+const RESET_OPTIONS = { partitions: [{ topic: 'topic' }], execute: true }
 const CALL_TIMEOUT_MS = 20_000
 /**
  * A long session timeout, because the default could fence a healthy broker on a busy machine. Event loop stalls are
@@ -88,13 +89,11 @@ export class TargetCluster {
     const tls = { ca: this.#securePath('ca'), cert: this.#securePath('clients/admin') }
     this.#weir = await connect({ bootstrap, timeoutMs: CALL_TIMEOUT_MS, ...(clientFile === undefined ? {} : { tls }) })
     await this.#restoreFixtures()
-    // The first group and the first transaction create the internal topics.
+    // The first transaction and the first queue create their internal topics.
     const producer = this.#weir.producer({ transactionalId: EXISTING_ID })
     await producer.transaction((transaction) => transaction.send({ topic: 'topic', value: 'value' }))
     await producer.close()
-    const reset = { partitions: [{ topic: 'topic' }], execute: true }
-    await this.#weir.admin.resetGroup(EXISTING_ID, 'start', reset)
-    await this.#weir.admin.resetQueue(SHARED_QUEUE, 'start', reset)
+    await this.#weir.admin.resetQueue(SHARED_QUEUE, 'start', RESET_OPTIONS)
     if (clientFile === undefined && !(await this.restore())) {
       throw new Error('the fuzzer could not register its second broker: check the samples for BrokerLink/Register')
     }
@@ -201,6 +200,7 @@ export class TargetCluster {
     const value = 'v'.repeat(FIRST_RECORD_BYTES)
     await Promise.all(TOPICS.map(({ name }) => producer.send({ topic: name, partition: 0, key: 'key', value })))
     await producer.close()
+    await admin.resetGroup(EXISTING_ID, 'start', RESET_OPTIONS)
     if (this.#cluster.clientFile === undefined) return
     if (!(await admin.listUsers()).some(({ name }) => name === USER)) await admin.setUser(USER, PASSWORD)
     const allowed = { principal: `User:${USER}`, patternType: 'PREFIXED', resourceName: 't', operation: 'ALL' } as const

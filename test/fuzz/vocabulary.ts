@@ -2,6 +2,7 @@
 // number or arbitrary text.
 
 import { MESSAGE_KINDS } from '../../controller/raft/types.ts'
+import { HISTORY_TYPES } from '../../src/base/history-kinds.ts'
 import { GROUP_KEYS, TOPIC_KEYS } from '../../src/config/keys.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../src/metadata/acl.ts'
 import { NEWEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
@@ -130,7 +131,11 @@ const STRINGS: readonly SampleRule[] = [
   [/(ConsumerGroupHeartbeat|Share\w+):memberId$|(RelayJobs|WorkerHeartbeat):.*memberId$/, ['member', 'other']],
   [/principalType$/, ['User']],
   [/principalName$/, ['admin', 'bob']],
-  [/(memberId|requestId)$/, ['']],
+  [/(memberId|requestId|backupId)$/, ['']],
+  [/ListHistory:types$/, HISTORY_TYPES],
+  [/\.where$/, ['order.total>=10', 'status="paid"']],
+  [/search:body\.cursor$/, ({ topicId }) => [`${topicId}~0:0-1,1:0-0`, `${topicId}~tail~0:1`]],
+  [/export:query\.ranges$/, ['0:0-1,1:0-0']],
   [/instanceId$/i, [null, null, 'instance']],
   [/regex$/i, [null, null, 't.*', '.*']],
   [/(ops|[Qq]uotas:.*)\.(key|unset)$/, [...QUOTA_KEYS, IP_QUOTA_KEY]],
@@ -183,6 +188,7 @@ const NUMBERS: readonly SampleRule[] = [
   [/acknowledgeTypes$/, [1, 2, 3, 0, 4]],
   [/maxWaitMs$/, [0, 10]],
   [/timeoutMs$/i, [5_000, 100]],
+  [/(ListHistory|RedriveQueue):limit$/, [100, 1]],
   [/(maxBytes|creditBytes|Limit|replicasMax)$/i, [1024 * 1024, 100]],
   [/acks$/, [-1, 1, 1, -1, 0]],
   [/(open\.replicaId|brokerId|from)$/, [2, 1]],
@@ -237,5 +243,7 @@ function issuedKey(name: string): string | undefined {
   if (/generationId|memberEpoch/.test(name)) return 'generation'
   if (name === 'number' || name === 'confirm') return 'assignment'
   if (/^(shareSessionEpoch|firstOffset|lastOffset)$/.test(name)) return name
-  return /(memberId|producerId|producerEpoch|sessionId|brokerEpoch|protocolName)$/i.exec(name)?.[0].toLowerCase()
+  return /(memberId|producerId|producerEpoch|sessionId|brokerEpoch|protocolName|backupId)$/i
+    .exec(name)?.[0]
+    .toLowerCase()
 }

@@ -43,15 +43,20 @@ function fieldsOf({ body, path, query }: ConsoleRoute): FuzzField[] {
   ]
 }
 
-/** Optional fields often exclude each other, so each route also has a version without them. */
-function requiredOf(fields: readonly FuzzField[]): FuzzField[] {
+/** Keeps the required fields and the first `count` optional fields of each struct. */
+function withOptional(fields: readonly FuzzField[], count: number): FuzzField[] {
+  const omitted = new Set(fields.filter(({ optional }) => optional === true).slice(count))
   return fields
-    .filter(({ optional }) => optional !== true)
-    .map((field) => (field.fields === undefined ? field : { ...field, fields: requiredOf(field.fields) }))
+    .filter((field) => !omitted.has(field))
+    .map((field) => (field.fields === undefined ? field : { ...field, fields: withOptional(field.fields, count) }))
 }
 
 export const CONSOLE: Protocol = {
-  messages: [...ROUTES].map(([name, route]) => ({ name, versions: [requiredOf(fieldsOf(route)), fieldsOf(route)] })),
+  // Optional fields often exclude each other, so each route has versions with none, one and all of them.
+  messages: [...ROUTES].map(([name, route]) => ({
+    name,
+    versions: [0, 1, Infinity].map((count) => withOptional(fieldsOf(route), count))
+  })),
   openings: [],
   elementsMax: 1_000,
   connect: (endpoint) => new ConsoleSession(endpoint)

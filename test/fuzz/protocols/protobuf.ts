@@ -93,7 +93,8 @@ function rpcOf(method: protobuf.Method): Rpc {
 /** Decodes a response. Converts any protobufjs error into a RangeError, which the fuzzer reports as a finding. */
 function decodeResponse(type: protobuf.Type, bytes: Buffer): unknown {
   try {
-    return type.toObject(type.decode(bytes), { longs: Number })
+    // Protobuf omits zero values, but later requests need them: a new producer's epoch is 0.
+    return type.toObject(type.decode(bytes), { longs: Number, defaults: true })
   } catch (error) {
     throw new RangeError(String(error), { cause: error })
   }
