@@ -73,7 +73,8 @@ function batch({ bytes, count, corruptions, issued, random }: EmbeddedContentOpt
       : {
           producerId,
           producerEpoch: Number(issued.get('producerEpoch') ?? 0),
-          baseSequence: 0,
+          // Sequence 0 repeats the producer's first batch.
+          baseSequence: random.below(4) > 0 ? Number(issued.get('baseSequence') ?? 0) : 0,
           transactional: random.below(4) > 0
         }
   const headers = random.below(2) === 0 ? [] : [{ key: 'header', value: null }]

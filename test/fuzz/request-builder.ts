@@ -24,7 +24,7 @@ export interface BuildContext {
   readonly subject: ConversationResources
   readonly issued: IssuedValues
   readonly elementsMax: number
-  /** The messages whose latest request was accepted. If such a message belongs to a stream, that stream is open. */
+  /** The messages that have been accepted, and whose stream the node has not closed since. */
   readonly accepted: Set<string>
 }
 
@@ -34,9 +34,17 @@ export function buildRequest(step: FuzzStep, fields: readonly FuzzField[], conte
 
 /** Updates `context`, so that later requests can build on the reply. */
 export function recordReply({ message }: FuzzStep, { outcome, response }: FuzzReply, context: BuildContext): void {
-  context.issued.learn(response)
-  if (outcome === 'accepted') context.accepted.add(message)
-  else context.accepted.delete(message)
+  const { accepted, issued } = context
+  const producer = () => `${issued.get('producerId')}:${issued.get('producerEpoch')}`
+  const previousProducer = producer()
+  issued.learn(response)
+  if (producer() !== previousProducer) issued.learn({ baseSequence: 0 })
+  if (outcome === 'closed') accepted.delete(message)
+  if (outcome !== 'accepted') return
+  accepted.add(message)
+  const sequence = issued.get('baseSequence')
+  // This assumes one new record, as in an unmodified request. Otherwise, the next batch is out of order.
+  if (typeof sequence === 'number' && /Produce(Stream)?$/.test(message)) issued.learn({ baseSequence: sequence + 1 })
 }
 
 class RequestBuilder {

@@ -8,6 +8,7 @@ import { createSecureContext, type SecureContext } from 'node:tls'
 import { pathToFileURL } from 'node:url'
 
 import { parseAddress } from '../../src/base/address.ts'
+import { ErrorCode, WeirError } from '../../src/base/error-code.ts'
 import { getOrCreate } from '../../src/base/maps.ts'
 import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../src/client/index.ts'
@@ -89,11 +90,10 @@ export class TargetCluster {
     const tls = { ca: this.#securePath('ca'), cert: this.#securePath('clients/admin') }
     this.#weir = await connect({ bootstrap, timeoutMs: CALL_TIMEOUT_MS, ...(clientFile === undefined ? {} : { tls }) })
     await this.#restoreFixtures()
-    // The first transaction and the first queue create their internal topics.
+    // The first transaction creates the transaction state topic.
     const producer = this.#weir.producer({ transactionalId: EXISTING_ID })
     await producer.transaction((transaction) => transaction.send({ topic: 'topic', value: 'value' }))
     await producer.close()
-    await this.#weir.admin.resetQueue(SHARED_QUEUE, 'start', RESET_OPTIONS)
     if (clientFile === undefined && !(await this.restore())) {
       throw new Error('the fuzzer could not register its second broker: check the samples for BrokerLink/Register')
     }
@@ -201,6 +201,10 @@ export class TargetCluster {
     await Promise.all(TOPICS.map(({ name }) => producer.send({ topic: name, partition: 0, key: 'key', value })))
     await producer.close()
     await admin.resetGroup(EXISTING_ID, 'start', RESET_OPTIONS)
+    await admin.resetQueue(SHARED_QUEUE, 'start', RESET_OPTIONS).catch((error: unknown) => {
+      // The session of an earlier conversation's worker may not have expired yet.
+      if (!(error instanceof WeirError) || error.code !== ErrorCode.NON_EMPTY_GROUP) throw error
+    })
     if (this.#cluster.clientFile === undefined) return
     if (!(await admin.listUsers()).some(({ name }) => name === USER)) await admin.setUser(USER, PASSWORD)
     const allowed = { principal: `User:${USER}`, patternType: 'PREFIXED', resourceName: 't', operation: 'ALL' } as const

@@ -131,8 +131,10 @@ const STRINGS: readonly SampleRule[] = [
   [/(ConsumerGroupHeartbeat|Share\w+):memberId$|(RelayJobs|WorkerHeartbeat):.*memberId$/, ['member', 'other']],
   [/principalType$/, ['User']],
   [/principalName$/, ['admin', 'bob']],
-  [/(memberId|requestId|backupId)$/, ['']],
-  [/ListHistory:types$/, HISTORY_TYPES],
+  [/(memberId|requestId)$/, ['']],
+  [/backupId$/, ['', 'unknown']],
+  [/query\.sort$/, ['', '-lag']],
+  [/ListHistory:types$/, ['topic-created', ...HISTORY_TYPES]],
   [/\.where$/, ['order.total>=10', 'status="paid"']],
   [/search:body\.cursor$/, ({ topicId }) => [`${topicId}~0:0-1,1:0-0`, `${topicId}~tail~0:1`]],
   [/export:query\.ranges$/, ['0:0-1,1:0-0']],
@@ -228,7 +230,9 @@ export class IssuedValues {
     const entries = Object.entries(Array.isArray(response) ? response.slice(0, 1) : response) as [string, unknown][]
     for (const [name, value] of entries) {
       const key = issuedKey(name)
-      const isValid = (typeof value === 'string' && value !== '') || (typeof value === 'number' && value >= 0)
+      // A response without an assignment has assignment number 0.
+      const min = key === 'assignment' ? 1 : 0
+      const isValid = (typeof value === 'string' && value !== '') || (typeof value === 'number' && value >= min)
       if (key !== undefined && isValid) this.#values.set(key, value)
       else this.learn(value)
     }
@@ -242,8 +246,6 @@ export class IssuedValues {
 function issuedKey(name: string): string | undefined {
   if (/generationId|memberEpoch/.test(name)) return 'generation'
   if (name === 'number' || name === 'confirm') return 'assignment'
-  if (/^(shareSessionEpoch|firstOffset|lastOffset)$/.test(name)) return name
-  return /(memberId|producerId|producerEpoch|sessionId|brokerEpoch|protocolName|backupId)$/i
-    .exec(name)?.[0]
-    .toLowerCase()
+  if (/^(sessionEpoch|shareSessionEpoch|baseSequence|firstOffset|lastOffset)$/.test(name)) return name
+  return /(memberId|producerId|producerEpoch|sessionId|brokerEpoch|protocolName)$/i.exec(name)?.[0].toLowerCase()
 }

@@ -52,10 +52,10 @@ function withOptional(fields: readonly FuzzField[], count: number): FuzzField[] 
 }
 
 export const CONSOLE: Protocol = {
-  // Optional fields often exclude each other, so each route has versions with none, one and all of them.
+  // Optional fields often exclude each other, so half of the requests have at most one of them.
   messages: [...ROUTES].map(([name, route]) => ({
     name,
-    versions: [0, 1, Infinity].map((count) => withOptional(fieldsOf(route), count))
+    versions: [0, 1, Infinity, Infinity].map((count) => withOptional(fieldsOf(route), count))
   })),
   openings: [],
   elementsMax: 1_000,

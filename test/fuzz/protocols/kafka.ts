@@ -48,8 +48,11 @@ function body(api: Api, version: number): FuzzField[] {
   return [...kafkaFields(api.request, version), UNKNOWN_TAG]
 }
 
-/** A share session's next epoch is not part of the response, so this adds it for later requests to use. */
-function withNextEpoch({ shareSessionEpoch }: FuzzStruct, response: object): object {
+/** The next epoch of a fetch or share session is not part of the response, so this adds it for later requests. */
+function withNextEpoch({ sessionEpoch, shareSessionEpoch }: FuzzStruct, response: object): object {
+  if (typeof sessionEpoch === 'bigint' && 'sessionId' in response) {
+    return { ...response, sessionEpoch: response.sessionId === 0 ? 0 : Number(sessionEpoch) + 1 }
+  }
   if (typeof shareSessionEpoch !== 'bigint' || !('errorCode' in response)) return response
   if (response.errorCode === ErrorCode.SHARE_SESSION_NOT_FOUND) return { ...response, shareSessionEpoch: 0 }
   return response.errorCode === 0 ? { ...response, shareSessionEpoch: Number(shareSessionEpoch) + 1 } : response
