@@ -36,15 +36,19 @@ export function buildRequest(step: FuzzStep, fields: readonly FuzzField[], conte
 export function recordReply({ message }: FuzzStep, { outcome, response }: FuzzReply, context: BuildContext): void {
   const { accepted, issued } = context
   const producer = () => `${issued.get('producerId')}:${issued.get('producerEpoch')}`
-  const previousProducer = producer()
+  const [previousProducer, previousOffset, sequence] = [
+    producer(),
+    issued.get('baseOffset'),
+    issued.get('baseSequence')
+  ]
   issued.learn(response)
+  const isAppended = /Produce(Stream)?$/.test(message) && issued.get('baseOffset') !== previousOffset
+  // The sequence number is correct as long as the producer writes one record at a time to one partition. Otherwise, its
+  // batches may be out of order until its epoch changes.
   if (producer() !== previousProducer) issued.learn({ baseSequence: 0 })
+  else if (isAppended && typeof sequence === 'number') issued.learn({ baseSequence: sequence + 1 })
+  if (outcome === 'accepted') accepted.add(message)
   if (outcome === 'closed') accepted.delete(message)
-  if (outcome !== 'accepted') return
-  accepted.add(message)
-  const sequence = issued.get('baseSequence')
-  // This assumes one new record, as in an unmodified request. Otherwise, the next batch is out of order.
-  if (typeof sequence === 'number' && /Produce(Stream)?$/.test(message)) issued.learn({ baseSequence: sequence + 1 })
 }
 
 class RequestBuilder {

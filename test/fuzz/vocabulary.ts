@@ -230,12 +230,18 @@ export class IssuedValues {
     const entries = Object.entries(Array.isArray(response) ? response.slice(0, 1) : response) as [string, unknown][]
     for (const [name, value] of entries) {
       const key = issuedKey(name)
-      // A response without an assignment has assignment number 0.
-      const min = key === 'assignment' ? 1 : 0
-      const isValid = (typeof value === 'string' && value !== '') || (typeof value === 'number' && value >= min)
+      const isValid =
+        (typeof value === 'string' && value !== '') || (typeof value === 'number' && value >= this.#minimum(key))
       if (key !== undefined && isValid) this.#values.set(key, value)
       else this.learn(value)
     }
+  }
+
+  #minimum(key: string | undefined): number {
+    // A response without an assignment has assignment number 0.
+    if (key === 'assignment') return 1
+    // The response to a duplicate batch repeats an earlier offset.
+    return key === 'baseOffset' ? Number(this.#values.get(key) ?? 0) : 0
   }
 
   get(name: string): string | number | undefined {
@@ -246,6 +252,6 @@ export class IssuedValues {
 function issuedKey(name: string): string | undefined {
   if (/generationId|memberEpoch/.test(name)) return 'generation'
   if (name === 'number' || name === 'confirm') return 'assignment'
-  if (/^(sessionEpoch|shareSessionEpoch|baseSequence|firstOffset|lastOffset)$/.test(name)) return name
+  if (/^(sessionEpoch|shareSessionEpoch|baseSequence|baseOffset|firstOffset|lastOffset)$/.test(name)) return name
   return /(memberId|producerId|producerEpoch|sessionId|brokerEpoch|protocolName)$/i.exec(name)?.[0].toLowerCase()
 }
