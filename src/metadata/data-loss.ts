@@ -1,0 +1,102 @@
+// The losses of committed records that the metadata remembers, and their encoding.
+//
+// A loss must be recorded at every feature level and survive a rollback, so it has no record kind of its own. Each one
+// is stored as a setting of a reserved broker id. Every release keeps such settings in its image and its snapshots, but
+// none applies them, and no admin request can describe or alter them.
+
+import { getOrCreate } from '../base/maps.ts'
+import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from './image.ts'
+import type { ConfigRecord } from './records.ts'
+
+/** The broker id whose settings are the losses. -1 already stands for "no broker". */
+export const DATA_LOSS_OWNER = -2
+
+export type DataLossCause = 'unclean-election' | 'disk-fault'
+
+/** Committed records that a partition has lost, or may have lost if an offset is unknown. */
+export interface DataLoss {
+  /** The name is stored too, because a loss outlives its topic. */
+  readonly topic: string
+  readonly topicId: string
+  readonly partition: number
+  /** The epoch of the election that caused the loss. It identifies the loss within the partition. */
+  readonly leaderEpoch: number
+  /** The first lost offset, or -1 if it is unknown. */
+  readonly fromOffset: number
+  /** The offset after the last lost one, or -1 if it is unknown. */
+  readonly toOffset: number
+  /** The broker whose log showed these offsets. */
+  readonly brokerId: number
+  readonly cause: DataLossCause
+  readonly acknowledged: boolean
+}
+
+interface LossIndex {
+  readonly all: readonly DataLoss[]
+  readonly byPartition: ReadonlyMap<string, readonly DataLoss[]>
+}
+
+/** One command can look up thousands of partitions, so each version of the entries is decoded only once. */
+const indexes = new WeakMap<ConfigEntries, LossIndex>()
+
+/** Returns all losses, including acknowledged ones, ordered by topic, partition and leader epoch. */
+export function dataLosses(image: MetadataImage): readonly DataLoss[] {
+  return indexOf(image).all
+}
+
+/** Returns the losses of one partition, oldest first. */
+export function partitionLosses(image: MetadataImage, topicId: string, partition: number): readonly DataLoss[] {
+  return indexOf(image).byPartition.get(`${topicId}:${partition}`) ?? []
+}
+
+function indexOf(image: MetadataImage): LossIndex {
+  const entries = image.configs.brokers.get(DATA_LOSS_OWNER) ?? NO_CONFIGS
+  const known = indexes.get(entries)
+  if (known !== undefined) return known
+  const all = [...entries].map(([key, value]) => decodeLoss(key, value)).sort(compareLosses)
+  const byPartition = new Map<string, DataLoss[]>()
+  for (const loss of all) getOrCreate(byPartition, `${loss.topicId}:${loss.partition}`, () => []).push(loss)
+  const index = { all, byPartition }
+  indexes.set(entries, index)
+  return index
+}
+
+function compareLosses(a: DataLoss, b: DataLoss): number {
+  if (a.topic !== b.topic) return a.topic < b.topic ? -1 : 1
+  return a.partition - b.partition || a.leaderEpoch - b.leaderEpoch || (a.topicId < b.topicId ? -1 : 1)
+}
+
+// ---- encoding -------------------------------------------------------------------------------------------
+
+/** Returns the record that stores a loss. It is readable text, because the history of release 0.3 shows it as it is. */
+export function storeLossRecord(loss: DataLoss): ConfigRecord {
+  const { fromOffset, toOffset, brokerId, cause, acknowledged } = loss
+  const value = `from=${fromOffset} to=${toOffset} broker=${brokerId} cause=${cause}`
+  return { ...removeLossRecord(loss), value: acknowledged ? `${value} acknowledged` : value }
+}
+
+export function removeLossRecord({ topic, partition, leaderEpoch, topicId }: DataLoss): ConfigRecord {
+  const key = `data-loss:${topic}:${partition}:${leaderEpoch}:${topicId}`
+  return { kind: 'config', scope: 'broker', name: String(DATA_LOSS_OWNER), key, value: null }
+}
+
+export function isLossRecord({ scope, name }: ConfigRecord): boolean {
+  return scope === 'broker' && name === String(DATA_LOSS_OWNER)
+}
+
+/** Reverses `storeLossRecord`. Unknown fields of the value are ignored, and absent numbers are -1. */
+export function decodeLoss(key: string, value: string): DataLoss {
+  const [, topic = '', partition, leaderEpoch, topicId = ''] = key.split(':')
+  const fields = new Map(value.split(' ').map((field) => field.split('=') as [string, string | undefined]))
+  return {
+    topic,
+    topicId,
+    partition: Number(partition),
+    leaderEpoch: Number(leaderEpoch),
+    fromOffset: Number(fields.get('from') ?? -1),
+    toOffset: Number(fields.get('to') ?? -1),
+    brokerId: Number(fields.get('broker') ?? -1),
+    cause: fields.get('cause') === 'disk-fault' ? 'disk-fault' : 'unclean-election',
+    acknowledged: fields.has('acknowledged')
+  }
+}
