@@ -32,7 +32,8 @@ describe('SDK programs of earlier releases', () => {
     it(`detects a member or parameter type of ${version} that the current types lack`, () => {
       const types = join(scratch.path, 'types')
       cpSync(join(sample, 'types'), types, { recursive: true })
-      for (const file of readdirSync(join(types, 'client')).map((name) => join(types, 'client', name))) {
+      const names = readdirSync(types, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'))
+      for (const file of names.map((name) => join(types, name))) {
         writeFileSync(
           file,
           readFileSync(file, 'utf8')

@@ -42,6 +42,7 @@ export async function storedLines(weir: Weir): Promise<string[]> {
   const parts = await Promise.all([
     brokerLines(weir),
     coordinatorLines(weir),
+    queueLines(weir),
     accessLines(weir),
     ...topics.map(({ name }) => topicLines(weir, name))
   ])
@@ -81,6 +82,12 @@ async function coordinatorLines({ admin }: Weir): Promise<string[]> {
         ])}`
     )
   ]
+}
+
+async function queueLines({ admin }: Weir): Promise<string[]> {
+  const queues = await Promise.all((await admin.listQueues()).map(({ group }) => admin.describeQueue(group)))
+  const fields = ['deadLetterTopic', 'partitions', 'topic', 'partition', 'startOffset', 'ready', 'dead']
+  return queues.map((queue) => `queue ${queue.group} ${JSON.stringify(queue, fields)}`)
 }
 
 async function accessLines({ admin }: Weir): Promise<string[]> {

@@ -8,6 +8,7 @@ import type { CodecName, NewTopic, OutgoingRecord, Producer, Weir } from '../../
 import { makeTempDir } from '../../support/paths.ts'
 import { storedLines, topicLines } from '../stored.ts'
 import { fillAcls, fillCoordinated } from './coordinated-data.ts'
+import { fillQueue } from './queue-data.ts'
 import { stopProcess, type Release, type UpDocument } from './release.ts'
 import { until } from './until.ts'
 
@@ -134,6 +135,7 @@ async function fill(weir: Weir, document: UpDocument): Promise<void> {
   await weir.admin.waitForTopic('again', WAIT_MS)
   await weir.admin.trimPartition({ topic: 'trimmed', partition: 0 }, 100)
   await fillCoordinated(weir)
+  await fillQueue(weir)
 }
 
 /**
