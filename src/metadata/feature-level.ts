@@ -8,12 +8,15 @@ import { fault, type Fault } from '../base/error-code.ts'
 import { RELEASE_VERSION, UNREPORTED_RELEASE, type NodeRelease } from '../base/release.ts'
 
 /** The oldest release that supports each level, starting at level 1. To add a level, append its release. */
-const FIRST_RELEASES: readonly string[] = ['0.2', '0.3']
+const FIRST_RELEASES: readonly string[] = ['0.2', '0.3', '0.4']
 
 /** The level of a cluster that has no feature level record, and of a node that does not report its level. */
 export const OLDEST_FEATURE_LEVEL = UNREPORTED_RELEASE.featureLevel
 /** The highest level that this release supports. It also supports every lower level. */
 export const NEWEST_FEATURE_LEVEL = FIRST_RELEASES.length
+
+/** The level that adds eligible leader replicas, data loss records and the checksums that recovery depends on. */
+export const DISK_FAULT_LEVEL = 3
 
 /** The release that this node reports. */
 export const OWN_RELEASE: NodeRelease = { version: RELEASE_VERSION, featureLevel: NEWEST_FEATURE_LEVEL }
