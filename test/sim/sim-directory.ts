@@ -53,6 +53,12 @@ export class SimDirectory {
     SimDirectory.change([{ directory: this, name, entry }])
   }
 
+  /** Like `set`, but also makes this and all earlier changes durable. */
+  setDurably(name: string, entry: DirectoryEntry | undefined): void {
+    this.set(name, entry)
+    this.endSync(this.beginSync())
+  }
+
   /** Starts a sync, and returns the pending changes that `endSync` will make durable. */
   beginSync(): readonly DirectoryChange[] {
     return [...this.#pending]

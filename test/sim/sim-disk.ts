@@ -193,6 +193,11 @@ export class SimDisk {
     return entry instanceof SimFile ? entry : undefined
   }
 
+  peekDirectory(path: string): SimDirectory | undefined {
+    const entry = this.#find(path)
+    return entry instanceof SimDirectory ? entry : undefined
+  }
+
   /** Returns the file that is at `path` if a power loss drops all unsynced changes to directories. */
   peekDurable(path: string): SimFile | undefined {
     let entry: DirectoryEntry | undefined = this.#root
@@ -225,16 +230,20 @@ export class SimDisk {
       if (closed || !lifetime.alive) throw failure('EBADF', path, `${op}: the handle is closed`)
       this.#mayFail(op, path)
     }
+    const read = (into: Uint8Array, position: number) => {
+      if (!file.isReadable(position, position + into.length)) throw failure('EIO', path, `read at ${position}`)
+      return file.readRotten(into, position)
+    }
     return {
       size: () => file.size,
       read: (into, position) =>
         this.#later(lifetime, 'read', path, () => {
           if (closed) throw failure('EBADF', path, 'read: the handle is closed')
-          return file.readRotten(into, position)
+          return read(into, position)
         }),
       readNow: (into, position) => {
         enter('read')
-        return file.readRotten(into, position)
+        return read(into, position)
       },
       writeNow: (parts, position) => {
         enter('write')

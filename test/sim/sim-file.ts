@@ -26,6 +26,8 @@ export class SimFile {
    * the original bytes.
    */
   readonly rot = new Map<number, number>()
+  /** The numbers of the sectors whose reads fail with EIO. As on a real disk, a write remaps the sector. */
+  readonly unreadableSectors = new Set<number>()
   #bytes = NO_BYTES
   #size = 0
   /** All bytes from this position on are known to be zero. This avoids rescanning preallocated space. */
@@ -70,6 +72,25 @@ export class SimFile {
     return this.#bytes.slice(0, this.#size)
   }
 
+  /** Returns a durable file with the same content and the same flipped bits. */
+  clone(): SimFile {
+    const file = new SimFile()
+    file.revertTo(this)
+    return file
+  }
+
+  /** Durably replaces the content with that of `earlier`. */
+  revertTo(earlier: SimFile): void {
+    this.#bytes = earlier.copy()
+    this.#size = this.#zerosFrom = earlier.size
+    this.#stages = []
+    this.#open = false
+    this.changes++
+    this.unreadableSectors.clear()
+    this.rot.clear()
+    for (const [at, mask] of earlier.rot) this.rot.set(at, mask)
+  }
+
   write(bytes: Uint8Array, position: number): void {
     if (bytes.length === 0) return
     const from = Math.min(position, this.#size)
@@ -80,6 +101,7 @@ export class SimFile {
     this.#grow(position + bytes.length)
     this.#bytes.set(bytes, position)
     this.#dropRot(position, position + bytes.length)
+    for (const sector of this.#unreadableIn(position, position + bytes.length)) this.unreadableSectors.delete(sector)
     this.#size = Math.max(this.#size, position + bytes.length)
   }
 
@@ -89,6 +111,8 @@ export class SimFile {
     this.#remember(Math.min(size, this.#size), Math.max(size, this.#size))
     if (size < this.#size) {
       this.#dropRot(size, Infinity)
+      for (const sector of this.unreadableSectors)
+        if (sector * SECTOR_BYTES >= size) this.unreadableSectors.delete(sector)
       const stage = this.#stages.at(-1)!
       stage.cutTo = Math.min(stage.cutTo ?? size, size)
       this.#bytes.fill(0, size, this.#size)
@@ -131,6 +155,17 @@ export class SimFile {
     const got = this.read(into, position)
     for (const [at, mask] of this.rot) if (at >= position && at < position + got) into[at - position]! ^= mask
     return got
+  }
+
+  isReadable(from: number, to: number): boolean {
+    return this.#unreadableIn(from, Math.min(to, this.#size)).length === 0
+  }
+
+  #unreadableIn(from: number, to: number): readonly number[] {
+    if (this.unreadableSectors.size === 0 || from >= to) return []
+    return [...this.unreadableSectors].filter(
+      (sector) => sector * SECTOR_BYTES < to && from < (sector + 1) * SECTOR_BYTES
+    )
   }
 
   #dropRot(from: number, to: number): void {
