@@ -27,7 +27,11 @@ export interface LogEndReportsDependencies {
 
 interface ReportedReplica {
   readonly leaderEpoch: number
-  readonly log: { readonly offline: boolean; readonly lastLeaderEpoch: number; readonly logEndOffset: number }
+  readonly log: {
+    readonly offline: boolean
+    readonly epochs: { readonly latestEpoch: number }
+    readonly logEndOffset: number
+  }
 }
 
 export class LogEndReports {
@@ -97,7 +101,7 @@ export class LogEndReports {
       if (!this.#needsReport(this.#deps.metadata.image, topicId, partition)) this.#waiting.delete(key)
       else if (replica?.log.offline === false) {
         const { leaderEpoch, log } = replica
-        ends.push({ topicId, partition, leaderEpoch, lastEpoch: log.lastLeaderEpoch, endOffset: log.logEndOffset })
+        ends.push({ topicId, partition, leaderEpoch, lastEpoch: log.epochs.latestEpoch, endOffset: log.logEndOffset })
       }
     }
     return ends

@@ -70,8 +70,8 @@ export class LogMaintenance {
     }
     await forEachYielding(this.#ports.timers, [...this.#retentionDue], 1, async (hosted) => {
       this.#retentionDue.delete(hosted)
-      await hosted.log.applyRetention()
-      const { expiryMs } = hosted.log
+      await hosted.log.retention.apply()
+      const { expiryMs } = hosted.log.retention
       if (expiryMs < Infinity && this.#all.has(hosted)) this.#expiryMs.set(hosted, expiryMs)
       else this.#expiryMs.delete(hosted)
       this.#firstExpiryMs = Math.min(this.#firstExpiryMs, expiryMs)

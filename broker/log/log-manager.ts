@@ -31,7 +31,8 @@ import type { LogConfig } from './log-config.ts'
 import { LogScrubber, type ScrubSettings } from './repair/log-scrubber.ts'
 import { LogMaintenance } from './log-maintenance.ts'
 import { PartitionDirs } from './directory/partition-dirs.ts'
-import { PartitionLog, type PartitionLogDependencies } from './partition-log.ts'
+import type { PartitionLogDependencies } from './log-core.ts'
+import { PartitionLog } from './partition-log.ts'
 import { PeriodicTask } from './periodic-task.ts'
 import { createLog, loadLog, loadLogFromSummary, type LoadedLog, type LoadHints } from './recovery.ts'
 import type { SegmentCleaning } from './compaction/segment-cleaner.ts'
@@ -431,9 +432,9 @@ export class LogManager {
    */
   async checkpoint(): Promise<void> {
     if (!this.#dirs.hasBegunChanges) return
-    const unprepared = [...this.#unsaved].filter(({ log }) => log.needsPreparation)
+    const unprepared = [...this.#unsaved].filter(({ log }) => log.checkpoint.needsPreparation)
     // Prepare only two logs at a time, to leave most of the thread pool for the flushes that producers wait on.
-    await forEachYielding(this.#options.timers, unprepared, 2, ({ log }) => log.prepareCheckpoint())
+    await forEachYielding(this.#options.timers, unprepared, 2, ({ log }) => log.checkpoint.prepare())
     if (!this.#closed) await this.#checkpointing.run(() => this.#writeCheckpoints())
   }
 
@@ -447,11 +448,11 @@ export class LogManager {
     const logs = [...this.#unsaved]
     for (const hosted of logs) {
       const { log, name, partition, topic } = hosted
-      if (!log.needsPreparation) this.#unsaved.delete(hosted)
+      if (!log.checkpoint.needsPreparation) this.#unsaved.delete(hosted)
       checkpoints.set(name, {
         topic,
         partition,
-        ...log.checkpointOffsets,
+        ...log.checkpoint.offsets,
         logStartOffset: log.logStartOffset,
         ...log.compaction.purgeCheckpoint
       })
@@ -462,7 +463,7 @@ export class LogManager {
       for (const hosted of logs) this.#changed(hosted)
       throw error
     }
-    for (const { log, name } of logs) log.logStartSaved(checkpoints.logStartOffset(name))
+    for (const { log, name } of logs) log.checkpoint.logStartSaved(checkpoints.logStartOffset(name))
   }
 
   /** See `DurabilityDependencies.lowerRecoveryPoint`. */
@@ -550,14 +551,15 @@ function ignoreDiskError(error: unknown): void {
 }
 
 function durableOffsets(log: PartitionLog): LoadHints {
-  const offsets = log.checkpointOffsets
+  const offsets = log.checkpoint.offsets
   // Deleted records reappear after a crash unless the new log start offset was checkpointed. On a follower, those
   // records may differ from the leader's, so the checkpointed high watermark must not mark them as committed.
-  const highWatermark = log.savedLogStart < log.logStartOffset ? log.savedLogStart : offsets.highWatermark
+  const highWatermark =
+    log.checkpoint.savedLogStart < log.logStartOffset ? log.checkpoint.savedLogStart : offsets.highWatermark
   return {
     clean: false,
     recoveryPoint: offsets.recoveryPoint,
-    logStartOffset: log.savedLogStart,
+    logStartOffset: log.checkpoint.savedLogStart,
     highWatermark,
     cleanedOffset: Math.min(offsets.cleanedOffset, highWatermark),
     ...log.compaction.purgeCheckpoint

@@ -127,7 +127,7 @@ export function checkPosition(
   const { log } = partition
   if (request.fetchOffset < log.logStartOffset) return errFrom(subscriptionFault(ErrorCode.OFFSET_OUT_OF_RANGE))
   if (request.lastFetchedEpoch >= 0) {
-    const end = log.endOffsetFor(request.lastFetchedEpoch)
+    const end = log.epochs.endOffsetFor(request.lastFetchedEpoch)
     if (end === undefined) return errFrom(subscriptionFault(ErrorCode.OFFSET_OUT_OF_RANGE))
     if (end.epoch < request.lastFetchedEpoch || end.endOffset < request.fetchOffset) {
       return ok(end)
@@ -197,8 +197,8 @@ function mayDivergeBeforeStart({ log }: Partition, request: FollowRequest): bool
   return (
     lastFetchedEpoch >= 0 &&
     logStartOffset < fetchOffset &&
-    log.epochAt(fetchOffset - 1) < 0 &&
-    log.epochAt(fetchOffset) !== lastFetchedEpoch
+    log.epochs.epochAt(fetchOffset - 1) < 0 &&
+    log.epochs.epochAt(fetchOffset) !== lastFetchedEpoch
   )
 }
 

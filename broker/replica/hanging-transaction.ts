@@ -50,7 +50,7 @@ async function abortOnLeader(
   const deadlineMs = deps.clock.monotonicMs() + timeoutMs
   const { leader, log } = replica
   const findOpen = () =>
-    log.activeProducers.find((one) => one.producerId === producerId && one.currentTxnStartOffset >= 0)
+    log.producers.active.find((one) => one.producerId === producerId && one.currentTxnStartOffset >= 0)
   const name = `${topic}:${partition}`
   const before = findOpen()
   if (before === undefined) {

@@ -43,9 +43,11 @@ export async function lookUpOffset(
     )
   }
   const { leaderEpoch } = partition
-  let found: Awaited<ReturnType<typeof log.offsetForTimestamp>>
+  let found: Awaited<ReturnType<typeof log.timestamps.offsetForTimestamp>>
   try {
-    found = await (timestamp === MAX_TIMESTAMP ? log.offsetOfMaxTimestamp() : log.offsetForTimestamp(timestamp))
+    found = await (timestamp === MAX_TIMESTAMP
+      ? log.timestamps.offsetOfMaxTimestamp()
+      : log.timestamps.offsetForTimestamp(timestamp))
   } catch (error) {
     return err(
       'KAFKA_STORAGE_ERROR',

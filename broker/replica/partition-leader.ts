@@ -247,10 +247,10 @@ export class PartitionLeader {
   deleteRecordsBefore(offset: number, wake: Wake): (() => void) | undefined {
     const { log } = this.#partition
     assert(offset <= log.highWatermark, 'only committed records may be deleted')
-    log.deleteRecordsBefore(offset)
+    log.retention.deleteRecordsBefore(offset)
     this.#deletions ??= new Purgatory(this.#deps.waiterLimit, () => this.#deps.parkedMax)
     const cancel = this.#deletions.park(log.logStartOffset, wake)
-    void log.saveLogStart().then(() => {
+    void log.checkpoint.saveLogStart().then(() => {
       this.completeDeletions()
     })
     return cancel
@@ -267,7 +267,7 @@ export class PartitionLeader {
     this.#deletions.reach(
       lowWatermark({
         leaderId: this.#deps.brokerId,
-        ownStart: log.savedLogStart,
+        ownStart: log.checkpoint.savedLogStart,
         members,
         followers: this.#followers
       })

@@ -180,11 +180,12 @@ function read(deps: ReadDependencies, from: ReadPosition, limits: ReadLimits): F
   const batches = new BatchCollector(log, from.offset, limits)
   const pending = batches.collect()
   if (pending === undefined) return outcomeOf(partition, from, limits, batches)
-  const { generation } = log.aborted
+  const { generation } = log.producers.aborted
   return pending.then(() => {
     // This replica may have lost leadership during the read and truncated the records that were read.
     if (!isUnchanged(deps, from, limits, { partition, leaderEpoch })) return read(deps, from, limits)
-    if (limits.isolation === 'committed' && log.aborted.generation !== generation) return read(deps, from, limits)
+    if (limits.isolation === 'committed' && log.producers.aborted.generation !== generation)
+      return read(deps, from, limits)
     // Retention may have deleted the records during the read.
     const rangeNow = batches.bytes === 0 ? checkRange(partition, from.offset) : undefined
     return rangeNow === undefined
@@ -209,7 +210,8 @@ function outcomeOf(
     parts,
     bytes,
     nextOffset,
-    aborted: isolation === 'committed' && bytes > 0 ? log.aborted.within(from.offset, nextOffset) : NONE_ABORTED,
+    aborted:
+      isolation === 'committed' && bytes > 0 ? log.producers.aborted.within(from.offset, nextOffset) : NONE_ABORTED,
     // If the read returned nothing although `atLeastOneBatch` is set, the log is closing. That does not count as
     // reaching the size limit.
     isFull: nextOffset < endOffset && (bytes > 0 || !atLeastOneBatch)

@@ -100,7 +100,7 @@ export class Partition {
   }
 
   get admission(): TransactionAdmission {
-    return (this.#admission ??= new TransactionAdmission(this.log))
+    return (this.#admission ??= new TransactionAdmission(this.log.producers))
   }
   /** The leader state, or undefined if this replica is not the leader. */
   get leader(): PartitionLeader | undefined {
@@ -128,7 +128,7 @@ export class Partition {
    * acknowledged until it has been flushed.
    */
   get ackableEnd(): number {
-    return this.#config['flush.mode'] === 'sync' ? this.log.flushedOffset : this.log.flushSchedule.ackableEnd
+    return this.#config['flush.mode'] === 'sync' ? this.log.flushedOffset : this.log.flusher.schedule.ackableEnd
   }
 
   get minIsr(): number {
@@ -148,7 +148,7 @@ export class Partition {
    */
   get sinceOutageMs(): number {
     if (this.#isUnwritable) return Infinity
-    return this.#deps.clock.monotonicMs() - Math.max(this.#outageEndMs, this.log.writableAgainMs)
+    return this.#deps.clock.monotonicMs() - Math.max(this.#outageEndMs, this.log.health.writableAgainMs)
   }
 
   get #isUnwritable(): boolean {
@@ -205,7 +205,7 @@ export class Partition {
       this.log.beginEpoch(image.leaderEpoch)
       // A replica that was out of sync may have a high watermark beyond its flushed offset. Consumers will read up to
       // the high watermark, so those records must survive a crash.
-      if (this.log.highWatermark > this.ackableEnd) await this.log.flushNow()
+      if (this.log.highWatermark > this.ackableEnd) await this.log.flusher.flushNow()
       if (!this.#canTakeRole(image)) return
       const leader = new PartitionLeader(this, this.#deps, (isr) => {
         this.#deps.proposeIsr(this, isr)
@@ -289,8 +289,8 @@ export class Partition {
   /** Advances the log start offset to the leader's, but not beyond the local log end offset. */
   followLogStart(leaderLogStart: number): void {
     const start = Math.min(leaderLogStart, this.log.logEndOffset)
-    if (start <= this.log.savedLogStart) return
-    this.log.deleteRecordsBefore(start)
-    void this.log.saveLogStart()
+    if (start <= this.log.checkpoint.savedLogStart) return
+    this.log.retention.deleteRecordsBefore(start)
+    void this.log.checkpoint.saveLogStart()
   }
 }

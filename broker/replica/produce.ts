@@ -175,7 +175,7 @@ function verifyTransaction(
   if (error !== undefined) return pending.rejectBatch(index, valid, error)
   const producer = producerOf(batch)
   if (!partition.admission.mustWait(producer)) return recompress(deps, request, valid, pending, index)
-  const knownEpoch = partition.log.producer(producer.producerId)?.epoch ?? -1
+  const knownEpoch = partition.log.producers.find(producer.producerId)?.epoch ?? -1
   if (producer.producerEpoch < knownEpoch) {
     return pending.rejectBatch(
       index,
@@ -191,7 +191,7 @@ function verifyTransaction(
       verify,
       pending.boundary.guard((verifyError) => {
         // As in Kafka, a later batch cannot overtake an unverified one, even if the error is not retriable.
-        if (verifyError !== undefined) partition.log.expectRetry(batch)
+        if (verifyError !== undefined) partition.log.producers.expectRetry(batch)
         const rejected = verifyError ?? checkSameLeader(deps, request, valid)
         if (rejected === undefined) recompress(deps, request, valid, pending, index)
         else pending.rejectBatch(index, valid, rejected)
@@ -306,7 +306,7 @@ function appendToLeader(
  */
 function checkFirstSequence({ transaction }: ProduceRequest, { log }: Partition, batch: Uint8Array): Fault | undefined {
   if (transaction?.startsAtZero !== true || !isTransactional(batch) || baseSequence(batch) === 0) return undefined
-  return log.producer(producerId(batch)) !== undefined
+  return log.producers.find(producerId(batch)) !== undefined
     ? undefined
     : fault(
         'OUT_OF_ORDER_SEQUENCE_NUMBER',
@@ -434,7 +434,7 @@ class PendingProduce {
    * told to expect the batch again, so that the producer's later batches cannot be appended before it.
    */
   rejectBatch(index: number, { batch, partition }: Pick<ValidBatch, 'batch' | 'partition'>, error: Fault): void {
-    if (isRetriable(error.code)) partition.log.expectRetry(batch)
+    if (isRetriable(error.code)) partition.log.producers.expectRetry(batch)
     this.reject(index, error)
   }
 
@@ -456,9 +456,9 @@ class PendingProduce {
       logAppendTimeMs: result.logAppendTimeMs,
       logStartOffset: partition.log.logStartOffset
     }
-    if (this.#request.acks === 1 && partition.log.flushSchedule.isOverMessageLimit) {
+    if (this.#request.acks === 1 && partition.log.flusher.schedule.isOverMessageLimit) {
       this.boundary.spawn(
-        partition.log.flushTo(result.lastOffset + 1).then((isFlushed) => {
+        partition.log.flusher.flushTo(result.lastOffset + 1).then((isFlushed) => {
           this.#settle(index, isFlushed ? outcome : errorOutcome(NOT_FLUSHED))
         })
       )

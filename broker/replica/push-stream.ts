@@ -343,14 +343,14 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
       return this.#pushOf(entry, read)
     }
     entry.reading = true
-    const { generation } = partition.log.aborted
+    const { generation } = partition.log.producers.aborted
     this.#readsInProgress++
     this.#boundary.spawn(
       read.then(
         (result) => {
           this.#readEnded(entry)
           if (entry.ended || this.#closed) return
-          if (partition.log.aborted.generation !== generation) return this.#readSoon(entry)
+          if (partition.log.producers.aborted.generation !== generation) return this.#readSoon(entry)
           // Another stream may have used the quota during the read.
           if (this.#throttleIfAboveQuota()) {
             releaseBuffer(result.bytes)

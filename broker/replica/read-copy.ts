@@ -47,5 +47,7 @@ function hasEveryRecord(bytes: Uint8Array, offset: number): boolean {
 
 function hasRange(log: PartitionLog | undefined, { endOffset, leaderEpoch, offset }: CopyRequest): log is PartitionLog {
   if (log?.isOpen !== true) throw weirError('REPLICA_NOT_AVAILABLE', 'the log of this replica is not open', 'retry')
-  return log.logStartOffset <= offset && endOffset <= log.logEndOffset && log.epochAt(endOffset - 1) === leaderEpoch
+  return (
+    log.logStartOffset <= offset && endOffset <= log.logEndOffset && log.epochs.epochAt(endOffset - 1) === leaderEpoch
+  )
 }

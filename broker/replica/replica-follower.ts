@@ -204,7 +204,7 @@ export class ReplicaFollower {
       const { partition } = followed
       followed.subscription = ++this.#lastSubscription
       followed.ackedOffset = partition.ackableEnd
-      followed.ackedLogStart = partition.log.savedLogStart
+      followed.ackedLogStart = partition.log.checkpoint.savedLogStart
       followed.receivedBytes = 0
       followed.sendLimit = sendLimitOf(followed)
       this.#bySubscription.set(followed.subscription, followed)
@@ -214,11 +214,11 @@ export class ReplicaFollower {
         partition: partition.index,
         leaderEpoch: followed.leaderEpoch,
         fetchOffset: partition.log.logEndOffset,
-        lastFetchedEpoch: partition.log.lastLeaderEpoch,
+        lastFetchedEpoch: partition.log.epochs.latestEpoch,
         ackOffset: followed.ackedOffset,
         logStartOffset: followed.ackedLogStart,
         purgedOffset: partition.log.compaction.purgedOffset,
-        needsProducers: partition.log.needsProducers && !followed.hasLeaderProducers,
+        needsProducers: partition.log.producers.needsSnapshot && !followed.hasLeaderProducers,
         sendLimit: followed.sendLimit
       }
     })
@@ -228,7 +228,7 @@ export class ReplicaFollower {
     const acks = due.filter(canAcknowledgeMore).map((followed) => {
       const { partition, subscription } = followed
       followed.ackedOffset = partition.ackableEnd
-      followed.ackedLogStart = partition.log.savedLogStart
+      followed.ackedLogStart = partition.log.checkpoint.savedLogStart
       followed.sendLimit = sendLimitOf(followed)
       const { ackedLogStart: logStartOffset, ackedOffset: ackOffset, sendLimit } = followed
       return { subscription, ackOffset, logStartOffset, sendLimit }
@@ -379,7 +379,7 @@ export class ReplicaFollower {
         "removing the last local batch, because it overlaps the start of the leader's log",
         details
       )
-      this.#rewrite(followed, () => log.truncateTo(lastOffset))
+      this.#rewrite(followed, () => log.truncation.truncateTo(lastOffset))
     } else {
       this.#deps.logger.error('failed to append replicated batches, resubscribing', details)
       this.#subscribeLater(followed)
@@ -389,7 +389,7 @@ export class ReplicaFollower {
   #hasSpaceFor({ image, isFullyInSync, log }: Partition, bytes: number): boolean {
     const { brokerId } = this.#deps
     const isBeingCopied = !isFullyInSync && image.adding.includes(brokerId) && !image.isr.includes(brokerId)
-    return (!isBeingCopied || this.#deps.hasSpaceForMoves()) && log.admitReplicated(bytes)
+    return (!isBeingCopied || this.#deps.hasSpaceForMoves()) && log.health.admitReplicated(bytes)
   }
 
   /** If `bytes` do not fit on the disk, drops incoming batches until they do, then resubscribes from the log end. */
@@ -424,7 +424,7 @@ export class ReplicaFollower {
         logEndOffset: partition.log.logEndOffset,
         leaderLogStart
       })
-      this.#rewrite(followed, () => partition.log.truncateFullyAndStartAt(leaderLogStart))
+      this.#rewrite(followed, () => partition.log.truncation.truncateFullyAndStartAt(leaderLogStart))
       return
     }
     this.#subscribeLater(followed)
@@ -447,7 +447,7 @@ export class ReplicaFollower {
    */
   #handleDivergence(followed: FollowedPartition, diverging: Divergence): void {
     const { log } = followed.partition
-    const own = log.endOffsetFor(diverging.epoch)
+    const own = log.epochs.endOffsetFor(diverging.epoch)
     const target =
       own === undefined
         ? diverging.endOffset
@@ -470,7 +470,7 @@ export class ReplicaFollower {
     const lacksRecords =
       offset < log.compaction.cleanedOffset && !followed.partition.image.isr.includes(this.#deps.brokerId)
     if (lacksRecords) this.#rebuild(followed, 0)
-    else this.#rewrite(followed, () => log.truncateTo(offset))
+    else this.#rewrite(followed, () => log.truncation.truncateTo(offset))
   }
 
   /** Clears the log, and then replicates the leader's log from its start. */
@@ -493,13 +493,13 @@ export class ReplicaFollower {
         purgedOffset
       })
     }
-    this.#rewrite(followed, () => log.clearForCopy(purgedOffset, leaderLogStart))
+    this.#rewrite(followed, () => log.truncation.clearForCopy(purgedOffset, leaderLogStart))
   }
 
   #adoptProducers(followed: FollowedPartition, borrowed: Uint8Array): void {
     const snapshot = new Uint8Array(borrowed)
     this.#rewrite(followed, async () => {
-      await followed.partition.log.adoptProducers(snapshot)
+      await followed.partition.log.producers.adopt(snapshot)
       followed.hasLeaderProducers = true
     })
   }
@@ -536,7 +536,7 @@ function canAcknowledgeMore(followed: FollowedPartition): boolean {
   return (
     subscription !== 0 &&
     (partition.ackableEnd > ackedOffset ||
-      partition.log.savedLogStart > ackedLogStart ||
+      partition.log.checkpoint.savedLogStart > ackedLogStart ||
       sendLimitOf(followed) !== sendLimit)
   )
 }

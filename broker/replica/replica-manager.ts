@@ -239,7 +239,7 @@ export class ReplicaManager {
     try {
       // Open the log outside `#changes`, so that a long recovery does not delay changes to other partitions.
       const log = await this.#openLog(before, this.#image)
-      log.markWritableAgain()
+      log.health.markWritableAgain()
     } catch (error) {
       if (error instanceof DiskError) return error
       throw error

@@ -85,7 +85,7 @@ export async function describeReplicas(
     topicId: topic.id,
     partitionCount: topic.partitions.length,
     timeMs: Math.round(clock.wallMs()),
-    diskFull: sample?.log.isDiskFull ?? false,
+    diskFull: sample?.log.health.isDiskFull ?? false,
     fencedBrokers: [...image.brokers.values()].filter(({ fenced }) => fenced).map(({ id }) => id),
     canWrite: access.isAuthorized(principal, 'produce', topic.name),
     canRead: access.isAuthorized(principal, 'fetch', topic.name),
@@ -103,7 +103,7 @@ function describeReplica(deps: ReplicaStatusDependencies, partition: Partition, 
     highWatermark: log.highWatermark,
     logEndOffset: log.logEndOffset,
     ackableOffset: partition.ackableEnd,
-    stalledMs: Math.round(log.stalledMs),
+    stalledMs: Math.round(log.health.stalledMs),
     underMinIsr: leader?.hasMinIsr === false,
     followers: Array.from(leader?.followers.values() ?? [], (one) => describeFollower(deps, one, log.logEndOffset)),
     corrupt: log.corruptRanges
@@ -130,7 +130,7 @@ function describeFollower(
 }
 
 function describeStorage({ log }: Partition): ReplicaStorage {
-  const { retention } = log
+  const retention = log.retention.input
   const { segments } = retention
   const { progress, range } = log.compaction
   return {

@@ -44,7 +44,7 @@ export function previewRetention(
   return replicas
     .partitions()
     .filter(({ topic }) => (request.topic === '' || topic === request.topic) && isShorter(next(topic), current(topic)))
-    .map(({ topic, index, log }) => ({ topic, partition: index, ...log.previewRetention(next(topic)) }))
+    .map(({ topic, index, log }) => ({ topic, partition: index, ...log.retention.preview(next(topic)) }))
 }
 
 function withChange(image: MetadataImage, resource: AdminResource, request: PreviewRetentionRequest): MetadataImage {

@@ -5,7 +5,7 @@
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import { INTERNAL_ERROR } from '../../src/error-boundary.ts'
-import type { PartitionLog } from '../log/partition-log.ts'
+import type { LogProducers } from '../log/log-producers.ts'
 
 /** The transaction-related fields of a produce request. */
 export interface TransactionName {
@@ -56,20 +56,20 @@ const TRANSACTION_ENDED = fault(
 )
 
 export class TransactionAdmission {
-  readonly #log: Pick<PartitionLog, 'transactions' | 'producer'>
+  readonly #producers: LogProducers
   /** The verifications in progress, keyed by producer ID. */
   readonly #verifications = new Map<number, PendingVerification>()
   readonly #guarded = new Set<GuardedBatch>()
 
-  constructor(log: Pick<PartitionLog, 'transactions' | 'producer'>) {
-    this.#log = log
+  constructor(producers: LogProducers) {
+    this.#producers = producers
   }
 
   mustWait({ producerEpoch, producerId }: ProducerIdAndEpoch): boolean {
     return (
       this.#verifications.has(producerId) ||
-      !this.#log.transactions.has(producerId) ||
-      this.#log.producer(producerId)?.epoch !== producerEpoch
+      !this.#producers.transactions.has(producerId) ||
+      this.#producers.find(producerId)?.epoch !== producerEpoch
     )
   }
 

@@ -95,11 +95,11 @@ function appendMarker(
 }
 
 function isWritten({ log }: Partition, { producerEpoch, producerId, raisesEpoch }: TransactionMarkerRequest): boolean {
-  return raisesEpoch && log.producer(producerId)?.epoch === producerEpoch
+  return raisesEpoch && log.producers.find(producerId)?.epoch === producerEpoch
 }
 
 function checkMarker({ index, leader, log, topic }: Partition, marker: TransactionMarkerRequest): Fault | undefined {
-  const producer = log.producer(marker.producerId)
+  const producer = log.producers.find(marker.producerId)
   if (producer !== undefined && marker.producerEpoch < producer.epoch) {
     return fault(
       'INVALID_PRODUCER_EPOCH',

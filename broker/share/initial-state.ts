@@ -31,7 +31,7 @@ export async function restoreStates<Holder>(
   const { endOffset, leaderEpoch } = state.value
   const states = new RecordStates<Holder>(state.value, clock.monotonicMs() - clock.wallMs())
   // After an unclean election, other records may have taken the offsets of records that were finished.
-  const commonEnd = partition.log.endOffsetFor(leaderEpoch)?.endOffset ?? partition.log.logEndOffset
+  const commonEnd = partition.log.epochs.endOffsetFor(leaderEpoch)?.endOffset ?? partition.log.logEndOffset
   if (commonEnd < endOffset) {
     logger.warn('the position of a queue is beyond the log, moving it back', { from: endOffset, to: commonEnd })
     states.truncateTo(commonEnd)

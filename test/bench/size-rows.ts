@@ -148,7 +148,7 @@ async function fillStopped(
   while (log.logEndOffset < records) {
     const appended = log.append(bytes, partitions[0]!.leaderEpoch)
     if (!appended.ok) throw new Error(appended.fault.message)
-    if (log.logEndOffset % APPENDS_AT_ONCE === 0) await log.flushNow()
+    if (log.logEndOffset % APPENDS_AT_ONCE === 0) await log.flusher.flushNow()
     if ((log.logEndOffset * RECORD_BYTES) % 1e9 === 0) report(`${(log.logEndOffset * RECORD_BYTES) / 1e9} GB`)
   }
   await logs.close(logs.previousBrokerEpoch)

@@ -57,7 +57,7 @@ describe('weir log with a journal', () => {
 
   it('does not show truncated records', async () => {
     const rig = await flushed(3)
-    await rig.wait(rig.logs[0]!.truncateTo(1))
+    await rig.wait(rig.logs[0]!.truncation.truncateTo(1))
     expect(await verify(rig)).to.deep.include({ code: 0, endOffset: 1, warnings: [] })
   })
 

@@ -172,7 +172,7 @@ describe('weir log', () => {
   it('verify accepts a replica whose log starts in the middle of a batch', async () => {
     const broker = dir()
     const { logs, log } = await openLog(broker)
-    await log.truncateFullyAndStartAt(7)
+    await log.truncation.truncateFullyAndStartAt(7)
     expect(log.appendReplicated(buildBatch([5, 6, 7, 8].map(record), { baseOffset: 5 })).ok).to.equal(true)
     await logs.close(9)
     const { code, verdict } = await verify(broker)
@@ -184,7 +184,7 @@ describe('weir log', () => {
     const broker = dir()
     const { logs, log } = await openLog(broker)
     expect(log.append(buildBatch([record(0)], {}), 0).ok).to.equal(true)
-    await log.flushNow()
+    await log.flusher.flushNow()
     const file = join(broker, 'a-b-2', '00000000000000000000.log')
     expect(readFileSync(file).length).to.equal(4096)
     const { verdict } = await verify(broker)

@@ -145,7 +145,7 @@ const all = (state: string) => PARTITIONS.map((index) => `${index}: ${state}`)
 const REMOVE: MetadataRecord = { kind: 'removeTopic', topicId: TOPIC_ID }
 const CHANGES: readonly (readonly [string, (fixture: Fixture) => unknown, readonly string[]])[] = [
   ['new records', ({ append }) => append(1), ['1: 0..2 records']],
-  ['a new log start offset', ({ replica }) => replica(2).log.deleteRecordsBefore(1), ['2: 1..1']],
+  ['a new log start offset', ({ replica }) => replica(2).log.retention.deleteRecordsBefore(1), ['2: 1..1']],
   ['a revoked permission', ({ broker }) => broker.apply(DENY), all('TOPIC_AUTHORIZATION_FAILED')],
   ['a deleted topic', ({ broker }) => broker.apply(REMOVE), all('UNKNOWN_TOPIC_OR_PARTITION')],
   [

@@ -25,7 +25,7 @@ async function run(fixture: DataDirFixture, ...numbers: readonly number[]): Prom
   const manager = await fixture.open()
   const log = await manager.open(LOG)
   expect(log.appendReplicated(concat(...numbers.map(aborted))).ok).to.equal(true)
-  await log.flushNow()
+  await log.flusher.flushNow()
   log.setHighWatermark(log.logEndOffset)
   await manager.checkpoint()
   return log
@@ -42,7 +42,7 @@ function crashed({ disk }: DataDirFixture, ...without: readonly string[]): DataD
 }
 
 function abortedOffsets(log: PartitionLog): readonly number[] {
-  return log.aborted.within(0, Infinity).map(({ firstOffset }) => firstOffset)
+  return log.producers.aborted.within(0, Infinity).map(({ firstOffset }) => firstOffset)
 }
 
 describe('aborted transaction index', () => {
@@ -57,9 +57,9 @@ describe('aborted transaction index', () => {
   it('outlives its segment when retention is interrupted', async () => {
     const first = createDataDirFixture()
     const log = await run(first, 0, 1, 2)
-    log.deleteRecordsBefore(2)
+    log.retention.deleteRecordsBefore(2)
     first.disk.failNext('rename', /00000[.]log/, 'EIO')
-    await log.applyRetention()
+    await log.retention.apply()
     await first.disk.syncDir(DIR)
     const recovered = await run(crashed(first, 'log-start-offset-checkpoint'))
     expect([recovered.logStartOffset, ...abortedOffsets(recovered)]).to.deep.equal([0, 0, 2, 4])
@@ -97,7 +97,7 @@ describe('aborted transaction index', () => {
     const fixture = createDataDirFixture()
     const log = await run(fixture, 0, 1, 2)
     fixture.disk.put(FIRST_INDEX, new Uint8Array(5))
-    await log.truncateTo(4)
+    await log.truncation.truncateTo(4)
     expect(log.offline).to.equal(true)
     expect(abortedOffsets(await run(crashed(fixture)))).to.include.members([0, 2])
   })

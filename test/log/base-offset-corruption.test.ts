@@ -45,8 +45,8 @@ async function reopened(layout: Layout, ...flips: readonly Flip[]): Promise<Part
   const fixture = await createLogFixture()
   const log = await fixture.open({ logStartOffset: startAt }, config)
   expect(log.appendReplicated(concat(...offsets.map(batchAt))).ok).to.equal(true)
-  await log.flushNow()
-  await log.prepareCheckpoint()
+  await log.flusher.flushNow()
+  await log.checkpoint.prepare()
   await log.close()
   const files = (await fixture.disk.list(DIR)).filter((name) => name.endsWith('.log')).sort()
   for (const [index, byte, mask] of flips) {
@@ -134,7 +134,7 @@ describe('a log with flipped bits', () => {
   it('stays online if it is trimmed while a corrupt batch is read', async () => {
     const log = await reopened({ offsets: DENSE, batchesPerSegment: 2 }, [2, BASE_OFFSET_BYTE, 2])
     const read = readAt(log, 6)
-    log.deleteRecordsBefore(6)
+    log.retention.deleteRecordsBefore(6)
     expect(await failureOf(read)).to.be.instanceOf(CorruptRangeError)
     expect(log.offline).to.equal(false)
   })
@@ -147,6 +147,6 @@ describe('a log with flipped bits', () => {
 
   it('detects a corrupt base offset during a timestamp lookup', async () => {
     const log = await reopened({ offsets: DENSE, batchesPerSegment: 2 }, [2, BASE_OFFSET_BYTE, 2])
-    expect(await failureOf(log.offsetForTimestamp(1006))).to.be.instanceOf(CorruptRangeError)
+    expect(await failureOf(log.timestamps.offsetForTimestamp(1006))).to.be.instanceOf(CorruptRangeError)
   })
 })

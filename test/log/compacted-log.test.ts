@@ -41,10 +41,10 @@ describe('log with offset gaps', () => {
         20: [two(20)]
       })
       const log = await fixture.open(hints)
-      expect([log.logStartOffset, log.logEndOffset, log.segments]).to.deep.equal([0, 22, 3])
+      expect([log.logStartOffset, log.logEndOffset, log.segments.all.length]).to.deep.equal([0, 22, 3])
       expect(outline(await readAll(log))).to.equal('2-3@0 6-7@0 8-9@0 10-19@0 20-21@0')
       expect(outline(await readAll(log, 4)), 'from within a gap').to.equal('6-7@0 8-9@0 10-19@0 20-21@0')
-      expect((await log.offsetForTimestamp(1001))?.offset).to.equal(3)
+      expect((await log.timestamps.offsetForTimestamp(1001))?.offset).to.equal(3)
       expect(fixture.logger.lines).to.deep.equal([])
       expect(log.append(batch(0), 1)).to.deep.include({ ok: true })
       expect(log.logEndOffset).to.equal(23)

@@ -38,9 +38,9 @@ function corruptBatches({ disk }: Pick<LogFixture, 'disk'>, indexes: readonly nu
 async function corruptAfter(sealed: readonly Uint8Array[], active: readonly Uint8Array[]): Promise<PartitionLog> {
   const { fixture, log: before } = await filled(sealed)
   const baseOffset = before.logEndOffset
-  before.sealOverdue()
+  before.retention.sealOverdue()
   for (const batch of active) before.append(batch, 0)
-  await before.flushNow()
+  await before.flusher.flushNow()
   await before.close()
   corruptBatches(fixture, [0], baseOffset)
   const offsets = { recoveryPoint: before.logEndOffset, highWatermark: before.logEndOffset }
@@ -144,7 +144,7 @@ describe('repairing a compacted log', () => {
     await peer.passAfter(RETENTION_MS)
     const log = await corruptAfter([aborted()], rest())
     await log.repairer.repair(log.corruptRanges[0]!, copyFrom(peer.log))
-    expect(abortedIn([await readAll(log)], log.aborted.within(0, Infinity))).to.deep.equal([])
+    expect(abortedIn([await readAll(log)], log.producers.aborted.within(0, Infinity))).to.deep.equal([])
   })
 
   it('offers a copy that needs all tombstones only if no record is missing from it', async () => {
@@ -180,7 +180,7 @@ describe('repairing a compacted log', () => {
       const manager = await fixture.open()
       const log = await manager.open(request)
       for (const batch of [record('first', ''), ...batches()]) log.append(batch, 0)
-      await log.flushNow()
+      await log.flusher.flushNow()
       log.setHighWatermark(log.logEndOffset)
       if (isCompacted) await pass(log, fixture)
       await manager.close(1)
@@ -236,7 +236,7 @@ describe('repairing a compacted log', () => {
     it('does not offer an unfinished rebuild as a compacted copy', async () => {
       const { log } = await filled([])
       await log.compaction.raiseRepairedOffset(9)
-      await log.clearForCopy(3)
+      await log.truncation.clearForCopy(3)
       expect(log.compaction.purgedOffset).to.equal(3)
       const isOffered = async () =>
         (await readCopy(log, { offset: 0, endOffset: 1, leaderEpoch: 0, minCleanedOffset: 3 })).found

@@ -60,13 +60,13 @@ async function fill(log: PartitionLog, random: () => number, batches: number): P
     if (below(4) === 0) log.append(marker(below(2) === 0 ? 'ABORT' : 'COMMIT', below(3) * 5_000), epoch)
   }
   log.append(marker('COMMIT', 0), EPOCHS - 1)
-  await log.flushNow()
+  await log.flusher.flushNow()
   log.setHighWatermark(log.logEndOffset)
   return {
     records: committedIn(await readAll(log)),
     end: log.logEndOffset,
     sequences,
-    epochEnds: endsOf((epoch) => log.endOffsetFor(epoch), EPOCHS)
+    epochEnds: endsOf((epoch) => log.epochs.endOffsetFor(epoch), EPOCHS)
   }
 }
 
@@ -115,7 +115,7 @@ async function check(log: PartitionLog, before: UncompactedLog, cleanedOffset: n
   expect(new Set(cleaned.map(keyOf)).size, `${why}: one record of each key`).to.equal(cleaned.length)
   expect([log.logStartOffset, log.logEndOffset], why).to.deep.equal([0, before.end])
   expect(
-    endsOf((epoch) => log.endOffsetFor(epoch), EPOCHS),
+    endsOf((epoch) => log.epochs.endOffsetFor(epoch), EPOCHS),
     `${why}: epochs`
   ).to.deep.equal(before.epochEnds)
   for (const [producerId, baseSequence] of before.sequences) {
@@ -168,14 +168,14 @@ describe('compaction', () => {
     }
     append(100)
     append(100)
-    await log.flushNow()
+    await log.flusher.flushNow()
     log.setHighWatermark(2)
     append(500)
-    expect(log.segments).to.equal(2)
+    expect(log.segments.all.length).to.equal(2)
 
     await compact(log, fixture)
     await fixture.time.advance(1)
-    await log.flushNow()
+    await log.flusher.flushNow()
     expect(fixture.logger.lines).to.deep.equal([])
     expect(committedIn(await readAll(log)).map(({ offset }) => offset)).to.deep.equal([1, 2])
   })

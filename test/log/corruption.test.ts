@@ -105,7 +105,7 @@ describe('a flipped bit in a log', () => {
     const log = await started(fixture)
     await served(log)
     await log.repairer.repair(log.corruptRanges[0]!, async () => {
-      await log.truncateTo(6)
+      await log.truncation.truncateTo(6)
       return new Uint8Array(0)
     })
     expect(log.offline).to.equal(false)
@@ -152,7 +152,9 @@ describe('a flipped bit in a log', () => {
         const log = await started(fixture)
         expect(await served(log), `${path} ${at}`).to.deep.equal(allBut())
         for (const index of BATCHES.keys()) {
-          expect((await log.offsetForTimestamp(1001 + 10 * index))?.offset, `${path} ${at}`).to.equal(2 * index + 1)
+          expect((await log.timestamps.offsetForTimestamp(1001 + 10 * index))?.offset, `${path} ${at}`).to.equal(
+            2 * index + 1
+          )
         }
       }
     }
@@ -328,8 +330,8 @@ describe('log repair', () => {
 
   it('is not needed for truncated or deleted records', async () => {
     const { log } = await corrupted()
-    await log.truncateTo(11)
-    log.deleteRecordsBefore(6)
+    await log.truncation.truncateTo(11)
+    log.retention.deleteRecordsBefore(6)
     expect([log.corruptRanges, outline(await readAll(log))]).to.deep.equal([[], '6-7@2 8-9@4'])
   })
 
@@ -349,6 +351,6 @@ describe('log repair', () => {
     await repair(log, await started(sound))
     log.repairer.finish()
     const again = await manager.open(LOG)
-    expect([again.lastStableOffset, again.aborted.within(0, 4).length]).to.deep.equal([4, 1])
+    expect([again.lastStableOffset, again.producers.aborted.within(0, 4).length]).to.deep.equal([4, 1])
   })
 })

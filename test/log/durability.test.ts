@@ -66,7 +66,7 @@ describe('partition log, durability', () => {
     }
     append(log, 2)
     await release()
-    const flushing = log.flushNow()
+    const flushing = log.flusher.flushNow()
     await new Promise(setImmediate)
     expect(held.length).to.equal(1)
     append(log, 3)
@@ -84,11 +84,11 @@ describe('partition log, durability', () => {
       const fixture = await createLogFixture({}, disk)
       const log = await fixture.open()
       append(log, 2)
-      await log.flushNow()
+      await log.flusher.flushNow()
       append(log, 2)
       await release()
-      const flushing = log.flushNow()
-      const truncating = log.truncateTo(cut)
+      const flushing = log.flusher.flushNow()
+      const truncating = log.truncation.truncateTo(cut)
       await new Promise(setImmediate)
       expect(log.flushedOffset).to.equal(2)
       await release()
@@ -96,7 +96,7 @@ describe('partition log, durability', () => {
       expect([log.logEndOffset, log.flushedOffset]).to.deep.equal([cut, cut])
       append(log, 2, {}, 1)
       expect(log.flushedOffset, 'the replacement records are not durable').to.equal(cut)
-      await log.flushNow()
+      await log.flusher.flushNow()
       disk.losePower()
       expect(outline(rawLog(disk))).to.equal(
         [...[0, 1, 2, 3].slice(0, cut).map((at) => `${at}-${at}@0`), `${cut}-${cut}@1`, `${cut + 1}-${cut + 1}@1`].join(
@@ -111,10 +111,10 @@ describe('partition log, durability', () => {
     const fixture = await createLogFixture()
     const log = await fixture.open({}, { segmentBytes: 2 * batch(0).length })
     append(log, 6)
-    await log.flushNow()
-    await log.truncateTo(1)
+    await log.flusher.flushNow()
+    await log.truncation.truncateTo(1)
     append(log, 1, { timestamp: 7 })
-    await log.flushNow()
+    await log.flusher.flushNow()
     expect(log.flushedOffset).to.equal(2)
     fixture.disk.losePower()
     expect(outline(rawLog(fixture.disk))).to.equal('0-0@0 1-1@0')
@@ -126,7 +126,7 @@ describe('partition log, durability', () => {
     const log = await fixture.open({}, { segmentBytes: 2 * batch(0).length })
     await release()
     append(log, 3)
-    const flushing = log.flushNow()
+    const flushing = log.flusher.flushNow()
     await new Promise(setImmediate)
     append(log, 4)
     let closed = false
@@ -214,45 +214,45 @@ const STEPS: readonly ((life: Scenario) => Promise<void> | void)[] = [
   (life) => {
     life.lead(2, 1)
   },
-  ({ log }) => log.flushNow(),
+  ({ log }) => log.flusher.flushNow(),
   (life) => {
     life.lead(5, 1)
   },
   ({ manager }) => manager.checkpoint(),
-  ({ log }) => log.flushNow(),
+  ({ log }) => log.flusher.flushNow(),
   ({ log }) => log.beginEpoch(2),
   (life) => {
     life.lead(4, 2)
   },
-  ({ log }) => log.flushNow(),
+  ({ log }) => log.flusher.flushNow(),
   ({ manager }) => manager.checkpoint(),
   // Act as a follower. First truncate the log below the offset that was flushed and checkpointed. Then append batches
   // and roll the segment without flushing.
-  ({ log }) => log.truncateTo(5),
+  ({ log }) => log.truncation.truncateTo(5),
   (life) => {
     life.follow(5, 3)
   },
   (life) => {
     life.follow(2, 4)
   },
-  ({ log }) => log.flushNow(),
+  ({ log }) => log.flusher.flushNow(),
   (life) => {
     life.follow(6, 5)
   },
-  ({ log }) => log.truncateTo(13),
+  ({ log }) => log.truncation.truncateTo(13),
   ({ manager }) => manager.checkpoint(),
   (life) => {
     life.lead(4, 7)
   },
-  ({ log }) => log.flushNow(),
+  ({ log }) => log.flusher.flushNow(),
   ({ log }) => {
     log.setHighWatermark(log.logEndOffset)
   },
   ({ log }) => {
-    log.deleteRecordsBefore(7)
+    log.retention.deleteRecordsBefore(7)
   },
-  ({ log }) => log.saveLogStart(),
-  ({ log }) => log.applyRetention(),
+  ({ log }) => log.checkpoint.saveLogStart(),
+  ({ log }) => log.retention.apply(),
   ({ log, manager, config }) => {
     log.setConfig({ ...config, retentionMs: 0 })
     return manager.checkpoint()
@@ -262,16 +262,16 @@ const STEPS: readonly ((life: Scenario) => Promise<void> | void)[] = [
   },
   ({ log }) => {
     log.setHighWatermark(log.logEndOffset)
-    return log.applyRetention()
+    return log.retention.apply()
   },
   (life) => {
     life.follow(2, 8)
   },
-  ({ log }) => log.truncateFullyAndStartAt(100),
+  ({ log }) => log.truncation.truncateFullyAndStartAt(100),
   (life) => {
     life.follow(4, 8)
   },
-  ({ log }) => log.flushNow(),
+  ({ log }) => log.flusher.flushNow(),
   ({ manager }) => manager.close(17)
 ]
 
@@ -299,7 +299,7 @@ async function runScenario(
   let savedLogStart = 0
   const crashing = new CrashingDisk(fixture.disk, crashPoint, () => {
     flushedOffset = log?.flushedOffset ?? 0
-    savedLogStart = log?.savedLogStart ?? 0
+    savedLogStart = log?.checkpoint.savedLogStart ?? 0
   })
   let step = 0
   try {
@@ -311,7 +311,7 @@ async function runScenario(
       before(fixture)
       await STEPS[step]!(life)
       // Let the flusher and the timers finish the work that the step started.
-      await log.truncateTo(log.logEndOffset)
+      await log.truncation.truncateTo(log.logEndOffset)
       if (fixture.time.pending > 2) await fixture.time.advance(0)
       if (crashing.hasCrashed) break
     }
@@ -377,7 +377,7 @@ async function check(
   const raw = rawLog(fixture.disk)
   expect(Buffer.compare(raw, bytes), why).to.equal(0)
   if (found.length > 0) {
-    expect(endsOf((epoch) => log.endOffsetFor(epoch), 9).join(), why).to.equal(epochEnds(raw, log, 9).join())
+    expect(endsOf((epoch) => log.epochs.endOffsetFor(epoch), 9).join(), why).to.equal(epochEnds(raw, log, 9).join())
   }
   for (const one of found.slice(-5)) {
     const again = log.append(Uint8Array.from(one), 9)
@@ -386,10 +386,13 @@ async function check(
   // The recovered log must accept new appends.
   const end = log.logEndOffset
   log.append(batch(0), 9)
-  await log.flushNow()
+  await log.flusher.flushNow()
   fixture.disk.losePower()
   const later = await (await fixture.open()).open(orders(CONFIG))
-  expect([later.logEndOffset, later.endOffsetFor(9)], why).to.deep.equal([end + 1, { epoch: 9, endOffset: end + 1 }])
+  expect([later.logEndOffset, later.epochs.endOffsetFor(9)], why).to.deep.equal([
+    end + 1,
+    { epoch: 9, endOffset: end + 1 }
+  ])
 }
 
 function checkCrashes(flushMode: LogConfig['flushMode']): void {

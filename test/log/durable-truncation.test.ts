@@ -19,8 +19,8 @@ async function filled(batchesPerSegment: number) {
   const fixture = await createLogFixture({ flusher: Object.assign(new Flusher(1), { request: noop }) })
   const log = await fixture.open({}, { segmentBytes: batchesPerSegment * batch().length })
   for (let count = 0; count < 5; count++) log.append(batch(), 0)
-  await log.flushNow()
-  await log.prepareCheckpoint()
+  await log.flusher.flushNow()
+  await log.checkpoint.prepare()
   return { fixture, log }
 }
 
@@ -31,7 +31,7 @@ for (const [where, batchesPerSegment] of [
   describe(`a truncation ${where}`, () => {
     it('survives a power loss, so that a later high watermark cannot cover the removed batches', async () => {
       const { fixture, log } = await filled(batchesPerSegment)
-      await log.truncateTo(1)
+      await log.truncation.truncateTo(1)
       expect((await fixture.disk.list(DIR)).join()).not.to.contain('.tmp')
       log.append(batch(), 1)
       fixture.disk.losePower()
@@ -46,7 +46,7 @@ for (const [where, batchesPerSegment] of [
       const ends = new Set<number>()
       for (let steps = 0, isDone = false; !isDone; steps++) {
         const { fixture, log } = await filled(batchesPerSegment)
-        const truncation = log.truncateTo(1).catch(noop)
+        const truncation = log.truncation.truncateTo(1).catch(noop)
         let delay: Promise<boolean> = Promise.resolve(false)
         for (let step = 0; step < steps; step++) delay = delay.then(() => false)
         isDone = await Promise.race([truncation.then(() => true), delay])

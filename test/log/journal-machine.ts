@@ -221,7 +221,7 @@ export class Broker {
     model.replace(model.values.slice(0, end))
     model.flushedOffset = Math.min(model.flushedOffset, end)
     model.isTruncating = true
-    await log.truncateTo(end)
+    await log.truncation.truncateTo(end)
     model.isTruncating = false
   }
 
@@ -235,8 +235,8 @@ export class Broker {
   async deleteRecords(partition: number): Promise<void> {
     const log = await this.#log(partition)
     this.#machine.models[partition]!.logStartMax = log.logEndOffset
-    log.deleteRecordsBefore(log.logEndOffset)
-    await log.applyRetention()
+    log.retention.deleteRecordsBefore(log.logEndOffset)
+    await log.retention.apply()
   }
 
   /** Deletes the partition. The next action creates it with a new topic id. */

@@ -122,7 +122,7 @@ describe('journal', () => {
     for (let failure = 0; failure < 3; failure++) rig.disk.failNext('write', /orders-0.*log$/, 'EIO')
     expect(await failureOf(rig.boot())).to.include({ code: 'EIO' })
     await rig.wait(rig.open(1))
-    await rig.wait(rig.logs[1]!.truncateTo(0))
+    await rig.wait(rig.logs[1]!.truncation.truncateTo(0))
     await rig.fixture.time.settle()
     rig.disk.losePower()
     await rig.boot().catch(() => rig.cutPower())
@@ -169,7 +169,7 @@ describe('journal', () => {
     for (let round = 0; round < 8; round++) await rig.append()
     await rig.wait(rig.manager.checkpoint())
     // The process is killed before the flush that follows the truncation.
-    await rig.logs[0]!.truncateTo(5)
+    await rig.logs[0]!.truncation.truncateTo(5)
     rig.disk.kill()
     // Without the first segment, recovery finds that the log start offset has moved since the checkpoint.
     await rig.disk.remove(`/data/orders-0/${FIRST_SEGMENT}`)

@@ -40,7 +40,7 @@ async function append(
     const batch = buildBatch([{ key: utf8(key!), value: value === '-' ? null : utf8(value!), headers: [], timestamp }])
     expect(log.append(batch, 0).ok).to.equal(true)
   }
-  await log.flushNow()
+  await log.flusher.flushNow()
   log.setHighWatermark(log.logEndOffset)
 }
 
@@ -72,7 +72,7 @@ describe('log cleaner', () => {
     for (let count = 0; count < 9; count++) {
       open.log.append(buildBatch([{ key: utf8('a'), value: utf8('x'), headers: [], timestamp: 1 }]), 0)
     }
-    await open.log.flushNow()
+    await open.log.flusher.flushNow()
     await open.fixture.time.advance(ROUND_MS)
     expect(await content(open.log)).to.equal(`a1 a2 a3${' ax'.repeat(9)}`)
     const deleted = await compacted({ compaction: undefined })
@@ -185,7 +185,7 @@ describe('log cleaner', () => {
       minFreeBytes: 0
     })
     expect(on.log.compaction.isRunning).to.equal(true)
-    await on.log.truncateTo(4)
+    await on.log.truncation.truncateTo(4)
     expect(await pass).to.equal(undefined)
     expect(await content(on.log)).to.equal('a1 a2 a3 z1')
     expect(on.log.compaction.cleanedOffset).to.equal(0)

@@ -5,7 +5,8 @@ import { Flusher } from '../../broker/log/flusher.ts'
 import { LeaderEpochs } from '../../broker/log/leader-epochs.ts'
 import type { LogConfig } from '../../broker/log/log-config.ts'
 import { LogManager, type LogManagerOptions } from '../../broker/log/log-manager.ts'
-import { PartitionLog, type LogRead, type PartitionLogDependencies } from '../../broker/log/partition-log.ts'
+import type { PartitionLogDependencies } from '../../broker/log/log-core.ts'
+import { PartitionLog, type LogRead } from '../../broker/log/partition-log.ts'
 import { loadLog, type LoadHints } from '../../broker/log/recovery.ts'
 import { SegmentCleaner, type CleaningPorts } from '../../broker/log/compaction/segment-cleaner.ts'
 import { TailBudget } from '../../broker/log/tail-cache.ts'
@@ -232,7 +233,7 @@ export function epochEnds(
   return endsOf((epoch) => epochs.endOffsetFor(epoch, log.logEndOffset), max)
 }
 
-export function endsOf(endOffsetFor: PartitionLog['endOffsetFor'], max: number): readonly string[] {
+export function endsOf(endOffsetFor: PartitionLog['epochs']['endOffsetFor'], max: number): readonly string[] {
   return Array.from({ length: max + 1 }, (_unset, epoch) => {
     const end = endOffsetFor(epoch)
     return end === undefined ? 'none' : `${end.epoch} ends at ${end.endOffset}`

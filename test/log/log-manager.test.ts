@@ -321,17 +321,17 @@ describe('log manager, partitions', () => {
       const manager = await first.open()
       const log = await manager.open(orders())
       append(log, 9)
-      await log.flushNow()
+      await log.flusher.flushNow()
       log.setHighWatermark(8)
-      log.deleteRecordsBefore(7)
+      log.retention.deleteRecordsBefore(7)
       await manager.checkpoint()
       await end(manager)
       const fixture = kill(first)
       const next = await fixture.open()
       const anew = await next.open(orders({ segmentBytes: BATCH_BYTES }, OTHER_ID))
-      expect([anew.logStartOffset, anew.logEndOffset, anew.highWatermark, anew.lastLeaderEpoch], what).to.deep.equal([
-        0, 0, 0, -1
-      ])
+      expect([anew.logStartOffset, anew.logEndOffset, anew.highWatermark, anew.epochs.latestEpoch], what).to.deep.equal(
+        [0, 0, 0, -1]
+      )
       // The old log may have left a checkpoint. At the next startup, that checkpoint must not cause the new log to drop
       // records or to treat unsynced records as durable.
       append(anew, 4)
@@ -349,7 +349,7 @@ describe('log manager, partitions', () => {
     const manager = await fixture.open()
     const log = await manager.open(orders())
     append(log, 9)
-    await log.flushNow()
+    await log.flusher.flushNow()
     await manager.checkpoint()
     await manager.delete(orders())
     append(await manager.open(orders({ segmentBytes: BATCH_BYTES }, OTHER_ID)), 4)
@@ -448,7 +448,7 @@ describe('log manager, partitions', () => {
         ).to.deep.equal([])
         expect(await dirs(fixture)).to.deep.equal(['orders-0'])
         append(log)
-        await log.flushNow()
+        await log.flusher.flushNow()
         fixture.disk.losePower()
         expect((await (await fixture.open()).open(orders())).logEndOffset).to.equal(log.logEndOffset)
       }
@@ -504,13 +504,13 @@ describe('log manager, strays and checkpoints', () => {
       const log = await manager.open(orders({}, undefined, partition))
       append(log, 5)
       log.setHighWatermark(4)
-      log.deleteRecordsBefore(partition + 1)
+      log.retention.deleteRecordsBefore(partition + 1)
     }
     await manager.close(3)
     const next = await fixture.open()
     const log = await next.open(orders({}, undefined, 1))
     append(log, 1)
-    await log.flushNow()
+    await log.flusher.flushNow()
     await next.checkpoint()
     expect(text(fixture, '/data/recovery-point-offset-checkpoint')).to.equal('0\n2\norders 0 5\norders 1 6\n')
     expect(text(fixture, '/data/log-start-offset-checkpoint')).to.equal('0\n2\norders 0 1\norders 1 2\n')
@@ -538,7 +538,7 @@ describe('log manager, strays and checkpoints', () => {
     const log = await manager.open(orders())
     append(log, 5)
     log.setHighWatermark(4)
-    log.deleteRecordsBefore(2)
+    log.retention.deleteRecordsBefore(2)
     await manager.close(3)
     await fixture.disk.remove(SUMMARIES)
     const next = await fixture.open()
@@ -598,7 +598,7 @@ describe('log manager, strays and checkpoints', () => {
     )
     for (const log of logs) {
       append(log, 4)
-      await log.flushNow()
+      await log.flusher.flushNow()
     }
     await manager.checkpoint()
     const busy = await manager.open(orders({}, undefined, 6))
@@ -608,15 +608,15 @@ describe('log manager, strays and checkpoints', () => {
       if (to.includes('recovery-point')) {
         writes++
         append(busy)
-        await busy.flushNow()
+        await busy.flusher.flushNow()
       }
       await rename(from, to)
     }
-    await Promise.all(logs.map((log) => log.truncateTo(2)))
+    await Promise.all(logs.map((log) => log.truncation.truncateTo(2)))
     expect(writes).to.be.within(1, 2)
     expect(text(fixture, '/data/recovery-point-offset-checkpoint').match(/ 2\n/g)?.length).to.equal(6)
     for (const log of logs) append(log, 2)
-    await Promise.all(logs.map((log) => log.truncateTo(3)))
+    await Promise.all(logs.map((log) => log.truncation.truncateTo(3)))
     expect(writes, 'no durable record was truncated').to.be.within(1, 2)
   })
 
@@ -627,12 +627,12 @@ describe('log manager, strays and checkpoints', () => {
     append(log, 2)
     await manager.checkpoint()
     append(log, 2)
-    await log.flushNow()
+    await log.flusher.flushNow()
     let cutting: Promise<void> | undefined
     const rename = fixture.disk.rename.bind(fixture.disk)
     fixture.disk.rename = async (from, to) => {
       if (to.includes('recovery-point')) {
-        cutting ??= log.truncateTo(3)
+        cutting ??= log.truncation.truncateTo(3)
         await fixture.time.settle()
       }
       await rename(from, to)

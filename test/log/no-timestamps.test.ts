@@ -15,7 +15,7 @@ const COMPACTION = { minDirtyRatio: 0, minLagMs: 0, maxLagMs: Infinity, deleteRe
 
 async function append(log: PartitionLog): Promise<void> {
   log.append(buildBatch([{ key: Buffer.from('k'), value: Buffer.from('v'), headers: [], timestamp: -1 }]), 0)
-  await log.flushNow()
+  await log.flusher.flushNow()
   log.setHighWatermark(log.logEndOffset)
 }
 
@@ -36,10 +36,10 @@ describe('records without a timestamp', () => {
 
   it('roll by segment.ms and expire by retention.ms', async () => {
     const { fixture, log } = await threeSegments({ retentionMs: 1_000 })
-    expect([log.segments, log.expiryMs - fixture.time.wallMs()]).to.deep.equal([3, 798])
+    expect([log.segments.all.length, log.retention.expiryMs - fixture.time.wallMs()]).to.deep.equal([3, 798])
     const startAfter = async (ms: number) => {
       await fixture.time.advance(ms)
-      await log.applyRetention()
+      await log.retention.apply()
       return log.logStartOffset
     }
     expect([await startAfter(798), await startAfter(1), await startAfter(202)]).to.deep.equal([0, 1, 3])
@@ -65,7 +65,7 @@ describe('records without a timestamp', () => {
     utimesSync(`${dir}/00000000000000000002.log`, new Date(writtenMs), new Date(writtenMs))
     await fixture.time.advance(950)
     const reopened = await fixture.open({ recoveryPoint: 3, highWatermark: 3, clean: true }, { retentionMs: 1_000 })
-    await reopened.applyRetention()
+    await reopened.retention.apply()
     expect(reopened.logStartOffset).to.equal(2)
     await reopened.close()
   })

@@ -45,12 +45,12 @@ describe('partition log, append', () => {
   it('assigns offsets and the leader epoch, and advances the log end offset', async () => {
     const fixture = await createLogFixture()
     const log = await fixture.open()
-    expect([log.logStartOffset, log.logEndOffset, log.lastLeaderEpoch]).to.deep.equal([0, 0, -1])
+    expect([log.logStartOffset, log.logEndOffset, log.epochs.latestEpoch]).to.deep.equal([0, 0, -1])
     expect(append(log, { records: 3 }, 4)).to.equal('0-2')
     expect(append(log, {}, 5)).to.equal('3-3')
-    expect([log.logEndOffset, log.lastLeaderEpoch, log.flushedOffset]).to.deep.equal([4, 5, 0])
+    expect([log.logEndOffset, log.epochs.latestEpoch, log.flushedOffset]).to.deep.equal([4, 5, 0])
     expect(outline(rawLog(fixture.disk))).to.equal('0-2@4 3-3@5')
-    expect(log.endOffsetFor(4)).to.deep.equal({ epoch: 4, endOffset: 3 })
+    expect(log.epochs.endOffsetFor(4)).to.deep.equal({ epoch: 4, endOffset: 3 })
   })
 
   it('sets the append time with LogAppendTime, and returns the same time for a duplicate', async () => {
@@ -61,7 +61,11 @@ describe('partition log, append', () => {
     await fixture.time.advance(5)
     expect(log.append(batch(0, sequence(0)), 0)).to.deep.equal(once)
     expect(once).to.deep.equal({ ok: true, value: { baseOffset: 0, lastOffset: 0, logAppendTimeMs: firstMs } })
-    expect(await log.offsetForTimestamp(firstMs)).to.deep.equal({ offset: 0, timestamp: firstMs, leaderEpoch: 0 })
+    expect(await log.timestamps.offsetForTimestamp(firstMs)).to.deep.equal({
+      offset: 0,
+      timestamp: firstMs,
+      leaderEpoch: 0
+    })
   })
 
   it('rejects a batch larger than a segment', async () => {
@@ -97,7 +101,7 @@ describe('partition log, append', () => {
     expect(log.appendReplicated(beyond).ok).to.equal(false)
     expect(log.appendReplicated(new Uint8Array(0)).ok).to.equal(true)
     expect(outline(rawLog(fixture.disk))).to.equal('0-1@3 2-2@7')
-    expect([log.logEndOffset, log.lastLeaderEpoch, log.offline]).to.deep.equal([3, 7, false])
+    expect([log.logEndOffset, log.epochs.latestEpoch, log.offline]).to.deep.equal([3, 7, false])
   })
 
   it('rejects appends after close', async () => {
@@ -109,9 +113,9 @@ describe('partition log, append', () => {
     expect(log.appendReplicated(batch(1)).ok).to.equal(false)
     expect(await closing).to.equal(true)
     expect(append(log)).to.equal('KAFKA_STORAGE_ERROR')
-    await log.truncateTo(0)
+    await log.truncation.truncateTo(0)
     log.beginEpoch(9)
-    await log.applyRetention()
+    await log.retention.apply()
     expect(outline(rawLog(fixture.disk))).to.equal('0-0@0')
     expect(fixture.metrics.offline).to.equal(0)
     expect(fixture.disk.view().every(({ durable }) => durable)).to.equal(true)
@@ -236,9 +240,9 @@ describe('partition log, read', () => {
   it('finds the first record at or after a timestamp in any segment, and the first with the largest timestamp', async () => {
     const fixture = await createLogFixture()
     const log = await fixture.open({}, { segmentBytes: 2 * BATCH_BYTES })
-    expect(await log.offsetOfMaxTimestamp()).to.equal(undefined)
+    expect(await log.timestamps.offsetOfMaxTimestamp()).to.equal(undefined)
     for (const timestamp of [100, 300, 200, 500, 500]) append(log, { timestamp }, timestamp < 500 ? 1 : 2)
-    const at = async (timestamp: number) => (await log.offsetForTimestamp(timestamp))?.offset
+    const at = async (timestamp: number) => (await log.timestamps.offsetForTimestamp(timestamp))?.offset
     expect([await at(0), await at(101), await at(300), await at(301), await at(501)]).to.deep.equal([
       0,
       1,
@@ -246,8 +250,8 @@ describe('partition log, read', () => {
       3,
       undefined
     ])
-    expect(await log.offsetOfMaxTimestamp()).to.deep.equal({ offset: 3, timestamp: 500, leaderEpoch: 2 })
-    log.deleteRecordsBefore(2)
+    expect(await log.timestamps.offsetOfMaxTimestamp()).to.deep.equal({ offset: 3, timestamp: 500, leaderEpoch: 2 })
+    log.retention.deleteRecordsBefore(2)
     expect(await at(0)).to.equal(2)
   })
 
@@ -260,8 +264,8 @@ describe('partition log, read', () => {
     }
     const found = []
     for (let start = 0; start <= log.logEndOffset; start++) {
-      log.deleteRecordsBefore(start)
-      found.push((await log.offsetOfMaxTimestamp())?.offset)
+      log.retention.deleteRecordsBefore(start)
+      found.push((await log.timestamps.offsetOfMaxTimestamp())?.offset)
     }
     expect(found).to.deep.equal([0, 1, 4, 4, 4, 5, 7, 7, 8, undefined])
   })
@@ -269,12 +273,12 @@ describe('partition log, read', () => {
   it('returns the first remaining record for the largest timestamp if no record has a timestamp', async () => {
     const log = await (await createLogFixture()).open({}, { segmentBytes: 2 * BATCH_BYTES })
     append(log, { timestamp: -1 }, 1)
-    expect(await log.offsetOfMaxTimestamp()).to.deep.equal({ offset: 0, timestamp: -1, leaderEpoch: 1 })
+    expect(await log.timestamps.offsetOfMaxTimestamp()).to.deep.equal({ offset: 0, timestamp: -1, leaderEpoch: 1 })
     for (const timestamp of [-1, 100, -1, -1]) append(log, { timestamp }, 1)
     const found = []
     for (let start = 0; start <= log.logEndOffset; start++) {
-      log.deleteRecordsBefore(start)
-      found.push((await log.offsetOfMaxTimestamp())?.offset)
+      log.retention.deleteRecordsBefore(start)
+      found.push((await log.timestamps.offsetOfMaxTimestamp())?.offset)
     }
     expect(found).to.deep.equal([2, 2, 2, 3, 4, undefined])
   })
@@ -333,7 +337,7 @@ describe('partition log, idempotence', () => {
       [8, 4],
       [6, 3]
     ] as const) {
-      await log.truncateTo(cut)
+      await log.truncation.truncateTo(cut)
       expect(log.logEndOffset).to.equal(2 * index)
       const known = SENT.slice(Math.max(0, index - 5), index)
       expect(known.map((shape) => append(log, shape))).to.deep.equal(
@@ -349,7 +353,7 @@ describe('partition log, idempotence', () => {
     const fixture = await createLogFixture()
     const log = await fixture.open({}, { segmentBytes })
     for (const shape of SENT) append(log, shape)
-    await log.truncateTo(4)
+    await log.truncation.truncateTo(4)
     for (let count = 0; count < 8; count++) append(log, { ...sequence(2 * count, 2), producerId: 11 })
     await log.close()
     const again = await fixture.open({ ...CLEAN, recoveryPoint: 20 }, { segmentBytes })
@@ -360,7 +364,7 @@ describe('partition log, idempotence', () => {
     const fixture = await createLogFixture()
     const log = await fixture.open({}, { segmentBytes })
     for (const shape of SENT) append(log, shape)
-    await log.truncateFullyAndStartAt(100)
+    await log.truncation.truncateFullyAndStartAt(100)
     await log.close()
     const again = await fixture.open({ ...CLEAN, recoveryPoint: 100 }, { segmentBytes })
     expect([again.logStartOffset, again.logEndOffset]).to.deep.equal([100, 100])
@@ -374,11 +378,11 @@ describe('partition log, idempotence', () => {
     const log = await fixture.open({}, { producerIdExpirationMs: 1_000 })
     append(log, SENT[0])
     await fixture.time.advance(900)
-    await log.applyRetention()
+    await log.retention.apply()
     expect(append(log, SENT[0])).to.equal('0-1')
     await fixture.time.advance(200)
-    await log.applyRetention()
-    expect(log.activeProducers).to.deep.equal([])
+    await log.retention.apply()
+    expect(log.producers.active).to.deep.equal([])
     expect(append(log, SENT[1])).to.equal('2-3')
   })
 
@@ -407,9 +411,9 @@ describe('partition log, truncation and epochs', () => {
       for (let count = 0; count < 5; count++) append(log, { records: 3 }, count)
       const before = rawLog(fixture.disk)
       log.setHighWatermark(9)
-      await log.truncateTo(cut)
+      await log.truncation.truncateTo(cut)
       const end = Math.min(3 * Math.floor(cut / 3), 15)
-      expect([log.logEndOffset, log.highWatermark, log.lastLeaderEpoch], `cut ${cut}`).to.deep.equal([
+      expect([log.logEndOffset, log.highWatermark, log.epochs.latestEpoch], `cut ${cut}`).to.deep.equal([
         end,
         Math.min(9, end),
         Math.ceil(end / 3) - 1
@@ -426,7 +430,7 @@ describe('partition log, truncation and epochs', () => {
     const log = await fixture.open()
     append(log, {}, 1)
     log.beginEpoch(5)
-    expect(endsOf((epoch) => log.endOffsetFor(epoch), 6)).to.deep.equal([
+    expect(endsOf((epoch) => log.epochs.endOffsetFor(epoch), 6)).to.deep.equal([
       '0 ends at 0',
       '1 ends at 1',
       '1 ends at 1',
@@ -435,52 +439,52 @@ describe('partition log, truncation and epochs', () => {
       '5 ends at 1',
       'none'
     ])
-    await log.prepareCheckpoint()
+    await log.checkpoint.prepare()
     fixture.disk.losePower()
     expect(Buffer.from(fixture.disk.copyOf(`${DIR}/leader-epoch-checkpoint`)).toString()).to.equal('0\n1\n1 0\n')
     const again = await fixture.open()
-    expect([again.logEndOffset, again.lastLeaderEpoch]).to.deep.equal([0, -1])
+    expect([again.logEndOffset, again.epochs.latestEpoch]).to.deep.equal([0, -1])
     again.beginEpoch(6)
-    expect(again.lastLeaderEpoch).to.equal(6)
-    await again.truncateTo(0)
-    expect(again.lastLeaderEpoch).to.equal(-1)
+    expect(again.epochs.latestEpoch).to.equal(6)
+    await again.truncation.truncateTo(0)
+    expect(again.epochs.latestEpoch).to.equal(-1)
   })
 
   it('keeps the recovery point before an unsaved epoch, so that recovery rebuilds the epoch', async () => {
     const fixture = await createLogFixture()
     const log = await fixture.open()
     append(log, {}, 1)
-    await log.prepareCheckpoint()
+    await log.checkpoint.prepare()
     log.beginEpoch(5)
     append(log, {}, 5)
-    await log.flushNow()
-    expect([log.flushedOffset, log.recoveryPoint]).to.deep.equal([2, 1])
+    await log.flusher.flushNow()
+    expect([log.flushedOffset, log.checkpoint.recoveryPoint]).to.deep.equal([2, 1])
     fixture.disk.losePower()
     const again = await fixture.open({ recoveryPoint: 1 })
-    expect([again.epochAt(0), again.epochAt(1), again.recoveryPoint]).to.deep.equal([1, 5, 2])
+    expect([again.epochs.epochAt(0), again.epochs.epochAt(1), again.checkpoint.recoveryPoint]).to.deep.equal([1, 5, 2])
   })
 
   it('saves the truncation of an epoch even if the replacement batches have an older epoch', async () => {
     const fixture = await createLogFixture()
     const log = await fixture.open()
     for (const epoch of [1, 1, 2, 2]) append(log, {}, epoch)
-    await log.flushNow()
-    await log.truncateTo(2)
+    await log.flusher.flushNow()
+    await log.truncation.truncateTo(2)
     for (const offset of [2, 3, 4]) log.appendReplicated(batch(offset, { leaderEpoch: 1 }))
     await log.close()
     const again = await fixture.open({ ...CLEAN, recoveryPoint: 5 })
-    expect([again.lastLeaderEpoch, again.endOffsetFor(1)]).to.deep.equal([1, { epoch: 1, endOffset: 5 }])
+    expect([again.epochs.latestEpoch, again.epochs.endOffsetFor(1)]).to.deep.equal([1, { epoch: 1, endOffset: 5 }])
   })
 
   it('frees its cache memory when it is truncated, reset, taken offline or closed', async () => {
     const ends: readonly ((log: PartitionLog, fixture: LogFixture) => Promise<unknown>)[] = [
-      (log) => log.truncateTo(1),
-      (log) => log.truncateFullyAndStartAt(90),
+      (log) => log.truncation.truncateTo(1),
+      (log) => log.truncation.truncateFullyAndStartAt(90),
       (log) => log.close(),
       (log) => log.abandon(),
       (log, { disk }) => {
         disk.failNext('sync', /./, 'EIO')
-        return log.flushNow()
+        return log.flusher.flushNow()
       }
     ]
     for (const end of ends) {
@@ -498,13 +502,13 @@ describe('partition log, truncation and epochs', () => {
     const fixture = await createLogFixture()
     const log = await fixture.open({}, { segmentBytes: BATCH_BYTES })
     for (let count = 0; count < 4; count++) append(log, {}, 2)
-    await log.truncateFullyAndStartAt(50)
+    await log.truncation.truncateFullyAndStartAt(50)
     expect([
       log.logStartOffset,
       log.logEndOffset,
       log.flushedOffset,
       log.highWatermark,
-      log.lastLeaderEpoch
+      log.epochs.latestEpoch
     ]).to.deep.equal([50, 50, 50, 50, -1])
     expect(logFiles(fixture)).to.deep.equal(['50'])
     log.appendReplicated(batch(50, { leaderEpoch: 3 }))
@@ -517,12 +521,17 @@ describe('partition log, truncation and epochs', () => {
   it('accepts the whole batch that contains its start offset, but no other overlapping batch', async () => {
     const fixture = await createLogFixture()
     const log = await fixture.open()
-    await log.truncateFullyAndStartAt(6)
+    await log.truncation.truncateFullyAndStartAt(6)
     log.beginEpoch(7)
     expect(log.appendReplicated(batch(3, { records: 3 })).ok).to.equal(false)
     expect(log.appendReplicated(batch(4, { records: 4, leaderEpoch: 3 })).ok).to.equal(true)
     expect(log.appendReplicated(batch(7, { records: 4, leaderEpoch: 3 })).ok).to.equal(false)
-    const state = (of: PartitionLog) => [of.logStartOffset, of.logEndOffset, of.lastLeaderEpoch, of.endOffsetFor(3)]
+    const state = (of: PartitionLog) => [
+      of.logStartOffset,
+      of.logEndOffset,
+      of.epochs.latestEpoch,
+      of.epochs.endOffsetFor(3)
+    ]
     const whole = [6, 8, 3, { epoch: 3, endOffset: 8 }]
     expect(state(log)).to.deep.equal(whole)
     await log.close()
@@ -532,8 +541,8 @@ describe('partition log, truncation and epochs', () => {
       await again.close()
     }
     const last = await fixture.open(CLEAN)
-    await last.truncateTo(7)
-    expect([last.logStartOffset, last.logEndOffset, last.lastLeaderEpoch]).to.deep.equal([6, 6, -1])
+    await last.truncation.truncateTo(7)
+    expect([last.logStartOffset, last.logEndOffset, last.epochs.latestEpoch]).to.deep.equal([6, 6, -1])
   })
 
   it('lowers the log start offset when it truncates a batch that starts before it', async () => {
@@ -541,10 +550,10 @@ describe('partition log, truncation and epochs', () => {
     const log = await fixture.open()
     for (let count = 0; count < 3; count++) append(log, { records: 4 })
     log.setHighWatermark(12)
-    log.deleteRecordsBefore(6)
-    await log.truncateTo(6)
+    log.retention.deleteRecordsBefore(6)
+    await log.truncation.truncateTo(6)
     expect([log.logStartOffset, log.logEndOffset, log.highWatermark]).to.deep.equal([4, 4, 4])
-    await log.truncateFullyAndStartAt(6)
+    await log.truncation.truncateFullyAndStartAt(6)
     expect(append(log)).to.equal('6-6')
   })
 })

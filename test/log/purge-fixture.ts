@@ -2,7 +2,8 @@
 
 import { expect } from 'chai'
 
-import type { PartitionLog, PartitionLogDependencies } from '../../broker/log/partition-log.ts'
+import type { PartitionLogDependencies } from '../../broker/log/log-core.ts'
+import type { PartitionLog } from '../../broker/log/partition-log.ts'
 import { isControl } from '../../src/records/batch.ts'
 import { buildBatch, buildControlBatch, type BatchOptions } from '../../src/records/builder.ts'
 import { markerAt, recordsOf } from '../../src/records/record.ts'
@@ -45,8 +46,8 @@ export async function contentOf(log: PartitionLog): Promise<string> {
 /** Appends a record, seals the active segment and compacts the whole log. */
 export async function pass(log: PartitionLog, fixture: Pick<LogFixture, 'disk' | 'time'>): Promise<void> {
   log.append(record('filler', ''), 0)
-  log.sealOverdue()
-  await log.flushNow()
+  log.retention.sealOverdue()
+  await log.flusher.flushNow()
   log.setHighWatermark(log.logEndOffset)
   await log.compaction.run(
     cleanerOf({ disk: fixture.disk, clock: fixture.time, timers: fixture.time }).cleaning,

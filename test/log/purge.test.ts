@@ -36,10 +36,10 @@ describe('purging tombstones and markers', () => {
     ])
     expect(await passAfter(10 * RETENTION_MS)).to.equal('first ABORT b COMMIT c COMMIT')
     expect(await passAfter(RETENTION_MS - 1)).to.equal('first ABORT b COMMIT c COMMIT')
-    expect(log.aborted.within(0, Infinity)).to.have.length(1)
+    expect(log.producers.aborted.within(0, Infinity)).to.have.length(1)
     log.append(record('b', '2'), 0)
     expect(await passAfter(1)).to.equal('first COMMIT c COMMIT b')
-    expect([log.aborted.within(0, Infinity), log.compaction.purgedOffset]).to.deep.equal([[], 3])
+    expect([log.producers.aborted.within(0, Infinity), log.compaction.purgedOffset]).to.deep.equal([[], 3])
     expect(await passAfter(RETENTION_MS)).to.equal('first c COMMIT b')
     expect(log.compaction.purgedOffset).to.equal(5)
   })
@@ -88,11 +88,11 @@ describe('purging tombstones and markers', () => {
     // The first two segments are merged, and the tombstone is in the third.
     for (const batch of [record('a', '1'), record('a', null)]) {
       await fixture.time.advance(1)
-      log.sealOverdue()
+      log.retention.sealOverdue()
       log.append(batch, 0)
     }
-    log.sealOverdue()
-    await log.flushNow()
+    log.retention.sealOverdue()
+    await log.flusher.flushNow()
     log.setHighWatermark(log.logEndOffset)
     const { cleaning } = cleanerOf({ disk: fixture.disk, clock: fixture.time, timers: fixture.time })
     await log.compaction.run(
@@ -103,8 +103,8 @@ describe('purging tombstones and markers', () => {
         },
         rewrite: async (request, signal) => {
           const result = await cleaning.rewrite(request, signal)
-          log.deleteRecordsBefore(1)
-          await log.applyRetention()
+          log.retention.deleteRecordsBefore(1)
+          await log.retention.apply()
           return result
         }
       },
@@ -119,7 +119,7 @@ describe('purging tombstones and markers', () => {
     await passAfter(0)
     await passAfter(RETENTION_MS)
     expect(log.compaction.purgedOffset).to.equal(2)
-    await log.clearForCopy(0)
+    await log.truncation.clearForCopy(0)
     expect(log.compaction.purgedOffset).to.equal(0)
   })
 
@@ -127,9 +127,9 @@ describe('purging tombstones and markers', () => {
     const { fixture, log } = await filled([record('a', '1', inTransaction(0, 0))])
     await pass(log, fixture)
     log.append(record('b', '1'), 0)
-    log.deleteRecordsBefore(3)
-    await log.clearForCopy(100)
-    const state = (of: PartitionLog) => [of.logEndOffset, of.lastLeaderEpoch, of.transactions.firstOffset]
+    log.retention.deleteRecordsBefore(3)
+    await log.truncation.clearForCopy(100)
+    const state = (of: PartitionLog) => [of.logEndOffset, of.epochs.latestEpoch, of.producers.transactions.firstOffset]
     expect([...state(log), log.compaction.purgedOffset]).to.deep.equal([3, -1, Infinity, 100])
     fixture.disk.losePower()
     expect(state(await fixture.open({ logStartOffset: 3, recoveryPoint: 3 }))).to.deep.equal([3, -1, Infinity])
@@ -141,8 +141,8 @@ describe('purging tombstones and markers', () => {
     const flusher = new Flusher(1)
     flusher.request = () => {}
     const { fixture, log } = await filled([record('a', '1')], { flusher })
-    await log.flushNow()
-    await log.clearForCopy(100)
+    await log.flusher.flushNow()
+    await log.truncation.clearForCopy(100)
     fixture.disk.losePower()
     expect(await contentOf(await fixture.open({ purgedOffset: 100 }))).to.equal('')
   })
@@ -152,7 +152,7 @@ describe('purging tombstones and markers', () => {
   it('is either unchanged or empty after a crash or power loss while the log is cleared for a copy', async () => {
     const request = orders({ compaction: COMPACTION, segmentBytes: 100 })
     const stateOf = async (log: PartitionLog) =>
-      `[${await contentOf(log)}] in epoch ${log.lastLeaderEpoch}, cleaned to ${log.compaction.cleanedOffset}`
+      `[${await contentOf(log)}] in epoch ${log.epochs.latestEpoch}, cleaned to ${log.compaction.cleanedOffset}`
     const [unchanged, empty] = ['[b c a] in epoch 0, cleaned to 5', '[] in epoch -1, cleaned to 0']
     const crash = async (at: number) => {
       const fixture = createDataDirFixture()
@@ -165,7 +165,7 @@ describe('purging tombstones and markers', () => {
       const log = await (await fixture.open({ disk })).open(request)
       expect(await stateOf(log)).to.equal(unchanged)
       const opened = disk.effects
-      await log.clearForCopy(0).catch(() => undefined)
+      await log.truncation.clearForCopy(0).catch(() => undefined)
       return { disk: fixture.disk, opened, effects: disk.effects }
     }
     const { effects, opened } = await crash(NEVER.at)
@@ -183,7 +183,7 @@ describe('purging tombstones and markers', () => {
         expect(state, why).to.be.oneOf([unchanged, empty])
         expect(fixture.metrics.lost, why).to.equal(0)
         log.append(record('new', '1'), 1)
-        await log.flushNow()
+        await log.flusher.flushNow()
         disk.losePower()
         const again = await (await createDataDirFixture(disk).open()).open(request)
         expect(await contentOf(again), why).to.equal(state === empty ? 'new' : 'b c a new')
@@ -213,7 +213,7 @@ describe('purging tombstones and markers', () => {
         if (path.endsWith(clearMarkerName(0))) throw new DiskError('ENOSPC', path, 'no space left on device')
         return createNow(path)
       }
-      await log.clearForCopy(0)
+      await log.truncation.clearForCopy(0)
       expect(log.offline).to.equal(true)
       await manager.checkpoint()
       await expectUnchanged(await manager.open(request))
@@ -230,8 +230,8 @@ describe('purging tombstones and markers', () => {
         return new Promise(noop)
       }
       log.append(record('filler', '1'), 0)
-      await log.flushNow()
-      void log.clearForCopy(0)
+      await log.flusher.flushNow()
+      void log.truncation.clearForCopy(0)
       await syncing.promise
       await manager.checkpoint()
       disk.syncDir = syncDir

@@ -135,12 +135,12 @@ class RandomScenario {
     const dice = this.#below(100)
     if (dice < 40) this.#lead()
     else if (dice < 52) this.#follow()
-    else if (dice < 60) await this.#do('flush', () => this.#log.flushNow())
+    else if (dice < 60) await this.#do('flush', () => this.#log.flusher.flushNow())
     else if (dice < 63) await this.#do('checkpoint', () => this.#manager.checkpoint())
     else if (dice < 71) await this.#truncate()
     else if (dice < 76) await this.#begin()
     else if (dice < 81) this.#commit()
-    else if (dice < 86) await this.#do('retention', () => this.#log.applyRetention())
+    else if (dice < 86) await this.#do('retention', () => this.#log.retention.apply())
     else if (dice < 88) this.#deleteRecords()
     else if (dice < 89) await this.#startAnew()
     else if (dice < 92) await this.#do('time', () => this.#fixture.time.advance(5))
@@ -207,7 +207,7 @@ class RandomScenario {
   async #truncate(): Promise<void> {
     const { logStartOffset, logEndOffset } = this.#log
     const offset = Math.max(logStartOffset, logEndOffset - this.#below(12))
-    await this.#do(`truncate to ${offset} of ${logEndOffset}`, () => this.#log.truncateTo(offset))
+    await this.#do(`truncate to ${offset} of ${logEndOffset}`, () => this.#log.truncation.truncateTo(offset))
     this.#cut.push(this.#model)
     this.#model = this.#model.filter((one) => lastOffset(one) < offset)
     this.#resume()
@@ -240,13 +240,13 @@ class RandomScenario {
 
   #deleteRecords(): void {
     const { logStartOffset, highWatermark } = this.#log
-    this.#log.deleteRecordsBefore(logStartOffset + this.#below(highWatermark - logStartOffset + 1))
+    this.#log.retention.deleteRecordsBefore(logStartOffset + this.#below(highWatermark - logStartOffset + 1))
     this.#done.push(`log start ${this.#log.logStartOffset}`)
   }
 
   async #startAnew(): Promise<void> {
     const offset = this.#log.logEndOffset + 1 + this.#below(5)
-    await this.#do(`anew at ${offset}`, () => this.#log.truncateFullyAndStartAt(offset))
+    await this.#do(`anew at ${offset}`, () => this.#log.truncation.truncateFullyAndStartAt(offset))
     this.#model = []
     this.#resume()
   }
@@ -302,7 +302,8 @@ class RandomScenario {
   }
 
   #checkTransactions(): void {
-    const { aborted, highWatermark, logEndOffset, logStartOffset, transactions } = this.#log
+    const { highWatermark, logEndOffset, logStartOffset } = this.#log
+    const { aborted, transactions } = this.#log.producers
     const { ended, open } = transactionsIn(this.#model)
     const oldest = Math.min(...open.values())
     expect(transactions.firstOffset, this.#why).to.equal(oldest)
@@ -335,7 +336,7 @@ class RandomScenario {
     epochs.truncateFromStart(this.#log.logStartOffset)
     // Skip the epoch check for an empty log, which may still have an entry for its last leader epoch.
     if (this.#log.logStartOffset < this.#log.logEndOffset) {
-      expect(endsOf((epoch) => this.#log.endOffsetFor(epoch), this.#epoch + 1).join(), this.#why).to.equal(
+      expect(endsOf((epoch) => this.#log.epochs.endOffsetFor(epoch), this.#epoch + 1).join(), this.#why).to.equal(
         endsOf((epoch) => epochs.endOffsetFor(epoch, this.#log.logEndOffset), this.#epoch + 1).join()
       )
     }

@@ -75,7 +75,7 @@ async function expectRecovered(
   const raw = rawLog(fixture.disk)
   expect(Buffer.compare(raw, bytes), why).to.equal(0)
   expect(
-    endsOf((epoch) => log.endOffsetFor(epoch), 6),
+    endsOf((epoch) => log.epochs.endOffsetFor(epoch), 6),
     why
   ).to.deep.equal(epochEnds(raw, log, 6))
   for (let index = Math.max(0, kept - 5); index < kept; index++) {
@@ -85,7 +85,7 @@ async function expectRecovered(
   // An empty log has no producer state, so it accepts any first sequence number.
   if (kept > 0) expect(log.append(batch(0, PRODUCED(kept + 1)), 4).ok, why).to.equal(false)
   expect(log.logEndOffset, why).to.equal(2 * kept)
-  const time = await log.offsetForTimestamp(1001)
+  const time = await log.timestamps.offsetForTimestamp(1001)
   expect(time?.offset, why).to.equal(kept === 0 ? undefined : 1)
   // The recovered batches are durable, and later appends become durable too.
   const next = log.append(batch(0, PRODUCED(kept)), 5)
@@ -93,7 +93,7 @@ async function expectRecovered(
   expect(await log.close(), why).to.equal(true)
   fixture.disk.losePower()
   const later = await fixture.open({ ...CLEAN, recoveryPoint: 2 * kept + 2 }, SEGMENTS)
-  expect([later.logEndOffset, later.endOffsetFor(5)], why).to.deep.equal([
+  expect([later.logEndOffset, later.epochs.endOffsetFor(5)], why).to.deep.equal([
     2 * kept + 2,
     { epoch: 5, endOffset: 2 * kept + 2 }
   ])
@@ -275,13 +275,13 @@ describe('log recovery, auxiliary files', () => {
     const { files } = await written()
     const fixture = await withFiles(new Map([...files].filter(([path]) => !path.endsWith('checkpoint'))))
     const log = await fixture.open({}, SEGMENTS)
-    const ends = endsOf((epoch) => log.endOffsetFor(epoch), 6)
+    const ends = endsOf((epoch) => log.epochs.endOffsetFor(epoch), 6)
     fixture.disk.losePower()
     expect(Buffer.from(fixture.disk.copyOf(`${DIR}/leader-epoch-checkpoint`)).toString()).to.equal(
       '0\n5\n0 0\n1 2\n2 6\n3 10\n4 14\n'
     )
     const again = await fixture.open({ recoveryPoint: 16 }, SEGMENTS)
-    expect(endsOf((epoch) => again.endOffsetFor(epoch), 6)).to.deep.equal(ends)
+    expect(endsOf((epoch) => again.epochs.endOffsetFor(epoch), 6)).to.deep.equal(ends)
   })
 })
 
@@ -328,8 +328,8 @@ describe('log recovery, lost durable records', () => {
     const { files } = await written()
     const fixture = await withFiles(files)
     const log = await fixture.open({ recoveryPoint: 16, logStartOffset: 40 }, SEGMENTS)
-    expect([log.logStartOffset, log.logEndOffset, log.lastLeaderEpoch]).to.deep.equal([40, 40, -1])
-    expect(log.activeProducers).to.deep.equal([])
+    expect([log.logStartOffset, log.logEndOffset, log.epochs.latestEpoch]).to.deep.equal([40, 40, -1])
+    expect(log.producers.active).to.deep.equal([])
     expect(log.append(batch(0, PRODUCED(8)), 9).ok, 'an earlier producer can continue').to.equal(true)
     fixture.disk.losePower()
     const again = await fixture.open({ recoveryPoint: 16, logStartOffset: 40 }, SEGMENTS)
@@ -340,7 +340,7 @@ describe('log recovery, lost durable records', () => {
     const fixture = createDataDirFixture()
     const log = await (await fixture.open()).open(orders(SEGMENTS))
     for (let index = 0; index < COUNT; index++) log.append(batch(0, PRODUCED(index)), 0)
-    await log.flushNow()
+    await log.flusher.flushNow()
     const manager = await reopen(fixture, async (first) => {
       await first.checkpoint()
     })

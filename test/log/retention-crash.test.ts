@@ -17,11 +17,11 @@ async function crashAfterRetention(lostFile?: string): Promise<DataDirFixture> {
   const record = batch(0, { ...PRODUCER, baseSequence: 0, transactional: true })
   const marker = buildControlBatch({ ...PRODUCER, type: 'COMMIT', coordinatorEpoch: 7, timestamp: 1, baseOffset: 1 })
   expect(log.appendReplicated(concat(record, marker)).ok).to.equal(true)
-  await log.flushNow()
+  await log.flusher.flushNow()
   log.setHighWatermark(2)
-  log.deleteRecordsBefore(2)
-  await log.applyRetention()
-  await log.flushNow()
+  log.retention.deleteRecordsBefore(2)
+  await log.retention.apply()
+  await log.flusher.flushNow()
   return crashed(fixture, lostFile)
 }
 
@@ -39,7 +39,7 @@ describe('retention that deletes all segments', () => {
   it('keeps the producer state of the deleted batches across a crash', async () => {
     const log = await (await (await crashAfterRetention()).open()).open(LOG)
     expect(log.logStartOffset).to.equal(2)
-    expect(log.producer(3)?.coordinatorEpoch).to.equal(7)
+    expect(log.producers.find(3)?.coordinatorEpoch).to.equal(7)
   })
 
   // Swarm seeds 120041 and 130009. If only the renames survived a power loss, no file would hold the log end offset.
@@ -47,8 +47,8 @@ describe('retention that deletes all segments', () => {
     const fixture = createDataDirFixture()
     const log = await (await fixture.open()).open(LOG)
     expect(log.appendReplicated(batch(0)).ok).to.equal(true)
-    await log.flushNow()
-    log.deleteRecordsBefore(1)
+    await log.flusher.flushNow()
+    log.retention.deleteRecordsBefore(1)
     const { disk } = fixture
     const rename = disk.rename.bind(disk)
     const wasDurable: boolean[] = []
@@ -57,7 +57,7 @@ describe('retention that deletes all segments', () => {
         wasDurable.push(disk.view().some(({ durable, path }) => durable && path.endsWith('1.log')))
       return rename(from, to)
     }
-    await log.applyRetention()
+    await log.retention.apply()
     expect(wasDurable).to.deep.equal([true])
   })
 
@@ -73,13 +73,13 @@ describe('retention that deletes all segments', () => {
       const record = batch(0, { ...PRODUCER, baseSequence: 0, transactional: true })
       const marker = buildControlBatch({ ...PRODUCER, type: 'ABORT', coordinatorEpoch: 7, timestamp: 1, baseOffset: 1 })
       expect(log.appendReplicated(concat(record, marker)).ok).to.equal(true)
-      await log.flushNow()
-      log.deleteRecordsBefore(2)
+      await log.flusher.flushNow()
+      log.retention.deleteRecordsBefore(2)
       fixture.disk.failNext(operation, path, 'EIO')
-      await log.applyRetention()
+      await log.retention.apply()
       const recovered = await (await crashed(fixture, 'log-start-offset-checkpoint').open()).open(orders())
-      expect(recovered.producer(3)?.coordinatorEpoch).to.equal(7)
-      expect(recovered.aborted.within(0, 2)).to.have.length(recovered.logStartOffset === 0 ? 1 : 0)
+      expect(recovered.producers.find(3)?.coordinatorEpoch).to.equal(7)
+      expect(recovered.producers.aborted.within(0, 2)).to.have.length(recovered.logStartOffset === 0 ? 1 : 0)
     })
   }
 
@@ -87,23 +87,23 @@ describe('retention that deletes all segments', () => {
     const fixture = createDataDirFixture()
     const log = await (await fixture.open()).open(orders())
     expect(log.appendReplicated(batch(0, { ...PRODUCER, baseSequence: 0 })).ok).to.equal(true)
-    await log.flushNow()
-    log.deleteRecordsBefore(1)
+    await log.flusher.flushNow()
+    log.retention.deleteRecordsBefore(1)
     fixture.disk.failNext('write', /snapshot/, 'ENOSPC')
-    await log.applyRetention()
+    await log.retention.apply()
     expect(fixture.disk.view().filter(({ path }) => path.includes('0.log'))).to.deep.equal([])
     const recovered = await (await crashed(fixture).open()).open(orders())
-    expect(recovered.producer(3)?.epoch).to.equal(0)
+    expect(recovered.producers.find(3)?.epoch).to.equal(0)
   })
 
   it('keeps the log online and frees space when the disk has no room for the snapshot', async () => {
     const fixture = createDataDirFixture()
     const log = await (await fixture.open()).open(orders({ fileDeleteDelayMs: 0 }))
     expect(log.appendReplicated(batch(0, { ...PRODUCER, baseSequence: 0 })).ok).to.equal(true)
-    await log.flushNow()
-    log.deleteRecordsBefore(1)
+    await log.flusher.flushNow()
+    log.retention.deleteRecordsBefore(1)
     for (let attempt = 0; attempt < 2; attempt++) fixture.disk.failNext('write', /snapshot/, 'ENOSPC')
-    await log.applyRetention()
+    await log.retention.apply()
     await fixture.time.advance(1_000)
     const files = fixture.disk.view().map(({ path }) => path)
     expect(log.offline).to.equal(false)

@@ -47,13 +47,13 @@ describe('retention of a partition log', () => {
     ]
     for (const [what, config, start, expected] of cases) {
       const { fixture, log } = await filled(config)
-      log.deleteRecordsBefore(start)
-      await log.applyRetention()
+      log.retention.deleteRecordsBefore(start)
+      await log.retention.apply()
       expect([log.logStartOffset, log.logEndOffset], what).to.deep.equal([expected, 9])
       const base = 2 * Math.floor(expected / 2)
       expect(names(fixture, '.log')[0], what).to.equal(base)
       expect(names(fixture, '.log.deleted'), what).to.deep.equal([0, 2, 4, 6].filter((one) => one < base))
-      expect(log.endOffsetFor(expected)?.endOffset, what).to.equal(expected + 1)
+      expect(log.epochs.endOffsetFor(expected)?.endOffset, what).to.equal(expected + 1)
       expect(outline(await readAll(log, base)).startsWith(`${base}-${base}@${base}`), what).to.equal(true)
     }
   })
@@ -68,19 +68,19 @@ describe('retention of a partition log', () => {
         retentionMs: 0
       }
     ))
-    await again.applyRetention()
+    await again.retention.apply()
     expect([again.logStartOffset, again.highWatermark]).to.deep.equal([4, 5])
   })
 
   it('deletes all records and keeps an empty segment for new appends', async () => {
     const { fixture, log } = await filled({ retentionMs: 0 })
     await fixture.time.advance(10)
-    await log.applyRetention()
+    await log.retention.apply()
     expect([log.logStartOffset, log.logEndOffset, log.sizeBytes]).to.deep.equal([9, 9, 0])
     expect(names(fixture, '.log')).to.deep.equal([9])
     for (let round = 0; round < 3; round++) {
       await fixture.time.advance(DELAY_MS)
-      await log.applyRetention()
+      await log.retention.apply()
     }
     expect(names(fixture, '.log'), 'an empty active segment stays').to.deep.equal([9])
     expect(names(fixture, '.deleted')).to.deep.equal([])
@@ -92,7 +92,7 @@ describe('retention of a partition log', () => {
 
   it('deletes the files after the delay and keeps the newest old snapshot', async () => {
     const { fixture, log } = await filled({ retentionBytes: 3 * BATCH_BYTES })
-    await log.applyRetention()
+    await log.retention.apply()
     expect(names(fixture, '.deleted').length).to.equal(9)
     await fixture.time.advance(DELAY_MS - 1)
     expect(names(fixture, '.deleted').length).to.equal(9)
@@ -112,7 +112,7 @@ describe('retention of a partition log', () => {
     const request = { offset: 0, endOffset: 3, maxBytes: 200_000, atLeastOneBatch: true }
     const before = log.read(request)
     expect(before).to.be.instanceOf(Promise)
-    const retained = log.applyRetention()
+    const retained = log.retention.apply()
     expect((await before).nextOffset).to.equal(1)
     await retained
     expect(log.logStartOffset).to.equal(2)
@@ -126,20 +126,20 @@ describe('retention of a partition log', () => {
     const log = await fixture.open({}, { segmentBytes: 2 * BATCH_BYTES, fileDeleteDelayMs: 0, retentionBytes: 0 })
     for (let count = 0; count < 5; count++) log.append(batch(0), 0)
     log.setHighWatermark(3)
-    await log.applyRetention()
+    await log.retention.apply()
     await fixture.time.advance(0)
     expect(names(fixture, '.log')).to.deep.equal([2, 4])
-    await log.flushNow()
+    await log.flusher.flushNow()
     expect([log.offline, log.flushedOffset]).to.deep.equal([false, 5])
     for (let count = 0; count < 5; count++) log.append(batch(0), 0)
-    await log.truncateTo(5)
-    await log.flushNow()
+    await log.truncation.truncateTo(5)
+    await log.flusher.flushNow()
     expect([log.offline, log.flushedOffset]).to.deep.equal([false, 5])
   })
 
   it('recovers from a kill between renaming and deleting the files', async () => {
     const { fixture, log } = await filled({ retentionBytes: 3 * BATCH_BYTES })
-    await log.applyRetention()
+    await log.retention.apply()
     const again = await fixture.open({ recoveryPoint: 0 }, { segmentBytes: 2 * BATCH_BYTES })
     expect([again.logStartOffset, again.logEndOffset]).to.deep.equal([6, 9])
     expect(names(fixture, '.deleted')).to.deep.equal([])
@@ -148,7 +148,7 @@ describe('retention of a partition log', () => {
 
   it('deletes pending files on close and starts no timers afterwards', async () => {
     const { fixture, log } = await filled({ retentionBytes: 3 * BATCH_BYTES })
-    await log.applyRetention()
+    await log.retention.apply()
     await log.close()
     expect(names(fixture, '.deleted')).to.deep.equal([])
     expect(fixture.time.pending).to.equal(0)
@@ -156,7 +156,7 @@ describe('retention of a partition log', () => {
 
   it('logs a warning for a file that cannot be deleted and leaves it for the next startup', async () => {
     const { fixture, log } = await filled({ retentionBytes: 3 * BATCH_BYTES })
-    await log.applyRetention()
+    await log.retention.apply()
     fixture.disk.failNext('remove', /00\.log\.deleted$/, 'EIO')
     await fixture.time.advance(DELAY_MS)
     expect(fixture.logger.texts('warn')).to.deep.equal(['failed to remove the files of a deleted segment'])

@@ -44,7 +44,7 @@ async function offlineFixture(more: { readonly cacheBytes?: number } = {}) {
   }
   append(log)
   append(log)
-  await log.flushNow()
+  await log.flusher.flushNow()
   append(log)
   return { fixture, log, seen }
 }
@@ -67,12 +67,12 @@ async function expectOffline(
   expect(rejected.ok ? '' : rejected.fault.message, why).to.contain('orders-0 is offline')
   const all = { offset: 0, endOffset: 100, maxBytes: 10_000, atLeastOneBatch: true }
   expect(await log.read(all), why).to.deep.equal({ bytes: new Uint8Array(0), nextOffset: 0 })
-  expect(await failureOf(log.offsetForTimestamp(0)), why).to.be.instanceOf(DiskError)
-  await log.flushNow()
-  await log.truncateTo(0)
-  await log.truncateFullyAndStartAt(100)
+  expect(await failureOf(log.timestamps.offsetForTimestamp(0)), why).to.be.instanceOf(DiskError)
+  await log.flusher.flushNow()
+  await log.truncation.truncateTo(0)
+  await log.truncation.truncateFullyAndStartAt(100)
   log.beginEpoch(50)
-  await log.applyRetention()
+  await log.retention.apply()
   expect({ files: fixture.disk.view(), flushedOffset: log.flushedOffset }, why).to.deep.equal(before)
   expect(await log.close(), why).to.equal(false)
   expect([seen.offline, fixture.metrics.offline], why).to.deep.equal([1, 1])
@@ -86,24 +86,24 @@ describe('partition log, storage faults', () => {
     ['follower append', 'write', /00\.log$/, (log) => log.appendReplicated(batch(3))],
     ['roll', 'create', /04\.log$/, roll],
     ['roll, index', 'create', /04\.timeindex$/, roll],
-    ['flush', 'sync', /00\.log$/, (log) => log.flushNow()],
+    ['flush', 'sync', /00\.log$/, (log) => log.flusher.flushNow()],
     [
       'flush, directory',
       'syncDir',
       /./,
       async (log) => {
         roll(log)
-        await log.flushNow()
+        await log.flusher.flushNow()
       }
     ],
-    ['epochs', 'sync', /epoch/, (log) => log.prepareCheckpoint()],
+    ['epochs', 'sync', /epoch/, (log) => log.checkpoint.prepare()],
     [
       'flush of a sealed segment',
       'sync',
       /00\.log$/,
       async (log) => {
         roll(log)
-        await log.flushNow()
+        await log.flusher.flushNow()
       }
     ],
     [
@@ -112,7 +112,7 @@ describe('partition log, storage faults', () => {
       /00\.index$/,
       async (log) => {
         roll(log)
-        await log.flushNow()
+        await log.flusher.flushNow()
       }
     ],
     [
@@ -121,18 +121,18 @@ describe('partition log, storage faults', () => {
       /snapshot/,
       async (log) => {
         roll(log)
-        await log.truncateTo(5)
+        await log.truncation.truncateTo(5)
       }
     ],
-    ['epoch', 'open', /epoch/, (log) => log.prepareCheckpoint()],
-    ['truncation', 'truncate', /00\.log$/, (log) => log.truncateTo(1)],
+    ['epoch', 'open', /epoch/, (log) => log.checkpoint.prepare()],
+    ['truncation', 'truncate', /00\.log$/, (log) => log.truncation.truncateTo(1)],
     [
       'truncation, index',
       'truncate',
       /00\.index$/,
       (log) => {
         fillIndexes(log)
-        return log.truncateTo(1)
+        return log.truncation.truncateTo(1)
       }
     ],
     [
@@ -141,19 +141,19 @@ describe('partition log, storage faults', () => {
       /04\.log$/,
       async (log) => {
         roll(log)
-        await log.truncateTo(1)
+        await log.truncation.truncateTo(1)
       }
     ],
-    ['truncation, producers', 'list', /./, (log) => log.truncateTo(1)],
-    ['log reset', 'create', /50\.log$/, (log) => log.truncateFullyAndStartAt(50)],
-    ['log reset, removal', 'remove', /00\.log$/, (log) => log.truncateFullyAndStartAt(50)],
+    ['truncation, producers', 'list', /./, (log) => log.truncation.truncateTo(1)],
+    ['log reset', 'create', /50\.log$/, (log) => log.truncation.truncateFullyAndStartAt(50)],
+    ['log reset, removal', 'remove', /00\.log$/, (log) => log.truncation.truncateFullyAndStartAt(50)],
     [
       'retention',
       'rename',
       /00\.log$/,
       (log) => {
         log.setHighWatermark(3)
-        return log.applyRetention()
+        return log.retention.apply()
       }
     ],
     [
@@ -162,7 +162,7 @@ describe('partition log, storage faults', () => {
       /03\.log$/,
       (log) => {
         log.setHighWatermark(3)
-        return log.applyRetention()
+        return log.retention.apply()
       }
     ]
   ]
@@ -192,16 +192,16 @@ describe('partition log, storage faults', () => {
   it('never advances the flushed offset after a failed fsync', async () => {
     const created = await offlineFixture()
     created.fixture.disk.failNext('sync', /00\.log$/, 'EIO')
-    await created.log.flushNow()
+    await created.log.flusher.flushNow()
     expect(created.log.flushedOffset).to.equal(2)
-    await created.log.flushNow()
+    await created.log.flusher.flushNow()
     expect(created.log.flushedOffset).to.equal(2)
   })
 
   it('does not count a log reset as flushed before it is durable', async () => {
     const created = await offlineFixture()
     created.fixture.disk.failNext('remove', /00\.log$/, 'EIO')
-    await created.log.truncateFullyAndStartAt(50)
+    await created.log.truncation.truncateFullyAndStartAt(50)
     expect(created.log.flushedOffset).to.be.below(50)
   })
 
@@ -237,7 +237,7 @@ describe('partition log, storage faults', () => {
 
     const timestamps = await offlineFixture({ cacheBytes: 0 })
     timestamps.fixture.disk.failNext('read', /00\.log$/, 'EIO')
-    expect(await failureOf(timestamps.log.offsetForTimestamp(1))).to.be.instanceOf(DiskError)
+    expect(await failureOf(timestamps.log.timestamps.offsetForTimestamp(1))).to.be.instanceOf(DiskError)
     await expectOffline(timestamps, 'timestamps')
   })
 
@@ -271,8 +271,8 @@ describe('partition log, storage faults', () => {
     const failed = await manager.open(of)
     for (let number = 0; number < 3; number++) append(failed)
     await fixture.time.settle()
-    failed.deleteRecordsBefore(1)
-    await failed.saveLogStart()
+    failed.retention.deleteRecordsBefore(1)
+    await failed.checkpoint.saveLogStart()
     fixture.disk.failNext('sync', /\.log$/, 'EIO')
     append(failed)
     await fixture.time.settle()
@@ -297,7 +297,7 @@ describe('partition log, storage faults', () => {
     const of = orders({ flushMode: 'sync' })
     const failed = await manager.open(of)
     for (let number = 0; number < 3; number++) append(failed)
-    failed.deleteRecordsBefore(3)
+    failed.retention.deleteRecordsBefore(3)
     fixture.disk.failNext('sync', /\.log$/, 'EIO')
     await fixture.time.settle()
     expect([failed.offline, failed.highWatermark]).to.deep.equal([true, 3])
@@ -317,7 +317,7 @@ describe('partition log, storage faults', () => {
     const manager = await fixture.open()
     const failed = await manager.open(of)
     append(failed)
-    failed.deleteRecordsBefore(4)
+    failed.retention.deleteRecordsBefore(4)
     fixture.disk.failNext('sync', /\.log$/, 'EIO')
     await fixture.time.settle()
     expect([failed.offline, failed.compaction.cleanedOffset]).to.deep.equal([true, 2])
@@ -331,11 +331,11 @@ describe('partition log, storage faults', () => {
     const log = await manager.open(orders())
     append(log)
     fixture.disk.failNext('write', /log-start/, 'ENOSPC')
-    log.deleteRecordsBefore(1)
-    await log.saveLogStart()
-    expect([log.offline, log.savedLogStart]).to.deep.equal([false, 0])
+    log.retention.deleteRecordsBefore(1)
+    await log.checkpoint.saveLogStart()
+    expect([log.offline, log.checkpoint.savedLogStart]).to.deep.equal([false, 0])
     await manager.checkpoint()
-    expect([log.offline, log.savedLogStart]).to.deep.equal([false, 1])
+    expect([log.offline, log.checkpoint.savedLogStart]).to.deep.equal([false, 1])
     await manager.close(1)
   })
 })

@@ -25,17 +25,17 @@ async function createCompactableLog() {
 describe('timestamp lookup', () => {
   it('ignores the largest timestamp of a segment that compaction has emptied', async () => {
     const { fixture, log } = await createCompactableLog()
-    expect(await log.offsetOfMaxTimestamp()).to.include({ offset: 0, timestamp: 500 })
+    expect(await log.timestamps.offsetOfMaxTimestamp()).to.include({ offset: 0, timestamp: 500 })
     await pass(log, fixture)
     expect(await contentOf(log)).to.equal('a b')
-    expect(await log.offsetOfMaxTimestamp()).to.include({ offset: 2, timestamp: 200 })
+    expect(await log.timestamps.offsetOfMaxTimestamp()).to.include({ offset: 2, timestamp: 200 })
   })
 
   it('ignores the timestamp of an empty batch in a trimmed segment', async () => {
     const log = await (await createLogFixture()).open()
     log.appendReplicated(concat(batch(0, { timestamp: 2_000 }), emptyBatch(1, 1), batch(2, { timestamp: 100 })))
-    log.deleteRecordsBefore(1)
-    expect(await log.offsetOfMaxTimestamp()).to.include({ offset: 2, timestamp: 100 })
+    log.retention.deleteRecordsBefore(1)
+    expect(await log.timestamps.offsetOfMaxTimestamp()).to.include({ offset: 2, timestamp: 100 })
   })
 
   it('searches the replacement of a segment that is compacted and deleted during the lookup', async () => {
@@ -48,17 +48,17 @@ describe('timestamp lookup', () => {
       await fixture.time.advance(DELETE_DELAY_MS)
       return this.offsetForTimestamp(...args)
     }
-    expect(await log.offsetForTimestamp(50).finally(restore)).to.include({ offset: 1, timestamp: 100 })
+    expect(await log.timestamps.offsetForTimestamp(50).finally(restore)).to.include({ offset: 1, timestamp: 100 })
   })
 
   it('returns a remaining record if its first match is deleted during the lookup', async () => {
     for (let delay = 0; delay < 70; delay++) {
       const log = await (await createLogFixture()).open()
       for (const [epoch, timestamp] of [900, 500, 20].entries()) log.append(batch(0, { timestamp }), epoch)
-      log.deleteRecordsBefore(1)
-      const lookup = log.offsetOfMaxTimestamp()
+      log.retention.deleteRecordsBefore(1)
+      const lookup = log.timestamps.offsetOfMaxTimestamp()
       for (let microtask = 0; microtask < delay; microtask++) await Promise.resolve()
-      log.deleteRecordsBefore(2)
+      log.retention.deleteRecordsBefore(2)
       expect(await lookup, `after ${delay} microtasks`).to.be.deep.oneOf([
         { offset: 1, timestamp: 500, leaderEpoch: 1 },
         { offset: 2, timestamp: 20, leaderEpoch: 2 }
@@ -69,7 +69,7 @@ describe('timestamp lookup', () => {
   it('does not mistake the first record for the largest timestamp if it is appended during the lookup', async () => {
     for (let delay = 0; delay < 10; delay++) {
       const log = await (await createLogFixture()).open()
-      const lookup = log.offsetOfMaxTimestamp()
+      const lookup = log.timestamps.offsetOfMaxTimestamp()
       for (let microtask = 0; microtask < delay; microtask++) await Promise.resolve()
       log.append(batch(0, { records: 3 }), 0)
       expect((await lookup)?.offset, `after ${delay} microtasks`).to.be.oneOf([undefined, 2])

@@ -27,10 +27,10 @@ async function filled() {
   log.append(record('key'), 0)
   log.append(record('key', inTransaction(7)), 0)
   log.append(buildControlBatch({ ...inTransaction(7), type: 'ABORT', coordinatorEpoch: 0, timestamp: 1 }), 0)
-  log.sealOverdue()
+  log.retention.sealOverdue()
   log.append(record('open', inTransaction(8)), 0)
   log.append(record('unreplicated'), 0)
-  await log.flushNow()
+  await log.flusher.flushNow()
   log.setHighWatermark(UNREPLICATED)
   return { fixture, log }
 }
@@ -38,7 +38,7 @@ async function filled() {
 /** Truncates the log to `offset`, calling `act` after each microtask until the truncation finishes. */
 async function duringTruncation(log: PartitionLog, act: () => void, offset = UNREPLICATED): Promise<void> {
   let isDone = false
-  const truncation = log.truncateTo(offset).finally(() => {
+  const truncation = log.truncation.truncateTo(offset).finally(() => {
     isDone = true
   })
   for (;;) {
@@ -54,7 +54,7 @@ describe('log during a truncation', () => {
     const { cleaning } = cleanerOf(fixture.deps)
     let pass: Promise<unknown> | undefined
     await duringTruncation(log, () => {
-      if (log.aborted.within(0, Infinity).length === 0) pass ??= log.compaction.run(cleaning, LIMITS)
+      if (log.producers.aborted.within(0, Infinity).length === 0) pass ??= log.compaction.run(cleaning, LIMITS)
     })
     await pass
     await log.compaction.run(cleaning, LIMITS)
@@ -70,7 +70,7 @@ describe('log during a truncation', () => {
     it(`removes all later records although the active segment is overdue, if truncated to ${where}`, async () => {
       const { log } = await filled()
       const sealOnceTruncating = () => {
-        if (log.logEndOffset === offset) log.sealOverdue()
+        if (log.logEndOffset === offset) log.retention.sealOverdue()
       }
       await duringTruncation(log, sealOnceTruncating, offset)
       expect(log.offline).to.equal(false)
@@ -85,16 +85,17 @@ describe('log during a truncation', () => {
   it('does not expose open or unlisted aborted transactions to read_committed consumers', async () => {
     const { log } = await filled()
     await duringTruncation(log, () => {
-      expect(log.lastStableOffset).to.be.at.most(log.aborted.within(0, OPEN).length === 0 ? ABORTED : OPEN)
+      expect(log.lastStableOffset).to.be.at.most(log.producers.aborted.within(0, OPEN).length === 0 ? ABORTED : OPEN)
     })
     expect(log.lastStableOffset).to.equal(OPEN)
   })
 
   it('signals to an in-flight read that the list of aborted transactions is incomplete', async () => {
     const { log } = await filled()
-    const { generation } = log.aborted
+    const { generation } = log.producers.aborted
     await duringTruncation(log, () => {
-      if (log.aborted.generation === generation) expect(log.aborted.within(0, OPEN)).to.have.length(1)
+      if (log.producers.aborted.generation === generation)
+        expect(log.producers.aborted.within(0, OPEN)).to.have.length(1)
     })
   })
 })

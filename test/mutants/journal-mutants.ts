@@ -39,8 +39,8 @@ export const JOURNAL_MUTANTS: readonly Mutant[] = [
     budget: 40,
     edits: [
       {
-        file: 'broker/log/partition-log.ts',
-        find: 'await this.#durability.releaseJournal(this.#logEndOffset) // Read the batch',
+        file: 'broker/log/log-truncation.ts',
+        find: 'await core.durability.releaseJournal(core.logEndOffset) // Read the batch',
         replace: '// Read the batch'
       }
     ]

@@ -239,7 +239,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
         replace:
           '    return this.transitions.run(async () => {\n' +
           '      if (!this.#canTakeRole(image)) return\n' +
-          '      await this.log.truncateTo(Math.max(this.log.highWatermark, this.log.logStartOffset))\n' +
+          '      await this.log.truncation.truncateTo(Math.max(this.log.highWatermark, this.log.logStartOffset))\n' +
           '      if (this.#canTakeRole(image)) this.#isFollower = true\n    })'
       }
     ]
@@ -253,8 +253,8 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: `${REPLICA}/replica-follower.ts`,
-        find: 'lastFetchedEpoch: partition.log.lastLeaderEpoch,',
-        replace: 'lastFetchedEpoch: followed.cut === true ? -1 : partition.log.lastLeaderEpoch,'
+        find: 'lastFetchedEpoch: partition.log.epochs.latestEpoch,',
+        replace: 'lastFetchedEpoch: followed.cut === true ? -1 : partition.log.epochs.latestEpoch,'
       },
       {
         file: `${REPLICA}/replica-follower.ts`,
@@ -412,7 +412,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     budget: 50,
     edits: [
       {
-        file: 'broker/log/partition-log.ts',
+        file: 'broker/log/log-core.ts',
         find: 'stableEnd: () => Math.min(this.lastStableOffset, this.flushedOffset)',
         replace: 'stableEnd: () => this.flushedOffset'
       }
@@ -441,7 +441,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: `${REPLICA}/transaction-admission.ts`,
-        find: 'this.#verifications.has(producerId) || !this.#log.transactions.has(producerId)',
+        find: 'this.#verifications.has(producerId) || !this.#producers.transactions.has(producerId)',
         replace: 'this.#verifications.has(producerId) || producerId < 0'
       }
     ]
@@ -468,9 +468,9 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     budget: 50,
     edits: [
       {
-        file: 'broker/log/partition-log.ts',
-        find: 'this.#producers.stableBefore(this.#highWatermark)',
-        replace: 'this.#highWatermark'
+        file: 'broker/log/log-core.ts',
+        find: 'this.producers.stableBefore(this.highWatermark)',
+        replace: 'this.highWatermark'
       }
     ]
   },

@@ -128,7 +128,7 @@ describe('a batch that exceeds the expansion budget', () => {
       1_000
     )
     expect(await time.result(sent)).to.deep.equal(['INVALID_TXN_STATE'])
-    expect(log(0).transactions.has(7)).to.equal(false)
+    expect(log(0).producers.transactions.has(7)).to.equal(false)
   })
 
   it('is rejected when the topic was re-created during the wait', async () => {

@@ -94,7 +94,7 @@ describe('a delayed append', () => {
     const late = send(1)
     abort()
     expect(await verified(late)).to.deep.equal(['INVALID_TXN_STATE'])
-    expect([log().logEndOffset, log().transactions.has(7)]).to.deep.equal([2, false])
+    expect([log().logEndOffset, log().producers.transactions.has(7)]).to.deep.equal([2, false])
   })
 
   it('is rejected after an abort during verification, unlike a batch of the next transaction', async () => {
@@ -150,7 +150,7 @@ describe('a delayed append', () => {
       )
       await meanwhile()
       waited.resolve(false)
-      return [errorName((await time.result(aborting))?.code ?? 0), log().transactions.has(7)]
+      return [errorName((await time.result(aborting))?.code ?? 0), log().producers.transactions.has(7)]
     }
     expect(await abortHanging(() => verified(send(1)))).to.deep.equal(['CONCURRENT_TRANSACTIONS', true])
     expect(await abortHanging(() => verified())).to.deep.equal(['NONE', false])

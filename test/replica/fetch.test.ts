@@ -322,7 +322,7 @@ describe('fetch errors', () => {
     await reading.committed()
     const { log } = reading.partition()
     log.read = async ({ offset }) => {
-      log.deleteRecordsBefore(4)
+      log.retention.deleteRecordsBefore(4)
       return { bytes: new Uint8Array(0), nextOffset: offset }
     }
     const { afterMs, outcomes } = await reading.fetch([{}])

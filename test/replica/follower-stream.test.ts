@@ -122,7 +122,7 @@ describe('follower position', () => {
     expect(codeOf(followed.check({ leaderEpoch: 1 }))).to.equal('UNKNOWN_LEADER_EPOCH')
     expect(codeOf(followed.check({}, 9))).to.equal('UNKNOWN_LEADER_EPOCH')
     followed.partition.log.setHighWatermark(3)
-    followed.partition.log.deleteRecordsBefore(2)
+    followed.partition.log.retention.deleteRecordsBefore(2)
     expect(codeOf(followed.check({ fetchOffset: 1, lastFetchedEpoch: 0 }))).to.equal('OFFSET_OUT_OF_RANGE')
     await followed.broker.stop()
   })

@@ -79,7 +79,7 @@ describe('a stream with many lagging subscriptions', () => {
     await time.advance(100)
     const { log } = partition()
     log.read = async ({ offset }) => {
-      log.deleteRecordsBefore(BATCHES)
+      log.retention.deleteRecordsBefore(BATCHES)
       return { bytes: new Uint8Array(0), nextOffset: offset }
     }
     hasRoom = true

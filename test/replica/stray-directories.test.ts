@@ -51,7 +51,7 @@ describe('replica manager, stray directories', () => {
       expect(
         log.append(buildBatch([{ key: null, value: new Uint8Array(1), headers: [], timestamp: 0 }]), 0).ok
       ).to.equal(true)
-      await time.result(log.flushNow())
+      await time.result(log.flusher.flushNow())
     }
     await createFixture.apply(
       { kind: 'removeTopic', topicId: ID.moved },

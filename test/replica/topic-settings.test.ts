@@ -115,7 +115,7 @@ describe('segment.jitter.ms', () => {
     const ages: number[] = []
     for (let partition = 0; partition < partitions; partition++) {
       let ageMs = -1
-      while (createFixture.logOf(partition).segments === 1)
+      while (createFixture.logOf(partition).segments.all.length === 1)
         await createFixture.send(batch(0, { timestamp: ++ageMs }), 1, partition)
       ages.push(ageMs)
     }

@@ -76,7 +76,7 @@ export class StaleClient {
       address: leader.address,
       leaderEpoch: leaderEpoch - 1 - random.below(Math.min(leaderEpoch, RECENT_EPOCHS)),
       logEndOffset: log.logEndOffset,
-      lastEpoch: log.lastLeaderEpoch
+      lastEpoch: log.epochs.latestEpoch
     }
   }
 

@@ -117,7 +117,7 @@ function open(
       subscription: { offset, partition }
     } = push
     if (bytes.length === 0) return push
-    const parts = withoutAborted([bytes], partition.log.aborted.within(from, offset))
+    const parts = withoutAborted([bytes], partition.log.producers.aborted.within(from, offset))
     const kept = parts.length === 1 ? parts[0]! : Buffer.concat(parts)
     if (kept.length === bytes.length) return push
     credit.bytes += bytes.length - kept.length
@@ -125,7 +125,7 @@ function open(
     return { ...push, bytes: kept }
   }
   const decode: PushPolicy['decode'] = ({ offset: from, partition }, { bytes, nextOffset }) => {
-    const aborted = isolation === 'committed' ? partition.log.aborted.within(from, nextOffset) : []
+    const aborted = isolation === 'committed' ? partition.log.producers.aborted.within(from, nextOffset) : []
     const availableBytes = Math.min(Math.max(credit.bytes - bytes.length, 0), quotaBytesMax(deps, caller))
     return scheduler.run(
       new RecordDecoder(FIRST_BATCH_BYTES, deps.replicas.recompress).decode(withoutAborted([bytes], aborted), {

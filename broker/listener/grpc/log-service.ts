@@ -45,7 +45,7 @@ export function logService(deps: LogServiceDependencies): readonly Handler[] {
         found.ok
           ? {
               status: okStatus,
-              producers: found.value.log.activeProducers.map(
+              producers: found.value.log.producers.active.map(
                 ({ currentTxnStartOffset: transactionOffset, ...producer }) =>
                   transactionOffset < 0 ? producer : { ...producer, transactionOffset }
               )

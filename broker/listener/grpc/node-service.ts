@@ -55,10 +55,10 @@ export function countStalled(deps: Pick<NodeServiceDependencies, 'brokerId' | 'c
   const { brokerId, coordinators, replicas } = deps
   let stalledPartitions = 0
   for (const { image, log, sinceOutageMs } of replicas.partitions()) {
-    const limitMs = sinceOutageMs - log.stalledMs <= AFTER_OUTAGE_MS ? STALL_AFTER_OUTAGE_MS : STALL_MS
+    const limitMs = sinceOutageMs - log.health.stalledMs <= AFTER_OUTAGE_MS ? STALL_AFTER_OUTAGE_MS : STALL_MS
     // Followers count too. After a leader change, the new leader may have a new replica that has not seen the start of
     // the stall, or a hung disk that keeps it from learning of its role.
-    if (image.isr.includes(brokerId) && log.stalledMs >= limitMs) stalledPartitions++
+    if (image.isr.includes(brokerId) && log.health.stalledMs >= limitMs) stalledPartitions++
   }
   const unavailableCoordinators = coordinators.reduce((sum, shards) => sum + shards.countUnavailable(STALL_MS), 0)
   return { stalledPartitions, unavailableCoordinators }

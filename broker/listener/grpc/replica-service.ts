@@ -178,7 +178,9 @@ function subscribe(
   }
   // A subscription counts as an acknowledgement, so accepting it now could add the follower to the ISR before it can
   // detect retries of the deleted batches.
-  const producerSnapshot = requested.needsProducers ? partition.log.producersBefore(requested.fetchOffset) : undefined
+  const producerSnapshot = requested.needsProducers
+    ? partition.log.producers.snapshotBefore(requested.fetchOffset)
+    : undefined
   if (producerSnapshot !== undefined) return { ...emptyPush(requested, undefined, partition), producerSnapshot }
   follower.subscribe(partition, requested)
   return undefined

@@ -51,7 +51,7 @@ export function logHandlers(deps: LookupDependencies & LogDirDependencies): read
             // an unknown topic indefinitely.
             const error = found.ok ? undefined : (topicNameFault(name) ?? found.fault)
             if (!found.ok) return { partitionIndex, ...errorFields(error), activeProducers: [] }
-            return { partitionIndex, errorCode: 0, activeProducers: found.value.log.activeProducers }
+            return { partitionIndex, errorCode: 0, activeProducers: found.value.log.producers.active }
           })
         }))
       }

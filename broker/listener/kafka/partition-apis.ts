@@ -74,7 +74,7 @@ export function partitionHandlers(deps: AdminDependencies & DeleteRecordsDepende
             leaderEpoch: currentLeaderEpoch
           })
           if (!found.ok) return { partition, errorCode: found.fault.code }
-          const end = found.value.log.endOffsetFor(leaderEpoch)
+          const end = found.value.log.epochs.endOffsetFor(leaderEpoch)
           return end === undefined
             ? { partition, errorCode: 0 }
             : { partition, errorCode: 0, leaderEpoch: end.epoch, endOffset: end.endOffset }

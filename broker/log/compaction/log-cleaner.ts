@@ -67,7 +67,7 @@ export class LogCleaner {
 
   async #cleanAll(): Promise<void> {
     this.#pruneFailures()
-    for (const { log } of this.#deps.logs()) log.sealOverdue()
+    for (const { log } of this.#deps.logs()) log.retention.sealOverdue()
     /** Logs whose pass was aborted. They are skipped until the next round. */
     const aborted = new Set<PartitionLog>()
     for (let next = this.#findDirtiest(aborted); next !== undefined; next = this.#findDirtiest(aborted)) {

@@ -18,11 +18,8 @@ export function writeSummaries({ dir, disk }: DataDir, brokerEpoch: number, logs
 }
 
 function* summariesOf(logs: Iterable<HostedLog>): Iterable<readonly [string, LogSummary]> {
-  for (const {
-    log: { summary },
-    name,
-    topicId
-  } of logs) {
+  for (const { log, name, topicId } of logs) {
+    const { summary } = log.checkpoint
     if (summary !== undefined) yield [name, { topicId, ...summary }]
   }
 }

@@ -77,7 +77,10 @@ export class ProducerLogs {
     })
     // Skip the comparison during a log repair, when the producer state is incomplete. Until the repair ends, the log
     // rejects batches and blocks read_committed readers.
-    if (scanner.next === log.logEndOffset && log.hasCompleteProducerState) fold.compare(log)
+    const { highWatermark, lastStableOffset, producers } = log
+    if (scanner.next === log.logEndOffset && producers.isComplete) {
+      fold.compare({ highWatermark, lastStableOffset, aborted: producers.aborted, activeProducers: producers.active })
+    }
   }
 
   #takeStates({ bytes }: BatchView): void {

@@ -14,9 +14,9 @@ export interface ProducerBatch {
 }
 
 export type BrokerProducerState = Pick<PartitionLog, 'highWatermark' | 'lastStableOffset'> & {
-  readonly aborted: Pick<PartitionLog['aborted'], 'within'>
+  readonly aborted: Pick<PartitionLog['producers']['aborted'], 'within'>
   readonly activeProducers: readonly Pick<
-    PartitionLog['activeProducers'][number],
+    PartitionLog['producers']['active'][number],
     'producerId' | 'producerEpoch' | 'lastSequence' | 'currentTxnStartOffset'
   >[]
 }

@@ -78,7 +78,7 @@ async function inspect(
   const status = deps.shares.statusOf(share.group, id)
   const { startOffset } = share
   const lag = valueOf(await computeLag(deps.timers, partition, startOffset < 0 ? Infinity : startOffset, signal))
-  const forecast = forecastRetention(partition.log.retention)
+  const forecast = forecastRetention(partition.log.retention.input)
   return {
     status: okStatus,
     logStartOffset: lag.logStartOffset,

@@ -1,0 +1,103 @@
+// Provides and saves the state that lets the next startup skip the flushed batches of a partition log.
+
+import { encodeAborted } from '../../src/storage/aborted-index.ts'
+import type { LogSummary } from '../../src/storage/log-summaries.ts'
+import type { LogOffsets } from './directory/checkpoints.ts'
+import type { LogCore } from './log-core.ts'
+
+/**
+ * After this many appended bytes, a checkpoint also writes a producer snapshot. This bounds recovery time, because
+ * recovery replays all batches after the latest snapshot.
+ */
+const SNAPSHOT_BYTES = 16 * 1024 * 1024
+
+export type CheckpointOffsets = Pick<LogOffsets, 'recoveryPoint' | 'highWatermark' | 'cleanedOffset'>
+
+export class LogCheckpoint {
+  readonly #core: LogCore
+  #frozen: CheckpointOffsets | undefined
+
+  constructor(core: LogCore) {
+    this.#core = core
+  }
+
+  /** All records and leader epochs before this offset are durable, so recovery does not need to scan them. */
+  get recoveryPoint(): number {
+    return Math.min(this.#core.durability.flushedOffset, this.#core.epochFile.savedEnd)
+  }
+
+  /**
+   * The offsets from which to recover the log's files. Until the marker of a clear is durable, the files are unchanged,
+   * and lower offsets would make recovery treat compacted records as uncompacted.
+   */
+  get offsets(): CheckpointOffsets {
+    const { compaction, highWatermark } = this.#core
+    const { recoveryPoint } = this
+    return this.#frozen ?? { recoveryPoint, highWatermark, cleanedOffset: compaction.cleanedOffset }
+  }
+
+  /** Keeps `offsets` at their current values until `unfreeze` is called. */
+  freeze(): void {
+    this.#frozen = this.offsets
+  }
+
+  unfreeze(): void {
+    this.#frozen = undefined
+  }
+
+  /** True if `prepare` has work to do. */
+  get needsPreparation(): boolean {
+    return this.#core.state.isOpen && (this.#core.epochFile.isStale || this.#isSnapshotDue)
+  }
+
+  get #isSnapshotDue(): boolean {
+    return this.#core.bytesSinceSnapshot >= SNAPSHOT_BYTES && this.#core.config.flushMode === 'sync'
+  }
+
+  /**
+   * Writes the leader epochs and, periodically, the producer snapshot and indexes, so that recovery can skip the
+   * flushed batches.
+   */
+  prepare(): Promise<void> {
+    const core = this.#core
+    return core.runExclusive(async () => {
+      await core.saveEpochs()
+      if (!this.#isSnapshotDue) return
+      await core.flushWithProducers()
+      await core.state.attempt(() => core.segments.active.syncIndexes())
+    })
+  }
+
+  /** The checkpointed log start offset. After a crash, the log starts at or after this offset. */
+  get savedLogStart(): number {
+    return this.#core.durability.savedLogStart
+  }
+
+  /** Checkpoints the current log start offset. `savedLogStart` stays unchanged if the checkpoint cannot be written. */
+  async saveLogStart(): Promise<void> {
+    const offset = this.#core.logStartOffset
+    if (await this.#core.durability.saveLogStart(offset)) this.logStartSaved(offset)
+  }
+
+  /** Called by the log manager after it has saved `offset` to the checkpoint file as the log start offset. */
+  logStartSaved(offset: number): void {
+    const core = this.#core
+    if (core.durability.logStartSaved(Math.min(offset, core.logStartOffset))) core.listeners.onStartSaved?.()
+  }
+
+  /**
+   * A summary that lets the next startup load this log without reading its files. The summary is valid only after a
+   * clean `close`. It is undefined if the next startup must read the files.
+   */
+  get summary(): Omit<LogSummary, 'topicId'> | undefined {
+    const core = this.#core
+    return !core.producers.isComplete
+      ? undefined
+      : {
+          segments: core.segments.all.map(({ summary }) => summary),
+          epochs: core.epochs.entries,
+          producers: core.producers.snapshot(),
+          aborted: encodeAborted(core.producers.aborted.within(0, Infinity))
+        }
+  }
+}

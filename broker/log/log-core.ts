@@ -1,0 +1,175 @@
+// The state that the components of one partition log share: offsets, segments and the lock. Code outside this
+// directory uses `PartitionLog` instead.
+
+import { SerialQueue } from '../../src/base/async.ts'
+import type { Metrics } from '../../src/ports.ts'
+import { LogCompaction, type LogCompactionDependencies } from './compaction/log-compaction.ts'
+import type { FreeSpace } from './directory/free-space.ts'
+import { Durability, type DurabilityDependencies } from './durability.ts'
+import { EpochFile } from './epoch-file.ts'
+import type { JournalFlusher } from './journal/journal-flusher.ts'
+import type { LeaderEpochs } from './leader-epochs.ts'
+import type { LogConfig } from './log-config.ts'
+import { LogFlusher } from './log-flusher.ts'
+import { LogReader, type LogReaderDependencies } from './log-reader.ts'
+import { LogState } from './log-state.ts'
+import type { ProducerState } from './producer/producer-state.ts'
+import { segmentOptions, type LoadedLog } from './recovery.ts'
+import type { CorruptRange } from './segment/corruption.ts'
+import { SegmentList } from './segment/segment-list.ts'
+import { Segment } from './segment/segment.ts'
+import { TailCache, type TailBudget } from './tail-cache.ts'
+
+export interface PartitionLogDependencies
+  extends DurabilityDependencies,
+    LogCompactionDependencies,
+    LogReaderDependencies {
+  readonly metrics: Metrics
+  readonly flusher: Pick<JournalFlusher, 'request'>
+  readonly tailBudget: TailBudget
+  readonly space: Pick<FreeSpace, 'isFull' | 'admitAppend' | 'recordWrite' | 'lowSpaceFault' | 'reservedBytes'>
+}
+
+/** See the fields of `PartitionLog` with the same names. */
+type LogListeners = Readonly<
+  Record<'onFlushed' | 'onStartMoved' | 'onStartSaved' | 'onOffline', (() => void) | undefined>
+>
+
+export class LogCore {
+  readonly listeners: LogListeners
+  readonly deps: PartitionLogDependencies
+  readonly state: LogState
+  readonly segments: SegmentList
+  readonly durability: Durability
+  readonly flusher: LogFlusher
+  readonly reader: LogReader
+  readonly epochs: LeaderEpochs
+  readonly epochFile: EpochFile
+  readonly producers: ProducerState
+  readonly tail: TailCache
+  readonly compaction: LogCompaction
+  /** Serializes flushes, truncations, retention and closing. Appends and reads can interleave with them. */
+  readonly exclusive = new SerialQueue()
+  config: LogConfig
+  logStartOffset: number
+  logEndOffset: number
+  highWatermark: number
+  bytesSinceSnapshot = 0
+  isTruncating = false
+  /** The result of `PartitionLog.close`, once it has been called. */
+  closing: Promise<boolean> | undefined
+
+  /** `loaded` is the result of `loadLog`. All of its batches must be durable. */
+  constructor(deps: PartitionLogDependencies, config: LogConfig, loaded: LoadedLog, listeners: LogListeners) {
+    this.listeners = listeners
+    this.deps = deps
+    this.config = config
+    this.tail = new TailCache(deps.tailBudget)
+    this.state = new LogState(deps, () => {
+      this.tail.clear()
+      this.compaction.abort()
+      listeners.onOffline?.()
+    })
+    this.segments = new SegmentList(deps, loaded.segments, loaded.isUnconfirmed)
+    this.epochs = loaded.epochs
+    this.epochFile = new EpochFile(deps, loaded.epochs)
+    this.producers = loaded.producers
+    this.flusher = new LogFlusher(this)
+    const onFlushed = () => {
+      this.flusher.schedule.offsetsChanged()
+      deps.onChange()
+      listeners.onFlushed?.()
+    }
+    this.durability = new Durability(
+      deps,
+      { log: this.flusher, state: this.state, segments: this.segments, onFlushed },
+      loaded
+    )
+    this.reader = new LogReader(deps, this, this.state, this.segments, this.tail)
+    this.compaction = new LogCompaction(
+      deps,
+      {
+        config: () => this.config,
+        stableEnd: () => Math.min(this.lastStableOffset, this.flushedOffset),
+        evictBefore: (offset) => {
+          this.tail.dropBefore(offset)
+        },
+        runExclusive: (act) => this.runExclusive(act),
+        flushSealed: () => this.durability.flushSealed(this.logEndOffset),
+        releaseJournal: () => this.durability.releaseJournal(this.logEndOffset)
+      },
+      this.segments,
+      this.producers,
+      loaded
+    )
+    this.logStartOffset = loaded.logStartOffset
+    this.logEndOffset = this.segments.active.nextOffset
+    this.highWatermark = Math.min(Math.max(loaded.highWatermark, this.logStartOffset), this.logEndOffset)
+  }
+
+  /** All records before this offset are durable. */
+  get flushedOffset(): number {
+    return this.durability.flushedOffset
+  }
+
+  /**
+   * The last stable offset, in [logStartOffset, highWatermark]. Every transaction with a record before this offset has
+   * completed, and the aborted ones are listed in `aborted`. While a truncation reloads the transaction state, the last
+   * stable offset equals the log start offset, which makes compaction and read_committed consumers wait.
+   */
+  get lastStableOffset(): number {
+    if (this.isTruncating) return this.logStartOffset
+    return Math.max(this.producers.stableBefore(this.highWatermark), this.logStartOffset)
+  }
+
+  /** The corrupt ranges found so far by reads and recovery, ordered by offset. */
+  get corruptRanges(): readonly CorruptRange[] {
+    return this.segments.all.flatMap(({ corruptRanges }) =>
+      corruptRanges.filter(({ to }) => to.offset > this.logStartOffset)
+    )
+  }
+
+  /** Returns the leader epoch of the record at `offset`, or -1 if it is unknown. */
+  epochAt(offset: number): number {
+    return this.epochs.epochAt(offset)
+  }
+
+  /**
+   * Runs `act` under the lock shared by flushes, truncations and retention. Does nothing if the log is closed or
+   * offline.
+   */
+  runExclusive(act: () => Promise<void>): Promise<void> {
+    return this.exclusive.run(async () => {
+      if (!this.state.isClosed) await this.state.attempt(act)
+    })
+  }
+
+  /**
+   * Seals the active segment and starts a new one at the log end offset, because recovery requires that there are no
+   * offset gaps between segments. The flusher later syncs the sealed segment.
+   */
+  roll(): void {
+    const sealed = this.segments.active
+    // Compaction reads sealed segments through descriptors of its own.
+    sealed.file.writeOut()
+    sealed.sealIndexes()
+    this.segments.roll(this.createSegment(this.logEndOffset))
+    this.durability.sealed(sealed)
+    this.bytesSinceSnapshot = 0
+    this.flusher.request()
+  }
+
+  createSegment(offset: number): Segment {
+    return Segment.createNow(segmentOptions(this.deps, this.config, offset))
+  }
+
+  async saveEpochs(): Promise<void> {
+    await this.epochFile.save(this.logEndOffset)
+    this.deps.onChange()
+  }
+
+  flushWithProducers(): Promise<void> {
+    this.bytesSinceSnapshot = 0
+    return this.durability.flushWithProducers(this.logEndOffset)
+  }
+}

@@ -1,0 +1,71 @@
+// The producer and transaction state of a partition log, as the replica layer sees it. Only appends update that state.
+
+import type { LogCore } from './log-core.ts'
+import type { AbortedTransactions } from './producer/aborted-transactions.ts'
+import type { OpenTransactions } from './producer/open-transactions.ts'
+import type { ActiveProducer, ProducerView } from './producer/producer-state.ts'
+
+export class LogProducers {
+  readonly #core: LogCore
+
+  constructor(core: LogCore) {
+    this.#core = core
+  }
+
+  /** False if the producer state was rebuilt without some batches because they are corrupt. */
+  get isComplete(): boolean {
+    return this.#core.producers.isComplete
+  }
+
+  get active(): readonly ActiveProducer[] {
+    return this.#core.producers.active
+  }
+
+  /** The open transactions, which hold back the last stable offset. */
+  get transactions(): Pick<OpenTransactions, 'has' | 'firstOffset'> {
+    return this.#core.producers.transactions
+  }
+
+  get aborted(): Pick<AbortedTransactions, 'within' | 'generation'> {
+    return this.#core.producers.aborted
+  }
+
+  /** Returns the state of a producer, or undefined if it has never written to this log or its state has expired. */
+  find(id: number): ProducerView | undefined {
+    return this.#core.producers.find(id)
+  }
+
+  /**
+   * Notes that `batch` was rejected with a retriable error, so that later batches of the same producer are not
+   * accepted before its retry.
+   */
+  expectRetry(batch: Uint8Array): void {
+    this.#core.producers.expectRetry(batch, 0, this.#core.deps.clock.wallMs())
+  }
+
+  /** True if the log is empty and knows no producer of the batches before its start, as is the case after a reset. */
+  get needsSnapshot(): boolean {
+    const core = this.#core
+    return core.logEndOffset > 0 && core.segments.isEmpty && core.producers.count === 0
+  }
+
+  /** See `ProducerState.snapshotBefore`. */
+  snapshotBefore(offset: number): Uint8Array | undefined {
+    return this.#core.producers.snapshotBefore(offset)
+  }
+
+  /**
+   * Loads and saves the leader's `snapshotBefore` the log end offset, so that this replica can detect retries of
+   * batches that were deleted before it could copy them. `needsSnapshot` must be true.
+   */
+  adopt(snapshot: Uint8Array): Promise<void> {
+    const core = this.#core
+    return core.runExclusive(async () => {
+      const { clock, logger, partition, topic } = core.deps
+      const reason = core.producers.load(snapshot, clock.wallMs())
+      if (reason === undefined) await core.durability.saveStartSnapshot(core.logEndOffset, snapshot)
+      else logger.error('ignoring an invalid producer snapshot from the leader', { topic, partition, reason })
+      core.deps.onChange()
+    })
+  }
+}

@@ -1,0 +1,129 @@
+// Removes records from the start of a partition log. See retention.ts for the policy.
+
+import { assert } from '../../src/base/assert.ts'
+import type { LogCore } from './log-core.ts'
+import { removeOldSnapshots } from './producer/producer-snapshots.ts'
+import {
+  additionalDeletion,
+  segmentsToDelete,
+  type Deletion,
+  type RetentionInput,
+  type RetentionLimits
+} from './retention.ts'
+
+export class LogRetention {
+  readonly #core: LogCore
+
+  constructor(core: LogCore) {
+    this.#core = core
+  }
+
+  /**
+   * Advances the log start offset. Retention deletes the files later. Until `saveLogStart` resolves, the records may
+   * reappear after a crash.
+   */
+  deleteRecordsBefore(offset: number): void {
+    const core = this.#core
+    if (offset <= core.logStartOffset) return
+    assert(
+      offset <= core.logEndOffset,
+      () => `log start offset ${offset} must not exceed the log end offset ${core.logEndOffset}`
+    )
+    core.logStartOffset = offset
+    core.highWatermark = Math.max(core.highWatermark, offset)
+    if (core.epochs.truncateFromStart(offset)) core.epochFile.changed()
+    core.deps.onChange()
+    core.listeners.onStartMoved?.()
+  }
+
+  /**
+   * Removes old segments based on age, size and the log start offset. Their files are deleted after
+   * `file.delete.delay.ms`, or immediately if disk space is low.
+   */
+  apply(): Promise<void> {
+    const core = this.#core
+    return core.runExclusive(async () => {
+      const nowMs = core.deps.clock.wallMs()
+      core.producers.expire(nowMs - core.config.producerIdExpirationMs)
+      for (const segment of core.segments.all) if (segment.needsWriteTime) await segment.loadWriteTime(nowMs)
+      const count = segmentsToDelete(this.#inputAt(nowMs))
+      if (count > 0) await this.#retire(count)
+      if (core.deps.space.isFull) await core.segments.removeRetired()
+    })
+  }
+
+  /** Returns what `apply` would delete now with `limits`, and keeps with the current limits. */
+  preview(limits: RetentionLimits): Deletion {
+    return additionalDeletion(this.#inputAt(this.#core.deps.clock.wallMs()), limits)
+  }
+
+  /** The segments and limits from which `apply` would decide now. */
+  get input(): RetentionInput {
+    return this.#inputAt(this.#core.deps.clock.wallMs())
+  }
+
+  #inputAt(nowMs: number): RetentionInput {
+    const core = this.#core
+    return {
+      segments: core.segments.all,
+      retentionMs: core.config.retentionMs,
+      retentionBytes: core.config.retentionBytes,
+      highWatermark: core.highWatermark,
+      logStartOffset: core.logStartOffset,
+      nowMs
+    }
+  }
+
+  /**
+   * The wall clock time at which the next segment or producer id expires, assuming that the log does not change.
+   * `apply` should be called at that time. The value is Infinity if nothing will expire.
+   */
+  get expiryMs(): number {
+    const core = this.#core
+    if (core.segments.hasRetired) return 0
+    const { producerIdExpirationMs, retentionMs } = core.config
+    const { newestMs } = core.segments.all[0]!
+    return Math.min(
+      retentionMs < 0 || newestMs < 0 ? Infinity : newestMs + retentionMs,
+      core.producers.oldestSeenMs + producerIdExpirationMs
+    )
+  }
+
+  /**
+   * Rolls the active segment if its first record is older than max.compaction.lag.ms, because only sealed segments are
+   * compacted. Appends also trigger this roll, so the method matters only for idle logs.
+   */
+  sealOverdue(): void {
+    const core = this.#core
+    // During a truncation, the log end offset is below the end of the segments, so a new one would be out of order.
+    if (!core.state.isOpen || core.isTruncating || !core.compaction.isActiveOverdue) return
+    try {
+      core.roll()
+    } catch (error) {
+      core.state.fail(error)
+    }
+  }
+
+  async #retire(count: number): Promise<void> {
+    const core = this.#core
+    if (count === core.segments.all.length) core.roll()
+    const start = core.segments.all[count]!.baseOffset
+    this.deleteRecordsBefore(start)
+    core.deps.logger.info('segments deleted by retention', {
+      topic: core.deps.topic,
+      partition: core.deps.partition,
+      segments: count,
+      logStartOffset: core.logStartOffset
+    })
+    const unsavedSnapshot = await core.durability.prepareRetirement(start)
+    await removeOldSnapshots(core.deps, start)
+    // Remove the segments durably first. If a crash left them without their transaction indexes, aborted records would
+    // become visible.
+    await core.segments.retire(count, core.config.fileDeleteDelayMs)
+    await core.producers.aborted.deleteBefore(core.deps, start)
+    core.durability.segmentsRemoved()
+    if (unsavedSnapshot === undefined) return
+    await core.segments.removeRetired()
+    await core.durability.saveStartSnapshot(start, unsavedSnapshot)
+  }
+}

@@ -1,0 +1,137 @@
+// Removes records from the end of a partition log, or empties it, in an order that is safe at every crash point.
+
+import { assert } from '../../src/base/assert.ts'
+import { noop } from '../../src/base/async.ts'
+import { beginClear, endClear } from './clear-marker.ts'
+import type { LogCheckpoint } from './log-checkpoint.ts'
+import type { LogCore } from './log-core.ts'
+import { reloadProducers } from './producer/producer-recovery.ts'
+import { removeSnapshots } from './producer/producer-snapshots.ts'
+import { truncateDurably } from './truncation-marker.ts'
+
+export class LogTruncation {
+  readonly #core: LogCore
+  readonly #checkpoint: LogCheckpoint
+
+  constructor(core: LogCore, checkpoint: LogCheckpoint) {
+    this.#core = core
+    this.#checkpoint = checkpoint
+  }
+
+  /** Removes every batch with a record at or after `offset`. Used by followers; no append may run concurrently. */
+  truncateTo(offset: number): Promise<void> {
+    const core = this.#core
+    return core.runExclusive(async () => {
+      if (offset < core.logEndOffset) await this.#truncate(offset)
+      // If the latest leader epoch has no batches, remove it, because it could conflict with the leader's epochs.
+      else core.epochs.truncateFromEnd(core.logEndOffset)
+      await core.saveEpochs()
+    })
+  }
+
+  /** See `Durability.lowerTo` for `prepare`. */
+  async #truncate(offset: number, prepare?: () => Promise<void>): Promise<void> {
+    const core = this.#core
+    assert(
+      offset >= core.logStartOffset,
+      () => `cannot truncate to offset ${offset}, which is below the log start offset ${core.logStartOffset}`
+    )
+    await core.durability.releaseJournal(core.logEndOffset)
+    // Read the batch at the truncation point, so that any corruption there is detected first. Otherwise a corrupt
+    // header could make `endBefore` fail or return a wrong offset.
+    const probe = core.reader.read({ offset, endOffset: Infinity, maxBytes: 0, atLeastOneBatch: false }, false)
+    if (probe instanceof Promise) await probe.catch(noop)
+    const end = core.segments.endBefore(offset)
+    core.tail.truncateTo(end)
+    core.logEndOffset = end
+    core.flusher.schedule.offsetsChanged()
+    // A removed batch may have started before the log start offset.
+    core.logStartOffset = Math.min(core.logStartOffset, end)
+    core.highWatermark = Math.min(core.highWatermark, end)
+    core.isTruncating = true
+    core.compaction.truncatedTo(end)
+    await core.durability.lowerTo(end, prepare)
+    // Durably remove the producer snapshots and aborted transaction entries for the truncated offsets, before new
+    // batches reuse those offsets.
+    const snapshots = await removeSnapshots(core.deps, (at) => at > end)
+    await core.producers.aborted.truncateTo(core.deps, end)
+    await core.deps.disk.syncDir(core.deps.dir)
+    await truncateDurably(core.deps, core.segments, end)
+    core.durability.segmentsRemoved()
+    if (core.epochs.truncateFromEnd(end)) core.epochFile.changed()
+    const { highWatermark, logStartOffset } = core
+    await reloadProducers(
+      core.deps,
+      { segments: core.segments.all, snapshots, logStartOffset, highWatermark },
+      core.producers
+    )
+    core.isTruncating = false
+    if (core.corruptRanges.length > 0) core.deps.onCorruption()
+    core.flusher.request()
+  }
+
+  /** Empties the log and restarts it at `offset`, the leader's log start offset, which must be after the log end. */
+  truncateFullyAndStartAt(offset: number): Promise<void> {
+    const core = this.#core
+    return core.runExclusive(() => {
+      assert(
+        offset > core.logEndOffset,
+        () => `new log start offset ${offset} must be greater than the log end offset ${core.logEndOffset}`
+      )
+      return this.#restartAt(offset)
+    })
+  }
+
+  /**
+   * Empties the log so that a follower can copy the leader's log from scratch, and saves the leader's `purgedOffset`.
+   * The log start offset normally stays the same. If the leader's log starts exactly where this log ends, the log start
+   * offset moves to `leaderLogStart`. After a crash, the log is either unchanged or empty.
+   */
+  clearForCopy(purgedOffset: number, leaderLogStart = -1): Promise<void> {
+    const core = this.#core
+    return core.runExclusive(async () => {
+      const start = leaderLogStart === core.logEndOffset ? leaderLogStart : core.logStartOffset
+      const hasRecords = start < core.logEndOffset
+      if (hasRecords) {
+        this.#checkpoint.freeze()
+        await this.#truncate(start, async () => {
+          await beginClear(core.deps, start)
+          this.#checkpoint.unfreeze()
+        })
+      }
+      await this.#restartAt(start)
+      if (hasRecords) await endClear(core.deps, start)
+      await core.compaction.inheritPurgedOffset(purgedOffset)
+    })
+  }
+
+  /** Empties the log and restarts it at `offset`, which must be at or after the log end offset. */
+  async #restartAt(offset: number): Promise<void> {
+    const core = this.#core
+    await core.durability.releaseJournal(core.logEndOffset)
+    // Clear the epochs first. After a crash, recovery rebuilds them from whichever batches remain.
+    core.epochs.clear()
+    core.epochFile.changed()
+    await core.saveEpochs()
+    // Delete the snapshots first and the segments afterwards. Otherwise a crash could leave a snapshot with an open
+    // transaction whose marker never arrives.
+    await removeSnapshots(core.deps, () => true)
+    core.tail.clear()
+    const { active } = core.segments
+    const first = active.baseOffset === offset ? active : core.createSegment(offset)
+    core.logStartOffset = offset
+    core.logEndOffset = offset
+    core.highWatermark = offset
+    core.compaction.truncatedTo(0)
+    core.producers.clear()
+    await core.segments.restart(first)
+    // A reused segment may have just been truncated. If a power loss brought its records back, the leader would treat
+    // them as the start of the new copy, although it may have purged their tombstones and markers.
+    if (first === active) await first.sync()
+    core.durability.segmentsRemoved()
+    await core.producers.aborted.truncateTo(core.deps, 0)
+    await core.deps.disk.syncDir(core.deps.dir)
+    core.durability.restartedAt(offset)
+    core.deps.onChange()
+  }
+}
