@@ -87,6 +87,8 @@ export interface Disk {
   /** Creates `dir` and its missing parents. */
   makeDir(dir: string): Promise<void>
   rename(from: string, to: string): Promise<void>
+  /** Creates the hard link `to`, which is durable after `syncDir`. Omitted by implementations without hard links. */
+  link?(from: string, to: string): Promise<void>
   /** Removes a file, or a directory recursively. Succeeds if the path does not exist. */
   remove(path: string): Promise<void>
   /** Makes the entries of `dir` (creations, renames, removals) durable. */

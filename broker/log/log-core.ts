@@ -14,7 +14,7 @@ import { LogFlusher } from './log-flusher.ts'
 import { LogReader, type LogReaderDependencies } from './log-reader.ts'
 import { LogState } from './log-state.ts'
 import type { ProducerState } from './producer/producer-state.ts'
-import { segmentOptions, type LoadedLog } from './recovery.ts'
+import { segmentOptions, type LoadDependencies, type LoadedLog } from './recovery.ts'
 import type { CorruptRange } from './segment/corruption.ts'
 import { SegmentList } from './segment/segment-list.ts'
 import { Segment } from './segment/segment.ts'
@@ -26,6 +26,7 @@ export interface PartitionLogDependencies
     LogReaderDependencies {
   readonly metrics: Metrics
   readonly flusher: Pick<JournalFlusher, 'request'>
+  readonly quarantine: LoadDependencies['quarantine']
   readonly tailBudget: TailBudget
   readonly space: Pick<FreeSpace, 'isFull' | 'admitAppend' | 'recordWrite' | 'lowSpaceFault' | 'reservedBytes'>
 }

@@ -34,6 +34,7 @@ import { PartitionDirs } from './directory/partition-dirs.ts'
 import type { PartitionLogDependencies } from './log-core.ts'
 import { PartitionLog } from './partition-log.ts'
 import { PeriodicTask } from './periodic-task.ts'
+import { Quarantine, type QuarantineLimits } from './quarantine/quarantine.ts'
 import { createLog, loadLog, loadLogFromSummary, type LoadedLog, type LoadHints } from './recovery.ts'
 import type { SegmentCleaning } from './compaction/segment-cleaner.ts'
 import { readStoredTopics, type StoredTopics } from './directory/stored-topics.ts'
@@ -62,6 +63,7 @@ export interface LogManagerOptions {
   readonly retentionCheckIntervalMs: number
   /** The free space below which produce requests are rejected, or -1 for automatic (log.min.free.bytes). */
   readonly minFreeBytes: number
+  readonly quarantineLimits: QuarantineLimits
   readonly scrub: ScrubSettings
   readonly cleaner: {
     readonly cleaning: SegmentCleaning
@@ -107,6 +109,7 @@ export class LogManager {
   readonly #checkpointing = new SerialQueue()
   readonly #files: FilePool
   readonly #dirs: PartitionDirs
+  readonly #quarantine: Quarantine
   readonly #maintenance: LogMaintenance
   readonly #scrubber: LogScrubber
   readonly #cleaner: LogCleaner
@@ -122,6 +125,7 @@ export class LogManager {
   private constructor(options: LogManagerOptions, opened: DataDirState, names: ReadonlySet<string>) {
     this.#options = options
     this.#opened = opened
+    this.#quarantine = new Quarantine(options, opened.space)
     const flusher = new Flusher(
       () => options.flushConcurrency,
       (run) => {
@@ -206,6 +210,11 @@ export class LogManager {
           if (space.isFull) await manager.#maintenance.applyRetention()
           await manager.#maintenance.checkFiles()
         }
+      )
+      manager.#runPeriodically(
+        () => SPACE_CHECK_MS,
+        'failed to delete quarantined log data',
+        () => (manager.#dirs.hasBegunChanges ? manager.#quarantine.prune() : Promise.resolve())
       )
       return manager
     } catch (error) {
@@ -320,6 +329,7 @@ export class LogManager {
       metrics,
       flusher: this.#flusher,
       journal: this.#journal,
+      quarantine: this.#quarantine,
       tailBudget: this.#tailBudget,
       space: this.#opened.space,
       files: this.#files,

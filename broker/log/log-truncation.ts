@@ -2,12 +2,20 @@
 
 import { assert } from '../../src/base/assert.ts'
 import { noop } from '../../src/base/async.ts'
+import type { QuarantineKind } from '../../src/storage/quarantine-format.ts'
 import { beginClear, endClear } from './clear-marker.ts'
 import type { LogCheckpoint } from './log-checkpoint.ts'
 import type { LogCore } from './log-core.ts'
 import { reloadProducers } from './producer/producer-recovery.ts'
 import { removeSnapshots } from './producer/producer-snapshots.ts'
 import { truncateDurably } from './truncation-marker.ts'
+
+export interface RemovalOptions {
+  /** If set, the removed records are first stored in the quarantine, with this reason. */
+  readonly quarantine?: string | undefined
+  /** The kind of the quarantine entry. Default: `committed`. */
+  readonly kind?: QuarantineKind
+}
 
 export class LogTruncation {
   readonly #core: LogCore
@@ -19,14 +27,45 @@ export class LogTruncation {
   }
 
   /** Removes every batch with a record at or after `offset`. Used by followers; no append may run concurrently. */
-  truncateTo(offset: number): Promise<void> {
+  truncateTo(offset: number, options: RemovalOptions = {}): Promise<void> {
     const core = this.#core
     return core.runExclusive(async () => {
+      if (options.quarantine !== undefined) await this.#quarantine(offset, options.quarantine, options.kind)
       if (offset < core.logEndOffset) await this.#truncate(offset)
       // If the latest leader epoch has no batches, remove it, because it could conflict with the leader's epochs.
       else core.epochs.truncateFromEnd(core.logEndOffset)
       await core.saveEpochs()
     })
+  }
+
+  /** Stores the batches that a truncation to `offset` would remove. Only a part of one segment is copied. */
+  async #quarantine(offset: number, reason: string, kind: QuarantineKind = 'committed'): Promise<void> {
+    const { deps, durability, logEndOffset, segments } = this.#core
+    if (offset >= logEndOffset) return
+    await durability.releaseJournal(logEndOffset)
+    segments.active.file.writeOut()
+    await this.#probe(offset)
+    const index = segments.all.findLastIndex(({ baseOffset }) => baseOffset <= offset)
+    const first = segments.all[index]!
+    await deps.quarantine.keep({
+      kind,
+      reason,
+      topic: deps.topic,
+      partition: deps.partition,
+      fromOffset: Math.max(first.endBefore(offset), this.#core.logStartOffset),
+      toOffset: logEndOffset,
+      ranges: [{ path: first.files()[0]!, position: first.positionOf(offset), end: first.sizeBytes }],
+      files: segments.all.slice(index + 1).map((segment) => segment.files()[0]!)
+    })
+  }
+
+  /**
+   * Reads the batch at a truncation point, so that any corruption there is detected first. Otherwise a corrupt header
+   * could make `endBefore` fail or return a wrong offset.
+   */
+  #probe(offset: number): Promise<unknown> | undefined {
+    const read = this.#core.reader.read({ offset, endOffset: Infinity, maxBytes: 0, atLeastOneBatch: false }, false)
+    return read instanceof Promise ? read.catch(noop) : undefined
   }
 
   /** See `Durability.lowerTo` for `prepare`. */
@@ -37,10 +76,8 @@ export class LogTruncation {
       () => `cannot truncate to offset ${offset}, which is below the log start offset ${core.logStartOffset}`
     )
     await core.durability.releaseJournal(core.logEndOffset)
-    // Read the batch at the truncation point, so that any corruption there is detected first. Otherwise a corrupt
-    // header could make `endBefore` fail or return a wrong offset.
-    const probe = core.reader.read({ offset, endOffset: Infinity, maxBytes: 0, atLeastOneBatch: false }, false)
-    if (probe instanceof Promise) await probe.catch(noop)
+    const probe = this.#probe(offset)
+    if (probe !== undefined) await probe
     const end = core.segments.endBefore(offset)
     core.tail.truncateTo(end)
     core.logEndOffset = end
@@ -71,14 +108,15 @@ export class LogTruncation {
   }
 
   /** Empties the log and restarts it at `offset`, the leader's log start offset, which must be after the log end. */
-  truncateFullyAndStartAt(offset: number): Promise<void> {
+  truncateFullyAndStartAt(offset: number, { kind, quarantine }: RemovalOptions = {}): Promise<void> {
     const core = this.#core
-    return core.runExclusive(() => {
+    return core.runExclusive(async () => {
       assert(
         offset > core.logEndOffset,
         () => `new log start offset ${offset} must be greater than the log end offset ${core.logEndOffset}`
       )
-      return this.#restartAt(offset)
+      if (quarantine !== undefined) await this.#quarantine(core.logStartOffset, quarantine, kind)
+      await this.#restartAt(offset)
     })
   }
 
@@ -87,9 +125,10 @@ export class LogTruncation {
    * The log start offset normally stays the same. If the leader's log starts exactly where this log ends, the log start
    * offset moves to `leaderLogStart`. After a crash, the log is either unchanged or empty.
    */
-  clearForCopy(purgedOffset: number, leaderLogStart = -1): Promise<void> {
+  clearForCopy(purgedOffset: number, leaderLogStart = -1, { kind, quarantine }: RemovalOptions = {}): Promise<void> {
     const core = this.#core
     return core.runExclusive(async () => {
+      if (quarantine !== undefined) await this.#quarantine(core.logStartOffset, quarantine, kind)
       const start = leaderLogStart === core.logEndOffset ? leaderLogStart : core.logStartOffset
       const hasRecords = start < core.logEndOffset
       if (hasRecords) {

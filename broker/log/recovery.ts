@@ -28,6 +28,7 @@ import type { LogConfig } from './log-config.ts'
 import { recoverProducers, replay } from './producer/producer-recovery.ts'
 import { ProducerState } from './producer/producer-state.ts'
 import { removeSnapshots } from './producer/producer-snapshots.ts'
+import type { Quarantine } from './quarantine/quarantine.ts'
 import { finishReplacements } from './segment/segment-replacement.ts'
 import { Segment, type SegmentOptions } from './segment/segment.ts'
 import { syncInterruptedTruncation } from './truncation-marker.ts'
@@ -40,6 +41,7 @@ export interface LoadDependencies {
   readonly dir: string
   readonly disk: Disk
   readonly files: FilePool
+  readonly quarantine: Pick<Quarantine, 'keep'>
   readonly clock: Clock
   readonly logger: Logger
   readonly metrics: Metrics

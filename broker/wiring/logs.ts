@@ -57,6 +57,14 @@ function openLogManager(config: BrokerConfig, ports: Ports, cleaning: SegmentCle
     get minFreeBytes() {
       return config['log.min.free.bytes']
     },
+    quarantineLimits: {
+      get retentionMs() {
+        return config['log.quarantine.retention.ms']
+      },
+      get retentionBytes() {
+        return config['log.quarantine.retention.bytes']
+      }
+    },
     scrub: {
       get bytesPerSecond() {
         return config['log.scrub.bytes.per.second']

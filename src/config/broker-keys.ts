@@ -301,6 +301,26 @@ export const BROKER_KEYS = {
       'The broker rejects new records when the data.dir volume has less than this amount of free space. -1 means 5% of the ' +
       'volume, up to 256 MiB'
   },
+  'log.quarantine.retention.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 0,
+    max: FOREVER,
+    default: 604_800_000,
+    dynamic: true,
+    doc:
+      'How long the broker keeps the log data that recovery, a repair or an unclean election has removed. The data is ' +
+      'deleted earlier if disk space is low'
+  },
+  'log.quarantine.retention.bytes': {
+    type: 'int',
+    unit: 'bytes',
+    min: -1,
+    max: FOREVER,
+    default: -1,
+    dynamic: true,
+    doc: 'The maximum size of the quarantine. -1 means that only the free disk space limits it'
+  },
   'log.retention.check.interval.ms': {
     type: 'int',
     unit: 'ms',

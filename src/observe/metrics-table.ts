@@ -279,6 +279,16 @@ export const METRICS: readonly MetricRow[] = [
     help: 'Total bytes read by the scrubber to check for corruption.'
   },
   {
+    name: 'weir_log_quarantined_bytes_total',
+    kind: 'counter',
+    help: 'Total bytes that recovery, repairs and unclean elections have moved to the quarantine.'
+  },
+  {
+    name: 'weir_log_quarantine_bytes',
+    kind: 'gauge',
+    help: "The size of this broker's quarantine, in bytes."
+  },
+  {
     name: 'weir_log_volume_free_bytes',
     kind: 'gauge',
     help: "Free space on the volume that contains this broker's data.dir, in bytes."

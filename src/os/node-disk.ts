@@ -50,6 +50,7 @@ export function nodeDisk(): Disk {
         await fs.promises.mkdir(dir, { recursive: true })
       }),
     rename: (from, to) => attempt(from, `rename to ${to}`, () => fs.promises.rename(from, to)),
+    link: (from, to) => attempt(from, `link to ${to}`, () => fs.promises.link(from, to)),
     remove: (path) => attempt(path, 'remove', () => fs.promises.rm(path, { recursive: true, force: true })),
     syncDir: (dir) =>
       attempt(dir, 'sync directory', async () => {

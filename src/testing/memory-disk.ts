@@ -143,6 +143,18 @@ export class MemoryDisk implements Disk {
     })
   }
 
+  /** A fault that is injected into renames also applies to links. */
+  link(from: string, to: string): Promise<void> {
+    return promised(() => {
+      this.#throwIfInjected('rename', from)
+      const file = this.#find(from)
+      const { parent, name } = this.#locate(to)
+      if (!(file instanceof MemoryFile)) throw diskError(file === undefined ? 'ENOENT' : 'EPERM', from, `link to ${to}`)
+      if (parent.live.has(name)) throw diskError('EEXIST', from, `link to ${to}`)
+      parent.live.set(name, file)
+    })
+  }
+
   remove(path: string): Promise<void> {
     return promised(() => {
       this.#throwIfInjected('remove', path)
@@ -321,11 +333,11 @@ export class MemoryDisk implements Disk {
   }
 
   #used(): number {
-    let bytes = 0
+    const files = new Set<MemoryFile>()
     walk(this.#root, '', true, (_path, file) => {
-      bytes += file.size
+      files.add(file)
     })
-    return bytes
+    return [...files].reduce((bytes, { size }) => bytes + size, 0)
   }
 
   #later(effect: () => void): Promise<void> {

@@ -163,6 +163,7 @@ function guardedDisk(disk: Disk, faults: FaultState): Disk {
         }),
     makeDir: (dir) => faults.changeDisk(() => disk.makeDir(dir)),
     rename: (from, to) => faults.changeDisk(() => disk.rename(from, to)),
+    ...(disk.link === undefined ? {} : { link: (from, to) => faults.changeDisk(() => disk.link!(from, to)) }),
     remove: (path) => faults.changeDisk(() => disk.remove(path)),
     syncDir: (dir) => guard(disk.syncDir(dir)),
     space: (dir) => guard(disk.space(dir)),

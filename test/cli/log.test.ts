@@ -51,6 +51,7 @@ async function openLog(dir: string): Promise<{ readonly logs: LogManager; readon
     metrics: createMetrics(),
     flushConcurrency: 1,
     journalBytes: 0,
+    quarantineLimits: { retentionMs: 604_800_000, retentionBytes: -1 },
     tailCacheBytes: 0,
     checkpointIntervalMs: 60_000,
     retentionCheckIntervalMs: 60_000,

@@ -183,6 +183,7 @@ export class Broker {
         metrics,
         flushConcurrency: 2,
         journalBytes: JOURNAL_BYTES,
+        quarantineLimits: { retentionMs: 604_800_000, retentionBytes: -1 },
         tailCacheBytes: 0,
         checkpointIntervalMs: 10 ** 8,
         retentionCheckIntervalMs: 10 ** 8,

@@ -9,6 +9,7 @@ import type { PartitionLogDependencies } from '../../broker/log/log-core.ts'
 import { PartitionLog, type LogRead } from '../../broker/log/partition-log.ts'
 import { loadLog, type LoadHints } from '../../broker/log/recovery.ts'
 import { SegmentCleaner, type CleaningPorts } from '../../broker/log/compaction/segment-cleaner.ts'
+import { Quarantine } from '../../broker/log/quarantine/quarantine.ts'
 import { TailBudget } from '../../broker/log/tail-cache.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import { baseOffset, batchBytes, lastOffset, partitionLeaderEpoch } from '../../src/records/batch.ts'
@@ -78,6 +79,8 @@ export interface LogFixture {
   open(hints?: Partial<LoadHints>, config?: Partial<LogConfig>): Promise<PartitionLog>
 }
 
+const quarantineLimits = { retentionMs: 604_800_000, retentionBytes: -1 }
+
 export async function createLogFixture(
   more: Partial<PartitionLogDependencies> = {},
   disk = quickDisk()
@@ -101,6 +104,10 @@ export async function createLogFixture(
     journal: { isActive: false, release: () => Promise.resolve() },
     tailBudget: new TailBudget(2 ** 20),
     space: UNLIMITED_SPACE,
+    quarantine: new Quarantine(
+      { dir: '/data', disk: more.disk ?? disk, clock: time, logger, metrics, quarantineLimits },
+      { ...UNLIMITED_SPACE, hasSpaceForMoves: true, spareBytes: -1, measure: () => Promise.resolve() }
+    ),
     files: new FilePool(more.disk ?? disk),
     onChange: () => {},
     onCorruption: () => {},
@@ -167,6 +174,7 @@ export function createDataDirFixture(disk = quickDisk()): DataDirFixture {
         metrics,
         flushConcurrency: 1,
         journalBytes: 2 ** 20,
+        quarantineLimits,
         tailCacheBytes: 2 ** 20,
         checkpointIntervalMs: 10_000,
         retentionCheckIntervalMs: 30_000,

@@ -95,6 +95,7 @@ export async function start(
       clusterId: 'c1',
       flushConcurrency: 1,
       journalBytes: 0,
+      quarantineLimits: { retentionMs: 604_800_000, retentionBytes: -1 },
       tailCacheBytes: 2 ** 20,
       checkpointIntervalMs: 60_000,
       retentionCheckIntervalMs: 60_000,

@@ -59,6 +59,11 @@ export class CrashingDisk implements Disk {
   rename(from: string, to: string): Promise<void> {
     return this.#modifyAsync(() => this.#disk.rename(from, to))
   }
+  link(from: string, to: string): Promise<void> {
+    return this.#modifyAsync(
+      () => this.#disk.link?.(from, to) ?? Promise.reject(new DiskError('ENOTSUP', from, 'no hard links'))
+    )
+  }
   remove(path: string): Promise<void> {
     return this.#modifyAsync(() => this.#disk.remove(path))
   }
