@@ -2,9 +2,9 @@
 // Raft entries.
 //
 // A record consists of its kind (1 byte), its version (1 byte), and its fields in table order. Kind numbers are never
-// reused. To add a field, append it and increment the version. Older records are read with a default for the new field,
-// and an older release rejects a version that it does not know. Each kind therefore has a `level`, which is the lowest
-// feature level at which it may be written. The active controller proposes no record above the finalized level.
+// reused. An older release rejects a kind or version that it does not know, so each kind has a `level`, which is the
+// lowest feature level at which it may be written. The active controller proposes no record above the finalized level.
+// To add a field, append it as `extended`. A record that does not set it is still written in the previous version.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { RELEASE_VERSION } from '../base/release.ts'
@@ -31,6 +31,8 @@ interface MetadataFieldCodec<T> {
   /** The first record version that has this field. When an older version is read, the field is set to `absent`. */
   readonly since?: number
   readonly absent?: T
+  /** True if the field exists only in the version after the schema's, which is written only when such a field is set. */
+  readonly isExtension?: boolean
 }
 
 /** A 32-bit integer of at least −1, used for ids, partition numbers and partition epochs. */
@@ -150,6 +152,14 @@ function since<T>(version: number, field: MetadataFieldCodec<T>, absent: T): Met
   return { ...field, since: version, absent }
 }
 
+function extended<T>(field: MetadataFieldCodec<T>): MetadataFieldCodec<T | undefined> {
+  return { ...optional(field), isExtension: true }
+}
+
+function partitionLevel({ eligible, uncleanEpoch }: RecordBody<'partitionChange'>): number {
+  return eligible === undefined && uncleanEpoch === undefined ? 1 : 3
+}
+
 type RecordBody<K extends RecordKind> = Omit<Extract<MetadataRecord, { kind: K }>, 'kind'>
 type FieldCodecs<K extends RecordKind> = {
   readonly [Name in keyof Required<RecordBody<K>>]: MetadataFieldCodec<RecordBody<K>[Name]>
@@ -180,7 +190,7 @@ const SCHEMAS: Schemas = {
   partition: {
     number: 3,
     version: 0,
-    level: 1,
+    level: partitionLevel,
     fields: {
       topicId,
       partition: int,
@@ -191,13 +201,15 @@ const SCHEMAS: Schemas = {
       partitionEpoch: int,
       adding: ids,
       removing: ids,
-      leaderRecovering: flag
+      leaderRecovering: flag,
+      eligible: extended(ids),
+      uncleanEpoch: extended(int)
     }
   },
   partitionChange: {
     number: 4,
     version: 0,
-    level: 1,
+    level: partitionLevel,
     fields: {
       topicId,
       partition: int,
@@ -207,7 +219,9 @@ const SCHEMAS: Schemas = {
       leaderRecovering: optional(flag),
       replicas: optional(ids),
       adding: optional(ids),
-      removing: optional(ids)
+      removing: optional(ids),
+      eligible: extended(ids),
+      uncleanEpoch: extended(int)
     }
   },
   queueMove: { number: 21, version: 0, level: 2, fields: { topicId, partition: int, replicas: ids } },
@@ -274,17 +288,16 @@ interface LooseSchema {
   readonly number: number
   readonly version: number
   readonly fields: readonly (readonly [string, MetadataFieldCodec<unknown>])[]
+  /** The names of the `extended` fields. */
+  readonly extensions: readonly string[]
 }
 const SCHEMA_BY_KIND = new Map<RecordKind, LooseSchema>(
-  RECORD_KINDS.map((kind) => [
-    kind,
-    {
-      kind,
-      number: SCHEMAS[kind].number,
-      version: SCHEMAS[kind].version,
-      fields: Object.entries(SCHEMAS[kind].fields as Record<string, MetadataFieldCodec<unknown>>)
-    }
-  ])
+  RECORD_KINDS.map((kind) => {
+    const { number, version } = SCHEMAS[kind]
+    const fields = Object.entries(SCHEMAS[kind].fields as Record<string, MetadataFieldCodec<unknown>>)
+    const extensions = fields.filter(([, { isExtension }]) => isExtension).map(([name]) => name)
+    return [kind, { kind, number, version, fields, extensions }]
+  })
 )
 const SCHEMA_BY_NUMBER = new Map([...SCHEMA_BY_KIND.values()].map((schema) => [schema.number, schema]))
 
@@ -307,10 +320,11 @@ export function encodeRecords(records: Iterable<MetadataRecord>): readonly Uint8
 
 function writeRecord(to: ByteWriter, record: MetadataRecord): void {
   const schema = SCHEMA_BY_KIND.get(record.kind)!
-  to.int8(schema.number)
-  to.int8(schema.version)
   const values = record as unknown as Readonly<Record<string, unknown>>
-  for (const [name, field] of schema.fields) field.write(to, values[name])
+  const isExtended = schema.extensions.some((name) => values[name] !== undefined)
+  to.int8(schema.number)
+  to.int8(schema.version + Number(isExtended))
+  for (const [name, field] of schema.fields) if (isExtended || !field.isExtension) field.write(to, values[name])
 }
 
 /** Decodes a record. The result does not reference `bytes`. Throws MetadataCodecError if the record is unreadable. */
@@ -326,14 +340,16 @@ export function decodeRecord(bytes: Uint8Array): MetadataRecord {
       `unknown metadata record kind ${number}; it may have been written by a newer release`
     )
   }
-  if (version > schema.version) {
+  const newest = schema.version + Number(schema.extensions.length > 0)
+  if (version > newest) {
     throw new MetadataCodecError(
       'UNKNOWN_VERSION',
-      `metadata record ${schema.kind} has version ${version}, but this release supports up to ${schema.version}`
+      `metadata record ${schema.kind} has version ${version}, but this release supports up to ${newest}`
     )
   }
   const record: Record<string, unknown> = { kind: schema.kind }
   for (const [name, field] of schema.fields) {
+    if (field.isExtension && version < newest) break
     const value = (field.since ?? 0) > version ? field.absent : field.read(from)
     if (value !== undefined) record[name] = value
   }

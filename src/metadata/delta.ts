@@ -122,18 +122,9 @@ export class MetadataDelta {
         })
         return
       case 'partition': {
-        const { adding, isr, leader, leaderEpoch, leaderRecovering, partitionEpoch, removing, replicas } = record
-        this.#setPartition(record.topicId, record.partition, {
-          replicas,
-          isr,
-          leader,
-          leaderEpoch,
-          partitionEpoch,
-          adding,
-          removing,
-          leaderRecovering
-        })
-        return
+        // An empty change copies the state without the record's other fields.
+        const state = withChange(record, { partitionEpoch: record.partitionEpoch })
+        return this.#setPartition(record.topicId, record.partition, state)
       }
       case 'partitionChange':
         return this.#changePartition(record)

@@ -129,7 +129,7 @@ export function withChange(
   old: PartitionImage,
   change: Omit<PartitionChangeRecord, 'kind' | 'topicId' | 'partition'>
 ): PartitionImage {
-  return {
+  const next: { -readonly [Field in keyof PartitionImage]: PartitionImage[Field] } = {
     replicas: change.replicas ?? old.replicas,
     isr: change.isr ?? old.isr,
     leader: change.leader ?? old.leader,
@@ -139,6 +139,16 @@ export function withChange(
     removing: change.removing ?? old.removing,
     leaderRecovering: change.leaderRecovering ?? old.leaderRecovering
   }
+  const { eligible = eligibleOf(old), uncleanEpoch = old.uncleanEpoch } = change
+  if (eligible.length > 0) next.eligible = eligible
+  if (uncleanEpoch !== undefined) next.uncleanEpoch = uncleanEpoch
+  return next
+}
+
+const NO_REPLICAS: readonly number[] = []
+
+export function eligibleOf(partition: Pick<PartitionImage, 'eligible'>): readonly number[] {
+  return partition.eligible ?? NO_REPLICAS
 }
 
 /** True if the broker is registered, unfenced and not draining, so it may become a leader and join ISRs. */

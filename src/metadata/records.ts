@@ -20,6 +20,13 @@ export interface PartitionImage {
   readonly removing: readonly number[]
   /** True if the leader was elected uncleanly and has not yet proposed an ISR that contains only itself. */
   readonly leaderRecovering: boolean
+  /**
+   * The eligible leader replicas (KIP-966): they have left the ISR, but nothing has been committed without them. Absent
+   * if there are none. Needs feature level 3.
+   */
+  readonly eligible?: readonly number[]
+  /** The leader epoch of the latest unclean election. Absent if there was none. Needs feature level 3. */
+  readonly uncleanEpoch?: number
 }
 
 /**
@@ -68,6 +75,8 @@ export interface PartitionChangeRecord {
   readonly replicas?: readonly number[]
   readonly adding?: readonly number[]
   readonly removing?: readonly number[]
+  readonly eligible?: readonly number[]
+  readonly uncleanEpoch?: number
 }
 
 /** A reassignment that has not started yet. `replicas` is its target, with the preferred leader first. */
