@@ -48,6 +48,7 @@ const OBSERVED = [
   'two brokers act as leader of one partition',
   'a partition has no leader',
   'a leader is elected from an ISR of two',
+  'a leader is elected by comparing logs',
   'a new leader has records above its high watermark',
   'the high watermark advances during an ISR change',
   'the ISR is too small for acks=all',

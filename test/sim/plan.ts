@@ -1,5 +1,6 @@
 // Derives the plan of a run from its seed: cluster configuration, topics, clients, and the kinds and rates of faults.
 
+import { CONTROLLER_KEYS } from '../../src/config/keys.ts'
 import type { Random } from '../../src/ports.ts'
 import { power, unit } from './links.ts'
 import type { Script } from './script.ts'
@@ -56,6 +57,9 @@ const OVERHEAD_MS = 7_000
  * of their two files. They are often full, and have many checkpoints per second.
  */
 const JOURNAL_BYTES = [0, 8, 32, 32, 256, 256, 256, 512 * 1024, 512 * 1024, 512 * 1024].map((kib) => kib * 1024)
+
+/** The values of initial.feature.level, where 0 selects the newest level. */
+const INITIAL_LEVELS = [1, 2, 0, 0, 0, 0, 0, 0, 0, 0]
 
 export interface TopicPlan {
   readonly name: string
@@ -122,6 +126,7 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
   for (const name of JOURNAL_FAULTS) {
     if (journalBytes > 0 && journal.below(2) === 0) weights.push([name, 0.5 + 3 * unit(journal)])
   }
+  const recovery = script.randomFor('recovery')
   const groups = script.randomFor('groups')
   const compaction = script.randomFor('compaction')
   return {
@@ -150,6 +155,10 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
       'group.connection.loss.grace.ms': script.randomFor('connection loss').below(2) === 0 ? '-1' : '200'
     },
     controllerConfig: {
+      'initial.feature.level': String(INITIAL_LEVELS[recovery.below(INITIAL_LEVELS.length)]),
+      ...('leader.recovery.timeout.ms' in CONTROLLER_KEYS && {
+        'leader.recovery.timeout.ms': String([1_000, 5_000, 30_000, 30_000][recovery.below(4)])
+      }),
       'raft.heartbeat.interval.ms': String(heartbeatMs),
       'raft.election.timeout.ms': String(heartbeatMs * 2.5),
       'raft.snapshot.entries': String(among(5, 30, 20_000)),

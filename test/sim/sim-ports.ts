@@ -15,6 +15,7 @@ export class SimClock {
   readonly #rate: number
   readonly #offsetMs: number
   #wallOffsetMs: number
+  #wallBeforeJumpsMs = 0
 
   constructor(world: World, random: Random) {
     this.#world = world
@@ -28,7 +29,17 @@ export class SimClock {
     return localMs / this.#rate
   }
 
+  get #wallMs(): number {
+    return Math.floor(WALL_EPOCH_MS + this.#world.nowMs * this.#rate + this.#wallOffsetMs)
+  }
+
+  /** The latest time that the wall clock has ever shown. */
+  get highestWallMs(): number {
+    return Math.max(this.#wallBeforeJumpsMs, this.#wallMs)
+  }
+
   jumpWall(ms: number): void {
+    this.#wallBeforeJumpsMs = this.highestWallMs
     this.#wallOffsetMs += ms
   }
 
@@ -39,7 +50,7 @@ export class SimClock {
   port(floor: { ms: number }): Clock {
     return {
       monotonicMs: () => Math.max(floor.ms, this.localMs),
-      wallMs: () => Math.floor(WALL_EPOCH_MS + this.#world.nowMs * this.#rate + this.#wallOffsetMs)
+      wallMs: () => this.#wallMs
     }
   }
 

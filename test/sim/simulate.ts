@@ -100,6 +100,7 @@ async function runPhases(cluster: SimCluster, plan: Plan, nemesis: Nemesis, work
   const checkers = new ClusterCheckers(cluster)
   workload.history.groundTruth = checkers.replication
   workload.group.groundTruth = checkers.replication
+  checkLogStarts(cluster, workload)
   cluster.start()
   await expectSoon(cluster, 'every node is serving', () => cluster.isFullyUp, RECOVERED_WITHIN_MS)
   await workload.start()
@@ -146,6 +147,16 @@ async function runPhases(cluster: SimCluster, plan: Plan, nemesis: Nemesis, work
   workload.compacted.checkReplicas()
   await workload.transactions.checkFinal(await cluster.connect({ name: 'last' }))
   checkers.checkAtEnd()
+}
+
+function checkLogStarts({ machines, world }: SimCluster, { logStarts }: Workload): void {
+  const check = world.onSettled
+  world.onSettled = (name) => {
+    check?.(name)
+    const node = machines.get(name)
+    if (node?.broker === undefined) return
+    for (const replica of node.broker.replicas.partitions()) if (!replica.log.offline) logStarts.check(node, replica)
+  }
 }
 
 export async function expectSoon(

@@ -5,6 +5,7 @@ import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import { WeirError } from '../../src/base/error-code.ts'
 import type { ConsumedRecord, Consumer, Producer, ProducerOptions, Weir } from '../../src/client/types.ts'
 import type { Random } from '../../src/ports.ts'
+import { LogStarts } from './checkers/log-starts.ts'
 import type { SimCluster } from './cluster.ts'
 import { CompactedTopic } from './compacted-topic.ts'
 import { GroupWorkload } from './group-workload.ts'
@@ -23,6 +24,7 @@ const BURST = 20
 
 export class Workload {
   readonly history: History
+  readonly logStarts: LogStarts
   readonly group: GroupWorkload
   readonly compacted: CompactedTopic
   readonly transactions: TransactionWorkload
@@ -35,6 +37,7 @@ export class Workload {
     this.#cluster = cluster
     this.#plan = plan
     this.history = new History(cluster.world)
+    this.logStarts = new LogStarts(cluster.world)
     const deps = {
       cluster,
       plan,
@@ -328,6 +331,7 @@ export class Workload {
       // Trimmed records must stay deleted after a leader change, and later records must remain.
       const trimmed = random.below(values.length + 1)
       if (trimmed > 0) {
+        this.logStarts.allowTrim(`${topic}-0`, trimmed)
         await weir.admin.trimPartition({ topic, partition: 0 }, trimmed)
         await this.#pause(500, random)
       }

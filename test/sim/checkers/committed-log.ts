@@ -37,6 +37,8 @@ export class CommittedLog {
   /** The highest log start offset of any replica. Replicas apply retention independently. */
   startOffset = 0
   endOffset = 0
+  /** The epoch of the leader that last advanced `endOffset`. An earlier leader may lack committed records. */
+  leaderEpoch = 0
   isDeleted = false
 
   constructor(identity: LogIdentity) {

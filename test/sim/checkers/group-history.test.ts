@@ -68,6 +68,17 @@ describe('consumer group checker', () => {
     ).to.deep.equal([])
   })
 
+  it('accepts a lower offset only while it is the latest commit', () => {
+    const fetchAfter = (...commits: readonly number[]) =>
+      violations((history) => {
+        for (const offset of commits) history.committing('a', 1, offsets(offset))()
+        history.fetching('b')(offsets(2))
+      })
+    expect(fetchAfter(5, 2)).to.deep.equal([])
+    expect(fetchAfter(5, 2, 3)).to.deep.equal(['lost-commit'])
+    expect(fetchAfter(2, 5)).to.deep.equal(['lost-commit'])
+  })
+
   it('accepts a partition handover in the consumer protocol when responses arrive out of order', () => {
     expect(
       violations((history) => {

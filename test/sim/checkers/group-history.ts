@@ -1,5 +1,5 @@
 // Checks the generations, partition assignments and committed offsets that a group coordinator returns to members. The
-// checker assumes that members commit increasing offsets and that no other client commits for the group.
+// checker assumes that no other client commits for the group.
 
 export type GroupAnomaly =
   /** Two members own the same partition in the same generation. */
@@ -27,6 +27,15 @@ interface Handover {
   readonly gotAt: number
 }
 
+/** A commit below an earlier one, which follows an offset reset. The times are logical. */
+interface Rewind {
+  readonly partition: string
+  readonly offset: number
+  acknowledgedAt: number
+  /** The time from which a later commit is known to have replaced it. */
+  replacedAt: number
+}
+
 export class GroupHistory {
   readonly #report: (anomaly: GroupAnomaly, message: string) => void
   #generation = 0
@@ -36,6 +45,7 @@ export class GroupHistory {
   #events = 0
   readonly #acknowledged = new Map<string, number>()
   readonly #attempted = new Map<string, number>()
+  readonly #rewinds: Rewind[] = []
 
   constructor(report: (anomaly: GroupAnomaly, message: string) => void) {
     this.#report = report
@@ -112,8 +122,18 @@ export class GroupHistory {
   committing(member: string, generation: number | undefined, offsets: CommittedOffsets): () => void {
     const currentGeneration = this.#generation
     const sentAt = ++this.#events
+    const rewinds = [...offsets]
+      .filter(([partition, offset]) => offset < (this.#attempted.get(partition) ?? -1))
+      .map(([partition, offset]) => ({ partition, offset, acknowledgedAt: Infinity, replacedAt: Infinity }))
+    this.#rewinds.push(...rewinds)
     for (const [partition, offset] of offsets) raise(this.#attempted, partition, offset)
     return () => {
+      const gotAt = ++this.#events
+      for (const rewind of rewinds) rewind.acknowledgedAt = gotAt
+      for (const rewind of this.#rewinds) {
+        if (offsets.has(rewind.partition) && rewind.acknowledgedAt < sentAt)
+          rewind.replacedAt = Math.min(rewind.replacedAt, gotAt)
+      }
       for (const partition of offsets.keys()) this.#checkOwner('stale-commit', member, partition, sentAt)
       if (generation !== undefined && generation < currentGeneration) {
         this.#report(
@@ -128,11 +148,14 @@ export class GroupHistory {
   /** Records an offset fetch request. Call the returned function with the offsets in the response. */
   fetching(member: string): (offsets: CommittedOffsets) => void {
     const acknowledged = new Map(this.#acknowledged)
+    const sentAt = ++this.#events
     return (offsets) => {
       for (const [partition, offset] of offsets) {
         const least = acknowledged.get(partition) ?? -1
         const most = this.#attempted.get(partition) ?? -1
-        if (offset < least) {
+        const isRewind = (one: Rewind) =>
+          one.partition === partition && one.offset === offset && one.replacedAt > sentAt
+        if (offset < least && !this.#rewinds.some(isRewind)) {
           this.#report(
             'lost-commit',
             `${member} fetched offset ${offset} for ${partition}, but ${least} was acknowledged`

@@ -1,9 +1,11 @@
 // Checks the brokers, topics and partitions in the committed metadata, and their changes between images.
 
+import { CONTROLLER_KEYS } from '../../../src/config/keys.ts'
+import { DISK_FAULT_LEVEL } from '../../../src/metadata/feature-level.ts'
 import type { MetadataImage, PartitionImage } from '../../../src/metadata/image.ts'
 import { awaitsLogEnds } from '../../../src/metadata/recovered-partition.ts'
 import type { RareState } from '../coverage.ts'
-import type { ObservedCluster } from './observed-cluster.ts'
+import { eligibleOf, type ObservedCluster } from './observed-cluster.ts'
 
 export class MetadataSanity {
   readonly #cluster: ObservedCluster
@@ -48,8 +50,10 @@ export class MetadataSanity {
       if (epoch === before.epoch) this.#fail(`two incarnations of broker ${id} have epoch ${epoch}`)
       if (next.offset !== previous!.offset + 1) continue
       for (const { name, partitions } of next.topics.values()) {
-        if (!partitions.some(({ isr }) => isr.includes(id) && isr.length > 1)) continue
-        this.#fail(`broker ${id} restarted but is still in an ISR of ${name} that has other members`)
+        // Below level 3 the last member stays. A sole replica has no other log to be compared with.
+        const mustLeave = ({ isr, replicas }: PartitionImage) => (this.#comparesLogs ? replicas : isr).length > 1
+        if (!partitions.some((partition) => partition.isr.includes(id) && mustLeave(partition))) continue
+        this.#fail(`broker ${id} restarted but is still in an ISR of ${name}`)
       }
     }
   }
@@ -82,7 +86,7 @@ export class MetadataSanity {
 
   #check(name: string, before: PartitionImage | undefined, now: PartitionImage): void {
     if (before === now) return
-    if (now.isr.length === 0 && !awaitsLogEnds(now)) this.#fail(`${name} has an empty ISR`)
+    this.#checkEligible(name, now)
     if (!now.isr.every((id) => now.replicas.includes(id))) {
       this.#fail(`${name}: ISR ${now.isr.join(',')} is not a subset of replicas ${now.replicas.join(',')}`)
     }
@@ -100,6 +104,22 @@ export class MetadataSanity {
     }
   }
 
+  get #comparesLogs(): boolean {
+    return this.#image!.featureLevel >= DISK_FAULT_LEVEL && 'leader.recovery.timeout.ms' in CONTROLLER_KEYS
+  }
+
+  #checkEligible(name: string, now: PartitionImage): void {
+    const eligible = eligibleOf(now)
+    if (now.isr.length + eligible.length === 0 && !awaitsLogEnds(now))
+      this.#fail(`${name} has an empty ISR and no eligible replica`)
+    if (!this.#comparesLogs && (eligible.length > 0 || 'uncleanEpoch' in now)) {
+      this.#fail(`M11: ${name} has fields of feature level ${DISK_FAULT_LEVEL}: ${JSON.stringify(now)}`)
+    }
+    if (eligible.some((id) => now.isr.includes(id) || !now.replicas.includes(id))) {
+      this.#fail(`${name}: eligible replicas ${eligible.join()} are not all replicas outside ISR ${now.isr.join()}`)
+    }
+  }
+
   #checkElection(name: string, before: PartitionImage | undefined, now: PartitionImage): void {
     if (before === undefined) return
     const left = !before.replicas.every((id) => now.replicas.includes(id))
@@ -111,6 +131,8 @@ export class MetadataSanity {
     if (now.leader === -1) this.#reached('a partition has no leader')
     else if (now.isr.includes(before.leader)) this.#reached('leadership moves although the old leader is in sync')
     else if (before.isr.length === 2) this.#reached('a leader is elected from an ISR of two')
+    // Any replica may win a comparison. The replication checker verifies that it has the committed records.
+    if (this.#comparesLogs && before.isr.length === 0) return this.#reached('a leader is elected by comparing logs')
     // The final step of a reassignment adds the new replica to the ISR and removes the old ones.
     if (now.leader !== -1 && !left && !now.leaderRecovering && !before.isr.includes(now.leader)) {
       this.#fail(`${name}: broker ${now.leader} was elected leader from outside ISR ${before.isr.join(',')}`)

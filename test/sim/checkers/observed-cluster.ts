@@ -5,6 +5,10 @@ import type { Membership } from '../../../controller/raft/types.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Coverage } from '../coverage.ts'
 
+export function eligibleOf(partition: object): readonly number[] {
+  return (partition as { readonly eligible?: readonly number[] }).eligible ?? []
+}
+
 export interface ObservedCluster {
   readonly world: {
     fail(checker: string, message: string, cause?: unknown): void

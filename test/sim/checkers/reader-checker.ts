@@ -71,6 +71,25 @@ export class ReaderChecker {
     if (problem !== undefined) this.#fail(problem)
   }
 
+  /**
+   * Checks an offset reset after the leader of `leaderEpoch` has reported `offset` as out of range. A client that sends
+   * no epoch (-1) cannot recognize a former leader, so it may receive records again.
+   */
+  reset(log: CommittedLog, offset: number, leaderEpoch: number): void {
+    if (leaderEpoch < 0 && this.#rules.delivery === 'exactly-once') this.#positions.delete(log)
+    if (leaderEpoch < log.leaderEpoch || offset < log.startOffset || offset > log.endOffset) return
+    this.#fail(`W8: a leader reports a valid offset as out of range: ${log.name}@${offset} in epoch ${leaderEpoch}`)
+  }
+
+  /** Checks the offset at which, according to the leader of `leaderEpoch`, the epoch of the reader's position ends. */
+  validated(log: CommittedLog, position: number, epochEndOffset: number, leaderEpoch: number): void {
+    if (leaderEpoch < log.leaderEpoch || epochEndOffset >= position || position <= log.startOffset) return
+    this.#fail(
+      `W9: ${this.#name} has read ${log.name} up to ${position}, but the leader of epoch ${leaderEpoch} reports a ` +
+        `truncation to ${epochEndOffset}`
+    )
+  }
+
   #moveTo(log: CommittedLog, skippedEnd: number, position: number): string | undefined {
     const skipped = this.#firstUnread(log, skippedEnd)
     if (skipped !== undefined) {

@@ -327,7 +327,7 @@ const METADATA: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
     (fixture) => {
       for (const epoch of [4, 5]) register(fixture, brokerOf(epoch))
     },
-    /broker 1 restarted but is still in an ISR of t that has other members/
+    /broker 1 restarted but is still in an ISR of t/
   ],
   'a fenced broker that leads': [
     (fixture) => {

@@ -11,7 +11,7 @@ import type { GroundTruth } from '../history.ts'
 import { mayBeCompacted } from './keyed-history.ts'
 import { ReplicaLogReader } from './known-batches.ts'
 import { logDir, PartitionHistories, type PartitionHistory } from './partition-history.ts'
-import type { BrokerNode, ObservedReplica, ObservedCluster } from './observed-cluster.ts'
+import { eligibleOf, type BrokerNode, type ObservedReplica, type ObservedCluster } from './observed-cluster.ts'
 
 /** The last observed state of one replica. It is reset when the broker restarts. */
 interface LastReplicaState {
@@ -201,17 +201,20 @@ export class Replication implements GroundTruth {
     )
   }
 
-  /** Checks that a replica whose log ends below the committed high watermark is not in the ISR (invariant P7). */
+  /** Checks that a replica whose log ends below the committed high watermark is neither in the ISR nor eligible (P7). */
   #checkCandidate(
     node: BrokerNode,
     partition: ObservedReplica,
     { committedHighWatermark, isLossy }: PartitionHistory
   ): void {
     const committed = this.#committed(partition)
-    if (committed?.isr.includes(node.id) !== true || node.disk.isFaulty || node.disk.hasLostWrites || isLossy) return
+    if (committed === undefined || node.disk.isFaulty || node.disk.hasLostWrites || isLossy) return
+    const isEligible = eligibleOf(committed).includes(node.id)
+    if (!isEligible && !committed.isr.includes(node.id)) return
+    const place = isEligible ? 'an eligible replica' : `in ISR ${committed.isr.join()}`
     const { topic, index, log } = partition
     this.#fail(
-      `${node.name} is in ISR ${committed.isr.join()} of ${topic}-${index} with log end offset ` +
+      `${node.name} is ${place} of ${topic}-${index} with log end offset ` +
         `${log.logEndOffset}, below the committed high watermark ${committedHighWatermark}`
     )
   }
@@ -300,6 +303,9 @@ export class Replication implements GroundTruth {
     if (committed === undefined || committed.leaderEpoch !== partition.leaderEpoch) return
     history.committedHighWatermark = Math.max(history.committedHighWatermark, highWatermark)
     if (partition.config['flush.mode'] !== 'sync') return
+    for (const id of history.isLossy ? [] : eligibleOf(committed)) {
+      this.#histories.checkDurable(this.#broker(id), partition, highWatermark, 'is eligible and must have')
+    }
     const members = new Set([...committed.isr, ...partition.image.isr, ...(partition.leader?.proposedIsr ?? [])])
     for (const id of members) {
       this.#histories.checkDurable(

@@ -8,6 +8,7 @@ import {
   isControl,
   isTransactional,
   lastOffset,
+  partitionLeaderEpoch,
   producerId,
   recordCount
 } from '../../../src/records/batch.ts'
@@ -23,11 +24,12 @@ export function applyFetchRules(
   bytes: Uint8Array,
   fetchOffset: number,
   aborted: readonly AbortedEntry[] | undefined
-): { readonly records: readonly StoredRecord[]; readonly nextOffset: number } {
+): { readonly records: readonly StoredRecord[]; readonly nextOffset: number; readonly lastEpoch: number } {
   const upcoming = (aborted ?? []).toSorted((one, other) => one.firstOffset - other.firstOffset)
   const abortedProducers = new Set<number>()
   const records: StoredRecord[] = []
   let nextOffset = fetchOffset
+  let lastEpoch = -1
   // A response may end with a partial batch.
   const isWhole = (at: number) => at + BATCH_HEADER_BYTES <= bytes.length && at + batchBytes(bytes, at) <= bytes.length
   if (bytes.length > 0 && !isWhole(0)) throw new Error('a fetch response has bytes, but no complete batch')
@@ -45,6 +47,7 @@ export function applyFetchRules(
     }
     // As in the Java consumer, a response that ends before the fetch offset moves the position backward.
     nextOffset = last + 1
+    lastEpoch = partitionLeaderEpoch(bytes, at)
   }
-  return { records, nextOffset }
+  return { records, nextOffset, lastEpoch }
 }

@@ -59,17 +59,19 @@ describe('inline checks of the swarm clients and the log recorder', function () 
         await trim(weir)
         observe()
       })
-    ).to.match(/W4: records are deleted without retention or a trim: t-0@1/)
+    ).to.match(/P15: records are deleted too early: b. starts t-0 at 1/)
   })
 
-  it('report a leader whose files lack a batch below its high watermark', async () => {
+  it('report a leader that commits a batch of an unknown epoch', async () => {
     expect(
       await violationOf(async ({ observe, swarm, write }) => {
         await write()
-        for (const { disk } of swarm.cluster.brokers) disk.names = () => []
+        for (const { broker } of swarm.cluster.brokers) {
+          for (const { log } of broker!.replicas.partitions()) log.epochs.epochAt = () => 7
+        }
         observe()
       })
-    ).to.match(/W1: a leader is missing a batch below its high watermark/)
+    ).to.match(/W1: a leader commits a batch that was never appended/)
   })
 
   it('record a committed batch even if the log of its leader has failed since the last event', async () => {

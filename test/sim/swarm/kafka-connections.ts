@@ -2,7 +2,7 @@
 
 import type { Api } from '../../../src/kafka/api.ts'
 import type { Received, Sent, Shape } from '../../../src/kafka/schema.ts'
-import { NetworkError } from '../../../src/ports.ts'
+import { NetworkError, type Random } from '../../../src/ports.ts'
 import { KafkaClient, type ClientProcess } from '../kafka-client.ts'
 import { ProcessLifetime } from '../process-lifetime.ts'
 import type { Swarm } from './swarm.ts'
@@ -41,6 +41,12 @@ export class KafkaConnections {
     } finally {
       this.#busy.delete(client)
     }
+  }
+
+  /** Returns the id of a random broker from the bootstrap list. */
+  pickBroker(random: Random): number {
+    const { brokers } = this.#swarm.cluster
+    return brokers[random.below(brokers.length)]!.id
   }
 
   closeIdle(): void {

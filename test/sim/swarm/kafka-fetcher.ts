@@ -1,19 +1,22 @@
 // Reads one partition over the Kafka protocol as a `read_committed` consumer, from the leader or from a follower.
+// Like Kafka's Java consumer, it sends the leader epoch, and validates its position with each new leader (KIP-320).
 
 import { ErrorCode } from '../../../src/base/error-code.ts'
-import { fetch, listOffsets } from '../../../src/kafka/messages/record-messages.ts'
+import { fetch, listOffsets, offsetForLeaderEpoch } from '../../../src/kafka/messages/record-messages.ts'
 import type { Random } from '../../../src/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import type { ReadRecord, ReaderChecker } from '../checkers/reader-checker.ts'
 import { expectOk } from '../group-coordinator-client.ts'
 import { applyFetchRules } from './fetch-rules.ts'
 import type { KafkaConnections } from './kafka-connections.ts'
+import { LeaderCache, type KnownLeader } from './leader-cache.ts'
 import { readRecord } from './records.ts'
 import { pick } from './swarm-plan.ts'
 import type { Swarm } from './swarm.ts'
 
 const EARLIEST = -2
 const READ_COMMITTED = 1
+const FIRST_VERSION_WITH_EPOCHS = 9
 
 export interface FetcherOptions {
   readonly log: CommittedLog
@@ -21,9 +24,11 @@ export interface FetcherOptions {
   readonly random: Random
   /** The offset to start from. Default: the log start offset. */
   readonly offset?: number | undefined
+  /** The leader epoch of the record before `offset`, if it is known. */
+  readonly offsetEpoch?: number
   /**
-   * If set, all fetches go to this broker. By default they go to the leader, or to the preferred read replica that the
-   * leader names.
+   * If set, all fetches go to this broker, without a leader epoch. By default they go to the leader, or to the
+   * preferred read replica that the leader names.
    */
   readonly brokerId?: number
 }
@@ -34,14 +39,19 @@ export class KafkaFetcher {
   readonly #options: FetcherOptions
   readonly #version: number
   readonly #rackId: string
+  readonly #leaders: LeaderCache
   #preferredReplica: number | undefined
+  /** The epoch of the latest leader that has confirmed the position. */
+  #validatedEpoch = -1
   /** The next offset to fetch, or undefined until the log start offset has been looked up. */
   position: number | undefined
+  /** The leader epoch of the batch before `position`, or -1 if it is unknown. */
+  positionEpoch: number
   /** True if the last fetch reached the last stable offset. */
   isAtEnd = false
 
   constructor(swarm: Swarm, connections: KafkaConnections, options: FetcherOptions) {
-    const { offset, random } = options
+    const { log, offset, offsetEpoch = -1, random } = options
     this.#swarm = swarm
     this.#connections = connections
     this.#options = options
@@ -55,17 +65,36 @@ export class KafkaFetcher {
           ? [4, 11, 12, fetch.last]
           : [11, fetch.last]
     )
+    const usesEpochs = this.#version >= FIRST_VERSION_WITH_EPOCHS
+    this.positionEpoch = usesEpochs ? offsetEpoch : -1
+    this.#leaders = new LeaderCache(connections, log.identity, random, usesEpochs ? offsetEpoch : undefined)
     this.#rackId = swarm.has('follower fetch') ? `r${pick(random, swarm.cluster.brokers).id}` : ''
   }
 
   /** Sends one Fetch request and checks the returned records. Rejects with `KafkaResponseError` or `NetworkError`. */
   async fetch(): Promise<readonly ReadRecord[]> {
+    const { brokerId } = this.#options
+    try {
+      const leader = brokerId === undefined ? await this.#leaders.get() : { leaderId: brokerId, leaderEpoch: -1 }
+      this.position ??= await this.#startOffset(leader)
+      if (this.positionEpoch >= 0 && leader.leaderEpoch > this.#validatedEpoch)
+        await this.#validate(leader, this.position)
+      this.#validatedEpoch = leader.leaderEpoch
+      return await this.#fetchAt(leader, this.position)
+    } catch (error) {
+      this.#leaders.invalidate()
+      throw error
+    }
+  }
+
+  async #fetchAt(
+    { leaderEpoch: currentLeaderEpoch, leaderId: leader }: KnownLeader,
+    fetchOffset: number
+  ): Promise<readonly ReadRecord[]> {
     const { brokerId, log, random, reading } = this.#options
     const { partition, topic, topicId } = log.identity
-    const { leader = -1, leaderEpoch } = this.#swarm.stateOf(log) ?? {}
-    const from = brokerId ?? this.#preferredReplica ?? leader
+    const from = this.#preferredReplica ?? leader
     this.#preferredReplica = undefined
-    const fetchOffset = (this.position ??= await this.#startOffset(leader))
     const response = await this.#connections.send(
       from,
       fetch,
@@ -79,7 +108,14 @@ export class KafkaFetcher {
           {
             topic,
             topicId,
-            partitions: [{ partition, fetchOffset, partitionMaxBytes: pick(random, [1, 700, 1_000_000, 1_000_000]) }]
+            partitions: [
+              {
+                partition,
+                currentLeaderEpoch,
+                fetchOffset,
+                partitionMaxBytes: pick(random, [1, 700, 1_000_000, 1_000_000])
+              }
+            ]
           }
         ]
       },
@@ -90,20 +126,16 @@ export class KafkaFetcher {
     const result = response.responses[0]?.partitions[0]
     // A throttled response may be empty.
     if (result === undefined) return []
-    if (result.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
-      const hasLedThroughout = from === leader && leaderEpoch === this.#swarm.stateOf(log)?.leaderEpoch
-      if (hasLedThroughout && log.startOffset <= fetchOffset && fetchOffset <= log.endOffset)
-        this.#swarm.fail(`W8: a leader reports a valid offset as out of range: b${from} ${log.name}@${fetchOffset}`)
-      // A follower's log start offset may be ahead of the leader's. Retry on the leader, unless the caller asked for a
-      // specific broker. A former leader may have an empty log by now. Kafka's Java consumer sends the leader epoch, and
-      // would get FENCED_LEADER_EPOCH from it.
-      if (from === leader && from === this.#swarm.stateOf(log)?.leader) this.position = undefined
-      else if (from === brokerId) this.position = Math.max(fetchOffset, log.startOffset)
+    // A follower's log start offset may be ahead of the leader's, so only the leader causes an offset reset.
+    if (result.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && from === leader && brokerId === undefined) {
+      reading.reset(log, fetchOffset, currentLeaderEpoch)
+      this.position = undefined
+      this.positionEpoch = -1
     }
     expectOk(result)
     if (result.preferredReadReplica >= 0) this.#preferredReplica = result.preferredReadReplica
     else if (from !== leader) this.#preferredReplica = from
-    const { nextOffset, records } = applyFetchRules(
+    const { lastEpoch, nextOffset, records } = applyFetchRules(
       result.records ?? new Uint8Array(0),
       fetchOffset,
       result.abortedTransactions ?? []
@@ -112,23 +144,35 @@ export class KafkaFetcher {
     for (const record of read) reading.see(record)
     reading.reach(log, nextOffset)
     this.#swarm.reads += read.length
-    if (read.length > 0 && from !== leader && brokerId === undefined) this.#swarm.used('follower fetch', topic)
+    if (read.length > 0 && from !== leader) this.#swarm.used('follower fetch', topic)
     if (read.length < log.countCommitted(fetchOffset, nextOffset)) this.#swarm.used('compaction', topic)
     this.position = nextOffset
+    if (currentLeaderEpoch >= 0 && lastEpoch >= 0) this.positionEpoch = lastEpoch
     this.isAtEnd = result.preferredReadReplica < 0 && nextOffset >= result.lastStableOffset
     return read
   }
 
-  async #startOffset(leader: number): Promise<number> {
-    const { partition: partitionIndex, topic: name } = this.#options.log.identity
-    const { topics } = await this.#connections.send(leader, listOffsets, {
+  async #validate({ leaderEpoch: currentLeaderEpoch, leaderId }: KnownLeader, position: number): Promise<void> {
+    const { log, reading } = this.#options
+    const { partition, topic } = log.identity
+    const { topics } = await this.#connections.send(leaderId, offsetForLeaderEpoch, {
       replicaId: -1,
-      isolationLevel: READ_COMMITTED,
-      topics: [{ name, partitions: [{ partitionIndex, timestamp: EARLIEST }] }]
+      topics: [{ topic, partitions: [{ partition, currentLeaderEpoch, leaderEpoch: this.positionEpoch }] }]
     })
     const result = topics[0]!.partitions[0]!
     expectOk(result)
-    // ListOffsets has no topic id, so the response may refer to a deleted or re-created topic with the same name.
-    return Math.min(result.offset, this.#options.log.startOffset)
+    reading.validated(log, position, result.endOffset, currentLeaderEpoch)
+  }
+
+  async #startOffset({ leaderEpoch: currentLeaderEpoch, leaderId }: KnownLeader): Promise<number> {
+    const { partition: partitionIndex, topic: name } = this.#options.log.identity
+    const { topics } = await this.#connections.send(leaderId, listOffsets, {
+      replicaId: -1,
+      isolationLevel: READ_COMMITTED,
+      topics: [{ name, partitions: [{ partitionIndex, currentLeaderEpoch, timestamp: EARLIEST }] }]
+    })
+    const result = topics[0]!.partitions[0]!
+    expectOk(result)
+    return result.offset
   }
 }

@@ -30,7 +30,10 @@ export function rereadPartitions(swarm: Swarm): Promise<void> {
     const reading = swarm.reading('rereader', WHOLE_READING)
     const log = swarm.pickLog(random)
     const fetcher = new KafkaFetcher(swarm, connections, { log, reading, random })
-    for (let fetches = 0; fetches < FETCHES_MAX && !fetcher.isAtEnd; fetches++) await fetcher.fetch()
+    for (let fetches = 0; fetches < FETCHES_MAX && !fetcher.isAtEnd; fetches++) {
+      await fetcher.fetch().catch(swarm.note)
+      if (!swarm.isRunning) return
+    }
   })
 }
 
@@ -46,6 +49,11 @@ export async function readReplicas(swarm: Swarm, connections: KafkaConnections):
       const fetcher = new KafkaFetcher(swarm, connections, { log, reading, random, brokerId })
       const records: ReadRecord[] = []
       for (let fetches = 0; !fetcher.isAtEnd && fetches <= log.endOffset + FETCHES_MAX; fetches++) {
+        // Replicas apply retention independently, and ListOffsets returns only the leader's log start offset.
+        const replica = swarm.cluster
+          .node(`b${brokerId}`)
+          .broker?.replicas.partition(log.identity.topicId, log.identity.partition)
+        fetcher.position = Math.max(fetcher.position ?? 0, replica?.log.logStartOffset ?? 0)
         await fetcher.fetch().then((read) => records.push(...read), swarm.note)
       }
       const problem =
@@ -93,6 +101,7 @@ interface SwarmGroup {
 interface FetchProgress {
   readonly log: CommittedLog
   readonly position: number
+  readonly positionEpoch: number
   readonly hasRead: boolean
 }
 
@@ -118,8 +127,6 @@ class SwarmMember {
   readonly #connections: KafkaConnections
   readonly #membership: Membership
   readonly #fetchers = new Map<CommittedLog, KafkaFetcher>()
-  /** The offset of each partition that the member last resumed from or tried to commit. */
-  readonly #committed = new Map<CommittedLog, number>()
   /** The partitions that existed when the member joined. The member rejoins when they change. */
   #logs: readonly CommittedLog[] = []
   #image: MetadataImage | undefined
@@ -188,15 +195,13 @@ class SwarmMember {
       [...this.#fetchers].map(async ([log, fetcher]) => {
         const before = fetcher.position
         const read = await fetcher.fetch().catch(this.#swarm.note)
-        const { position } = fetcher
+        const { position, positionEpoch } = fetcher
         return position === undefined || position === before
           ? []
-          : [{ log, position, hasRead: (read?.length ?? 0) > 0 }]
+          : [{ log, position, positionEpoch, hasRead: (read?.length ?? 0) > 0 }]
       })
     )
-    // Replicas apply retention independently, so an offset reset during a leader change can move the position back.
-    // GroupHistory requires that commits never decrease.
-    await this.#commit(moved.flat().filter(({ log, position }) => position >= this.#committed.get(log)!))
+    await this.#commit(moved.flat())
   }
 
   async #resume(log: CommittedLog): Promise<KafkaFetcher> {
@@ -214,12 +219,12 @@ class SwarmMember {
     expectOk(found)
     if (!log.isDeleted) fetched(new Map([[this.#offsetKey(log), found.committedOffset]]))
     this.#swarm.plan.script.trace(`${this.#name} resumes`, `${log.name}@${found.committedOffset}`)
-    this.#committed.set(log, found.committedOffset)
     return new KafkaFetcher(this.#swarm, this.#connections, {
       log,
       reading,
       random: this.#random,
-      offset: found.committedOffset < 0 ? undefined : found.committedOffset
+      offset: found.committedOffset < 0 ? undefined : found.committedOffset,
+      offsetEpoch: found.committedLeaderEpoch
     })
   }
 
@@ -232,8 +237,7 @@ class SwarmMember {
     if (progress.length === 0) return
     const { groupId, history } = this.#group
     const { epoch, memberId } = this.#membership
-    const offsets = progress.map(({ log, position }) => ({ ...log.identity, position }))
-    for (const { log, position } of progress) this.#committed.set(log, position)
+    const offsets = progress.map(({ log, ...read }) => ({ ...log.identity, ...read }))
     const acknowledge = history.committing(
       memberId,
       groupId === 'classic' ? epoch : undefined,
@@ -248,9 +252,10 @@ class SwarmMember {
         topicId,
         partitions: offsets
           .filter((one) => one.topicId === topicId)
-          .map(({ partition, position }) => ({
+          .map(({ partition, position, positionEpoch }) => ({
             partitionIndex: partition,
             committedOffset: position,
+            committedLeaderEpoch: positionEpoch,
             committedMetadata: null
           }))
       }))

@@ -1,24 +1,16 @@
-// Records the history of the topics in a swarm simulation, by copying each batch from the leader's disk into a
-// `CommittedLog`. A batch is copied as soon as the high watermark passes it, before compaction or retention can remove
-// it.
+// Records the history of the topics in a swarm simulation. It copies each batch that a leader appends, and adds it to a
+// `CommittedLog` as soon as the high watermark passes it.
 
 import type { Partition } from '../../../broker/replica/partition.ts'
 import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
-import {
-  BATCH_HEADER_BYTES,
-  baseOffset,
-  batchBytes,
-  codecOf,
-  isControl,
-  isTransactional,
-  producerId
-} from '../../../src/records/batch.ts'
+import { baseOffset, codecOf, isControl, isTransactional, producerId } from '../../../src/records/batch.ts'
 import { markerAt, recordsOf } from '../../../src/records/record.ts'
 import { CommittedLog } from '../checkers/committed-log.ts'
 import { mayBeCompacted } from '../checkers/keyed-history.ts'
-import { logDir } from '../checkers/partition-history.ts'
+import { LogStarts } from '../checkers/log-starts.ts'
 import type { SimCluster } from '../cluster.ts'
 import type { SimNode } from '../sim-node.ts'
+import { AppendedBatches } from './appended-batches.ts'
 import type { Feature } from './features.ts'
 import { contentOf, OUTSIDER, UNCOMPRESSED_WRITER } from './records.ts'
 import type { SwarmPlan } from './swarm-plan.ts'
@@ -28,11 +20,11 @@ export class LogRecorder {
   readonly logs: CommittedLog[] = []
   /** All topics, including deleted topics, keyed by topic id. */
   readonly topics = new Map<string, TopicImage>()
-  /** The highest offset that any trim has requested, keyed by `topic-partition`. */
-  readonly trimmed = new Map<string, number>()
+  readonly logStarts: LogStarts
   /** Called whenever the topics in the metadata change. */
   onTopicsChanged: (() => void) | undefined
-  readonly #byTopicId = new Map<string, CommittedLog[]>()
+  readonly #byTopicId = new Map<string, AppendedBatches[]>()
+  readonly #observedLogs = new WeakSet<Partition['log']>()
   readonly #cluster: SimCluster
   readonly #plan: SwarmPlan
   readonly #used: (feature: Feature, topic: string) => void
@@ -42,6 +34,7 @@ export class LogRecorder {
     this.#cluster = cluster
     this.#plan = plan
     this.#used = used
+    this.logStarts = new LogStarts(cluster.world)
   }
 
   get liveLogs(): readonly CommittedLog[] {
@@ -52,13 +45,30 @@ export class LogRecorder {
   observe(node: SimNode): void {
     if (node.kind === 'controller') return this.#followMetadata()
     for (const replica of node.broker?.replicas.partitions() ?? []) {
-      const log = this.#byTopicId.get(replica.topicId)?.[replica.index]
-      if (log === undefined) continue
+      const batches = this.#byTopicId.get(replica.topicId)?.[replica.index]
+      if (batches === undefined) continue
+      this.#observeAppends(replica, batches)
+      const { log } = batches
       const { highWatermark, logStartOffset, offline } = replica.log
       // A leader's log can fail in the same event in which its high watermark advanced and a write was acknowledged.
       const mayHaveLed = replica.role === 'leader' || offline
-      if (mayHaveLed && highWatermark > log.endOffset) this.#readNewBatches(node, replica, log)
-      if (!offline && logStartOffset > log.startOffset) this.#moveStart(log, logStartOffset)
+      if (mayHaveLed && highWatermark > log.endOffset) this.#commitBatches(node, replica, batches)
+      if (offline) continue
+      if (this.logStarts.check(node, replica, batches)) this.#used('retention', replica.topic)
+      log.startOffset = Math.max(log.startOffset, logStartOffset)
+    }
+  }
+
+  #observeAppends({ log }: Partition, batches: AppendedBatches): void {
+    if (this.#observedLogs.has(log)) return
+    this.#observedLogs.add(log)
+    const append = log.append.bind(log)
+    log.append = (batch, ...rest) => {
+      const offset = log.logEndOffset
+      const result = append(batch, ...rest)
+      // A failed write may still reach the disk, and be committed after recovery.
+      if (log.logEndOffset > offset || (log.offline && baseOffset(batch) === offset)) batches.add(offset, batch)
+      return result
     }
   }
 
@@ -73,7 +83,7 @@ export class LogRecorder {
       this.#byTopicId.set(topic.id, logs)
       this.topics.set(topic.id, topic)
       while (logs.length < topic.partitions.length) {
-        logs.push(
+        this.logs.push(
           new CommittedLog({
             topic: topic.name,
             topicId: topic.id,
@@ -81,40 +91,25 @@ export class LogRecorder {
             mayBeCompacted: mayBeCompacted(topic.name)
           })
         )
-        this.logs.push(logs.at(-1)!)
+        logs.push(new AppendedBatches(this.logs.at(-1)!))
       }
     }
     this.onTopicsChanged?.()
   }
 
-  #moveStart(log: CommittedLog, offset: number): void {
-    log.startOffset = offset
-    if (offset <= (this.trimmed.get(log.name) ?? 0)) return
-    if (this.#plan.features.has('retention')) return this.#used('retention', log.identity.topic)
-    this.#cluster.world.fail('swarm', `W4: records are deleted without retention or a trim: ${log.name}@${offset}`)
-  }
-
-  #readNewBatches(node: SimNode, replica: Partition, log: CommittedLog): void {
+  #commitBatches(node: SimNode, replica: Partition, batches: AppendedBatches): void {
     const { highWatermark } = replica.log
-    const dir = logDir(node, replica)
-    const segments = node.files.names(dir).filter((name) => name.endsWith('.log'))
-    const first = segments.findLastIndex((name) => Number.parseInt(name, 10) <= log.endOffset)
-    for (const name of segments.slice(Math.max(first, 0))) {
-      const file = node.files.peek(`${dir}/${name}`)!
-      const header = new Uint8Array(BATCH_HEADER_BYTES)
-      for (let at = 0; at + header.length <= file.size && log.endOffset < highWatermark; at += batchBytes(header)) {
-        file.read(header, at)
-        if (batchBytes(header) < header.length) break
-        if (baseOffset(header) !== log.endOffset) continue
-        const batch = new Uint8Array(batchBytes(header))
-        file.read(batch, at)
-        this.#append(log, batch)
-      }
+    const { log } = batches
+    log.leaderEpoch = Math.max(log.leaderEpoch, replica.leaderEpoch)
+    while (log.endOffset < highWatermark) {
+      const batch = batches.commit(log.endOffset, replica.log.epochs.epochAt(log.endOffset))
+      if (batch === undefined) break
+      this.#append(log, batch)
     }
     if (log.endOffset >= highWatermark || replica.log.offline) return
     this.#cluster.world.fail(
       'swarm',
-      `W1: a leader is missing a batch below its high watermark: ${node.name} ${log.name}@` + String(log.endOffset)
+      `W1: a leader commits a batch that was never appended: ${node.name} ${log.name}@` + String(log.endOffset)
     )
   }
 

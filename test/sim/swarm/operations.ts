@@ -104,7 +104,6 @@ export class Operations {
   }
 
   async #trim({ random, trace }: OperationStep): Promise<void> {
-    const { trimmed } = this.#swarm.recorder
     const {
       endOffset,
       identity: { partition, topic },
@@ -112,7 +111,7 @@ export class Operations {
       startOffset
     } = this.#swarm.pickLog(random)
     const offset = startOffset + random.below(endOffset - startOffset + 1)
-    trimmed.set(name, Math.max(trimmed.get(name) ?? 0, offset))
+    this.#swarm.recorder.logStarts.allowTrim(name, offset)
     trace(`${name}@${offset}`)
     await this.#admin.trimPartition({ topic, partition }, offset)
     if (offset > startOffset) this.#swarm.used('trim', topic)

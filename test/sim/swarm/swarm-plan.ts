@@ -74,7 +74,10 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number, for
       ...base.controllerConfig,
       ...access,
       ...(features.has('queues') && widestShareLimits()),
-      ...(features.has('finalized upgrade') && { 'initial.feature.level': '1' }),
+      'initial.feature.level': pick(
+        script.randomFor('level'),
+        features.has('finalized upgrade') ? ['1', '1', '2'] : ['2', '0', '0', '0', '0', '0']
+      ),
       ...(features.has('automatic balancing') && { 'balance.interval.ms': '300', 'balance.broker.timeout.ms': '2000' }),
       'move.max.concurrent': pick(script.randomFor('concurrent moves'), ['1', '1', '2'])
     },

@@ -91,7 +91,7 @@ describe('applyFetchRules', () => {
   })
 
   it('moves back when a response ends before the fetch offset', () => {
-    expect(applyFetchRules(data(0), 5, [])).to.deep.equal({ records: [], nextOffset: 1 })
+    expect(applyFetchRules(data(0), 5, [])).to.deep.include({ records: [], nextOffset: 1 })
   })
 
   it('ignores a partial batch at the end', () => {
