@@ -140,7 +140,10 @@ export class MoveTracker {
 
   #brokerStall(image: MetadataImage, state: PartitionImage): MoveStall | undefined {
     if (state.leader === -1) {
-      return { reason: 'no-leader', message: 'the partition has no leader to copy from; start an in-sync replica' }
+      return {
+        reason: 'no-leader',
+        message: 'the partition has no leader to copy from; start the brokers of its replicas'
+      }
     }
     for (const id of targetReplicas(state).filter((target) => !state.isr.includes(target))) {
       const broker = image.brokers.get(id)

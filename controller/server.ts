@@ -42,6 +42,7 @@ import { clusterService, type ClusterServiceDependencies } from './service/clust
 import { configService } from './service/config-service.ts'
 import { reassignmentService } from './service/reassignment-service.ts'
 import { Forwarder } from './service/forwarder.ts'
+import { dataLossService } from './service/data-loss-service.ts'
 import { historyService } from './service/history-service.ts'
 import { CancellableDelays } from './service/cancellable-delays.ts'
 import { membershipService } from './service/membership-service.ts'
@@ -402,6 +403,7 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
         { ...ports, controller, delays, boundary: new ErrorBoundary(ports, { task: 'backup expiry' }) },
         forwarder
       ),
+      ...dataLossService({ access, controller, forwarder }),
       ...historyService({ access, controller, timers: ports.timers }, forwarder),
       ...membershipService(forwarder, changes),
       ...nodeService({

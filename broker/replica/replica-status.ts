@@ -17,6 +17,7 @@ import type {
   ReplicaStorage,
   SegmentDescription
 } from '../../src/rpc/messages.ts'
+import { partitionMetadata } from '../../src/rpc/topic-metadata.ts'
 import { segmentsToDelete, type RetainedSegment } from '../log/retention.ts'
 import type { FollowerSyncState } from './isr.ts'
 import type { LookupDependencies } from './lookup.ts'
@@ -71,11 +72,10 @@ export async function describeReplicas(
   await forEachYielding(timers, indexes, 1, (index) => {
     const assigned = topic.partitions[index]
     if (assigned === undefined) return
-    const { isr, leader, leaderEpoch, partitionEpoch } = assigned
     const hosted = replicas.partition(topic.id, index)
     sample ??= hosted
     partitions.push({
-      metadata: { partition: index, leader, leaderEpoch, partitionEpoch, replicas: assigned.replicas, isr },
+      metadata: partitionMetadata(index, assigned),
       replica: hosted === undefined ? null : describeReplica(deps, hosted, hasStorage)
     })
   })

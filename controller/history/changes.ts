@@ -5,6 +5,7 @@
 // for any entry that can be applied, because every controller would stop at that entry.
 
 import { getOrCreate } from '../../src/base/maps.ts'
+import { isLossRecord } from '../../src/metadata/data-loss.ts'
 import type { ConfigEntries, MetadataImage } from '../../src/metadata/image.ts'
 import { replicationFactorRange } from '../../src/metadata/reassignment.ts'
 import type {
@@ -18,6 +19,7 @@ import type {
   RemoveCredentialRecord
 } from '../../src/metadata/records.ts'
 import type { Change, Origin, SettingChange } from './events.ts'
+import { lossChange } from './loss-events.ts'
 import { PartitionChanges } from './partition-changes.ts'
 
 const VALUE_CHARS_MAX = 200
@@ -101,6 +103,7 @@ class ChangeList {
         return
       }
       case 'config':
+        return isLossRecord(record) ? this.#addLoss(record) : this.#addSetting(record)
       case 'brokerFile':
       case 'groupConfig':
       case 'quota':
@@ -145,6 +148,12 @@ class ChangeList {
     })
     const mechanisms = kind === 'credential' ? (draft.setMechanisms ??= []) : (draft.removedMechanisms ??= [])
     mechanisms.push(mechanism)
+  }
+
+  #addLoss(record: ConfigRecord): void {
+    const draft = this.#draft('losses', lossChange(record, this.#after.featureLevel))
+    draft.settings ??= []
+    if (record.value !== null) draft.settings.push({ key: record.key, after: record.value })
   }
 
   #addSetting(record: SettingRecord): void {

@@ -3,6 +3,7 @@
 
 import type { HistoryCause, HistoryType } from '../../src/base/history-kinds.ts'
 import type { Acl } from '../../src/metadata/acl.ts'
+import type { DataLoss } from '../../src/metadata/data-loss.ts'
 
 /** The lowest feature level at which changes are recorded. */
 export const HISTORY_LEVEL = 2
@@ -29,6 +30,8 @@ export interface Transition {
   readonly before: readonly number[]
   readonly after: readonly number[]
   readonly unclean?: true
+  /** The eligible leader replicas after a change of the ISR, if there are any. */
+  readonly eligible?: readonly number[]
   readonly topics: readonly TopicPartitions[]
 }
 
@@ -66,4 +69,8 @@ export interface Change {
   readonly entity?: string
 }
 
-export type HistoryEvent = Omit<Origin, 'change'> & Omit<Change, 'cause'>
+export type HistoryEvent = Omit<Origin, 'change'> &
+  Omit<Change, 'cause'> & {
+    /** Decoded from the stored settings; see loss-events.ts. */
+    readonly losses?: readonly DataLoss[]
+  }

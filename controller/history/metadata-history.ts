@@ -12,6 +12,7 @@ import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { HistoryRecord, MetadataRecord, OriginRecord } from '../../src/metadata/records.ts'
 import { changesOf } from './changes.ts'
 import type { Change, HistoryEvent, Origin } from './events.ts'
+import { withLosses } from './loss-events.ts'
 
 const MIB = 1024 * 1024
 
@@ -22,6 +23,8 @@ export const RETENTION = {
   nodes: { entries: 2_000, bytes: MIB / 2 },
   leaders: { entries: 5_000, bytes: 3 * MIB },
   isrs: { entries: 2_000, bytes: MIB },
+  losses: { entries: 2_000, bytes: MIB / 2 },
+  acknowledgements: { entries: 1_000, bytes: MIB / 4 },
   moves: { entries: 2_000, bytes: MIB }
 } as const
 
@@ -45,6 +48,8 @@ const QUEUE_OF: Readonly<Record<HistoryType, QueueName>> = {
   'broker-unregistered': 'nodes',
   'leader-changed': 'leaders',
   'isr-changed': 'isrs',
+  'data-loss': 'losses',
+  'data-loss-acknowledged': 'acknowledgements',
   'move-queued': 'moves',
   'move-started': 'moves',
   'move-completed': 'moves',
@@ -135,5 +140,5 @@ export function originRecord(timeMs: number, origin: Origin): OriginRecord {
 }
 
 export function eventOf({ type, json }: HistoryRecord): HistoryEvent {
-  return { ...(JSON.parse(json) as HistoryEvent), type: type as HistoryType }
+  return withLosses({ ...(JSON.parse(json) as HistoryEvent), type: type as HistoryType })
 }

@@ -11,6 +11,7 @@ const DISCONNECTIONS_MAX = 10
 const CAUSES: Readonly<Record<CommandKind, HistoryCause | undefined>> = {
   formCluster: 'bootstrap',
   finalizeUpgrade: 'admin-request',
+  acknowledgeDataLosses: 'admin-request',
   createTopics: 'admin-request',
   deleteTopics: 'admin-request',
   addPartitions: 'admin-request',

@@ -2,7 +2,7 @@
 // change of leaders and one of ISRs, which take a few bytes per partition and still name each of them.
 
 import type { HistoryCause, HistoryType } from '../../src/base/history-kinds.ts'
-import { withChange, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
+import { eligibleOf, withChange, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
 import { queuedMoveOf } from '../../src/metadata/move-queue.ts'
 import { isReassigning, originalReplicas, targetReplicas } from '../../src/metadata/reassignment.ts'
 import type { CancelQueuedMoveRecord, PartitionChangeRecord, QueueMoveRecord } from '../../src/metadata/records.ts'
@@ -40,7 +40,10 @@ interface Draft {
   readonly index: Map<number, TransitionDraft[]>
 }
 
-const NO_LEADER: readonly number[] = []
+type Details = Pick<Transition, 'unclean' | 'eligible'>
+
+const NO_DETAILS: Details = {}
+const NO_BROKERS: readonly number[] = []
 
 export class PartitionChanges {
   readonly #before: MetadataImage
@@ -64,21 +67,22 @@ export class PartitionChanges {
   change(record: PartitionChangeRecord): void {
     const old = this.#select(record)
     if (old === undefined) return
-    const { isr, leader, replicas } = record
+    const { leader, replicas } = record
     // A leader's ISR proposal has one of three causes, which only the change itself shows.
     const isProposal = this.#cause === 'follower-caught-up'
     const cause = isProposal && replicas !== undefined ? 'move' : this.#cause
     if (leader !== undefined && leader !== old.leader) {
       // The first election after a quorum recovery has no ISR to choose from, but loses no records.
       const isUnclean = record.leaderRecovering === true && cause !== 'quorum-recovery'
-      this.#add('leader-changed', cause, leaderList(old.leader), leaderList(leader), isUnclean)
+      this.#add(
+        'leader-changed',
+        cause,
+        leaderList(old.leader),
+        leaderList(leader),
+        isUnclean ? { unclean: true } : NO_DETAILS
+      )
     }
-    if (isr !== undefined) {
-      const hasLostMember = old.isr.some((id) => !isr.includes(id))
-      if (hasLostMember || isr.length !== old.isr.length) {
-        this.#add('isr-changed', cause === 'follower-caught-up' && hasLostMember ? 'follower-lag' : cause, old.isr, isr)
-      }
-    }
+    this.#addIsrChange(cause, old, record)
     if (replicas !== undefined) this.#addMove(cause, old, withChange(old, record))
   }
 
@@ -88,6 +92,14 @@ export class PartitionChanges {
     if (record.kind === 'queueMove') return this.#add('move-queued', this.#cause, replicas, record.replicas)
     const move = queuedMoveOf(this.#before, record.topicId, record.partition)
     if (move !== undefined) this.#add('move-canceled', this.#cause, replicas, move.replicas)
+  }
+
+  #addIsrChange(cause: HistoryCause, old: PartitionImage, record: PartitionChangeRecord): void {
+    const { isr = old.isr, eligible = eligibleOf(old) } = record
+    if (haveSameMembers(isr, old.isr) && haveSameMembers(eligible, eligibleOf(old))) return
+    const hasOnlyGrown = isr.length > old.isr.length && old.isr.every((id) => isr.includes(id))
+    const specific = cause === 'follower-caught-up' && !hasOnlyGrown ? 'follower-lag' : cause
+    this.#add('isr-changed', specific, old.isr, isr, eligible.length > 0 ? { eligible } : NO_DETAILS)
   }
 
   #addMove(cause: HistoryCause, old: PartitionImage, next: PartitionImage): void {
@@ -117,10 +129,10 @@ export class PartitionChanges {
     cause: HistoryCause,
     before: readonly number[],
     after: readonly number[],
-    isUnclean = false
+    details = NO_DETAILS
   ): void {
     const draft = this.#draftFor(type, cause)
-    const { topics } = transitionIn(draft, before, after, isUnclean)
+    const { topics } = transitionIn(draft, before, after, details)
     const last = topics.at(-1)
     if (last?.[0] === this.#topic) last.push(this.#partition)
     else {
@@ -144,19 +156,25 @@ function transitionIn(
   draft: Draft,
   before: readonly number[],
   after: readonly number[],
-  isUnclean: boolean
+  details: Details
 ): TransitionDraft {
+  const { unclean, eligible = NO_BROKERS } = details
   const hash = hashIds(after, hashIds(before, before.length))
   const candidates = draft.index.get(hash) ?? []
   for (const known of candidates) {
-    if (isSameList(known.before, before) && isSameList(known.after, after) && (known.unclean === true) === isUnclean) {
+    if (
+      isSameList(known.before, before) &&
+      isSameList(known.after, after) &&
+      known.unclean === unclean &&
+      isSameList(known.eligible ?? NO_BROKERS, eligible)
+    ) {
       return known
     }
   }
-  const transition: TransitionDraft = { before, after, ...(isUnclean && { unclean: true }), topics: [] }
+  const transition: TransitionDraft = { before, after, ...details, topics: [] }
   draft.index.set(hash, [...candidates, transition])
   draft.transitions.push(transition)
-  draft.bytes += TRANSITION_BYTES + (before.length + after.length) * BROKER_ID_BYTES
+  draft.bytes += TRANSITION_BYTES + (before.length + after.length + eligible.length) * BROKER_ID_BYTES
   return transition
 }
 
@@ -167,7 +185,7 @@ function hashIds(ids: readonly number[], seed: number): number {
 }
 
 function leaderList(leader: number): readonly number[] {
-  return leader === -1 ? NO_LEADER : [leader]
+  return leader === -1 ? NO_BROKERS : [leader]
 }
 
 function isSameList(a: readonly number[], b: readonly number[]): boolean {

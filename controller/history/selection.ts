@@ -1,6 +1,7 @@
 // Narrows an event of the history to what a query asks for and to what the caller may see.
 
 import type { HistoryType } from '../../src/base/history-kinds.ts'
+import { isSelected } from '../../src/metadata/data-loss.ts'
 import type { HistoryEvent, TopicPartitions, Transition } from './events.ts'
 
 export interface HistoryFilter {
@@ -21,7 +22,7 @@ export interface Viewer {
 
 /** Returns the part of `event` that matches and is visible, or undefined if there is none. */
 export function select(event: HistoryEvent, filter: HistoryFilter, viewer: Viewer): HistoryEvent | undefined {
-  const matching = event.transitions === undefined ? matchWhole(event, filter) : narrow(event, filter, viewer)
+  const matching = match(event, filter, viewer)
   if (matching === undefined || !isVisible(matching, viewer)) return undefined
   const { principal, host, settings, ...rest } = matching
   const showsRequester = viewer.canDescribeCluster || principal === viewer.principal
@@ -34,7 +35,18 @@ export function select(event: HistoryEvent, filter: HistoryFilter, viewer: Viewe
   }
 }
 
-function matchWhole(event: HistoryEvent, { topic, broker }: HistoryFilter): HistoryEvent | undefined {
+function match(event: HistoryEvent, filter: HistoryFilter, viewer: Viewer): HistoryEvent | undefined {
+  if (event.transitions !== undefined) return narrow(event, filter, viewer)
+  const { topic, broker } = filter
+  if (event.losses !== undefined) {
+    const losses = event.losses.filter(
+      (loss) =>
+        isSelected(loss, filter) &&
+        (broker === undefined || loss.brokerId === broker) &&
+        viewer.canDescribeTopic(loss.topic)
+    )
+    return losses.length === 0 ? undefined : { ...event, losses }
+  }
   const isMatch = (topic === undefined || event.topic === topic) && (broker === undefined || event.broker === broker)
   return isMatch ? event : undefined
 }
@@ -64,7 +76,9 @@ function isVisible({ type, topic, group }: HistoryEvent, viewer: Viewer): boolea
   return isPartOfTopicDescription(type) || viewer.canDescribeCluster
 }
 
-/** `narrow` has already authorized each topic of such an event. Moves also need permission on the cluster. */
+/** `match` has already authorized each topic of such an event. Moves also need permission on the cluster. */
 function isPartOfTopicDescription(type: HistoryType): boolean {
-  return type === 'leader-changed' || type === 'isr-changed'
+  return (
+    type === 'leader-changed' || type === 'isr-changed' || type === 'data-loss' || type === 'data-loss-acknowledged'
+  )
 }

@@ -1,7 +1,9 @@
 // Describes an event of the history in a sentence: what changed, why, and who requested it.
 
 import type { HistoryCause, HistoryType } from '../../src/base/history-kinds.ts'
+import { lossText, offsetsText } from '../../src/base/loss-text.ts'
 import type { Acl } from '../../src/metadata/acl.ts'
+import type { DataLoss } from '../../src/metadata/data-loss.ts'
 import { quotaEntity, quotaParts } from '../../src/metadata/quota.ts'
 import type { HistoryEvent, SettingChange, Transition } from './events.ts'
 
@@ -36,6 +38,11 @@ const CHANGES: Readonly<Record<HistoryType, Phrase>> = {
   'broker-unregistered': ({ broker }) => `Broker ${broker} was unregistered`,
   'leader-changed': ({ transitions = [] }) => leaderChange(transitions),
   'isr-changed': ({ transitions = [] }) => isrChange(transitions),
+  'data-loss': ({ losses = [] }) => capitalized(lossList(losses, lossText).join('; ')),
+  'data-loss-acknowledged': ({ losses = [] }) => {
+    const ranges = lossList(losses, (loss) => `the loss of ${offsetsText(loss)} of ${loss.topic}:${loss.partition}`)
+    return capitalized(`${listed(ranges)} ${losses.length === 1 ? 'was' : 'were'} acknowledged`)
+  },
   'move-queued': (event) => move(event, 'queued'),
   'move-started': (event) => move(event, 'started'),
   'move-completed': (event) => move(event, 'completed'),
@@ -93,6 +100,7 @@ const REASONS: Readonly<Record<HistoryCause, Phrase>> = {
   'preferred-election': ({ protocol }) =>
     protocol === undefined ? 'the preferred leader was in sync again' : 'a preferred leader election was requested',
   'unclean-election': () => 'an unclean election was requested',
+  'disk-fault': () => '',
   drain: (event) => (event.type === 'broker-draining' ? '' : `${subject(event)} was drained`),
   decommission: (event) => `${subject(event)} was being decommissioned`,
   move: ({ type }) => (type.startsWith('move-') ? '' : 'of a move'),
@@ -105,12 +113,14 @@ const REASONS: Readonly<Record<HistoryCause, Phrase>> = {
 }
 
 export function sentenceOf(event: HistoryEvent): string {
+  // Each loss states its own cause.
+  if (event.type === 'data-loss') return `${CHANGES[event.type](event)}.`
   const reason = REASONS[event.cause](event)
   const change = `${CHANGES[event.type](event)}${reason === '' ? '' : ` because ${reason}`}`
   const requester = requesterOf(event)
   const isPassive = reason === '' ? !ACTIVE_VOICE.has(event.type) : reason.endsWith(' was requested')
   const request = requester === '' ? '' : `${isPassive ? ' by' : ', at the request of'} ${requester}`
-  return `${change}${request}.${uncleanWarning(event.transitions ?? [])}`
+  return `${change}${request}.${uncleanWarning(event.transitions ?? [])}${eligibilityNote(event.transitions ?? [])}`
 }
 
 function requesterOf({ principal, host, protocol }: HistoryEvent): string {
@@ -164,6 +174,10 @@ function isrChange(transitions: readonly Transition[]): string {
     ...(joined.length === 0 ? [] : [`${brokersText(joined)} joined`]),
     ...(left.length === 0 ? [] : [`${brokersText(left)} left`])
   ]
+  if (verbs.length === 0) {
+    const verb = transitions.every(({ eligible }) => eligible === undefined) ? 'were cleared' : 'changed'
+    return `The eligible leader replicas of ${partitionsText(transitions)} ${verb}`
+  }
   const now = transitions.length === 1 ? ` (now ${transitions[0]!.after.join(', ') || 'empty'})` : ''
   return capitalized(`${verbs.join(' and ')} the ISR of ${partitionsText(transitions)}${now}`)
 }
@@ -179,6 +193,19 @@ function uncleanWarning(transitions: readonly Transition[]): string {
   if (unclean.length === 0) return ''
   const which = unclean.length === transitions.length ? '' : ` for ${partitionsText(unclean)}`
   return ` The election was unclean${which}, so acknowledged records may have been lost.`
+}
+
+function eligibilityNote(transitions: readonly Transition[]): string {
+  const ids = new Set(transitions.flatMap(({ eligible = [] }) => eligible))
+  if (ids.size === 0) return ''
+  const which = transitions.every(({ eligible }) => eligible?.length === ids.size) ? '' : ' some of them'
+  return ` ${capitalized(brokersText([...ids]))} ${ids.size === 1 ? 'remains' : 'remain'} eligible to lead${which}.`
+}
+
+function lossList(losses: readonly DataLoss[], describe: (loss: DataLoss) => string): readonly string[] {
+  const more = losses.length - NAMED_PARTITIONS_MAX
+  const named = losses.slice(0, NAMED_PARTITIONS_MAX).map(describe)
+  return more > 0 ? [...named, `${more} more ${more === 1 ? 'loss' : 'losses'}`] : named
 }
 
 export function partitionCountOf(transitions: readonly Transition[]): number {

@@ -96,6 +96,16 @@ export const ADMIN_CHANGES: ReadonlyMap<string, SplitChanges<unknown, unknown>> 
   row(admin.finalizeUpgrade, ({ level }, response) => [
     { resource: 'FEATURE:weir.version', request: { level: response?.level ?? level } }
   ]),
+  row(admin.acknowledgeDataLosses, ({ topic, partition, leaderEpoch }, response) =>
+    response?.acknowledged === 0
+      ? []
+      : [
+          {
+            resource: topic === undefined ? 'CLUSTER' : `TOPIC:${topic}`,
+            request: { partition, leaderEpoch, losses: response?.acknowledged }
+          }
+        ]
+  ),
   row(admin.drainBroker, ofBroker),
   row(admin.resumeBroker, ofBroker),
   row(admin.decommissionBroker, ofBroker),

@@ -7,6 +7,7 @@ import type { Principal } from '../../src/base/principal.ts'
 import type { NodeRelease } from '../../src/base/release.ts'
 import type { NodeAddress } from '../../src/config/keys.ts'
 import { topicSetting } from '../../src/config/resolver.ts'
+import { dataLosses } from '../../src/metadata/data-loss.ts'
 import { type BrokerImage, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { isUnderReplicated, replicationFactor } from '../../src/metadata/reassignment.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
@@ -31,6 +32,8 @@ import { electLeaders } from './elect-leaders.ts'
 import { resolveTopics } from './resolve-topics.ts'
 
 const POLL_MS = 10
+/** The number of losses, and of conflicts, that the health of the cluster lists. */
+const HEALTH_LISTED_MAX = 5
 
 /** The part of the Raft driver that this service uses. */
 export interface QuorumDriver {
@@ -156,9 +159,23 @@ export function describeCluster(
     })),
     health: {
       ...health,
+      ...lossesAndConflicts(deps, principal, image),
       unavailableInternalTopics: [...unavailableInternal],
       stalledMoves: deps.sessions.moves.stalled(image)
     } satisfies ClusterHealth
+  }
+}
+
+function lossesAndConflicts(
+  deps: ClusterServiceDependencies,
+  principal: Principal,
+  image: MetadataImage
+): Pick<ClusterHealth, 'dataLosses' | 'logConflicts'> {
+  const firstVisible = <T extends { readonly topic: string }>(items: readonly T[]) =>
+    items.filter(({ topic }) => deps.access.isAuthorized(principal, 'describeTopic', topic)).slice(0, HEALTH_LISTED_MAX)
+  const losses = dataLosses(image).filter(({ acknowledged }) => !acknowledged)
+  return {
+    ...(losses.length > 0 && { dataLosses: { losses: firstVisible(losses), total: losses.length } })
   }
 }
 
@@ -194,7 +211,7 @@ function listPartitions(topics: readonly TopicImage[], onlyUnhealthy: boolean): 
     partitions.flatMap((partition, index) =>
       onlyUnhealthy && partition.leader !== -1 && !isUnderReplicated(partition)
         ? []
-        : [{ topic: name, partition: partitionMetadata(index, partition) }]
+        : [{ topic: name, partition: partitionMetadata(index, partition), conflicts: [], comparedLogs: [] }]
     )
   )
 }

@@ -18,6 +18,7 @@ import type { HistoryEntry, HistoryPartition, ListHistoryRequest, ListHistoryRes
 import { methods } from '../../src/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import { HISTORY_LEVEL, type HistoryEvent, type Transition } from '../history/events.ts'
+import { storedTypes } from '../history/loss-events.ts'
 import { eventOf } from '../history/metadata-history.ts'
 import { select, type Viewer } from '../history/selection.ts'
 import { partitionCountOf, sentenceOf, topicsOf } from '../history/sentences.ts'
@@ -78,19 +79,20 @@ export class HistorySearches {
     await this.#takeTurn(caller)
     const { limit = HISTORY_PAGE_DEFAULT } = request
     const types = request.types.length === 0 ? HISTORY_TYPES : (request.types as readonly HistoryType[])
-    const completeSinceMs = controller.history.completeSinceMs(types)
+    const completeSinceMs = controller.history.completeSinceMs(storedTypes(types))
     const page = { entries: [] as HistoryEntry[], ...(completeSinceMs !== undefined && { completeSinceMs }) }
     const viewer = viewerOf(access, caller.principal)
+    const storedFilter = { ...request, types: storedTypes(types) }
     let [parsedChars, pageBytes] = [0, 0]
     for (const record of controller.history.records().toReversed()) {
-      if (!mayMatch(record, request)) continue
+      if (!mayMatch(record, storedFilter)) continue
       if (parsedChars >= CHARS_PER_TICK) {
         await this.#takeTurn(caller)
         parsedChars = 0
       }
       parsedChars += record.json.length
       const event = select(eventOf(record), request, viewer)
-      if (event === undefined) continue
+      if (event === undefined || !types.includes(event.type)) continue
       if (page.entries.length === limit || pageBytes >= PAGE_BYTES) return { ...page, next: page.entries.at(-1)!.id }
       const entry = toEntry(record, event)
       page.entries.push(entry)
@@ -126,7 +128,7 @@ function checkRequest({ topic, partition, types, limit }: ListHistoryRequest): v
 function mayMatch({ id, timeMs, type, json }: HistoryRecord, request: ListHistoryRequest): boolean {
   const { before = Infinity, sinceMs = -Infinity, untilMs = Infinity, topic, types } = request
   if (id >= before || timeMs < sinceMs || timeMs > untilMs) return false
-  return (types.length === 0 || types.includes(type)) && (topic === undefined || json.includes(topic))
+  return types.includes(type) && (topic === undefined || json.includes(topic))
 }
 
 function viewerOf(access: Access, principal: Principal): Viewer {
@@ -145,24 +147,25 @@ function viewerOf(access: Access, principal: Principal): Viewer {
 
 function toEntry({ id, timeMs }: HistoryRecord, event: HistoryEvent): HistoryEntry {
   const { type, cause, principal, host, protocol, topicId, broker, controller, group, user } = event
-  const { transitions = [], settings = [], partitionCount = partitionCountOf(transitions) } = event
-  const topics = topicsOf(transitions)
+  const { transitions = [], settings = [], losses = [], partitionCount = partitionCountOf(transitions) } = event
+  const topics = losses.length > 0 ? new Set(losses.map((loss) => loss.topic)) : topicsOf(transitions)
   const topic = topics.size === 1 ? [...topics][0] : event.topic
   return {
     ...{ id, timeMs, type, cause, message: sentenceOf(event) },
     ...{ principal, host, protocol, topic, topicId, broker, controller, group, user },
     partitions: firstPartitions(transitions),
     partitionCount,
-    settings
+    settings,
+    losses: losses.slice(0, LISTED_PARTITIONS_MAX)
   }
 }
 
 function firstPartitions(transitions: readonly Transition[]): readonly HistoryPartition[] {
   const listed: HistoryPartition[] = []
-  for (const { before, after, unclean = false, topics } of transitions) {
+  for (const { before, after, unclean = false, eligible = [], topics } of transitions) {
     for (const [topic, ...partitions] of topics.slice(0, LISTED_PARTITIONS_MAX - listed.length)) {
       for (const partition of partitions.slice(0, LISTED_PARTITIONS_MAX - listed.length)) {
-        listed.push({ topic, partition, before, after, unclean })
+        listed.push({ topic, partition, before, after, unclean, eligible })
       }
     }
   }

@@ -15,6 +15,7 @@ import {
   unregisterBroker
 } from './broker-commands.ts'
 import { alterConfigs, publishBrokerFile } from './config-commands.ts'
+import { acknowledgeDataLosses } from './data-loss-commands.ts'
 import { decommissionBroker } from './decommission.ts'
 import { avoidDisconnections } from './disconnected-brokers.ts'
 import { finalizeUpgrade, formCluster } from './feature-commands.ts'
@@ -47,6 +48,7 @@ function recordChange(_image: MetadataImage, _command: { readonly kind: 'recordC
 const HANDLERS = {
   formCluster,
   finalizeUpgrade,
+  acknowledgeDataLosses,
   createTopics,
   deleteTopics,
   addPartitions,

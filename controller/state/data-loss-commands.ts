@@ -5,18 +5,23 @@
 
 import {
   dataLosses,
+  isSelected,
   partitionLosses,
   removeLossRecord,
   storeLossRecord,
-  type DataLoss
+  type DataLoss,
+  type LossFilter
 } from '../../src/metadata/data-loss.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { accept, type CommandResult } from './command-result.ts'
 
 /** At this limit, the oldest loss of a partition also covers all earlier ones. */
 export const PARTITION_LOSSES_MAX = 8
 /** Further losses of deleted topics are replaced by `OTHER_DELETED_TOPICS`. */
 export const DELETED_TOPIC_LOSSES_MAX = 1_000
+/** Keeps the records of one command within a Raft entry. The next command of its kind handles the rest. */
+const COMMAND_LOSSES_MAX = 10_000
 
 const OTHER_DELETED_TOPICS = {
   ...{ topic: '*', topicId: '', partition: -1, leaderEpoch: -1 },
@@ -45,7 +50,7 @@ export function lossRecords(image: MetadataImage, report: LossReport): MetadataR
   }
   if (!isFull) return [storeLossRecord(loss)]
   const [oldest, next] = known as [DataLoss, DataLoss]
-  const stored = leaderEpoch < next.leaderEpoch ? [merge(loss, oldest)] : [merge(next, oldest), loss]
+  const stored = leaderEpoch < next.leaderEpoch ? [merge(loss, oldest)] : [loss, merge(next, oldest)]
   return [...stored.map(storeLossRecord), removeLossRecord(oldest)]
 }
 
@@ -62,9 +67,24 @@ function merge(loss: DataLoss, other: DataLoss): DataLoss {
 
 /** Returns the records that limit the losses of deleted topics, once the topics `deletedIds` are deleted too. */
 export function deletedTopicLossRecords(image: MetadataImage, deletedIds: ReadonlySet<string>): MetadataRecord[] {
-  const orphans = dataLosses(image).filter(({ topicId }) => deletedIds.has(topicId) || !image.topics.has(topicId))
+  const orphans = dataLosses(image)
+    .filter(({ topicId }) => deletedIds.has(topicId) || !image.topics.has(topicId))
+    .slice(0, DELETED_TOPIC_LOSSES_MAX + COMMAND_LOSSES_MAX)
   const excess = orphans.filter(({ acknowledged }) => !acknowledged).slice(DELETED_TOPIC_LOSSES_MAX)
   const records = [...orphans.filter(({ acknowledged }) => acknowledged), ...excess].map(removeLossRecord)
   if (excess.length > 0) records.push(storeLossRecord({ ...OTHER_DELETED_TOPICS, cause: excess[0]!.cause }))
   return records
+}
+
+export interface AcknowledgeDataLosses extends LossFilter {
+  readonly kind: 'acknowledgeDataLosses'
+}
+
+export function acknowledgeDataLosses(
+  image: MetadataImage,
+  command: AcknowledgeDataLosses
+): CommandResult<{ readonly acknowledged: number; readonly remaining: number }> {
+  const selected = dataLosses(image).filter((loss) => !loss.acknowledged && isSelected(loss, command))
+  const records = selected.slice(0, COMMAND_LOSSES_MAX).map((loss) => storeLossRecord({ ...loss, acknowledged: true }))
+  return accept({ acknowledged: records.length, remaining: selected.length - records.length }, records)
 }

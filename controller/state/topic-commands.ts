@@ -13,6 +13,7 @@ import { ReplicaCapacity, NO_LIMITS, type BrokerLimits } from './replica-capacit
 import { activeIn, type CanLead } from './election.ts'
 import { checkTopicSettingLevels } from './feature-commands.ts'
 import { accept, type CommandResult } from './command-result.ts'
+import { deletedTopicLossRecords } from './data-loss-commands.ts'
 import { addReplicas, compactionFault, newTopicConfigs, replacedTopic } from './internal-topic-commands.ts'
 import { Placement, replicasFault } from './placement.ts'
 
@@ -305,11 +306,11 @@ export function deleteTopics(image: MetadataImage, command: DeleteTopics): Comma
     if (coordinatorTopic(image, name) !== undefined) {
       return { name, fault: fault('INVALID_TOPIC_EXCEPTION', `topic ${name} is internal and cannot be deleted`) }
     }
-    if (!seen.has(name)) records.push({ kind: 'removeTopic', topicId: topic.id })
-    seen.add(name)
+    if (!seen.has(topic.id)) records.push({ kind: 'removeTopic', topicId: topic.id })
+    seen.add(topic.id)
     return { name, fault: undefined }
   })
-  return accept(reply, records)
+  return accept(reply, seen.size === 0 ? [] : [...records, ...deletedTopicLossRecords(image, seen)])
 }
 
 export interface AddPartitions {

@@ -154,6 +154,30 @@ tests:
         exp_samples:
           - { labels: '{job="bad"}', value: 1 }
 
+  - name: WeirDataLoss
+    interval: 1m
+    input_series:
+      - { series: 'weir_cluster_unacknowledged_data_losses{job="bad", instance="a"}', values: 0x29 1x10 }
+      - { series: 'weir_cluster_unacknowledged_data_losses{job="healthy", instance="a"}', values: 0x40 }
+      - { series: 'weir_cluster_unacknowledged_data_losses{job="resolved", instance="a"}', values: 1x29 0x9 }
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirDataLoss", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad"}', value: 1 }
+
+  - name: WeirLogConflict
+    interval: 1m
+    input_series:
+      - { series: 'weir_cluster_log_conflicts{job="bad", instance="a"}', values: 1x40 }
+      - { series: 'weir_cluster_log_conflicts{job="healthy", instance="a"}', values: 0x40 }
+      - { series: 'weir_cluster_log_conflicts{job="brief", instance="a"}', values: 0x29 1 0x9 }
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirLogConflict", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad"}', value: 1 }
+
   - name: WeirPartitionsOffline
     interval: 1m
     input_series:

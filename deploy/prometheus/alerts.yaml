@@ -118,6 +118,26 @@ groups:
 
   - name: weir-replication
     rules:
+      - alert: WeirDataLoss
+        expr: max by (job) (weir_cluster_unacknowledged_data_losses) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: Committed records were lost.
+          description: '{{ $value }} losses in {{ $labels.job }} have not been acknowledged.'
+          next_step: >-
+            Run `weir loss list`, export the records before the quarantine expires, and run `weir loss acknowledge`.
+          runbook: docs/troubleshooting.md#data-loss
+
+      - alert: WeirLogConflict
+        expr: max by (job) (weir_cluster_log_conflicts) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Followers have committed records that their leader lacks.
+          description: '{{ $value }} replicas of {{ $labels.job }} do not replicate until a log is chosen.'
+          next_step: Find them with `weir cluster health`. `weir explain TOPIC` shows the offsets and both choices.
+          runbook: docs/troubleshooting.md#log-conflicts
+
       - alert: WeirPartitionsOffline
         expr: max by (job) (weir_cluster_leaderless_partitions) > 0
         for: 1m

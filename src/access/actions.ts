@@ -42,6 +42,7 @@ export const ACTIONS = {
     'Admin/DescribeTopics',
     'Admin/ListTopics',
     'Admin/ListPartitions',
+    'Admin/ListDataLosses',
     'Admin/ListHistory'
   ),
   createTopic: on('TOPIC', 'CREATE', 'CreateTopics', 'Admin/CreateTopics'),
@@ -163,6 +164,7 @@ export const ACTIONS = {
     'Admin/ElectLeaders',
     'Admin/MovePartitions',
     'Admin/FinalizeUpgrade',
+    'Admin/AcknowledgeDataLosses',
     'Admin/ExecuteBalance',
     'Admin/AlterReplicationFactor',
     'Admin/DrainBroker',

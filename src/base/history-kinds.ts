@@ -19,6 +19,8 @@ export const HISTORY_TYPES = [
   'broker-unregistered',
   'leader-changed',
   'isr-changed',
+  'data-loss',
+  'data-loss-acknowledged',
   'move-queued',
   'move-started',
   'move-completed',
@@ -58,6 +60,7 @@ export type HistoryCause =
   | 'follower-caught-up'
   | 'preferred-election'
   | 'unclean-election'
+  | 'disk-fault'
   | 'drain'
   | 'decommission'
   | 'move'

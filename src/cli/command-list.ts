@@ -17,6 +17,7 @@ const LOADERS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   history: async () => (await import('./commands/history.ts')).addHistory,
   explain: async () => (await import('./commands/explain.ts')).addExplain,
   doctor: async () => (await import('./commands/doctor.ts')).addDoctor,
+  loss: async () => (await import('./commands/loss.ts')).addLoss,
   node: async () => (await import('./commands/node.ts')).addNode,
   quorum: async () => (await import('./commands/quorum.ts')).addQuorum,
   partition: async () => (await import('./commands/partition.ts')).addPartition,

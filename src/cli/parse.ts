@@ -226,3 +226,13 @@ export function expandEscapes(text: string): string {
 export function quoted(text: string): string {
   return JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}…` : text)
 }
+
+export interface TopicOrPartition {
+  readonly topic: string
+  readonly partition?: number
+}
+
+/** Parses `TOPIC` or `TOPIC:PARTITION`. */
+export function parseTopicOrPartition(text: string): TopicOrPartition {
+  return text.includes(':') ? parseTopicPartition(text) : { topic: text }
+}

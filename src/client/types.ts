@@ -39,6 +39,7 @@ import type {
 } from './admin/cluster-types.ts'
 import type { HealthReport } from './admin/health-types.ts'
 import type { HistoryAdmin } from './admin/history-types.ts'
+import type { ComparedLog, DataLossAdmin, LogConflict } from './admin/loss-types.ts'
 import type { PartitionMove } from './admin/move-types.ts'
 import type { PartitionReplicas } from './admin/replica-types.ts'
 import type { Producer, ProducerOptions } from './producer/producer-types.ts'
@@ -55,6 +56,7 @@ import type { JobHandler, Worker, WorkerOptions } from './worker/worker-types.ts
 export type * from './admin/access-types.ts'
 export type * from './admin/balance-types.ts'
 export type * from './admin/cluster-types.ts'
+export type * from './admin/loss-types.ts'
 export type * from './consumer/consumer-types.ts'
 export type * from './diagnosis/diagnosis-types.ts'
 export type * from './group/group-types.ts'
@@ -191,6 +193,8 @@ export interface PartitionDescription {
   readonly replicas: readonly number[]
   /** The ids of the brokers whose replicas are in sync. */
   readonly isr: readonly number[]
+  /** The eligible leader replicas, if any. They have left the ISR, but nothing has been committed without them. */
+  readonly eligible?: readonly number[]
 }
 
 export interface TopicDescription {
@@ -267,6 +271,10 @@ export interface ConfigChange {
 
 export interface PartitionListing extends PartitionDescription {
   readonly topic: string
+  /** The followers that have committed records that the leader lacks, if any. */
+  readonly conflicts?: readonly LogConflict[]
+  /** The logs that have been reported for comparison while the partition has no leader, if any. */
+  readonly comparedLogs?: readonly ComparedLog[]
 }
 
 /** An idempotent or transactional producer for which a partition holds state. */
@@ -344,7 +352,7 @@ export interface User {
  * The admin API. Its methods work with both broker and controller bootstrap addresses, retry after retriable errors,
  * and reject with `WeirError`.
  */
-export interface Admin extends AccessAdmin, BalanceAdmin, DiagnosisAdmin, HistoryAdmin, QueueAdmin {
+export interface Admin extends AccessAdmin, BalanceAdmin, DataLossAdmin, DiagnosisAdmin, HistoryAdmin, QueueAdmin {
   /** Creates a topic. Rejects with TOPIC_ALREADY_EXISTS if the topic exists, unless `ifNotExists` is set. */
   createTopic(topic: NewTopic & CreateTopicOptions): Promise<CreatedTopic>
   /** Creates several topics and resolves with one result per topic. Check the `error` of each result. */

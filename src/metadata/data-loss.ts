@@ -39,6 +39,18 @@ interface LossIndex {
 /** One command can look up thousands of partitions, so each version of the entries is decoded only once. */
 const indexes = new WeakMap<ConfigEntries, LossIndex>()
 
+/** Selects the losses that match every field that is set. */
+export interface LossFilter {
+  readonly topic?: string | undefined
+  readonly partition?: number | undefined
+  readonly leaderEpoch?: number | undefined
+}
+
+export function isSelected(loss: DataLoss, filter: LossFilter): boolean {
+  const { topic = loss.topic, partition = loss.partition, leaderEpoch = loss.leaderEpoch } = filter
+  return topic === loss.topic && partition === loss.partition && leaderEpoch === loss.leaderEpoch
+}
+
 /** Returns all losses, including acknowledged ones, ordered by topic, partition and leader epoch. */
 export function dataLosses(image: MetadataImage): readonly DataLoss[] {
   return indexOf(image).all

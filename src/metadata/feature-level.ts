@@ -15,7 +15,7 @@ export const OLDEST_FEATURE_LEVEL = UNREPORTED_RELEASE.featureLevel
 /** The highest level that this release supports. It also supports every lower level. */
 export const NEWEST_FEATURE_LEVEL = FIRST_RELEASES.length
 
-/** The level that adds eligible leader replicas, data loss records and the checksums that recovery depends on. */
+/** The level that adds eligible leader replicas and the checksums that recovery depends on. */
 export const DISK_FAULT_LEVEL = 3
 
 /** The release that this node reports. */

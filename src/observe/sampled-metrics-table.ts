@@ -27,6 +27,11 @@ export const ACTIVE_CONTROLLER_METRICS: readonly MetricRow[] = [
     'weir_cluster_under_replicated_partitions',
     'Number of partitions with fewer in-sync replicas than their replication factor.'
   ),
+  gauge(
+    'weir_cluster_unacknowledged_data_losses',
+    'Number of losses of committed records that no operator has acknowledged.'
+  ),
+  gauge('weir_cluster_log_conflicts', 'Number of followers that have committed records that their leader lacks.'),
   gauge('weir_cluster_brokers', 'Number of registered brokers that are active, draining, starting or fenced.', [
     'state'
   ]),

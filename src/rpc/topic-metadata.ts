@@ -10,11 +10,14 @@ export interface PartitionState {
   readonly partitionEpoch: number
   readonly replicas: readonly number[]
   readonly isr: readonly number[]
+  readonly eligible?: readonly number[] | undefined
 }
 
+const NO_REPLICAS: readonly number[] = []
+
 export function partitionMetadata(partition: number, state: PartitionState): PartitionMetadata {
-  const { leader, leaderEpoch, partitionEpoch, replicas, isr } = state
-  return { partition, leader, leaderEpoch, partitionEpoch, replicas, isr }
+  const { leader, leaderEpoch, partitionEpoch, replicas, isr, eligible = NO_REPLICAS } = state
+  return { partition, leader, leaderEpoch, partitionEpoch, replicas, isr, eligible }
 }
 
 export function topicMetadata(

@@ -140,6 +140,8 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   }),
   'Admin/ListConfigResources': of({ scope: 0 }),
   'Admin/ListHistory': of({ topic: 'secret', types: [] }),
+  'Admin/ListDataLosses': of({ topic: 'secret', includeAcknowledged: true }),
+  'Admin/AcknowledgeDataLosses': of({ all: true, ...change }),
   'Admin/DescribeCluster': of({}),
   'Admin/BackupQuorum': of({ backupId: '', position: 0 }),
   'Admin/DescribeQuorum': of({}),

@@ -219,6 +219,8 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'Admin/AlterReplicationFactor',
   'Admin/ElectLeaders',
   'Admin/FinalizeUpgrade',
+  'Admin/ListDataLosses',
+  'Admin/AcknowledgeDataLosses',
   'Admin/DrainBroker',
   'Admin/ResumeBroker',
   'Admin/DecommissionBroker',

@@ -23,7 +23,7 @@ function metadataResponse(metadataOffset: number, leader: number, leaderEpoch: n
         name: 't',
         topicId: 'a'.repeat(32),
         internal: false,
-        partitions: [{ partition: 0, leader, leaderEpoch, partitionEpoch: 0, replicas: [], isr: [] }]
+        partitions: [{ partition: 0, leader, leaderEpoch, partitionEpoch: 0, replicas: [], isr: [], eligible: [] }]
       }
     ]
   }

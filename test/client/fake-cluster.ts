@@ -236,7 +236,8 @@ export class FakeCluster {
             leaderEpoch: one.leaderEpoch,
             partitionEpoch: 0,
             replicas: [],
-            isr: []
+            isr: [],
+            eligible: []
           }))
         }
       })

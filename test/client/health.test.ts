@@ -7,6 +7,8 @@ import { read } from '../docs/pages.ts'
 import { observation, type ObservationOverrides } from './observations.ts'
 
 const RANGE = { topic: 't', partition: 0, firstOffset: 1, lastOffset: 2, noGoodCopy: true }
+const LOST = { topic: 't', partition: 0, brokerId: 2, fromOffset: 1, toOffset: 3 }
+const LOSS = { ...LOST, topicId: 'id', leaderEpoch: 4, cause: 'disk-fault', acknowledged: false }
 
 const CASES: Readonly<Record<Exclude<HealthProblemCode, 'no-quorum' | 'no-brokers'>, readonly ObservationOverrides[]>> =
   {
@@ -23,6 +25,11 @@ const CASES: Readonly<Record<Exclude<HealthProblemCode, 'no-quorum' | 'no-broker
     'disk-full': [{ broker: { full: true } }],
     'replicas-failed': [{ broker: { failedReplicas: 1 } }],
     'records-corrupt': [{ broker: { damaged: [RANGE] } }],
+    // A list is empty if the caller may not describe the topic.
+    'data-loss': [[LOSS], []].map((losses) => ({ health: { dataLosses: { losses, total: 1 } } })),
+    'log-conflict': [[{ ...LOST, leader: 1 }], []].map((conflicts) => ({
+      health: { logConflicts: { conflicts, total: 1 } }
+    })),
     leaderless: [{ health: { leaderless: 1 } }],
     'under-min-isr': [{ health: { underMinIsr: 1 } }],
     'under-replicated': [{ health: { underReplicated: 1 } }],

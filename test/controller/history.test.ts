@@ -176,7 +176,7 @@ describe('the metadata history', () => {
         expect(entries[0]!.message).to.match(/^Leadership of t:0 moved from broker 1 to broker 2 because /)
         expect(entries[0]!.message).to.not.contain('undefined')
         expect(entries[0]!.partitions).to.deep.equal([
-          { topic: 't', partition: 0, before: [1], after: [2], unclean: false }
+          { topic: 't', partition: 0, before: [1], after: [2], unclean: false, eligible: [] }
         ])
       })
     }
@@ -270,7 +270,9 @@ describe('the metadata history', () => {
       expect(bytesOf(node, 'isr-changed')).to.be.at.most(RETENTION.isrs.bytes)
       for (const topic of [nameOf(0), nameOf(9_999)]) {
         const { entries, completeSinceMs } = await node.list({ topic, types: ['leader-changed'], limit: 1 })
-        expect(entries[0]!.partitions).to.deep.equal([{ topic, partition: 0, before: [2], after: [3], unclean: false }])
+        expect(entries[0]!.partitions).to.deep.equal([
+          { topic, partition: 0, before: [2], after: [3], unclean: false, eligible: [] }
+        ])
         expect(completeSinceMs).to.equal(node.nowMs)
       }
       const deletions = await node.list({ topic: 't', types: ['topic-deleted'] })

@@ -486,7 +486,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       'For a topic that does not set `min.insync.replicas`, the source of the value is reported as the default ' +
       'configuration',
     kafka: 'The source is reported as a dynamic cluster-wide default',
-    why: 'Kafka stores the value there for eligible leader replicas (KIP-966), which Weir does not implement',
+    why: 'Kafka stores the value there for eligible leader replicas (KIP-966), which in Weir do not need it',
     cost: 'Tools show a different source for the same value',
     allows: (one) =>
       one.path.includes('synonyms')
@@ -498,8 +498,9 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here:
-      'ApiVersions lists [fewer APIs and versions](#supported-apis-and-versions), and only three features: ' +
-      '`transaction.version`, `share.version`, and `weir.version` for the [feature level](deployment.md#feature-levels)',
+      'ApiVersions lists [fewer APIs and versions](#supported-apis-and-versions), and only four features: ' +
+      '`transaction.version`, `share.version`, `eligible.leader.replicas.version`, ' +
+      'and `weir.version` for the [feature level](deployment.md#feature-levels)',
     kafka: 'Also lists the APIs and features that Weir [does not support](kafka.md#unsupported-features)',
     why: 'A broker advertises only what it supports',
     cost:
@@ -513,7 +514,9 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
           ? isStruct(weir) && nameOf(weir) === 'weir.version'
           : weir === undefined &&
             isStruct(kafka) &&
-            !['transaction.version', 'share.version'].includes(String(nameOf(kafka))) &&
+            !['transaction.version', 'share.version', 'eligible.leader.replicas.version'].includes(
+              String(nameOf(kafka))
+            ) &&
             APIS.every(({ key }) => key !== kafka['apiKey']))
   },
   {

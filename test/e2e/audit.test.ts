@@ -285,6 +285,8 @@ const CLUSTER_STEPS: readonly Step[] = [
     { featureUpdates: [{ feature: 'weir.version', maxVersionLevel: 1 }] },
     'failed FinalizeUpgrade FEATURE:weir.version INVALID_UPDATE_VERSION'
   ],
+  ['Admin/AcknowledgeDataLosses', { all: true, ...id }],
+  ['Admin/AcknowledgeDataLosses', { all: false, ...id }, 'failed AcknowledgeDataLosses CLUSTER INVALID_REQUEST'],
   ['Admin/ExecuteBalance', {}],
   [
     'Admin/AlterReplicationFactor',

@@ -295,11 +295,11 @@ describe('Kafka listener', () => {
     }
     expect(await featuresIn(3)).to.deep.equal([
       ['weir.version'],
-      ['share.version', 'transaction.version', 'weir.version']
+      ['eligible.leader.replicas.version', 'share.version', 'transaction.version', 'weir.version']
     ])
     expect(await featuresIn(4)).to.deep.equal([
-      ['share.version', 'transaction.version', 'weir.version'],
-      ['share.version', 'transaction.version', 'weir.version']
+      ['eligible.leader.replicas.version', 'share.version', 'transaction.version', 'weir.version'],
+      ['eligible.leader.replicas.version', 'share.version', 'transaction.version', 'weir.version']
     ])
   })
 

@@ -190,8 +190,14 @@ function partitionMetadata(image: MetadataImage, partition: PartitionImage, part
 type TopicPartitionsPage = Sent<typeof describeTopicPartitions.response>
 
 const PARTITIONS_MAX = 2_000
-/** Eligible leader replicas (KIP-966) are not supported. The lists are empty because clients fail on null. */
-const NO_ELIGIBLE_LEADERS = { eligibleLeaderReplicas: [], lastKnownElr: [] }
+
+/**
+ * Returns the fields of KIP-966, which clients require to be non-null. `lastKnownElr` names the replica that Kafka falls
+ * back on once none is eligible. Weir has no such fallback, because a crash does not end a replica's eligibility.
+ */
+function eligibleLeaders({ eligible = [] }: PartitionImage) {
+  return { eligibleLeaderReplicas: eligible, lastKnownElr: [] }
+}
 
 /** Returns one page of topics, sorted by name, starting at the cursor and limited by the number of partitions. */
 async function topicPartitions(
@@ -244,7 +250,10 @@ async function topicPartitions(
     const from = cursor?.topicName === name ? cursor.partitionIndex : 0
     const partitions = topic.partitions
       .slice(from, from + remaining)
-      .map((partition, index) => ({ ...partitionMetadata(image, partition, from + index), ...NO_ELIGIBLE_LEADERS }))
+      .map((partition, index) => ({
+        ...partitionMetadata(image, partition, from + index),
+        ...eligibleLeaders(partition)
+      }))
     remaining -= partitions.length
     topics.push({
       errorCode: 0,

@@ -4,7 +4,7 @@
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import { updateFeatures } from '../../../src/kafka/messages/cluster-messages.ts'
-import { NEWEST_FEATURE_LEVEL, OLDEST_FEATURE_LEVEL } from '../../../src/metadata/feature-level.ts'
+import { DISK_FAULT_LEVEL, NEWEST_FEATURE_LEVEL, OLDEST_FEATURE_LEVEL } from '../../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { checkShareGroupsEnabled } from '../../group/share/share-checks.ts'
 import { adminCaller, resultOf, type AdminDependencies } from './admin-requests.ts'
@@ -21,6 +21,9 @@ const TRANSACTION_VERSION = 2
 /** Version 1 has share groups, and version 2 adds dead letters. Both are enabled by feature level 2. */
 const SHARE_FEATURE = 'share.version'
 const SHARE_VERSION = 2
+/** Version 1 has eligible leader replicas (KIP-966). */
+const ELR_FEATURE = 'eligible.leader.replicas.version'
+const ELR_VERSION = 1
 const UPGRADE = 1
 const SAFE_DOWNGRADE = 2
 const UNSAFE_DOWNGRADE = 3
@@ -28,6 +31,7 @@ const UNSAFE_DOWNGRADE = 3
 const NAME_CHARS_MAX = 100
 
 const SUPPORTED = [
+  { name: ELR_FEATURE, minVersion: 0, maxVersion: ELR_VERSION },
   { name: SHARE_FEATURE, minVersion: 0, maxVersion: SHARE_VERSION },
   { name: TRANSACTION_FEATURE, minVersion: 0, maxVersion: TRANSACTION_VERSION },
   { name: LEVEL_FEATURE, minVersion: OLDEST_FEATURE_LEVEL, maxVersion: NEWEST_FEATURE_LEVEL }
@@ -35,6 +39,7 @@ const SUPPORTED = [
 
 function finalizedLevels(image: MetadataImage): ReadonlyMap<string, number> {
   return new Map([
+    [ELR_FEATURE, image.featureLevel >= DISK_FAULT_LEVEL ? ELR_VERSION : 0],
     [SHARE_FEATURE, checkShareGroupsEnabled(image) === undefined ? SHARE_VERSION : 0],
     [TRANSACTION_FEATURE, TRANSACTION_VERSION],
     [LEVEL_FEATURE, image.featureLevel]
@@ -104,5 +109,7 @@ function checkUpdate(image: MetadataImage, update: FeatureUpdate): Fault | undef
   if (upgradeType !== UPGRADE && level > current) return invalid(`a downgrade cannot raise the level above ${current}`)
   if (feature === SHARE_FEATURE && level !== current)
     return invalid(`it is ${SHARE_VERSION} from ${LEVEL_FEATURE}=2 on, and 0 before`)
+  if (feature === ELR_FEATURE && level !== current)
+    return invalid(`it is ${ELR_VERSION} from ${LEVEL_FEATURE}=${DISK_FAULT_LEVEL} on, and 0 before`)
   return feature === TRANSACTION_FEATURE && level !== current ? invalid(`its level is always ${current}`) : undefined
 }

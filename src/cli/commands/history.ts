@@ -6,7 +6,7 @@ import { HISTORY_PAGE_MAX, HISTORY_TYPES } from '../../base/history-kinds.ts'
 import { printable } from '../../base/printable.ts'
 import type { HistoryEntry, HistoryPage, HistoryType } from '../../client/types.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
-import { integer, parseTime, parseTopicPartition, UsageError } from '../parse.ts'
+import { integer, parseTime, parseTopicOrPartition, UsageError, type TopicOrPartition } from '../parse.ts'
 
 const LIMIT_DEFAULT = 50
 const LIMIT_MAX = 100_000
@@ -17,7 +17,7 @@ const UNIT_MS = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const
 type Moment = (nowMs: number) => number
 
 interface HistoryOptions {
-  readonly topic?: { readonly topic: string; readonly partition?: number }
+  readonly topic?: TopicOrPartition
   readonly broker?: number
   readonly type?: readonly HistoryType[]
   readonly since?: Moment
@@ -30,7 +30,7 @@ export function addHistory(program: Command, cli: CommandLine): void {
   program
     .command('history')
     .description('list changes to topics, leaders, brokers and access, with their cause and principal')
-    .option('--topic <topic[:p]>', 'only changes to this topic or partition', option(parseTopic))
+    .option('--topic <topic[:p]>', 'only changes to this topic or partition', option(parseTopicOrPartition))
     .option('--broker <id>', 'only changes that involve this broker', option(integer(0, INT32_MAX)))
     .option('--type <types>', 'only these comma-separated types, such as topic-deleted', option(parseTypes))
     .option('--since <time>', 'only changes since a timestamp, or an age such as 30m or 7d', option(parseMoment))
@@ -71,10 +71,6 @@ function lineOf({ timeMs, message }: HistoryEntry): string {
 function timeText(ms: number): string {
   const date = new Date(ms)
   return Number.isNaN(date.getTime()) ? String(ms) : date.toISOString()
-}
-
-function parseTopic(text: string): NonNullable<HistoryOptions['topic']> {
-  return text.includes(':') ? parseTopicPartition(text) : { topic: text }
 }
 
 function parseTypes(text: string): readonly HistoryType[] {

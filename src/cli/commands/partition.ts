@@ -9,6 +9,7 @@ import { collectText, parseTopicPartition } from '../parse.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
 import { bytesText } from '../output/progress-bar.ts'
 import { table } from '../output/table.ts'
+import { partitionCells, partitionHeaders } from '../output/partition-text.ts'
 import { addMoves } from './partition-moves.ts'
 
 interface ListOptions {
@@ -54,15 +55,8 @@ async function list(run: CommandRun, options: ListOptions): Promise<void> {
   if (options.compaction === true) return listCompaction(run, admin, partitions)
   await run.print({ partitions }, () =>
     table(
-      ['topic', 'partition', 'leader', 'epoch', 'replicas', 'in sync'],
-      partitions.map((one) => [
-        one.topic,
-        one.partition,
-        one.leader === -1 ? 'none' : one.leader,
-        one.leaderEpoch,
-        one.replicas.join(','),
-        one.isr.join(',')
-      ])
+      ['topic', ...partitionHeaders(partitions)],
+      partitions.map((one) => [one.topic, ...partitionCells(one)])
     )
   )
 }

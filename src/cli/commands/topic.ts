@@ -10,6 +10,7 @@ import { openTransactions } from '../records/blocking-transactions.ts'
 import { alterSettings, type SettingChanges } from '../alter-settings.ts'
 import { alterReplicationFactor } from '../run-plan.ts'
 import { keyValueTable, table } from '../output/table.ts'
+import { partitionCells, partitionHeaders } from '../output/partition-text.ts'
 
 interface CreateOptions {
   readonly partitions?: number
@@ -189,16 +190,7 @@ function textOf(topic: TopicDescription): string {
       ...configs.map(([key, value]) => [key, value] as const)
     ]) +
     '\n' +
-    table(
-      ['partition', 'leader', 'epoch', 'replicas', 'in sync'],
-      topic.partitions.map((partition) => [
-        partition.partition,
-        partition.leader === -1 ? 'none' : partition.leader,
-        partition.leaderEpoch,
-        partition.replicas.join(','),
-        partition.isr.join(',')
-      ])
-    )
+    table(partitionHeaders(topic.partitions), topic.partitions.map(partitionCells))
   )
 }
 

@@ -28,6 +28,7 @@ import type {
   ConfigResource,
   ControllerAddress,
   CreateTopicOptions,
+  DataLossQuery,
   ExplainOptions,
   FinalizeUpgradeOptions,
   GroupResetOptions,
@@ -209,6 +210,13 @@ const HISTORY_QUERY = shape<HistoryQuery>(
   { aliases: { since: 'sinceMs', until: 'untilMs', type: 'types', brokerId: 'broker' } }
 )
 
+const LOSS_QUERY = shape<DataLossQuery>({ topic: STRING, partition: INTEGER, includeAcknowledged: BOOLEAN })
+/** A misspelled key would select more losses. The other keys of a listed loss are ignored, so it can be passed back. */
+const LOSS_SELECTION = shape<{ all?: boolean; topic?: string; partition?: number; leaderEpoch?: number }>(
+  { all: BOOLEAN, topic: STRING, partition: INTEGER, leaderEpoch: INTEGER },
+  { unknownKeys: 'reject', ignored: ['topicId', 'fromOffset', 'toOffset', 'brokerId', 'cause', 'acknowledged'] }
+)
+
 const EXPLAIN_SUBJECT = shape<{ topic?: string; partition?: number; group?: string; queue?: string; broker?: number }>(
   { topic: STRING, partition: INTEGER, group: STRING, queue: STRING, broker: INTEGER },
   { unknownKeys: 'ignore' }
@@ -251,6 +259,8 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
   ],
   describeCluster: [],
   describeHealth: [],
+  listDataLosses: [['query', LOSS_QUERY]],
+  acknowledgeDataLosses: [['selection', required(LOSS_SELECTION)]],
   explain: [
     ['subject', required(EXPLAIN_SUBJECT)],
     ['options', shape<ExplainOptions>({ watchMs: INTEGER })]

@@ -44,6 +44,9 @@ import type {
   ControllerAddress,
   CreatedTopic,
   CreateTopicOptions,
+  DataLossList,
+  DataLossQuery,
+  DataLossSelection,
   Decommission,
   Diagnosis,
   DoctorReport,
@@ -243,6 +246,18 @@ export class WeirAdmin implements Admin {
     return listHistory((request) => this.#call(methods.admin.listHistory, request), query)
   }
 
+  listDataLosses({ topic, partition, includeAcknowledged = false }: DataLossQuery = {}): Promise<DataLossList> {
+    return this.#call(methods.admin.listDataLosses, { topic, partition, includeAcknowledged })
+  }
+
+  async acknowledgeDataLosses(selection: DataLossSelection): Promise<{ readonly acknowledged: number }> {
+    for (let acknowledged = 0; ; ) {
+      const response = await this.#mutate(methods.admin.acknowledgeDataLosses, { all: false, ...selection })
+      acknowledged += response.acknowledged
+      if (response.remaining === 0) return { acknowledged }
+    }
+  }
+
   // The diagnosis code is loaded on demand, so that clients start faster.
   async explain(subject: ExplainSubject, options?: ExplainOptions): Promise<Diagnosis> {
     return (await import('../diagnosis/diagnosis-admin.ts')).explain(this.#cluster, this, subject, options)
@@ -262,8 +277,17 @@ export class WeirAdmin implements Admin {
 
   async listPartitions(topics: readonly string[] = [], onlyUnhealthy = false): Promise<readonly PartitionListing[]> {
     const response = await this.#call(methods.admin.listPartitions, { topics: [...topics], onlyUnhealthy })
-    return response.partitions.flatMap(({ topic, partition }) =>
-      partition === null ? [] : [{ topic, ...describePartition(partition) }]
+    return response.partitions.flatMap(({ topic, partition, conflicts, comparedLogs }) =>
+      partition === null
+        ? []
+        : [
+            {
+              topic,
+              ...describePartition(partition),
+              ...(conflicts.length > 0 && { conflicts }),
+              ...(comparedLogs.length > 0 && { comparedLogs })
+            }
+          ]
     )
   }
 
@@ -606,6 +630,6 @@ function toWireResource({ scope, name }: ConfigResource): { scope: 0 | 1 | 2; na
 }
 
 function describePartition(wire: PartitionMetadata): PartitionDescription {
-  const { partition, leader, leaderEpoch, partitionEpoch, replicas, isr } = wire
-  return { partition, leader, leaderEpoch, partitionEpoch, replicas, isr }
+  const { partition, leader, leaderEpoch, partitionEpoch, replicas, isr, eligible } = wire
+  return { partition, leader, leaderEpoch, partitionEpoch, replicas, isr, ...(eligible.length > 0 && { eligible }) }
 }

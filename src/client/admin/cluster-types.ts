@@ -1,5 +1,6 @@
 // The public types of the SDK that describe brokers and controllers.
 
+import type { DataLossList, LogConflictList } from './loss-types.ts'
 import type { StalledMoves } from './move-types.ts'
 
 /** The release that a node runs. Both fields are absent if the node is down. */
@@ -72,6 +73,10 @@ export interface ClusterHealth {
   readonly stalledMoves?: readonly StalledMoves[]
   /** Describes an imbalance that `executeBalance` would fix. Absent if the latest periodic check found none. */
   readonly imbalance?: string | undefined
+  /** The unacknowledged losses, if any. Only the first 5 that the caller may describe are listed. */
+  readonly dataLosses?: DataLossList | null | undefined
+  /** The log conflicts, if any. Only the first 5 that the caller may describe are listed. */
+  readonly logConflicts?: LogConflictList | null | undefined
 }
 
 /** Options for `backupQuorum`. */

@@ -1,5 +1,6 @@
 // Derives a health report from the cluster state that `health-observer.ts` collects. This module performs no I/O.
 
+import { conflictText, lossText } from '../../base/loss-text.ts'
 import { OFFSETS_TOPIC } from '../../metadata/topic-name.ts'
 import type {
   BrokerDescription,
@@ -28,6 +29,7 @@ export function assessHealth(observation: ClusterObservation): HealthReport {
     metadata === undefined
       ? problemsWithoutQuorum(probes)
       : [
+          ...lossProblems(metadata.cluster),
           ...controllerProblems(metadata.cluster, metadata.quorum),
           ...(metadata.cluster.brokers.length === 0 ? [NO_BROKERS] : []),
           ...metadata.cluster.brokers.flatMap((broker) => brokerProblems(broker, probes)),
@@ -182,6 +184,23 @@ function disconnectedPairs(probes: readonly NodeProbe[]): HealthProblem[] {
 }
 
 // ---- partitions ---------------------------------------------------------------------------------------------
+
+function lossProblems({ health: { dataLosses, logConflicts } }: ClusterDescription): HealthProblem[] {
+  const problems: HealthProblem[] = []
+  const add = (code: HealthProblemCode, texts: string[], total: number, one: string, many: string, remedy: string) => {
+    if (total > texts.length) texts.push(`the cluster has ${pluralize(total, one, many)} in total`)
+    problems.push(...texts.map((text) => ({ code, message: `${text}: see ${remedy}` })))
+  }
+  if (dataLosses) {
+    const { losses, total } = dataLosses
+    add('data-loss', losses.map(lossText), total, 'unacknowledged loss', 'unacknowledged losses', '`weir loss list`')
+  }
+  if (logConflicts) {
+    const { conflicts, total } = logConflicts
+    add('log-conflict', conflicts.map(conflictText), total, 'log conflict', 'log conflicts', '`weir explain TOPIC`')
+  }
+  return problems
+}
 
 function partitionProblems({ health }: ClusterDescription): HealthProblem[] {
   const counts = [

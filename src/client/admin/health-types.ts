@@ -88,6 +88,8 @@ export type HealthProblemCode =
   | 'disk-full'
   | 'replicas-failed'
   | 'records-corrupt'
+  | 'data-loss'
+  | 'log-conflict'
   | 'leaderless'
   | 'under-min-isr'
   | 'under-replicated'

@@ -20,8 +20,16 @@ export async function listHistory(
   const { entries, next, completeSinceMs } = await call({ ...filters, types }).catch(rethrowForOlderRelease)
   return {
     entries: entries.map(
-      ({ partitions, settings, ...fields }) =>
-        ({ ...definedFields(fields), partitions, settings: settings.map(definedFields) }) as HistoryEntry
+      ({ partitions, settings, losses, ...fields }) =>
+        ({
+          ...definedFields(fields),
+          partitions: partitions.map(({ eligible, ...change }) => ({
+            ...change,
+            ...(eligible.length > 0 && { eligible })
+          })),
+          settings: settings.map(definedFields),
+          ...(losses.length > 0 && { losses })
+        }) as HistoryEntry
     ),
     ...definedFields({ next, completeSinceMs })
   }

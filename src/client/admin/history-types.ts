@@ -2,6 +2,7 @@
 
 import type { HistoryCause, HistoryType } from '../../base/history-kinds.ts'
 import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { DataLoss } from './loss-types.ts'
 
 export type { HistoryCause, HistoryType } from '../../base/history-kinds.ts'
 
@@ -36,6 +37,8 @@ export interface HistoryPartition extends TopicPartition {
   readonly after: readonly number[]
   /** True if the new leader was not in the ISR, so that acknowledged records may have been lost. */
   readonly unclean: boolean
+  /** For `isr-changed`, the eligible leader replicas after the change, if there are any. */
+  readonly eligible?: readonly number[]
 }
 
 /** The change of one setting or quota. A value is absent if it was not set. Long values are shortened. */
@@ -77,6 +80,8 @@ export interface HistoryEntry {
   /** The number of partitions that were changed, created or deleted. */
   readonly partitionCount: number
   readonly settings: readonly HistorySetting[]
+  /** The first 100 losses of a `data-loss` or `data-loss-acknowledged` entry. */
+  readonly losses?: readonly DataLoss[]
 }
 
 export interface HistoryPage {

@@ -56,6 +56,7 @@ function describeReplica(
     broker,
     state: (replica?.role as ReplicaDescription['state'] | undefined) ?? missing,
     inSync: observed.isr.includes(broker),
+    ...(observed.eligible.includes(broker) && { eligible: true }),
     fenced: reply?.fenced ?? true,
     logStartOffset: replica?.logStartOffset ?? -1,
     highWatermark: replica?.highWatermark ?? -1,

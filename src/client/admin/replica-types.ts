@@ -34,6 +34,8 @@ export interface ReplicaDescription {
   readonly state: 'leader' | 'follower' | 'offline' | 'failed' | 'unknown'
   /** True if the replica is in the ISR. */
   readonly inSync: boolean
+  /** Set if the replica has left the ISR, but nothing has been committed without it. */
+  readonly eligible?: true
   /** True if the controller has fenced the broker, which it does when the broker is down. */
   readonly fenced: boolean
   readonly logStartOffset: number

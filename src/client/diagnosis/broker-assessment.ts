@@ -47,7 +47,7 @@ export function assessBroker(observation: BrokerObservation): Diagnosis {
       : []),
     ...(described?.full === true ? [fullDisk(observation)] : []),
     ...problems.filter(({ code }) => !REPLACED.has(code)).map(problemFinding),
-    ...partitionFindings(observation)
+    ...partitionFindings(observation, state === 'active')
   ].map((finding) => ({ ...finding, broker: id }))
   const summary =
     `Broker ${id} at ${address} is ` +
@@ -76,7 +76,7 @@ function fullDisk({ id, logDir, minFreeBytes }: BrokerObservation): Finding {
   })
 }
 
-function partitionFindings({ id, unhealthy }: BrokerObservation): Finding[] {
+function partitionFindings({ id, unhealthy }: BrokerObservation, isActive: boolean): Finding[] {
   const nameOf = ({ partition, topic }: PartitionListing) => `${topic}:${partition}`
   const finding = (code: 'leaderless' | 'under-replicated', partitions: PartitionListing[], text: string): Finding[] =>
     partitions.length === 0
@@ -89,10 +89,14 @@ function partitionFindings({ id, unhealthy }: BrokerObservation): Finding[] {
             nextStep: `Run ${command('explain', nameOf(partitions[0]!))} for the details.`
           }
         ]
-  const waiting = unhealthy.filter(({ isr, leader }) => leader < 0 && isr.includes(id))
-  const behind = unhealthy.filter(({ isr, replicas }) => replicas.includes(id) && !isr.includes(id))
+  const isWaiting = ({ eligible = [], isr, leader }: PartitionListing) =>
+    leader < 0 && [...isr, ...eligible].includes(id)
+  const behind = unhealthy.filter((one) => one.replicas.includes(id) && !one.isr.includes(id) && !isWaiting(one))
+  const wait = isActive
+    ? `Broker ${id} awaits an election in`
+    : `Until broker ${id} is available, there is no leader for`
   return [
-    ...finding('leaderless', waiting, `Until broker ${id} is available, there is no leader for`),
+    ...finding('leaderless', unhealthy.filter(isWaiting), wait),
     ...finding('under-replicated', behind, `Broker ${id} is out of sync in`)
   ]
 }

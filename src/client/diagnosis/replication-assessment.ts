@@ -6,7 +6,7 @@ import type { LocalReplica } from '../../rpc/messages.ts'
 import { leaderReport } from '../admin/replica-description.ts'
 import type { ObservedPartition, ReplicaObservation } from '../admin/replica-observer.ts'
 import { failureReason } from '../errors.ts'
-import type { Finding, PartitionMove } from '../types.ts'
+import type { ComparedLog, Finding, PartitionMove } from '../types.ts'
 import { hasQuorum } from './health-findings.ts'
 import type { TopicObservation } from './topic-observer.ts'
 import { command, count, durationText, list, named, sentence } from './wording.ts'
@@ -20,6 +20,7 @@ interface PartitionContext extends ReplicaObservation {
   /** The leader's report. */
   readonly led: LocalReplica | undefined
   readonly move: PartitionMove | undefined
+  readonly comparedLogs: readonly ComparedLog[]
   readonly hasController: boolean
   isDraining(broker: number): boolean
 }
@@ -32,17 +33,19 @@ interface ReplicaCause {
 }
 
 export function assessReplication(
-  { health, moves }: TopicObservation,
+  { health, moves, unhealthy }: TopicObservation,
   replicas: ReplicaObservation,
   observed: ObservedPartition
 ): Finding[] {
   const cluster = health?.observation.metadata?.cluster
+  const { comparedLogs = [], conflicts = [] } = unhealthy.get(observed.partition) ?? {}
   const context: PartitionContext = {
     ...replicas,
     name: `${replicas.topic}:${observed.partition}`,
     observed,
     led: leaderReport(observed),
     move: moves.get(observed.partition),
+    comparedLogs,
     hasController: hasQuorum(health),
     isDraining: (broker) => cluster?.brokers.find(({ id }) => id === broker)?.state === 'draining'
   }
@@ -50,7 +53,9 @@ export function assessReplication(
   return [
     ...rejectedWrites(context),
     ...heldHighWatermark(context),
-    ...observed.replicas.filter((id) => !observed.isr.includes(id)).map((id) => outOfSync(context, id)),
+    ...observed.replicas
+      .filter((id) => !observed.isr.includes(id) && !conflicts.some(({ brokerId }) => brokerId === id))
+      .map((id) => outOfSync(context, id)),
     ...stalledMove(context),
     ...corruption(context)
   ]
@@ -59,47 +64,94 @@ export function assessReplication(
 // ---- writes -------------------------------------------------------------------------------------------------
 
 function noLeader(context: PartitionContext): Finding {
-  const { name, observed } = context
-  const { isr } = observed
-  const causes = isr.flatMap((id) => brokerCause(context, id) ?? [])
-  const why =
-    isr.length === 0
-      ? 'No replica is known to have every acknowledged record.'
-      : causes.length === 0
-        ? `The controller has not elected its in-sync replica on ${named('broker', isr)} yet.`
-        : `Only ${named('broker', isr)} can lead it without losing records, ` +
-          `but ${list(causes.map(({ reason }) => reason))}.`
-  const down = isr.filter((id) => brokerCause(context, id)?.code === 'replica-down')
-  const start =
-    `Start ${named('broker', down)}.` +
-    (down.length > 1 ? ' One may not be enough, because a broker that restarts can lose its place in the ISR.' : '')
-  const steps = [
-    ...(down.length === 0 ? [] : [start]),
-    ...causes.filter(({ code }) => code !== 'replica-down').map(({ nextStep }) => nextStep)
-  ]
+  const { comparedLogs, name, observed } = context
+  const { eligible, isr } = observed
+  const incomplete = eligible.filter((id) =>
+    comparedLogs.some((log) => log.brokerId === id && log.condition === 'incomplete')
+  )
+  const complete = [...isr, ...eligible].filter((id) => !incomplete.includes(id))
+  const isComparing = isr.length === 0 && complete.some((id) => canReport(context, id))
+  const { why, awaited, nextStep } = isComparing ? awaitedReports(context) : awaitedReplicas(context, complete)
+  const lacking = incomplete.length === 0 ? '' : ` Records are missing on ${named('broker', incomplete)}.`
   return {
     code: 'no-leader',
     severity: 'error',
-    ...(isr.length === 1 ? { broker: isr[0]! } : {}),
-    message: `${name} takes no writes and serves no reads because it has no leader. ${why}`,
-    nextStep:
-      (steps.join(' ') || 'Start the brokers of its replicas, and check the controller log.') + uncleanElection(context)
+    ...(awaited.length === 1 ? { broker: awaited[0]! } : {}),
+    message: `${name} takes no writes and serves no reads because it has no leader.${lacking} ${why}`,
+    nextStep
   }
 }
 
-/** Offers an unclean election, unless an in-sync replica is running and could still take over without a loss. */
-function uncleanElection(context: PartitionContext): string {
+/** What a leaderless partition waits for. */
+interface Wait {
+  readonly why: string
+  readonly awaited: readonly number[]
+  readonly nextStep: string
+}
+
+function canReport(context: PartitionContext, id: number): boolean {
+  return !isLost(context, id) && brokerCause(context, id)?.code !== 'replica-fenced'
+}
+
+function isLost(context: PartitionContext, id: number): boolean {
+  return ['replica-down', 'replica-failed'].includes(brokerCause(context, id)?.code ?? '')
+}
+
+/** An eligible replica is running, so the partition gets a leader without an operator. */
+function awaitedReports(context: PartitionContext): Wait {
+  const { comparedLogs, hasController, observed } = context
+  if (!hasController) {
+    const why = 'The logs of its replicas cannot be compared without an active controller.'
+    return { why, awaited: [], nextStep: 'Restore the controller quorum.' }
+  }
+  const awaited = observed.replicas.filter((id) => !comparedLogs.some(({ brokerId }) => brokerId === id))
+  const wait =
+    awaited.length === 0 ? '' : `, and waits up to leader.recovery.timeout.ms for ${named('broker', awaited)}`
+  const steps = stepsToRestore(context, awaited)
+  return {
+    why: `The controller compares the logs of the replicas to elect the most recent one${wait}.`,
+    awaited,
+    nextStep: steps === '' ? 'Wait for the election.' : `${steps} Otherwise, wait for the election.`
+  }
+}
+
+function awaitedReplicas(context: PartitionContext, awaited: readonly number[]): Wait {
+  const causes = awaited.flatMap((id) => brokerCause(context, id) ?? [])
+  const why =
+    awaited.length === 0
+      ? 'No replica is known to have every acknowledged record.'
+      : causes.length === 0
+        ? `The controller has not elected its in-sync replica on ${named('broker', awaited)} yet.`
+        : `Only ${named('broker', awaited)} can lead it without losing records, ` +
+          `but ${list(causes.map(({ reason }) => reason))}.`
+  const steps = stepsToRestore(context, awaited.length === 0 ? context.observed.replicas : awaited)
+  const nextStep = (steps || 'Check the log of the active controller.') + uncleanElection(context, awaited)
+  return { why, awaited, nextStep }
+}
+
+function stepsToRestore(context: PartitionContext, ids: readonly number[]): string {
+  const down = ids.filter((id) => brokerCause(context, id)?.code === 'replica-down')
+  const steps = down.length === 0 ? [] : [`Start ${named('broker', down)}.`]
+  // A leaderless partition has an ISR only below feature level 3.
+  if (down.length > 1 && context.observed.isr.length > 0) {
+    steps.push('One may not be enough, because a broker that restarts can lose its place in the ISR.')
+  }
+  const others = ids.filter((id) => !down.includes(id)).flatMap((id) => brokerCause(context, id)?.nextStep ?? [])
+  return [...steps, ...others].join(' ')
+}
+
+/** Offers an unclean election, unless a `complete` replica is running and could still take over without a loss. */
+function uncleanElection(context: PartitionContext, complete: readonly number[]): string {
   const { brokers, hasController, name, observed } = context
-  const { isr, replicas, reported } = observed
-  const isLost = (id: number) => ['replica-down', 'replica-failed'].includes(brokerCause(context, id)?.code ?? '')
+  const { replicas, reported } = observed
   const candidates = replicas.filter(
     (id) => reported.get(id)?.role === 'follower' && brokers.get(id)?.fenced === false && !context.isDraining(id)
   )
-  if (!hasController || !isr.every(isLost) || candidates.length === 0) return ''
+  if (!hasController || !complete.every((id) => isLost(context, id)) || candidates.length === 0) return ''
   const ends = candidates.map((id) => `at offset ${reported.get(id)!.logEndOffset} on broker ${id}`)
   return (
-    ` Only if no in-sync replica can be recovered, run ${command('partition elect', name, '--unclean')}. It elects ` +
-    `the first available replica, however short its log, and loses all later records. The log ends ${list(ends)}.`
+    ` Only if no complete replica can be recovered, run ${command('partition elect', name, '--unclean')}. It elects ` +
+    `the most recent available log, and loses all later records. The log ends ${list(ends)}.`
   )
 }
 
@@ -283,6 +335,17 @@ function heldHighWatermark(context: PartitionContext): Finding[] {
         nextStep:
           `Check the disk of broker ${observed.leader}. ` +
           `\`weir node drain ${observed.leader}\` moves leadership away from it.`
+      }
+    ]
+  }
+  if (observed.eligible.length > 0 && !hasController) {
+    return [
+      {
+        code: 'follower-holds-high-watermark',
+        severity: 'error',
+        broker: observed.eligible[0]!,
+        message: `${stall} The leader needs an active controller to commit without ${named('broker', observed.eligible)}.`,
+        nextStep: 'Restore the controller quorum.'
       }
     ]
   }

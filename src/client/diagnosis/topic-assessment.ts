@@ -8,6 +8,7 @@ import { failureReason } from '../errors.ts'
 import type { Diagnosis, Finding, SkippedCheck } from '../types.ts'
 import { conclude, mergePartitions } from './findings.ts'
 import { hasQuorum, quorumFindings } from './health-findings.ts'
+import { assessLosses } from './loss-assessment.ts'
 import { assessReplication } from './replication-assessment.ts'
 import { assessStorage } from './storage-assessment.ts'
 import type { BlockingTransaction, TopicObservation } from './topic-observer.ts'
@@ -19,8 +20,14 @@ const LONG_TRANSACTION_MS = 30_000
 export function assessTopic(observation: TopicObservation): Diagnosis {
   const { health, lastChange, nowMs, partition, replicas, topic } = observation
   const subject = partition === undefined ? `topic ${topic}` : `partition ${topic}:${partition}`
+  const losses = mergePartitions(assessLosses(observation))
   if (replicas instanceof WeirError) {
-    return conclude(subject, sentence(replicas.message), [missingFinding(observation, replicas)], observation.skipped)
+    return conclude(
+      subject,
+      sentence(replicas.message),
+      [missingFinding(observation, replicas), ...losses],
+      observation.skipped
+    )
   }
   const perPartition = replicas.partitions.flatMap((observed) =>
     [
@@ -32,6 +39,7 @@ export function assessTopic(observation: TopicObservation): Diagnosis {
   // Put the partitions with a known transaction first, because a merged finding describes its first partition.
   const isKnown = ({ partitions }: Finding) => Number(observation.transactions.has(partitions![0]!))
   const findings = [
+    ...losses,
     ...mergePartitions(perPartition.sort((a, b) => isKnown(b) - isKnown(a))),
     ...quorumFindings(health),
     ...accessFindings(replicas)

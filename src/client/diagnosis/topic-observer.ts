@@ -8,7 +8,10 @@ import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type {
   ActiveProducer,
   Admin,
+  DataLoss,
+  DataLossQuery,
   HealthReport,
+  PartitionListing,
   PartitionMove,
   SkippedCheck,
   TopicPartition,
@@ -36,6 +39,10 @@ export interface TopicObservation {
   readonly health: HealthReport | undefined
   /** By partition. */
   readonly moves: ReadonlyMap<number, PartitionMove>
+  /** The controller's view of the unhealthy partitions, by partition. */
+  readonly unhealthy: ReadonlyMap<number, PartitionListing>
+  /** The unacknowledged losses, including those of earlier topics of the same name. */
+  readonly losses: readonly DataLoss[]
   /** By partition. A partition is missing if its transaction could not be determined. */
   readonly transactions: ReadonlyMap<number, BlockingTransaction>
   /** The last leader change or, if the topic does not exist, its deletion. */
@@ -63,20 +70,43 @@ export async function observeTopic(
     }),
     checks.health()
   ])
-  const observed = { topic, partition, replicas, health, skipped: checks.skipped }
+  const losses = await findLosses(checks, admin, health, { topic, partition })
+  const observed = { topic, partition, replicas, health, losses, skipped: checks.skipped }
   if (replicas instanceof WeirError) {
     const isUnknown = replicas.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     const lastChange = isUnknown ? await lastDeletion(checks, admin, topic) : undefined
-    return { ...observed, nowMs: client.ports.clock.wallMs(), moves: new Map(), transactions: new Map(), lastChange }
+    return {
+      ...observed,
+      nowMs: client.ports.clock.wallMs(),
+      moves: new Map(),
+      unhealthy: new Map(),
+      transactions: new Map(),
+      lastChange
+    }
   }
   const isInSync = replicas.partitions.every(({ isr, replicas: assigned }) => isr.length === assigned.length)
-  const [listed = [], transactions, lastChange] = await Promise.all([
+  const [listed = [], listings = [], transactions, lastChange] = await Promise.all([
     isInSync ? [] : checks.askController('partition moves', () => admin.listMoves([topic])),
+    isInSync && !health?.observation.metadata?.cluster.health.logConflicts
+      ? []
+      : checks.askController('the comparison of the logs', () => admin.listPartitions([topic], true)),
     findBlockingTransactions(checks, admin, replicas),
     lastLeaderChange(checks, admin, topic, partition)
   ])
   const moves = new Map(listed.map((move) => [move.partition, move]))
-  return { ...observed, nowMs: client.ports.clock.wallMs(), moves, transactions, lastChange }
+  const unhealthy = new Map(listings.map((listing) => [listing.partition, listing]))
+  return { ...observed, nowMs: client.ports.clock.wallMs(), moves, unhealthy, transactions, lastChange }
+}
+
+async function findLosses(
+  checks: OptionalChecks,
+  admin: Admin,
+  health: HealthReport | undefined,
+  query: DataLossQuery
+): Promise<readonly DataLoss[]> {
+  const cluster = health?.observation.metadata?.cluster
+  if (cluster !== undefined && !cluster.health.dataLosses) return []
+  return (await checks.askController('lost records', () => admin.listDataLosses(query)))?.losses ?? []
 }
 
 /** Finds the transactions that hold back the last stable offset, in the partitions where they hide the most records. */

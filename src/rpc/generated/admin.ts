@@ -1,6 +1,8 @@
 import type * as grpc from '@grpc/grpc-js';
 import type { EnumTypeDefinition, MessageTypeDefinition } from '@grpc/proto-loader';
 
+import type { AcknowledgeDataLossesRequest as _weir_v1_AcknowledgeDataLossesRequest, AcknowledgeDataLossesRequest__Output as _weir_v1_AcknowledgeDataLossesRequest__Output } from './weir/v1/AcknowledgeDataLossesRequest.ts';
+import type { AcknowledgeDataLossesResponse as _weir_v1_AcknowledgeDataLossesResponse, AcknowledgeDataLossesResponse__Output as _weir_v1_AcknowledgeDataLossesResponse__Output } from './weir/v1/AcknowledgeDataLossesResponse.ts';
 import type { Acl as _weir_v1_Acl, Acl__Output as _weir_v1_Acl__Output } from './weir/v1/Acl.ts';
 import type { ActiveProducer as _weir_v1_ActiveProducer, ActiveProducer__Output as _weir_v1_ActiveProducer__Output } from './weir/v1/ActiveProducer.ts';
 import type { AddControllerRequest as _weir_v1_AddControllerRequest, AddControllerRequest__Output as _weir_v1_AddControllerRequest__Output } from './weir/v1/AddControllerRequest.ts';
@@ -24,6 +26,7 @@ import type { BrokerDescription as _weir_v1_BrokerDescription, BrokerDescription
 import type { BrokerShare as _weir_v1_BrokerShare, BrokerShare__Output as _weir_v1_BrokerShare__Output } from './weir/v1/BrokerShare.ts';
 import type { ClusterHealth as _weir_v1_ClusterHealth, ClusterHealth__Output as _weir_v1_ClusterHealth__Output } from './weir/v1/ClusterHealth.ts';
 import type { CompactionProgress as _weir_v1_CompactionProgress, CompactionProgress__Output as _weir_v1_CompactionProgress__Output } from './weir/v1/CompactionProgress.ts';
+import type { ComparedLog as _weir_v1_ComparedLog, ComparedLog__Output as _weir_v1_ComparedLog__Output } from './weir/v1/ComparedLog.ts';
 import type { ConfigAlteration as _weir_v1_ConfigAlteration, ConfigAlteration__Output as _weir_v1_ConfigAlteration__Output } from './weir/v1/ConfigAlteration.ts';
 import type { ConfigAlterationResult as _weir_v1_ConfigAlterationResult, ConfigAlterationResult__Output as _weir_v1_ConfigAlterationResult__Output } from './weir/v1/ConfigAlterationResult.ts';
 import type { ConfigDescription as _weir_v1_ConfigDescription, ConfigDescription__Output as _weir_v1_ConfigDescription__Output } from './weir/v1/ConfigDescription.ts';
@@ -40,6 +43,8 @@ import type { CreateTopicsRequest as _weir_v1_CreateTopicsRequest, CreateTopicsR
 import type { CreateTopicsResponse as _weir_v1_CreateTopicsResponse, CreateTopicsResponse__Output as _weir_v1_CreateTopicsResponse__Output } from './weir/v1/CreateTopicsResponse.ts';
 import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from './weir/v1/DamagedRange.ts';
 import type { DataClient as _weir_v1_DataClient, DataDefinition as _weir_v1_DataDefinition } from './weir/v1/Data.ts';
+import type { DataLoss as _weir_v1_DataLoss, DataLoss__Output as _weir_v1_DataLoss__Output } from './weir/v1/DataLoss.ts';
+import type { DataLossList as _weir_v1_DataLossList, DataLossList__Output as _weir_v1_DataLossList__Output } from './weir/v1/DataLossList.ts';
 import type { DecommissionBrokerRequest as _weir_v1_DecommissionBrokerRequest, DecommissionBrokerRequest__Output as _weir_v1_DecommissionBrokerRequest__Output } from './weir/v1/DecommissionBrokerRequest.ts';
 import type { DecommissionBrokerResponse as _weir_v1_DecommissionBrokerResponse, DecommissionBrokerResponse__Output as _weir_v1_DecommissionBrokerResponse__Output } from './weir/v1/DecommissionBrokerResponse.ts';
 import type { DeleteAclsRequest as _weir_v1_DeleteAclsRequest, DeleteAclsRequest__Output as _weir_v1_DeleteAclsRequest__Output } from './weir/v1/DeleteAclsRequest.ts';
@@ -99,6 +104,7 @@ import type { Leader as _weir_v1_Leader, Leader__Output as _weir_v1_Leader__Outp
 import type { LeaderlessPartition as _weir_v1_LeaderlessPartition, LeaderlessPartition__Output as _weir_v1_LeaderlessPartition__Output } from './weir/v1/LeaderlessPartition.ts';
 import type { ListConfigResourcesRequest as _weir_v1_ListConfigResourcesRequest, ListConfigResourcesRequest__Output as _weir_v1_ListConfigResourcesRequest__Output } from './weir/v1/ListConfigResourcesRequest.ts';
 import type { ListConfigResourcesResponse as _weir_v1_ListConfigResourcesResponse, ListConfigResourcesResponse__Output as _weir_v1_ListConfigResourcesResponse__Output } from './weir/v1/ListConfigResourcesResponse.ts';
+import type { ListDataLossesRequest as _weir_v1_ListDataLossesRequest, ListDataLossesRequest__Output as _weir_v1_ListDataLossesRequest__Output } from './weir/v1/ListDataLossesRequest.ts';
 import type { ListHistoryRequest as _weir_v1_ListHistoryRequest, ListHistoryRequest__Output as _weir_v1_ListHistoryRequest__Output } from './weir/v1/ListHistoryRequest.ts';
 import type { ListHistoryResponse as _weir_v1_ListHistoryResponse, ListHistoryResponse__Output as _weir_v1_ListHistoryResponse__Output } from './weir/v1/ListHistoryResponse.ts';
 import type { ListMovesRequest as _weir_v1_ListMovesRequest, ListMovesRequest__Output as _weir_v1_ListMovesRequest__Output } from './weir/v1/ListMovesRequest.ts';
@@ -114,6 +120,8 @@ import type { ListTopicsResponse as _weir_v1_ListTopicsResponse, ListTopicsRespo
 import type { ListUsersRequest as _weir_v1_ListUsersRequest, ListUsersRequest__Output as _weir_v1_ListUsersRequest__Output } from './weir/v1/ListUsersRequest.ts';
 import type { ListUsersResponse as _weir_v1_ListUsersResponse, ListUsersResponse__Output as _weir_v1_ListUsersResponse__Output } from './weir/v1/ListUsersResponse.ts';
 import type { LocalReplica as _weir_v1_LocalReplica, LocalReplica__Output as _weir_v1_LocalReplica__Output } from './weir/v1/LocalReplica.ts';
+import type { LogConflict as _weir_v1_LogConflict, LogConflict__Output as _weir_v1_LogConflict__Output } from './weir/v1/LogConflict.ts';
+import type { LogConflictList as _weir_v1_LogConflictList, LogConflictList__Output as _weir_v1_LogConflictList__Output } from './weir/v1/LogConflictList.ts';
 import type { MoveListing as _weir_v1_MoveListing, MoveListing__Output as _weir_v1_MoveListing__Output } from './weir/v1/MoveListing.ts';
 import type { MovePartitionsRequest as _weir_v1_MovePartitionsRequest, MovePartitionsRequest__Output as _weir_v1_MovePartitionsRequest__Output } from './weir/v1/MovePartitionsRequest.ts';
 import type { MovePartitionsResponse as _weir_v1_MovePartitionsResponse, MovePartitionsResponse__Output as _weir_v1_MovePartitionsResponse__Output } from './weir/v1/MovePartitionsResponse.ts';
@@ -179,6 +187,8 @@ type SubtypeConstructor<Constructor extends new (...args: any) => any, Subtype> 
 export interface ProtoGrpcType {
   weir: {
     v1: {
+      AcknowledgeDataLossesRequest: MessageTypeDefinition<_weir_v1_AcknowledgeDataLossesRequest, _weir_v1_AcknowledgeDataLossesRequest__Output>
+      AcknowledgeDataLossesResponse: MessageTypeDefinition<_weir_v1_AcknowledgeDataLossesResponse, _weir_v1_AcknowledgeDataLossesResponse__Output>
       Acl: MessageTypeDefinition<_weir_v1_Acl, _weir_v1_Acl__Output>
       ActiveProducer: MessageTypeDefinition<_weir_v1_ActiveProducer, _weir_v1_ActiveProducer__Output>
       AddControllerRequest: MessageTypeDefinition<_weir_v1_AddControllerRequest, _weir_v1_AddControllerRequest__Output>
@@ -202,6 +212,7 @@ export interface ProtoGrpcType {
       BrokerShare: MessageTypeDefinition<_weir_v1_BrokerShare, _weir_v1_BrokerShare__Output>
       ClusterHealth: MessageTypeDefinition<_weir_v1_ClusterHealth, _weir_v1_ClusterHealth__Output>
       CompactionProgress: MessageTypeDefinition<_weir_v1_CompactionProgress, _weir_v1_CompactionProgress__Output>
+      ComparedLog: MessageTypeDefinition<_weir_v1_ComparedLog, _weir_v1_ComparedLog__Output>
       ConfigAlteration: MessageTypeDefinition<_weir_v1_ConfigAlteration, _weir_v1_ConfigAlteration__Output>
       ConfigAlterationResult: MessageTypeDefinition<_weir_v1_ConfigAlterationResult, _weir_v1_ConfigAlterationResult__Output>
       ConfigDescription: MessageTypeDefinition<_weir_v1_ConfigDescription, _weir_v1_ConfigDescription__Output>
@@ -219,6 +230,8 @@ export interface ProtoGrpcType {
       CreateTopicsResponse: MessageTypeDefinition<_weir_v1_CreateTopicsResponse, _weir_v1_CreateTopicsResponse__Output>
       DamagedRange: MessageTypeDefinition<_weir_v1_DamagedRange, _weir_v1_DamagedRange__Output>
       Data: SubtypeConstructor<typeof grpc.Client, _weir_v1_DataClient> & { service: _weir_v1_DataDefinition }
+      DataLoss: MessageTypeDefinition<_weir_v1_DataLoss, _weir_v1_DataLoss__Output>
+      DataLossList: MessageTypeDefinition<_weir_v1_DataLossList, _weir_v1_DataLossList__Output>
       DecommissionBrokerRequest: MessageTypeDefinition<_weir_v1_DecommissionBrokerRequest, _weir_v1_DecommissionBrokerRequest__Output>
       DecommissionBrokerResponse: MessageTypeDefinition<_weir_v1_DecommissionBrokerResponse, _weir_v1_DecommissionBrokerResponse__Output>
       DeleteAclsRequest: MessageTypeDefinition<_weir_v1_DeleteAclsRequest, _weir_v1_DeleteAclsRequest__Output>
@@ -280,6 +293,7 @@ export interface ProtoGrpcType {
       LeaderlessPartition: MessageTypeDefinition<_weir_v1_LeaderlessPartition, _weir_v1_LeaderlessPartition__Output>
       ListConfigResourcesRequest: MessageTypeDefinition<_weir_v1_ListConfigResourcesRequest, _weir_v1_ListConfigResourcesRequest__Output>
       ListConfigResourcesResponse: MessageTypeDefinition<_weir_v1_ListConfigResourcesResponse, _weir_v1_ListConfigResourcesResponse__Output>
+      ListDataLossesRequest: MessageTypeDefinition<_weir_v1_ListDataLossesRequest, _weir_v1_ListDataLossesRequest__Output>
       ListHistoryRequest: MessageTypeDefinition<_weir_v1_ListHistoryRequest, _weir_v1_ListHistoryRequest__Output>
       ListHistoryResponse: MessageTypeDefinition<_weir_v1_ListHistoryResponse, _weir_v1_ListHistoryResponse__Output>
       ListMovesRequest: MessageTypeDefinition<_weir_v1_ListMovesRequest, _weir_v1_ListMovesRequest__Output>
@@ -295,6 +309,8 @@ export interface ProtoGrpcType {
       ListUsersRequest: MessageTypeDefinition<_weir_v1_ListUsersRequest, _weir_v1_ListUsersRequest__Output>
       ListUsersResponse: MessageTypeDefinition<_weir_v1_ListUsersResponse, _weir_v1_ListUsersResponse__Output>
       LocalReplica: MessageTypeDefinition<_weir_v1_LocalReplica, _weir_v1_LocalReplica__Output>
+      LogConflict: MessageTypeDefinition<_weir_v1_LogConflict, _weir_v1_LogConflict__Output>
+      LogConflictList: MessageTypeDefinition<_weir_v1_LogConflictList, _weir_v1_LogConflictList__Output>
       MoveListing: MessageTypeDefinition<_weir_v1_MoveListing, _weir_v1_MoveListing__Output>
       MovePartitionsRequest: MessageTypeDefinition<_weir_v1_MovePartitionsRequest, _weir_v1_MovePartitionsRequest__Output>
       MovePartitionsResponse: MessageTypeDefinition<_weir_v1_MovePartitionsResponse, _weir_v1_MovePartitionsResponse__Output>

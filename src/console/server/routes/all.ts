@@ -8,6 +8,7 @@ import { clusterRoutes } from './cluster.ts'
 import { diagnosisRoutes } from './diagnosis.ts'
 import { groupRoutes } from './groups.ts'
 import { historyRoutes } from './history.ts'
+import { lossRoutes } from './losses.ts'
 import { moveRoutes } from './moves.ts'
 import { queueRoutes } from './queues.ts'
 import { recordRoutes } from './records.ts'
@@ -21,6 +22,7 @@ export const AREAS: readonly Hono<ConsoleEnv>[] = [
   diagnosisRoutes,
   groupRoutes,
   historyRoutes,
+  lossRoutes,
   moveRoutes,
   queueRoutes,
   recordRoutes,

@@ -19,6 +19,7 @@ import { paths } from '../../paths.ts'
 const RECENT_ENTRIES = 6
 const KINDS = {
   leaders: { label: 'Leaders and ISRs', icon: 'refresh', types: ['leader-changed', 'isr-changed'] },
+  losses: { label: 'Data loss', icon: 'danger', types: ['data-loss', 'data-loss-acknowledged'] },
   topics: { label: 'Topics', icon: 'topic', types: ['topic-created', 'topic-deleted', 'partitions-added'] },
   settings: { label: 'Settings', icon: 'edit', types: ['config-changed'] },
   brokers: {
@@ -46,6 +47,7 @@ const KINDS = {
   }
 } satisfies Record<string, { label: string; icon: IconName; types: HistoryType[] }>
 const TONES: Partial<Record<HistoryType, Tone>> = {
+  'data-loss': 'danger',
   'broker-fenced': 'danger',
   'topic-deleted': 'danger',
   'quorum-recovered': 'warn',
@@ -88,9 +90,10 @@ function PartitionChanges({ entry: { partitions, partitionCount, type } }: { rea
           { header: `${subject} before`, cell: ({ before }) => before.join(', ') || 'none' },
           {
             header: `${subject} after`,
-            cell: ({ after, unclean }) => (
+            cell: ({ after, eligible, unclean }) => (
               <>
                 {after.join(', ') || 'none'} {unclean && <Badge tone="danger">Unclean</Badge>}
+                {eligible && <Badge>Eligible: {eligible.join(', ')}</Badge>}
               </>
             )
           }

@@ -13,9 +13,16 @@ import { paths, withQuery } from '../../paths.ts'
 import { RecentHistory } from '../history/history-view.tsx'
 import { ClusterMap } from './cluster-map.tsx'
 import { DoctorCard } from './doctor-card.tsx'
+import { LossCard } from './loss-card.tsx'
 import { formatRate, sumRates, TrafficCard, useOverview, type Traffic } from './traffic.tsx'
 
-const PARTITION_PROBLEMS = new Set(['leaderless', 'under-min-isr', 'under-replicated', 'internal-topic-unavailable'])
+const PARTITION_PROBLEMS = new Set([
+  'leaderless',
+  'under-min-isr',
+  'under-replicated',
+  'internal-topic-unavailable',
+  'log-conflict'
+])
 /** With these problems the cluster still serves every request. */
 const TOLERATED = new Set(['controller-down', 'controller-behind', 'broker-inactive', 'under-replicated'])
 
@@ -113,6 +120,7 @@ export function OverviewPage() {
         {(data) => (
           <>
             <Health overview={data} />
+            {data.problems.some(({ code }) => code === 'data-loss') && <LossCard />}
             <Figures overview={data} traffic={traffic} />
             <div class="overview-grid">
               <div class="stack">

@@ -30,13 +30,14 @@ const FILTERS = [
 const formatOffset = (offset: number) => (offset < 0 ? NO_VALUE : formatNumber(offset))
 
 function replicaStatus(
-  { broker, fenced, inSync, state, throttled }: ReplicaRow,
+  { broker, eligible, fenced, inSync, state, throttled }: ReplicaRow,
   leader: number
 ): readonly [string, Tone] {
   if (state === 'failed') return ['Disk error', 'danger']
-  if (state === 'unknown') return fenced ? ['Down', 'danger'] : ['No response', 'warn']
+  if (state === 'unknown') return fenced ? [eligible ? 'Down, eligible' : 'Down', 'danger'] : ['No response', 'warn']
   if (state === 'offline') return ['Opening', 'warn']
   if (broker === leader) return ['Leader', 'info']
+  if (eligible) return ['Eligible', 'warn']
   return inSync ? ['In sync', 'ok'] : [throttled ? 'Throttled' : 'Out of sync', 'warn']
 }
 

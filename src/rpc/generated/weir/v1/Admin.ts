@@ -2,6 +2,8 @@
 
 import type * as grpc from '@grpc/grpc-js'
 import type { MethodDefinition } from '@grpc/proto-loader'
+import type { AcknowledgeDataLossesRequest as _weir_v1_AcknowledgeDataLossesRequest, AcknowledgeDataLossesRequest__Output as _weir_v1_AcknowledgeDataLossesRequest__Output } from '../../weir/v1/AcknowledgeDataLossesRequest.ts';
+import type { AcknowledgeDataLossesResponse as _weir_v1_AcknowledgeDataLossesResponse, AcknowledgeDataLossesResponse__Output as _weir_v1_AcknowledgeDataLossesResponse__Output } from '../../weir/v1/AcknowledgeDataLossesResponse.ts';
 import type { AddControllerRequest as _weir_v1_AddControllerRequest, AddControllerRequest__Output as _weir_v1_AddControllerRequest__Output } from '../../weir/v1/AddControllerRequest.ts';
 import type { AddControllerResponse as _weir_v1_AddControllerResponse, AddControllerResponse__Output as _weir_v1_AddControllerResponse__Output } from '../../weir/v1/AddControllerResponse.ts';
 import type { AddPartitionsRequest as _weir_v1_AddPartitionsRequest, AddPartitionsRequest__Output as _weir_v1_AddPartitionsRequest__Output } from '../../weir/v1/AddPartitionsRequest.ts';
@@ -20,6 +22,7 @@ import type { CreateAclsRequest as _weir_v1_CreateAclsRequest, CreateAclsRequest
 import type { CreateAclsResponse as _weir_v1_CreateAclsResponse, CreateAclsResponse__Output as _weir_v1_CreateAclsResponse__Output } from '../../weir/v1/CreateAclsResponse.ts';
 import type { CreateTopicsRequest as _weir_v1_CreateTopicsRequest, CreateTopicsRequest__Output as _weir_v1_CreateTopicsRequest__Output } from '../../weir/v1/CreateTopicsRequest.ts';
 import type { CreateTopicsResponse as _weir_v1_CreateTopicsResponse, CreateTopicsResponse__Output as _weir_v1_CreateTopicsResponse__Output } from '../../weir/v1/CreateTopicsResponse.ts';
+import type { DataLossList as _weir_v1_DataLossList, DataLossList__Output as _weir_v1_DataLossList__Output } from '../../weir/v1/DataLossList.ts';
 import type { DecommissionBrokerRequest as _weir_v1_DecommissionBrokerRequest, DecommissionBrokerRequest__Output as _weir_v1_DecommissionBrokerRequest__Output } from '../../weir/v1/DecommissionBrokerRequest.ts';
 import type { DecommissionBrokerResponse as _weir_v1_DecommissionBrokerResponse, DecommissionBrokerResponse__Output as _weir_v1_DecommissionBrokerResponse__Output } from '../../weir/v1/DecommissionBrokerResponse.ts';
 import type { DeleteAclsRequest as _weir_v1_DeleteAclsRequest, DeleteAclsRequest__Output as _weir_v1_DeleteAclsRequest__Output } from '../../weir/v1/DeleteAclsRequest.ts';
@@ -48,6 +51,7 @@ import type { FinalizeUpgradeRequest as _weir_v1_FinalizeUpgradeRequest, Finaliz
 import type { FinalizeUpgradeResponse as _weir_v1_FinalizeUpgradeResponse, FinalizeUpgradeResponse__Output as _weir_v1_FinalizeUpgradeResponse__Output } from '../../weir/v1/FinalizeUpgradeResponse.ts';
 import type { ListConfigResourcesRequest as _weir_v1_ListConfigResourcesRequest, ListConfigResourcesRequest__Output as _weir_v1_ListConfigResourcesRequest__Output } from '../../weir/v1/ListConfigResourcesRequest.ts';
 import type { ListConfigResourcesResponse as _weir_v1_ListConfigResourcesResponse, ListConfigResourcesResponse__Output as _weir_v1_ListConfigResourcesResponse__Output } from '../../weir/v1/ListConfigResourcesResponse.ts';
+import type { ListDataLossesRequest as _weir_v1_ListDataLossesRequest, ListDataLossesRequest__Output as _weir_v1_ListDataLossesRequest__Output } from '../../weir/v1/ListDataLossesRequest.ts';
 import type { ListHistoryRequest as _weir_v1_ListHistoryRequest, ListHistoryRequest__Output as _weir_v1_ListHistoryRequest__Output } from '../../weir/v1/ListHistoryRequest.ts';
 import type { ListHistoryResponse as _weir_v1_ListHistoryResponse, ListHistoryResponse__Output as _weir_v1_ListHistoryResponse__Output } from '../../weir/v1/ListHistoryResponse.ts';
 import type { ListMovesRequest as _weir_v1_ListMovesRequest, ListMovesRequest__Output as _weir_v1_ListMovesRequest__Output } from '../../weir/v1/ListMovesRequest.ts';
@@ -71,6 +75,15 @@ import type { UnregisterBrokerRequest as _weir_v1_UnregisterBrokerRequest, Unreg
 import type { UnregisterBrokerResponse as _weir_v1_UnregisterBrokerResponse, UnregisterBrokerResponse__Output as _weir_v1_UnregisterBrokerResponse__Output } from '../../weir/v1/UnregisterBrokerResponse.ts';
 
 export interface AdminClient extends grpc.Client {
+  AcknowledgeDataLosses(argument: _weir_v1_AcknowledgeDataLossesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AcknowledgeDataLossesResponse__Output>): grpc.ClientUnaryCall;
+  AcknowledgeDataLosses(argument: _weir_v1_AcknowledgeDataLossesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AcknowledgeDataLossesResponse__Output>): grpc.ClientUnaryCall;
+  AcknowledgeDataLosses(argument: _weir_v1_AcknowledgeDataLossesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AcknowledgeDataLossesResponse__Output>): grpc.ClientUnaryCall;
+  AcknowledgeDataLosses(argument: _weir_v1_AcknowledgeDataLossesRequest, callback: grpc.requestCallback<_weir_v1_AcknowledgeDataLossesResponse__Output>): grpc.ClientUnaryCall;
+  acknowledgeDataLosses(argument: _weir_v1_AcknowledgeDataLossesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AcknowledgeDataLossesResponse__Output>): grpc.ClientUnaryCall;
+  acknowledgeDataLosses(argument: _weir_v1_AcknowledgeDataLossesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AcknowledgeDataLossesResponse__Output>): grpc.ClientUnaryCall;
+  acknowledgeDataLosses(argument: _weir_v1_AcknowledgeDataLossesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AcknowledgeDataLossesResponse__Output>): grpc.ClientUnaryCall;
+  acknowledgeDataLosses(argument: _weir_v1_AcknowledgeDataLossesRequest, callback: grpc.requestCallback<_weir_v1_AcknowledgeDataLossesResponse__Output>): grpc.ClientUnaryCall;
+  
   AddController(argument: _weir_v1_AddControllerRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AddControllerResponse__Output>): grpc.ClientUnaryCall;
   AddController(argument: _weir_v1_AddControllerRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AddControllerResponse__Output>): grpc.ClientUnaryCall;
   AddController(argument: _weir_v1_AddControllerRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AddControllerResponse__Output>): grpc.ClientUnaryCall;
@@ -287,6 +300,15 @@ export interface AdminClient extends grpc.Client {
   listConfigResources(argument: _weir_v1_ListConfigResourcesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListConfigResourcesResponse__Output>): grpc.ClientUnaryCall;
   listConfigResources(argument: _weir_v1_ListConfigResourcesRequest, callback: grpc.requestCallback<_weir_v1_ListConfigResourcesResponse__Output>): grpc.ClientUnaryCall;
   
+  ListDataLosses(argument: _weir_v1_ListDataLossesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DataLossList__Output>): grpc.ClientUnaryCall;
+  ListDataLosses(argument: _weir_v1_ListDataLossesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DataLossList__Output>): grpc.ClientUnaryCall;
+  ListDataLosses(argument: _weir_v1_ListDataLossesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DataLossList__Output>): grpc.ClientUnaryCall;
+  ListDataLosses(argument: _weir_v1_ListDataLossesRequest, callback: grpc.requestCallback<_weir_v1_DataLossList__Output>): grpc.ClientUnaryCall;
+  listDataLosses(argument: _weir_v1_ListDataLossesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DataLossList__Output>): grpc.ClientUnaryCall;
+  listDataLosses(argument: _weir_v1_ListDataLossesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DataLossList__Output>): grpc.ClientUnaryCall;
+  listDataLosses(argument: _weir_v1_ListDataLossesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DataLossList__Output>): grpc.ClientUnaryCall;
+  listDataLosses(argument: _weir_v1_ListDataLossesRequest, callback: grpc.requestCallback<_weir_v1_DataLossList__Output>): grpc.ClientUnaryCall;
+  
   ListHistory(argument: _weir_v1_ListHistoryRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListHistoryResponse__Output>): grpc.ClientUnaryCall;
   ListHistory(argument: _weir_v1_ListHistoryRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListHistoryResponse__Output>): grpc.ClientUnaryCall;
   ListHistory(argument: _weir_v1_ListHistoryRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListHistoryResponse__Output>): grpc.ClientUnaryCall;
@@ -389,6 +411,8 @@ export interface AdminClient extends grpc.Client {
 }
 
 export interface AdminHandlers extends grpc.UntypedServiceImplementation {
+  AcknowledgeDataLosses: grpc.handleUnaryCall<_weir_v1_AcknowledgeDataLossesRequest__Output, _weir_v1_AcknowledgeDataLossesResponse>;
+  
   AddController: grpc.handleUnaryCall<_weir_v1_AddControllerRequest__Output, _weir_v1_AddControllerResponse>;
   
   AddPartitions: grpc.handleUnaryCall<_weir_v1_AddPartitionsRequest__Output, _weir_v1_AddPartitionsResponse>;
@@ -437,6 +461,8 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   
   ListConfigResources: grpc.handleUnaryCall<_weir_v1_ListConfigResourcesRequest__Output, _weir_v1_ListConfigResourcesResponse>;
   
+  ListDataLosses: grpc.handleUnaryCall<_weir_v1_ListDataLossesRequest__Output, _weir_v1_DataLossList>;
+  
   ListHistory: grpc.handleUnaryCall<_weir_v1_ListHistoryRequest__Output, _weir_v1_ListHistoryResponse>;
   
   ListMoves: grpc.handleUnaryCall<_weir_v1_ListMovesRequest__Output, _weir_v1_ListMovesResponse>;
@@ -462,6 +488,7 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
 }
 
 export interface AdminDefinition extends grpc.ServiceDefinition {
+  AcknowledgeDataLosses: MethodDefinition<_weir_v1_AcknowledgeDataLossesRequest, _weir_v1_AcknowledgeDataLossesResponse, _weir_v1_AcknowledgeDataLossesRequest__Output, _weir_v1_AcknowledgeDataLossesResponse__Output>
   AddController: MethodDefinition<_weir_v1_AddControllerRequest, _weir_v1_AddControllerResponse, _weir_v1_AddControllerRequest__Output, _weir_v1_AddControllerResponse__Output>
   AddPartitions: MethodDefinition<_weir_v1_AddPartitionsRequest, _weir_v1_AddPartitionsResponse, _weir_v1_AddPartitionsRequest__Output, _weir_v1_AddPartitionsResponse__Output>
   AlterConfigs: MethodDefinition<_weir_v1_AlterConfigsRequest, _weir_v1_AlterConfigsResponse, _weir_v1_AlterConfigsRequest__Output, _weir_v1_AlterConfigsResponse__Output>
@@ -486,6 +513,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   ExplainAccess: MethodDefinition<_weir_v1_ExplainAccessRequest, _weir_v1_ExplainAccessResponse, _weir_v1_ExplainAccessRequest__Output, _weir_v1_ExplainAccessResponse__Output>
   FinalizeUpgrade: MethodDefinition<_weir_v1_FinalizeUpgradeRequest, _weir_v1_FinalizeUpgradeResponse, _weir_v1_FinalizeUpgradeRequest__Output, _weir_v1_FinalizeUpgradeResponse__Output>
   ListConfigResources: MethodDefinition<_weir_v1_ListConfigResourcesRequest, _weir_v1_ListConfigResourcesResponse, _weir_v1_ListConfigResourcesRequest__Output, _weir_v1_ListConfigResourcesResponse__Output>
+  ListDataLosses: MethodDefinition<_weir_v1_ListDataLossesRequest, _weir_v1_DataLossList, _weir_v1_ListDataLossesRequest__Output, _weir_v1_DataLossList__Output>
   ListHistory: MethodDefinition<_weir_v1_ListHistoryRequest, _weir_v1_ListHistoryResponse, _weir_v1_ListHistoryRequest__Output, _weir_v1_ListHistoryResponse__Output>
   ListMoves: MethodDefinition<_weir_v1_ListMovesRequest, _weir_v1_ListMovesResponse, _weir_v1_ListMovesRequest__Output, _weir_v1_ListMovesResponse__Output>
   ListPartitions: MethodDefinition<_weir_v1_ListPartitionsRequest, _weir_v1_ListPartitionsResponse, _weir_v1_ListPartitionsRequest__Output, _weir_v1_ListPartitionsResponse__Output>

@@ -1,5 +1,7 @@
 // Original file: proto/admin.proto
 
+import type { DataLossList as _weir_v1_DataLossList, DataLossList__Output as _weir_v1_DataLossList__Output } from '../../weir/v1/DataLossList.ts';
+import type { LogConflictList as _weir_v1_LogConflictList, LogConflictList__Output as _weir_v1_LogConflictList__Output } from '../../weir/v1/LogConflictList.ts';
 import type { StalledMoves as _weir_v1_StalledMoves, StalledMoves__Output as _weir_v1_StalledMoves__Output } from '../../weir/v1/StalledMoves.ts';
 
 export interface ClusterHealth {
@@ -10,11 +12,15 @@ export interface ClusterHealth {
   'underMinIsr'?: (number);
   'open'?: (boolean);
   'unavailableInternalTopics'?: (string)[];
+  'dataLosses'?: (_weir_v1_DataLossList | null);
+  'logConflicts'?: (_weir_v1_LogConflictList | null);
   'stalledMoves'?: (_weir_v1_StalledMoves)[];
   'imbalance'?: (string);
   'cleanupPaused'?: (boolean);
   '_cleanupPaused'?: "cleanupPaused";
   '_imbalance'?: "imbalance";
+  '_dataLosses'?: "dataLosses";
+  '_logConflicts'?: "logConflicts";
 }
 
 export interface ClusterHealth__Output {
@@ -25,9 +31,13 @@ export interface ClusterHealth__Output {
   'underMinIsr': (number);
   'open': (boolean);
   'unavailableInternalTopics': (string)[];
+  'dataLosses'?: (_weir_v1_DataLossList__Output | null);
+  'logConflicts'?: (_weir_v1_LogConflictList__Output | null);
   'stalledMoves': (_weir_v1_StalledMoves__Output)[];
   'imbalance'?: (string);
   'cleanupPaused'?: (boolean);
   '_cleanupPaused'?: "cleanupPaused";
   '_imbalance'?: "imbalance";
+  '_dataLosses'?: "dataLosses";
+  '_logConflicts'?: "logConflicts";
 }

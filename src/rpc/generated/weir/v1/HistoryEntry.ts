@@ -2,6 +2,7 @@
 
 import type { HistoryPartition as _weir_v1_HistoryPartition, HistoryPartition__Output as _weir_v1_HistoryPartition__Output } from '../../weir/v1/HistoryPartition.ts';
 import type { HistorySetting as _weir_v1_HistorySetting, HistorySetting__Output as _weir_v1_HistorySetting__Output } from '../../weir/v1/HistorySetting.ts';
+import type { DataLoss as _weir_v1_DataLoss, DataLoss__Output as _weir_v1_DataLoss__Output } from '../../weir/v1/DataLoss.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface HistoryEntry {
@@ -22,6 +23,7 @@ export interface HistoryEntry {
   'partitions'?: (_weir_v1_HistoryPartition)[];
   'partitionCount'?: (number);
   'settings'?: (_weir_v1_HistorySetting)[];
+  'losses'?: (_weir_v1_DataLoss)[];
   '_principal'?: "principal";
   '_host'?: "host";
   '_protocol'?: "protocol";
@@ -51,6 +53,7 @@ export interface HistoryEntry__Output {
   'partitions': (_weir_v1_HistoryPartition__Output)[];
   'partitionCount': (number);
   'settings': (_weir_v1_HistorySetting__Output)[];
+  'losses': (_weir_v1_DataLoss__Output)[];
   '_principal'?: "principal";
   '_host'?: "host";
   '_protocol'?: "protocol";

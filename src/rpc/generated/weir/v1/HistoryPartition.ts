@@ -7,6 +7,7 @@ export interface HistoryPartition {
   'before'?: (number)[];
   'after'?: (number)[];
   'unclean'?: (boolean);
+  'eligible'?: (number)[];
 }
 
 export interface HistoryPartition__Output {
@@ -15,4 +16,5 @@ export interface HistoryPartition__Output {
   'before': (number)[];
   'after': (number)[];
   'unclean': (boolean);
+  'eligible': (number)[];
 }

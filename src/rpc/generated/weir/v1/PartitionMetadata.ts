@@ -8,6 +8,7 @@ export interface PartitionMetadata {
   'partitionEpoch'?: (number);
   'replicas'?: (number)[];
   'isr'?: (number)[];
+  'eligible'?: (number)[];
 }
 
 export interface PartitionMetadata__Output {
@@ -17,4 +18,5 @@ export interface PartitionMetadata__Output {
   'partitionEpoch': (number);
   'replicas': (number)[];
   'isr': (number)[];
+  'eligible': (number)[];
 }

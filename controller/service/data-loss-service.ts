@@ -1,0 +1,54 @@
+// The Admin RPCs that list and acknowledge losses of committed records.
+
+import type { Access } from '../../src/access/authorizer.ts'
+import { WeirError, weirError } from '../../src/base/error-code.ts'
+import { dataLosses, isSelected, type LossFilter } from '../../src/metadata/data-loss.ts'
+import type { Handler } from '../../src/ports.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import type { ActiveController } from '../active-controller.ts'
+import type { Forwarder } from './forwarder.ts'
+import { requestedBy } from './request-origin.ts'
+
+const LISTED_MAX = 10_000
+
+export interface DataLossServiceDependencies {
+  readonly access: Access
+  readonly controller: ActiveController
+  readonly forwarder: Forwarder
+}
+
+export function dataLossService({ access, controller, forwarder }: DataLossServiceDependencies): readonly Handler[] {
+  return [
+    forwarder.active(methods.admin.listDataLosses, async (request, { principal }) => {
+      const { topic, includeAcknowledged } = request
+      const denial = topic === undefined ? undefined : access.authorize(principal, 'describeTopic', topic)
+      if (denial !== undefined) throw new WeirError(denial)
+      checkFilter(request)
+      const losses = dataLosses(await controller.read()).filter(
+        (loss) =>
+          (includeAcknowledged || !loss.acknowledged) &&
+          isSelected(loss, request) &&
+          access.isAuthorized(principal, 'describeTopic', loss.topic)
+      )
+      return { losses: losses.slice(0, LISTED_MAX), total: losses.length }
+    }),
+    forwarder.idempotent(methods.admin.acknowledgeDataLosses, async (request, caller) => {
+      const { all, topic, partition, leaderEpoch, requestId } = request
+      if (all === (topic !== undefined))
+        throw weirError('INVALID_REQUEST', 'select either all losses or those of one topic')
+      checkFilter(request)
+      return controller.submit(
+        { kind: 'acknowledgeDataLosses', topic, partition, leaderEpoch },
+        requestId,
+        requestedBy(caller)
+      )
+    })
+  ]
+}
+
+function checkFilter({ topic, partition, leaderEpoch }: LossFilter): void {
+  if (partition !== undefined && topic === undefined)
+    throw weirError('INVALID_REQUEST', 'a partition filter needs a topic')
+  if (leaderEpoch !== undefined && partition === undefined)
+    throw weirError('INVALID_REQUEST', 'a leader epoch filter needs a partition')
+}

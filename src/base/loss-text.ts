@@ -1,0 +1,37 @@
+// Describes lost and conflicting records, in the same words for health, the history, explanations and commands.
+
+import type { TopicPartition } from './topic-partition.ts'
+
+/** `toOffset` is exclusive. An offset is -1 if it is unknown. */
+interface LostRange {
+  readonly fromOffset: number
+  readonly toOffset: number
+}
+
+/** Returns, for example, `offsets 10 to 19`. Both ends of the result are inclusive. */
+export function offsetsText({ fromOffset, toOffset }: LostRange): string {
+  if (toOffset < 0) return fromOffset < 0 ? 'unknown offsets' : `offset ${fromOffset} and later`
+  if (fromOffset < 0) return `offsets up to ${toOffset - 1}`
+  return toOffset - fromOffset === 1 ? `offset ${fromOffset}` : `offsets ${fromOffset} to ${toOffset - 1}`
+}
+
+export function lossText(
+  loss: TopicPartition & LostRange & { readonly cause: string; readonly leaderEpoch: number }
+): string {
+  const { topic, partition, toOffset, cause, leaderEpoch } = loss
+  if (partition < 0) return 'committed records of further deleted topics were lost'
+  return (
+    `committed records at ${offsetsText(loss)} of ${topic}:${partition} ${toOffset < 0 ? 'may have been' : 'were'} lost ` +
+    `${cause === 'disk-fault' ? 'to a disk fault' : 'in an unclean election'} (leader epoch ${leaderEpoch})`
+  )
+}
+
+export function conflictText(
+  conflict: TopicPartition & LostRange & { readonly brokerId: number; readonly leader: number }
+): string {
+  const { topic, partition, brokerId, leader } = conflict
+  return (
+    `broker ${brokerId} has committed records at ${offsetsText(conflict)} of ${topic}:${partition} that the leader, ` +
+    `broker ${leader}, lacks`
+  )
+}

@@ -1,0 +1,82 @@
+// The public types of the SDK for lost and conflicting records.
+
+import type { TopicPartition } from '../../base/topic-partition.ts'
+
+/**
+ * Committed records that a partition has lost, or may have lost if an offset is unknown. The topic may have been deleted
+ * since. The name `*` stands for the deleted topics that are not listed individually.
+ */
+export interface DataLoss extends TopicPartition {
+  readonly topicId: string
+  /** The epoch of the election that caused the loss. It identifies the loss within the partition. */
+  readonly leaderEpoch: number
+  /** The first lost offset, or -1 if it is unknown. */
+  readonly fromOffset: number
+  /** The offset after the last lost one, or -1 if it is unknown. */
+  readonly toOffset: number
+  /** The broker whose log showed these offsets. */
+  readonly brokerId: number
+  /** `unclean-election` or `disk-fault`. */
+  readonly cause: string
+  readonly acknowledged: boolean
+}
+
+export interface DataLossList {
+  /** At most 10,000 losses, ordered by topic, partition and leader epoch. */
+  readonly losses: readonly DataLoss[]
+  /** The number of losses, including those that are not listed. */
+  readonly total: number
+}
+
+export interface DataLossQuery {
+  readonly topic?: string | undefined
+  /** Requires `topic`. */
+  readonly partition?: number | undefined
+  /** Default: false. */
+  readonly includeAcknowledged?: boolean | undefined
+}
+
+/** Selects all losses, or those of a topic, a partition or one election. A `DataLoss` selects itself. */
+export type DataLossSelection =
+  | { readonly all: true }
+  | { readonly topic: string; readonly partition?: number | undefined; readonly leaderEpoch?: number | undefined }
+
+/**
+ * Committed records that a follower has and its leader lacks. The follower keeps them, and does not replicate until an
+ * unclean election chooses one of the two logs.
+ */
+export interface LogConflict extends TopicPartition {
+  /** The follower. */
+  readonly brokerId: number
+  readonly leader: number
+  /** The first offset of these records. */
+  readonly fromOffset: number
+  /** The offset after the last of these records. */
+  readonly toOffset: number
+}
+
+export interface LogConflictList {
+  readonly conflicts: readonly LogConflict[]
+  /** The number of conflicts, including those that are not listed. */
+  readonly total: number
+}
+
+/** A log that a replica of a leaderless partition has reported to the controller. */
+export interface ComparedLog {
+  readonly brokerId: number
+  /**
+   * `open` (the log has not been closed since it was in sync), `intact`, `uncertain` (it may lack flushed records) or
+   * `incomplete` (it does lack them).
+   */
+  readonly condition: string
+}
+
+export interface DataLossAdmin {
+  /**
+   * Lists the unacknowledged losses of committed records in the topics that the caller may describe. Rejects with
+   * UNSUPPORTED_VERSION if the request reaches a node of release 0.3 or earlier.
+   */
+  listDataLosses(query?: DataLossQuery): Promise<DataLossList>
+  /** Acknowledges losses, so that they no longer make the cluster unhealthy. Resolves with their number. */
+  acknowledgeDataLosses(selection: DataLossSelection): Promise<{ readonly acknowledged: number }>
+}

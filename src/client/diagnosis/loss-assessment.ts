@@ -1,0 +1,44 @@
+// Tells which committed records a topic has lost, and which ones its replicas disagree about. This module performs no I/O.
+
+import { conflictText, lossText } from '../../base/loss-text.ts'
+import type { DataLoss, Finding, LogConflict } from '../types.ts'
+import { groupBy } from './findings.ts'
+import type { TopicObservation } from './topic-observer.ts'
+import { command, sentence } from './wording.ts'
+
+export function assessLosses({ losses, partition, unhealthy }: TopicObservation): Finding[] {
+  const conflicts = [...unhealthy.values()]
+    .filter((listing) => partition === undefined || listing.partition === partition)
+    .flatMap((listing) => listing.conflicts ?? [])
+  return [...conflicts.map(conflictFinding), ...groupBy(losses, (loss) => String(loss.partition)).map(lossFinding)]
+}
+
+function lossFinding(losses: readonly DataLoss[]): Finding {
+  const { topic, partition } = losses[0]!
+  return {
+    code: 'data-loss',
+    severity: 'error',
+    topic,
+    partitions: [partition],
+    message: `${losses.map((loss) => sentence(lossText(loss))).join(' ')} New records may reuse these offsets.`,
+    nextStep:
+      'A broker that had the records keeps them for a limited time: see `weir log quarantine DATA_DIR` and ' +
+      `\`weir log export\`. Then run ${command('loss acknowledge', `${topic}:${partition}`)}.`
+  }
+}
+
+function conflictFinding(conflict: LogConflict): Finding {
+  const { topic, partition, brokerId, leader, fromOffset } = conflict
+  const elect = (id: number) => command('partition elect', `${topic}:${partition}`, `--unclean --broker ${id}`)
+  return {
+    code: 'log-conflict',
+    severity: 'error',
+    topic,
+    partitions: [partition],
+    broker: brokerId,
+    message: `${sentence(conflictText(conflict))} It keeps them, and does not replicate until you choose a log.`,
+    nextStep:
+      `${elect(brokerId)} restores these records, and discards what the leader has from offset ${fromOffset} on. ` +
+      `${elect(leader)} keeps the leader's log, and discards these records. Discarded records are quarantined.`
+  }
+}

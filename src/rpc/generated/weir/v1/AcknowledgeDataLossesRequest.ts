@@ -1,0 +1,24 @@
+// Original file: proto/admin.proto
+
+
+export interface AcknowledgeDataLossesRequest {
+  'all'?: (boolean);
+  'topic'?: (string);
+  'partition'?: (number);
+  'leaderEpoch'?: (number);
+  'requestId'?: (string);
+  '_topic'?: "topic";
+  '_partition'?: "partition";
+  '_leaderEpoch'?: "leaderEpoch";
+}
+
+export interface AcknowledgeDataLossesRequest__Output {
+  'all': (boolean);
+  'topic'?: (string);
+  'partition'?: (number);
+  'leaderEpoch'?: (number);
+  'requestId': (string);
+  '_topic'?: "topic";
+  '_partition'?: "partition";
+  '_leaderEpoch'?: "leaderEpoch";
+}

@@ -1,0 +1,12 @@
+// Original file: proto/admin.proto
+
+
+export interface ComparedLog {
+  'brokerId'?: (number);
+  'condition'?: (string);
+}
+
+export interface ComparedLog__Output {
+  'brokerId': (number);
+  'condition': (string);
+}

@@ -1,0 +1,27 @@
+// Original file: proto/admin.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface DataLoss {
+  'topic'?: (string);
+  'topicId'?: (string);
+  'partition'?: (number);
+  'leaderEpoch'?: (number);
+  'fromOffset'?: (number | string | Long);
+  'toOffset'?: (number | string | Long);
+  'brokerId'?: (number);
+  'cause'?: (string);
+  'acknowledged'?: (boolean);
+}
+
+export interface DataLoss__Output {
+  'topic': (string);
+  'topicId': (string);
+  'partition': (number);
+  'leaderEpoch': (number);
+  'fromOffset': (number);
+  'toOffset': (number);
+  'brokerId': (number);
+  'cause': (string);
+  'acknowledged': (boolean);
+}

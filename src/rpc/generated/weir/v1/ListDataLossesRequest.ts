@@ -1,0 +1,18 @@
+// Original file: proto/admin.proto
+
+
+export interface ListDataLossesRequest {
+  'topic'?: (string);
+  'partition'?: (number);
+  'includeAcknowledged'?: (boolean);
+  '_topic'?: "topic";
+  '_partition'?: "partition";
+}
+
+export interface ListDataLossesRequest__Output {
+  'topic'?: (string);
+  'partition'?: (number);
+  'includeAcknowledged': (boolean);
+  '_topic'?: "topic";
+  '_partition'?: "partition";
+}
