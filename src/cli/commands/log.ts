@@ -1,4 +1,4 @@
-// `weir log`: dumps, verifies and lists the files of a data directory without connecting to a cluster.
+// `weir log`: dumps, verifies, lists and exports the files of a data directory without connecting to a cluster.
 
 import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -8,6 +8,7 @@ import type { Command } from 'commander'
 import { printable } from '../../base/printable.ts'
 import type { DumpEntry } from '../log/log-dump.ts'
 import type { JournalView } from '../log/log-journal.ts'
+import type { QuarantineEntry } from '../log/log-quarantine.ts'
 import type { PartitionVerdict } from '../log/log-verify.ts'
 import { fileError, UsageError } from '../parse.ts'
 import { bytesText } from '../output/progress-bar.ts'
@@ -15,6 +16,7 @@ import { EXIT, type ExitCode, type CommandRun, type CommandLine } from '../comma
 import { table } from '../output/table.ts'
 
 const CHUNK_ENTRIES = 500
+const CHUNK_CHARS = 64 * 1024
 
 export function addLog(program: Command, cli: CommandLine): void {
   const log = program.command('log').description('inspect and verify data files offline')
@@ -34,6 +36,17 @@ export function addLog(program: Command, cli: CommandLine): void {
     .argument('<dir>', 'the data directory of a stopped broker')
     .description('list the replicas of a broker as JSON, for `weir quorum recover --inventory`')
     .action(cli.action(inventory))
+  log
+    .command('quarantine')
+    .argument('<dir>', 'a broker data directory, or the directory passed to `weir up --data`')
+    .description('list the log data that recovery, repairs and unclean elections have removed')
+    .action(cli.action(quarantine))
+  log
+    .command('export')
+    .argument('<dir>', 'a quarantine entry or a partition directory')
+    .description('print the readable records as JSON lines for `weir produce --jsonl`, except aborted ones')
+    .option('--unresolved', 'also print the records of transactions whose outcome is unknown')
+    .action(cli.action(exportLog))
 }
 
 /** Returns a function that reads the journal of a data directory. Consecutive calls for one directory share a read. */
@@ -121,6 +134,51 @@ async function inventory(run: CommandRun, dir: string): Promise<void> {
     throw fileError(dir, error)
   }
   await run.io.out(`${JSON.stringify(found)}\n`)
+}
+
+async function quarantine(run: CommandRun, dir: string): Promise<void> {
+  const { quarantineEntries } = await import('../log/log-quarantine.ts')
+  let entries: readonly QuarantineEntry[]
+  try {
+    entries = quarantineEntries(dir)
+  } catch (error) {
+    throw fileError(dir, error)
+  }
+  await run.print({ entries }, () => (entries.length === 0 ? `no quarantined data in ${dir}\n` : entriesText(entries)))
+}
+
+function entriesText(entries: readonly QuarantineEntry[]): string {
+  return table(
+    ['entry', 'created', 'offsets', 'size', 'reason'],
+    entries.map(({ bytes, createdMs, fromOffset, path, reason, toOffset }) => [
+      path,
+      new Date(createdMs).toISOString(),
+      `${fromOffset ?? '?'} to ${toOffset === undefined ? '?' : toOffset - 1}`,
+      bytesText(bytes),
+      reason
+    ])
+  )
+}
+
+async function exportLog(run: CommandRun, dir: string, options: { readonly unresolved?: boolean }): Promise<void> {
+  const { exportRecords } = await import('../log/log-export.ts')
+  const note = (text: string) => {
+    run.note(text)
+  }
+  let chunk = ''
+  try {
+    const journal = await journalReader()(resolve(dir, '..'))
+    if (journal.problem !== undefined) note(`warning: ${journal.problem}`)
+    for (const line of exportRecords(dir, { journal, note, unresolved: options.unresolved === true })) {
+      chunk += `${line}\n`
+      if (chunk.length < CHUNK_CHARS) continue
+      await run.io.out(chunk)
+      chunk = ''
+    }
+  } catch (error) {
+    throw fileError(dir, error)
+  }
+  await run.io.out(chunk)
 }
 
 function verdictText(partitions: readonly PartitionVerdict[], verdict: string): string {

@@ -4,14 +4,15 @@ import { closeSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs'
 import { basename } from 'node:path'
 
 import type { Result } from '../../base/error-code.ts'
-import { BATCH_HEADER_BYTES, batchBytes, checkBatch } from '../../records/batch.ts'
+import { BATCH_HEADER_BYTES, BATCH_MAGIC, batchBytes, checkBatch, magic } from '../../records/batch.ts'
 import { isPreallocation, PREALLOCATION_BYTES_MAX } from '../../records/preallocation.ts'
-import { frameFault, type FrameFault } from '../../storage/batch-format.ts'
+import { frameFault, headerFault, type FrameFault } from '../../storage/batch-format.ts'
 import { decodeEpochs, decodeOffsets, type EpochStart, type CheckpointEntry } from '../../storage/checkpoint-format.ts'
 import { OFFSET_ENTRY_BYTES, readOffsetEntry, readTimeEntry, TIME_ENTRY_BYTES } from '../../storage/index-format.ts'
 import { decodeProducers, type ProducerEntry } from '../../storage/producer-snapshot.ts'
 
 const CHUNK_BYTES = 1024 * 1024
+const BLOCK_BYTES = 4096
 
 export type FileKind = 'log' | 'index' | 'timeindex' | 'producers' | 'metadata' | 'offsets' | 'epochs' | 'properties'
 
@@ -77,20 +78,14 @@ export function* batchesOfFile(
 ): Generator<ScannedBatch, TrailingBytes | undefined, undefined> {
   const file = openSync(path, 'r')
   try {
-    const fileBytes = patches.reduce(
-      (end, { bytes, position }) => Math.max(end, position + bytes.length),
-      fstatSync(file).size
-    )
     const window = new FileWindow(file, patches)
+    const { fileBytes } = window
     for (let position = 0; position < fileBytes; ) {
       const left = fileBytes - position
       const at = window.find(position, Math.min(BATCH_HEADER_BYTES, left))
       const fault = frameFault(window.bytes, at, left)
       if (fault !== undefined) {
-        const size = Math.min(left, PREALLOCATION_BYTES_MAX + 1)
-        const start = window.find(position, size)
-        const rest = window.bytes.subarray(start, start + size)
-        return isPreallocation(rest, fileBytes) ? undefined : { position, size: left, ...fault }
+        return window.isPreallocatedFrom(position) ? undefined : { position, size: left, ...fault }
       }
       const size = batchBytes(window.bytes, at)
       const start = window.find(position, size)
@@ -103,17 +98,81 @@ export function* batchesOfFile(
   }
 }
 
+/**
+ * Like `batchesOfFile`, but yields only valid batches, and the corrupt or unreadable byte ranges between them. It
+ * searches for the next batch byte by byte, because a corrupt length cannot be followed.
+ */
+export function* salvageBatches(
+  path: string,
+  patches: readonly SegmentPatch[]
+): Generator<ScannedBatch | Pick<TrailingBytes, 'position' | 'size'>, void, undefined> {
+  const file = openSync(path, 'r')
+  try {
+    const window = new FileWindow(file, patches, readAroundErrors)
+    const { fileBytes } = window
+    let end = 0
+    for (let position = 0; position + BATCH_HEADER_BYTES <= fileBytes; position = Math.max(position + 1, end)) {
+      const header = window.find(position, BATCH_HEADER_BYTES)
+      if (magic(window.bytes, header) !== BATCH_MAGIC) continue
+      if (headerFault(window.bytes, header, fileBytes - position) !== undefined) continue
+      const size = batchBytes(window.bytes, header)
+      const at = window.find(position, size)
+      if (checkBatch(window.bytes, at, at + size) !== undefined) continue
+      if (position > end) yield { position: end, size: position - end }
+      yield { position, bytes: window.bytes, at, size, problem: undefined }
+      end = position + size
+    }
+    if (end < fileBytes && !window.isPreallocatedFrom(end)) yield { position: end, size: fileBytes - end }
+  } finally {
+    closeSync(file)
+  }
+}
+
+function readAt(file: number, into: Uint8Array, position: number): number {
+  return readSync(file, into, 0, into.length, position)
+}
+
+/** Fills an unreadable block with bytes that are neither a batch nor preallocated space. */
+function readAroundErrors(file: number, into: Uint8Array, position: number): number {
+  let at = 0
+  while (at < into.length) {
+    try {
+      const length = readAt(file, into.subarray(at), position + at)
+      if (length === 0) break
+      at += length
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EIO') throw error
+      at += into.subarray(at, at + BLOCK_BYTES - ((position + at) % BLOCK_BYTES)).fill(0xff).length
+    }
+  }
+  return at
+}
+
 /** A buffered window over a file that is read sequentially. */
 class FileWindow {
   readonly #file: number
   readonly #patches: readonly SegmentPatch[]
+  readonly #read: typeof readAt
+  /** The size of the file with the patches applied. */
+  readonly fileBytes: number
   bytes = new Uint8Array(CHUNK_BYTES)
   #from = 0
   #length = 0
 
-  constructor(file: number, patches: readonly SegmentPatch[]) {
+  constructor(file: number, patches: readonly SegmentPatch[], read = readAt) {
+    this.#read = read
     this.#patches = patches
     this.#file = file
+    this.fileBytes = patches.reduce(
+      (end, { bytes, position }) => Math.max(end, position + bytes.length),
+      fstatSync(file).size
+    )
+  }
+
+  isPreallocatedFrom(position: number): boolean {
+    const size = Math.min(this.fileBytes - position, PREALLOCATION_BYTES_MAX + 1)
+    const start = this.find(position, size)
+    return isPreallocation(this.bytes.subarray(start, start + size), this.fileBytes)
   }
 
   /** Buffers `size` bytes at file `position` and returns their index in `bytes`. The range must exist in the file. */
@@ -121,7 +180,7 @@ class FileWindow {
     if (position < this.#from || position + size > this.#from + this.#length) {
       if (size > this.bytes.length) this.bytes = new Uint8Array(size)
       this.#from = position
-      this.#length = readSync(this.#file, this.bytes, 0, this.bytes.length, position)
+      this.#length = this.#read(this.#file, this.bytes, position)
       if (this.#patches.length > 0) this.#applyPatches()
     }
     return position - this.#from

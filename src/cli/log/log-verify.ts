@@ -19,6 +19,7 @@ import {
   SNAPSHOT_SUFFIX,
   unfinishedReplacements
 } from '../../storage/file-names.ts'
+import { parseEntryName } from '../../storage/quarantine-format.ts'
 import {
   batchesOfFile,
   readEpochs,
@@ -49,14 +50,15 @@ export interface PartitionVerdict {
   readonly warnings: readonly string[]
 }
 
-/** Returns the sorted directories at or below `dir` that contain segments, except those marked for deletion. */
+/** Returns the sorted directories at or below `dir` that contain segments, except deleted and quarantined ones. */
 export function partitionDirs(dir: string): readonly string[] {
   const found: string[] = []
   const walk = (at: string) => {
     const entries = readdirSync(at, { withFileTypes: true })
     if (entries.some((entry) => entry.isFile() && isLog(entry.name))) found.push(at)
     for (const entry of entries) {
-      if (entry.isDirectory() && parsePartitionDir(entry.name)?.suffix !== 'delete') walk(join(at, entry.name))
+      if (!entry.isDirectory() || parseEntryName(entry.name) !== undefined) continue
+      if (parsePartitionDir(entry.name)?.suffix !== 'delete') walk(join(at, entry.name))
     }
   }
   walk(dir)

@@ -1,0 +1,45 @@
+// Implements `weir log quarantine`, which lists the entries of a broker's quarantine.
+
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { basename, join, resolve } from 'node:path'
+
+import {
+  decodeManifest,
+  MANIFEST_FILE,
+  parseEntryName,
+  QUARANTINE_DIR,
+  type Manifest,
+  type QuarantineKind
+} from '../../storage/quarantine-format.ts'
+
+export interface QuarantineEntry extends Manifest {
+  readonly path: string
+  readonly kind: QuarantineKind
+  readonly createdMs: number
+  readonly bytes: number
+}
+
+const NO_MANIFEST: Manifest = { reason: 'unknown: the manifest is missing or corrupt' }
+
+/** Returns the entries at or below `dir`, oldest first. Errors from node:fs are propagated. */
+export function quarantineEntries(dir: string): readonly QuarantineEntry[] {
+  const name = parseEntryName(basename(resolve(dir)))
+  const children = readdirSync(dir, { withFileTypes: true })
+  if (name === undefined) {
+    const dirs = children.filter((child) => child.isDirectory() && child.name !== 'lost+found')
+    return (dirs.some((child) => child.name === QUARANTINE_DIR) ? [QUARANTINE_DIR] : dirs.map((child) => child.name))
+      .flatMap((child) => quarantineEntries(join(dir, child)))
+      .sort((a, b) => a.createdMs - b.createdMs)
+  }
+  const { topic, partition, fromOffset, toOffset, reason } = readManifest(dir) ?? NO_MANIFEST
+  const bytes = children
+    .filter((child) => child.name !== MANIFEST_FILE)
+    .reduce((sum, child) => sum + statSync(join(dir, child.name)).size, 0)
+  const { createdMs, kind } = name
+  return [{ path: dir, kind, createdMs, topic, partition, fromOffset, toOffset, bytes, reason }]
+}
+
+export function readManifest(dir: string): Manifest | undefined {
+  const path = join(dir, MANIFEST_FILE)
+  return existsSync(path) ? decodeManifest(readFileSync(path, 'utf8')) : undefined
+}
