@@ -15,7 +15,6 @@ import type { LoadReporter } from './cluster/load-reporter.ts'
 import { LogEndReports } from './cluster/log-end-reports.ts'
 import type { MetadataLoader } from './cluster/metadata-loader.ts'
 import { SegmentCleaner, type SegmentCleaning } from './log/compaction/segment-cleaner.ts'
-import { createOwnershipCheck } from './log/directory/identity.ts'
 import type { LogManager } from './log/log-manager.ts'
 import type { RecompressBatch } from './replica/batch-recompression.ts'
 import type { ReplicaManager } from './replica/replica-manager.ts'
@@ -147,8 +146,7 @@ async function createComponents(
   const config = live.values
   const { clock, disk, logger, metrics, onInternalError, timers } = ports
   const logs = await openLogs(live, ports, options.cleaning ?? new SegmentCleaner(ports))
-  const lostFile = await createOwnershipCheck(disk, config['data.dir'])
-  const votersFile = await VotersFile.open(ports, config['data.dir'])
+  const votersFile = await VotersFile.open(ports, config['data.dir'], logs)
   const membership = createMembership(live, ports, options.controllers ?? (() => config.controllers), votersFile)
   const { brokerCalls, brokerEpoch, brokerId, link, metadata } = membership
   followFeatureLevel(metadata, logs, metrics)
@@ -168,7 +166,7 @@ async function createComponents(
     timers,
     logger,
     metrics,
-    lostFile,
+    lostFile: () => logs.findLostFile(),
     onLost: (path) => {
       void exitAfterDirectoryLoss(path, ports, membership, replicas)
     }
@@ -315,7 +313,7 @@ async function exitAfterDirectoryLoss(
   const deadlineMs = clock.monotonicMs() + LOST_DIRECTORY_GRACE_MS
   while (lifecycle.state === 'active' && clock.monotonicMs() < deadlineMs) await sleep(timers, POLL_MS)
   die(
-    `${path} was removed or replaced while the broker was running. Restart the broker with an empty data.dir to ` +
-      'restore its replicas from the other brokers'
+    `${path} was removed or replaced while the broker was running. Restart the broker, which then restores any ` +
+      'missing replicas from the other brokers'
   )
 }

@@ -1,6 +1,7 @@
 // Makes it atomic to empty a log. Segments are deleted one at a time, and a part of a compacted log is not a valid log:
 // it lacks the records that the deleted part had superseded. A marker file therefore exists while the log is being
-// cleared, and recovery finishes the job if it finds one.
+// cleared, and recovery finishes the job if it finds one. From feature level 3 on, recovery believes the replica state
+// instead, because a faulty disk can lose a marker or bring it back.
 
 import type { Disk } from '../../src/ports.ts'
 import { EPOCH_FILE } from '../../src/storage/checkpoint-format.ts'
@@ -32,19 +33,18 @@ export async function endClear({ disk, dir }: LogLocation, start: number): Promi
   await disk.syncDir(dir)
 }
 
-/**
- * Empties the log if `names`, the files in its directory, include a marker. Resolves with the start offset of the empty
- * log, or with undefined if there is no marker.
- */
-export async function finishClear(location: LogLocation, names: readonly string[]): Promise<number | undefined> {
+/** Returns the offset of the marker among `names`, or -1 if there is none. */
+export function findClearMarker(names: readonly string[]): number {
+  return names.map(parseClearMarkerName).find((offset) => offset !== undefined) ?? -1
+}
+
+/** Empties the log, whose directory has the files `names`, and restarts it at `start`. */
+export async function finishClear(location: LogLocation, names: readonly string[], start: number): Promise<void> {
   const { disk, dir } = location
-  const start = names.map(parseClearMarkerName).find((offset) => offset !== undefined)
-  if (start === undefined) return undefined
   for (const name of names) {
     if (name === EPOCH_FILE || parseOffsetFileName(name) !== undefined) await disk.remove(`${dir}/${name}`)
   }
   await disk.createNow(`${dir}/${offsetFileName(start, LOG_SUFFIX)}`).close()
   await disk.syncDir(dir)
   await endClear(location, start)
-  return start
 }

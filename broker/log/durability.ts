@@ -20,10 +20,11 @@ export interface DurabilityDependencies {
   readonly disk: Disk
   readonly logger: Logger
   readonly journal: Pick<Journal, 'isActive' | 'release'>
-  /** Resolves once the recovery point on disk is no greater than the log's current flushed offset. */
+  /** Resolves once the stored recovery point and high watermark do not exceed the log's current ones. */
   lowerRecoveryPoint(): Promise<void>
   /** Resolves once the checkpoint on disk holds the current log start offset or a later one. */
   saveLogStart(): Promise<void>
+  saveReplicaState(): Promise<void>
 }
 
 /** The log whose durability is tracked. */
@@ -219,6 +220,20 @@ export class Durability {
       await saveSnapshot(this.#deps, this.#producers, start, snapshot)
     })
     return isSaved ? undefined : snapshot
+  }
+
+  /**
+   * Saves the log start offset in the replica state, and resolves with true if the segments before `start` may be
+   * removed. They also may on a full disk, which nothing else would relieve.
+   */
+  async saveStartBeforeRetirement(start: number): Promise<boolean> {
+    try {
+      if (this.#savedLogStart < start) await this.#deps.saveReplicaState()
+      return true
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      return error.code === 'ENOSPC' || error.code === 'EDQUOT'
+    }
   }
 
   /** Writes the producer snapshot at `start`, the base offset of the first segment, unless the disk is full. */

@@ -2,7 +2,7 @@
 
 import { encodeAborted } from '../../src/storage/aborted-index.ts'
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
-import type { LogOffsets } from './directory/checkpoints.ts'
+import type { LogDamage, LogOffsets, ReplicaRecord } from '../../src/storage/replica-state.ts'
 import type { LogCore } from './log-core.ts'
 
 /**
@@ -11,11 +11,12 @@ import type { LogCore } from './log-core.ts'
  */
 const SNAPSHOT_BYTES = 16 * 1024 * 1024
 
-export type CheckpointOffsets = Pick<LogOffsets, 'recoveryPoint' | 'highWatermark' | 'cleanedOffset'>
+export type CheckpointOffsets = Pick<LogOffsets, 'recoveryPoint' | 'highWatermark' | 'cleanedOffset' | 'layout'>
 
 export class LogCheckpoint {
   readonly #core: LogCore
   #frozen: CheckpointOffsets | undefined
+  #clearOffset = -1
 
   constructor(core: LogCore) {
     this.#core = core
@@ -43,6 +44,39 @@ export class LogCheckpoint {
 
   unfreeze(): void {
     this.#frozen = undefined
+  }
+
+  /** See `ReplicaRecord.clearOffset`. */
+  get clearOffset(): number {
+    return this.#clearOffset
+  }
+
+  /** Sets `clearOffset`, and resolves once the replica state holds it. Rejects with DiskError. */
+  async saveClearOffset(offset: number): Promise<void> {
+    if (offset === this.#clearOffset) return
+    this.#clearOffset = offset
+    this.#core.deps.onChange()
+    await this.#core.deps.saveReplicaState()
+  }
+
+  /** Returns the record to store for this log. */
+  toRecord(topicId: string, damage: LogDamage | undefined, logStartOffset = this.#core.logStartOffset): ReplicaRecord {
+    const { compaction, producers } = this.#core
+    const { clearOffset, offsets } = this
+    const checksums = producers.checksums(logStartOffset, offsets.recoveryPoint)
+    return { topicId, damage, logStartOffset, clearOffset, ...offsets, ...compaction.purgeCheckpoint, ...checksums }
+  }
+
+  /** Returns the record from which to recover this log after it has gone offline. */
+  toRecoveryRecord(topicId: string, damage: LogDamage | undefined): ReplicaRecord {
+    const { logStartOffset, segments } = this.#core
+    // On a full disk, retention deletes segments without a checkpoint.
+    const start = Math.max(this.savedLogStart, segments.all[0]!.baseOffset)
+    const record = this.toRecord(topicId, damage, start)
+    // Deleted records reappear after a crash unless the new log start offset was checkpointed. On a follower, those
+    // records may differ from the leader's, so the high watermark must not mark them as committed.
+    const highWatermark = start < logStartOffset ? start : record.highWatermark
+    return { ...record, highWatermark, cleanedOffset: Math.min(record.cleanedOffset, highWatermark) }
   }
 
   /** True if `prepare` has work to do. */

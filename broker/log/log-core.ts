@@ -28,6 +28,8 @@ export interface PartitionLogDependencies
   readonly flusher: Pick<JournalFlusher, 'request'>
   readonly quarantine: LoadDependencies['quarantine']
   readonly tailBudget: TailBudget
+  /** Called when `LogIntegrity.reset` has made the stored damage obsolete. */
+  readonly onIntegrityReset: () => void
   readonly space: Pick<FreeSpace, 'isFull' | 'admitAppend' | 'recordWrite' | 'lowSpaceFault' | 'reservedBytes'>
 }
 

@@ -68,7 +68,10 @@ export class LogMaintenance {
         else this.#firstExpiryMs = Math.min(this.#firstExpiryMs, expiryMs)
       }
     }
-    await forEachYielding(this.#ports.timers, [...this.#retentionDue], 1, async (hosted) => {
+    const due = [...this.#retentionDue]
+    // A log saves its start offset before it deletes segments. This way, one checkpoint serves all logs.
+    await forEachYielding(this.#ports.timers, due, 1, ({ log }) => log.retention.advanceStart())
+    await forEachYielding(this.#ports.timers, due, 1, async (hosted) => {
       this.#retentionDue.delete(hosted)
       await hosted.log.retention.apply()
       const { expiryMs } = hosted.log.retention

@@ -1,49 +1,48 @@
-// Manages all partition logs in a broker's data directory. It opens, creates and deletes logs, writes the checkpoints,
-// and runs retention, compaction and scrubbing. It also owns the directory's lock, identity and clean-shutdown file.
+// Manages all partition logs in a broker's data directory. It opens, deletes and closes them, and schedules their
+// checkpoints, retention, compaction and scrubbing.
 
 import { assert } from '../../src/base/assert.ts'
-import { forEachYielding, noop, SerialQueue } from '../../src/base/async.ts'
+import { forEachYielding, noop } from '../../src/base/async.ts'
 import {
   DiskError,
   type Clock,
   type Disk,
   type DiskSpace,
-  type DiskLock,
   type Logger,
   type Metrics,
   type Random,
   type Timers
 } from '../../src/ports.ts'
 import { parsePartitionDir, partitionDirName } from '../../src/storage/file-names.ts'
-import { rejectKafkaDirectory } from '../../src/storage/kafka-directory.ts'
-import type { LogSummary } from '../../src/storage/log-summaries.ts'
-import { Checkpoints } from './directory/checkpoints.ts'
+import { openDataDirectory, type DataDirectory } from './directory/data-directory.ts'
+import { isLogDir, type PartitionDirs } from './directory/partition-dirs.ts'
 import { maxOpenSegmentFiles } from './directory/file-budget.ts'
 import { FilePool } from './segment/file-pool.ts'
 import { Flusher } from './flusher.ts'
-import { FreeSpace } from './directory/free-space.ts'
 import { LOG_CONCURRENCY, type HostedLog } from './hosted-log.ts'
-import { claimDirectory, lockDirectory, readCleanShutdown, writeCleanShutdown } from './directory/identity.ts'
+import { writeCleanShutdown } from './directory/identity.ts'
 import { JournalFlusher } from './journal/journal-flusher.ts'
 import { Journal } from './journal/journal.ts'
 import { LogCleaner } from './compaction/log-cleaner.ts'
+import { LogCheckpointer } from './log-checkpointer.ts'
+import { LogLoader } from './log-loader.ts'
 import type { LogConfig } from './log-config.ts'
 import { LogScrubber, type ScrubSettings } from './repair/log-scrubber.ts'
 import { LogMaintenance } from './log-maintenance.ts'
-import { PartitionDirs } from './directory/partition-dirs.ts'
 import type { PartitionLogDependencies } from './log-core.ts'
 import { PartitionLog } from './partition-log.ts'
 import { PeriodicTask } from './periodic-task.ts'
 import { Quarantine, type QuarantineLimits } from './quarantine/quarantine.ts'
-import { createLog, loadLog, loadLogFromSummary, type LoadedLog, type LoadHints } from './recovery.ts'
 import type { SegmentCleaning } from './compaction/segment-cleaner.ts'
-import { readStoredTopics, type StoredTopics } from './directory/stored-topics.ts'
-import { readSummaries, writeSummaries } from './directory/summary-file.ts'
+import type { StoredTopics } from './directory/stored-topics.ts'
+import { writeSummaries } from './directory/summary-file.ts'
 import { TailBudget } from './tail-cache.ts'
 
 const SPACE_CHECK_MS = 1_000
 /** The interval at which idle files are closed. A file is closed after one to two intervals without use. */
 const IDLE_FILE_MS = 60_000
+/** The interval at which the checkpoint files are read back, because an idle broker would never rewrite them. */
+const VERIFY_MS = 30_000
 
 export interface LogManagerOptions {
   readonly dir: string
@@ -84,29 +83,16 @@ interface OpenLogRequest {
   readonly config: LogConfig
 }
 
-interface DataDirState {
-  readonly lock: DiskLock
-  readonly directoryId: string
-  readonly previousBrokerEpoch: number
-  readonly stored: StoredTopics
-  readonly checkpoints: Checkpoints
-  readonly space: FreeSpace
-  /** The summaries of the logs that have not been opened yet, keyed by directory name. */
-  readonly summaries: Map<string, LogSummary>
-}
-
 export class LogManager {
   readonly #options: LogManagerOptions
-  readonly #opened: DataDirState
+  readonly #opened: DataDirectory
   /** The open logs, keyed by directory name. */
   readonly #hosted = new Map<string, HostedLog>()
-  /** Logs that have changed since the last checkpoint. */
-  readonly #unsaved = new Set<HostedLog>()
   readonly #journal: Journal
   readonly #flusher: JournalFlusher
   readonly #tailBudget: TailBudget
-  /** Serializes writes to the checkpoint files. */
-  readonly #checkpointing = new SerialQueue()
+  readonly #checkpointer: LogCheckpointer
+  readonly #loader: LogLoader
   readonly #files: FilePool
   readonly #dirs: PartitionDirs
   readonly #quarantine: Quarantine
@@ -118,11 +104,13 @@ export class LogManager {
   readonly #pendingOperations = new Map<string, Promise<void>>()
   /** The directories whose log failed to open. They need recovery even if the last shutdown was clean. */
   readonly #failedDirs = new Set<string>()
+  #firstSave: Promise<void> | undefined
   #closed = false
   /** Called when a log contains corrupt records. It may be called more than once for the same records. */
   onCorruption: ((hosted: HostedLog) => void) | undefined
 
-  private constructor(options: LogManagerOptions, opened: DataDirState, names: ReadonlySet<string>) {
+  private constructor(options: LogManagerOptions, opened: DataDirectory) {
+    const { names } = opened
     this.#options = options
     this.#opened = opened
     this.#quarantine = new Quarantine(options, opened.space)
@@ -139,7 +127,9 @@ export class LogManager {
       names
     )
     this.#flusher = new JournalFlusher(this.#journal, flusher, timers)
-    this.#dirs = new PartitionDirs(options, names)
+    this.#dirs = opened.dirs
+    this.#checkpointer = new LogCheckpointer(opened, timers)
+    this.#loader = new LogLoader(opened, this.#checkpointer)
     this.#maintenance = new LogMaintenance(options)
     this.#scrubber = new LogScrubber(options)
     this.#tailBudget = new TailBudget(options.tailCacheBytes)
@@ -165,62 +155,46 @@ export class LogManager {
    * was written by Kafka, or belongs to another node or cluster. Rejects with DiskError on an I/O failure.
    */
   static async open(options: LogManagerOptions): Promise<LogManager> {
-    const { disk, dir } = options
-    await disk.makeDir(dir)
-    await rejectKafkaDirectory(disk, dir)
-    const lock = await lockDirectory(disk, dir)
-    try {
-      const { directoryId } = await claimDirectory(disk, dir, options, options.random)
-      const space = new FreeSpace(options)
-      // Measure the free space before writing any files. If the volume is full, the measurement deletes the reserve
-      // file, which frees enough space for the broker to start.
-      await space.measure()
-      const previousBrokerEpoch = await readCleanShutdown(disk, dir)
-      const names = new Set(await disk.list(dir))
-      const summaries = await readSummaries(options, previousBrokerEpoch, names)
-      const stored = await readStoredTopics(disk, dir, names, summaries)
-      const checkpoints = await Checkpoints.load(disk, dir, options.logger)
-      const manager = new LogManager(
-        options,
-        { lock, directoryId, previousBrokerEpoch, stored, checkpoints, space, summaries },
-        names
-      )
-      manager.#runPeriodically(
-        () => options.checkpointIntervalMs,
-        'checkpoint failed',
-        () => manager.checkpoint()
-      )
-      manager.#runPeriodically(
-        () => options.retentionCheckIntervalMs,
-        'retention check failed',
-        () => manager.#maintenance.applyRetention()
-      )
-      manager.#runPeriodically(
-        () => IDLE_FILE_MS,
-        'failed to close idle log files',
-        () => Promise.resolve(manager.#files.closeCold())
-      )
-      manager.#runPeriodically(
-        () => SPACE_CHECK_MS,
-        'failed to check the free disk space or the log files',
-        async () => {
-          await manager.#files.buffers.writeOutAll(options.timers)
-          await space.measure()
-          manager.#journal.tick()
-          if (space.isFull) await manager.#maintenance.applyRetention()
-          await manager.#maintenance.checkFiles()
-        }
-      )
-      manager.#runPeriodically(
-        () => SPACE_CHECK_MS,
-        'failed to delete quarantined log data',
-        () => (manager.#dirs.hasBegunChanges ? manager.#quarantine.prune() : Promise.resolve())
-      )
-      return manager
-    } catch (error) {
-      await lock.release()
-      throw error
-    }
+    const opened = await openDataDirectory(options)
+    const { space } = opened
+    const manager = new LogManager(options, opened)
+    manager.#runPeriodically(
+      () => VERIFY_MS,
+      'failed to verify the checkpoint files',
+      () => manager.#checkpointer.verify()
+    )
+    manager.#runPeriodically(
+      () => options.checkpointIntervalMs,
+      'checkpoint failed',
+      () => manager.checkpoint()
+    )
+    manager.#runPeriodically(
+      () => options.retentionCheckIntervalMs,
+      'retention check failed',
+      () => manager.#maintenance.applyRetention()
+    )
+    manager.#runPeriodically(
+      () => IDLE_FILE_MS,
+      'failed to close idle log files',
+      () => Promise.resolve(manager.#files.closeCold())
+    )
+    manager.#runPeriodically(
+      () => SPACE_CHECK_MS,
+      'failed to check the free disk space or the log files',
+      async () => {
+        await manager.#files.buffers.writeOutAll(options.timers)
+        await space.measure()
+        manager.#journal.tick()
+        if (space.isFull) await manager.#maintenance.applyRetention()
+        await manager.#maintenance.checkFiles()
+      }
+    )
+    manager.#runPeriodically(
+      () => SPACE_CHECK_MS,
+      'failed to delete quarantined log data',
+      () => (manager.#dirs.hasBegunChanges ? manager.#quarantine.prune() : Promise.resolve())
+    )
+    return manager
   }
 
   get directoryId(): string {
@@ -233,6 +207,22 @@ export class LogManager {
   /** The topics that the data directory contained at startup. */
   get stored(): StoredTopics {
     return this.#opened.stored
+  }
+
+  /** See `DataDirectory.voters`. */
+  get storedVoters(): string | undefined {
+    return this.#opened.voters
+  }
+
+  /** Copies the content of `quorum-voters` into the replica state. */
+  storeVoters(voters: string): void {
+    this.#opened.checkpoints.setHeader({ voters })
+    void this.#trySaveReplicaState()
+  }
+
+  /** See `Ownership.findLostFile`. */
+  findLostFile(): Promise<string | undefined> {
+    return this.#opened.ownership.findLostFile()
   }
 
   /** The size and free space of the volume, as last measured. */
@@ -290,7 +280,24 @@ export class LogManager {
   /** Must resolve before the first change to a log. Rejects with DiskError. */
   async #beginChanges(): Promise<void> {
     await this.#dirs.beginChanges()
+    // This replaces a damaged copy of the state, and revokes the clean shutdown in it.
+    await (this.#firstSave ??= this.#trySaveReplicaState())
     await this.#journal.recover()
+  }
+
+  /** Switches to the files of feature level 3. Call it once the cluster can no longer be rolled back to release 0.3. */
+  enableReplicaState(): void {
+    const { checkpoints, names } = this.#opened
+    if (checkpoints.usesStateFile) return
+    checkpoints.enableStateFile([...names].filter((name) => isLogDir(name) && this.#dirs.mayExist(name)))
+    for (const hosted of this.#hosted.values()) this.#checkpointer.changed(hosted)
+    void this.#trySaveReplicaState()
+  }
+
+  /** A failure is only logged, because the next checkpoint tries again. */
+  async #trySaveReplicaState(): Promise<void> {
+    if (this.#closed || !this.#dirs.hasBegunChanges) return
+    await this.#logFailure('checkpoint failed', this.#checkpointer.saveReplicaState())
   }
 
   /** The write-behind buffers, which the simulator's checkers read. */
@@ -309,15 +316,7 @@ export class LogManager {
     const { partition, topic, topicId } = request
     await failed?.log.abandon()
     await this.#journal.restore(name)
-    if (failed?.log.isLost === true) {
-      // The replica has left the ISR, so it will copy all records from the leader again.
-      this.#drop(failed)
-      await this.#dirs.setAside(name, { reason: 'some log files were deleted' })
-    }
     const dir = `${this.#options.dir}/${name}`
-    // The log may have reported only one missing file even though its whole directory is gone. Re-create the directory
-    // if necessary, so that recovery can report the data loss.
-    if (failed?.log.isLost === false) await this.#dirs.claim(name, topicId, () => Promise.resolve())
     const deps: PartitionLogDependencies = {
       topic,
       partition,
@@ -334,8 +333,13 @@ export class LogManager {
       space: this.#opened.space,
       files: this.#files,
       lowerRecoveryPoint: () => this.#lowerRecoveryPoint(hosted),
-      saveLogStart: () => this.#saveLogStart(hosted),
-      saveCheckpoints: () => this.#checkpointing.run(() => this.#writeCheckpoints()),
+      saveLogStart: () => this.#checkpointer.saveLogStart(hosted),
+      saveCheckpoints: () => this.#checkpointer.save(),
+      saveReplicaState: () => this.#checkpointer.saveReplicaState(),
+      onIntegrityReset: () => {
+        this.#changed(hosted)
+        void this.#trySaveReplicaState()
+      },
       onChange: () => {
         this.#changed(hosted)
       },
@@ -343,13 +347,9 @@ export class LogManager {
         this.onCorruption?.(hosted)
       }
     }
-    const log = new PartitionLog(
-      deps,
-      request.config,
-      failed?.log.isLost === false
-        ? await loadLog(deps, request.config, durableOffsets(failed.log))
-        : await this.#load(request, name, deps)
-    )
+    const isRetry = this.#failedDirs.has(name)
+    const loaded = await this.#loader.load(deps, { ...request, failed: failed?.log, isRetry })
+    const log = new PartitionLog(deps, request.config, loaded)
     const hosted: HostedLog = { topic, partition, topicId, name, log }
     if (failed !== undefined) this.#drop(failed)
     this.#hosted.set(name, hosted)
@@ -359,34 +359,17 @@ export class LogManager {
     return hosted
   }
 
-  async #load({ config, topicId }: OpenLogRequest, name: string, deps: PartitionLogDependencies): Promise<LoadedLog> {
-    const { checkpoints, previousBrokerEpoch, summaries } = this.#opened
-    const summary = summaries.get(name)
-    summaries.delete(name)
-    const known =
-      summary?.topicId === topicId ? loadLogFromSummary(deps, config, checkpoints.get(name), summary) : undefined
-    if (known !== undefined) return known
-    const claimed = await this.#dirs.claim(name, topicId, () => {
-      checkpoints.set(name, undefined)
-      return this.#checkpointUntil(() => !checkpoints.isOnDisk(name))
-    })
-    if (claimed === 'new') return createLog(deps, config)
-    const clean = claimed === 'owned' && previousBrokerEpoch >= 0 && !this.#failedDirs.has(name)
-    return loadLog(deps, config, { clean, ...checkpoints.get(name) })
-  }
-
   #changed(hosted: HostedLog): void {
     if (this.#hosted.get(hosted.name) !== hosted) return
-    this.#unsaved.add(hosted)
+    this.#checkpointer.changed(hosted)
     this.#maintenance.changed(hosted)
   }
 
   #drop(hosted: HostedLog): void {
     this.#hosted.delete(hosted.name)
-    this.#unsaved.delete(hosted)
+    this.#checkpointer.remove(hosted)
     this.#maintenance.remove(hosted)
     this.#scrubber.remove(hosted)
-    this.#opened.checkpoints.set(hosted.name, undefined)
   }
 
   /**
@@ -399,6 +382,7 @@ export class LogManager {
       const hosted = this.#hosted.get(name)
       if (hosted?.topicId !== topicId) return
       this.#drop(hosted)
+      this.#opened.checkpoints.set(name, undefined)
       await this.#journal.syncLog(name)
       await hosted.log.abandon()
       if (!keepRecords || hosted.log.logStartOffset >= hosted.log.logEndOffset) return this.#dirs.remove(name, topicId)
@@ -425,10 +409,13 @@ export class LogManager {
    */
   async setAsideStrays(expected: (topic: string, partition: number) => boolean): Promise<void> {
     await this.#beginChanges()
-    this.#opened.checkpoints.retainOnly(expected)
-    for (const name of await this.#dirs.list()) {
+    const isExpected = (name: string) => {
       const { topic, partition } = parsePartitionDir(name)!
-      if (expected(topic, partition)) continue
+      return expected(topic, partition)
+    }
+    this.#opened.checkpoints.retainOnly(isExpected)
+    for (const name of await this.#dirs.list()) {
+      if (isExpected(name)) continue
       this.#opened.summaries.delete(name)
       await this.#dirs.setAside(name, { reason: 'the partition is not assigned to this broker' })
     }
@@ -442,10 +429,9 @@ export class LogManager {
    */
   async checkpoint(): Promise<void> {
     if (!this.#dirs.hasBegunChanges) return
-    const unprepared = [...this.#unsaved].filter(({ log }) => log.checkpoint.needsPreparation)
-    // Prepare only two logs at a time, to leave most of the thread pool for the flushes that producers wait on.
-    await forEachYielding(this.#options.timers, unprepared, 2, ({ log }) => log.checkpoint.prepare())
-    if (!this.#closed) await this.#checkpointing.run(() => this.#writeCheckpoints())
+    await this.#checkpointer.prepare()
+    if (!this.#closed) await this.#checkpointer.save()
+    if (!this.#closed) await this.#checkpointer.saveDerived()
   }
 
   /** Call this before opening any log if release 0.2 may have used the directory since this release last did. */
@@ -453,58 +439,22 @@ export class LogManager {
     this.#opened.checkpoints.distrustPurgedOffsets()
   }
 
-  async #writeCheckpoints(): Promise<void> {
-    const { checkpoints } = this.#opened
-    const logs = [...this.#unsaved]
-    for (const hosted of logs) {
-      const { log, name, partition, topic } = hosted
-      if (!log.checkpoint.needsPreparation) this.#unsaved.delete(hosted)
-      checkpoints.set(name, {
-        topic,
-        partition,
-        ...log.checkpoint.offsets,
-        logStartOffset: log.logStartOffset,
-        ...log.compaction.purgeCheckpoint
-      })
-    }
-    try {
-      await checkpoints.write()
-    } catch (error) {
-      for (const hosted of logs) this.#changed(hosted)
-      throw error
-    }
-    for (const { log, name } of logs) log.checkpoint.logStartSaved(checkpoints.logStartOffset(name))
-  }
-
   /** See `DurabilityDependencies.lowerRecoveryPoint`. */
   #lowerRecoveryPoint(hosted: HostedLog): Promise<void> {
-    const { log, name } = hosted
     this.#changed(hosted)
-    return this.#checkpointUntil(() => this.#opened.checkpoints.recoveryPointMax(name) <= log.flushedOffset)
-  }
-
-  /** See `DurabilityDependencies.saveLogStart`. */
-  #saveLogStart({ name, log }: HostedLog): Promise<void> {
-    const offset = log.logStartOffset
-    return this.#checkpointUntil(() => this.#opened.checkpoints.logStartOffset(name) >= offset)
-  }
-
-  /** Writes the checkpoints unless `isOnDisk` returns true. Concurrent callers share a single write. */
-  async #checkpointUntil(isOnDisk: () => boolean): Promise<void> {
-    if (isOnDisk()) return
-    await this.#checkpointing.run(async () => {
-      if (!isOnDisk()) await this.#writeCheckpoints()
-    })
+    return this.#checkpointer.lower(hosted)
   }
 
   /** Runs `act` periodically until the manager closes. A DiskError is logged with `failureMessage`. */
   #runPeriodically(intervalMs: () => number, failureMessage: string, act: () => Promise<void>): void {
-    const { logger, timers } = this.#options
-    const logDiskError = (error: unknown) => {
+    this.#tasks.push(new PeriodicTask(this.#options.timers, intervalMs, () => this.#logFailure(failureMessage, act())))
+  }
+
+  #logFailure(message: string, action: Promise<void>): Promise<void> {
+    return action.catch((error: unknown) => {
       if (!(error instanceof DiskError)) throw error
-      logger.error(failureMessage, { code: error.code, path: error.path })
-    }
-    this.#tasks.push(new PeriodicTask(timers, intervalMs, () => act().catch(logDiskError)))
+      this.#options.logger.error(message, { code: error.code, path: error.path })
+    })
   }
 
   /** Must be called when an interval, the scrub rate or the cache size in the options has changed. */
@@ -530,22 +480,25 @@ export class LogManager {
       if (!(await log.close())) isClean = false
     })
     if (!(await this.#journal.close())) isClean = false
-    try {
-      const wasRegistered = brokerEpoch !== undefined && brokerEpoch >= 0
-      if (wasRegistered) await this.#dirs.beginChanges()
-      if (this.#dirs.hasBegunChanges) await this.#checkpointing.run(() => this.#writeCheckpoints())
-      if (wasRegistered && isClean && (await this.#areUnopenedLogsClean())) {
-        await writeSummaries(this.#options, brokerEpoch, this.#hosted.values())
-        await writeCleanShutdown(this.#options.disk, this.#options.dir, brokerEpoch)
-      }
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      this.#options.logger.error('failed to record a clean shutdown, logs will be recovered at the next startup', {
-        code: error.code,
-        path: error.path
-      })
-    }
-    await this.#opened.lock.release()
+    await this.#logFailure(
+      'failed to record a clean shutdown, logs will be recovered at the next startup',
+      this.#recordShutdown(brokerEpoch ?? -1, isClean)
+    )
+    await this.#checkpointer.idle()
+    await this.#opened.ownership.release()
+  }
+
+  async #recordShutdown(brokerEpoch: number, areLogsFlushed: boolean): Promise<void> {
+    if (brokerEpoch >= 0) await this.#dirs.beginChanges()
+    if (!this.#dirs.hasBegunChanges) return
+    const isClean = brokerEpoch >= 0 && areLogsFlushed && (await this.#areUnopenedLogsClean())
+    if (isClean) this.#opened.checkpoints.setHeader({ cleanEpoch: brokerEpoch })
+    await this.#checkpointer.verify()
+    await this.#checkpointer.save()
+    await this.#checkpointer.saveDerived()
+    if (!isClean) return
+    await writeSummaries(this.#options, brokerEpoch, this.#hosted.values())
+    await writeCleanShutdown(this.#options.disk, this.#options.dir, brokerEpoch)
   }
 
   /** Checks the logs that this process never opened. Returns true if all of them were last shut down cleanly. */
@@ -558,20 +511,4 @@ export class LogManager {
 
 function ignoreDiskError(error: unknown): void {
   if (!(error instanceof DiskError)) throw error
-}
-
-function durableOffsets(log: PartitionLog): LoadHints {
-  const offsets = log.checkpoint.offsets
-  // Deleted records reappear after a crash unless the new log start offset was checkpointed. On a follower, those
-  // records may differ from the leader's, so the checkpointed high watermark must not mark them as committed.
-  const highWatermark =
-    log.checkpoint.savedLogStart < log.logStartOffset ? log.checkpoint.savedLogStart : offsets.highWatermark
-  return {
-    clean: false,
-    recoveryPoint: offsets.recoveryPoint,
-    logStartOffset: log.checkpoint.savedLogStart,
-    highWatermark,
-    cleanedOffset: Math.min(offsets.cleanedOffset, highWatermark),
-    ...log.compaction.purgeCheckpoint
-  }
 }

@@ -104,6 +104,18 @@ export class LogRetention {
     }
   }
 
+  /** Advances the log start offset past the flushed segments that `apply` would remove, and changes no file. */
+  advanceStart(): Promise<void> {
+    const core = this.#core
+    return core.runExclusive(() => {
+      const { all } = core.segments
+      const count = all.some(({ needsWriteTime }) => needsWriteTime) ? 0 : segmentsToDelete(this.input)
+      const start = all[count]?.baseOffset ?? core.logEndOffset
+      if (start <= core.flushedOffset) this.deleteRecordsBefore(start)
+      return Promise.resolve()
+    })
+  }
+
   async #retire(count: number): Promise<void> {
     const core = this.#core
     if (count === core.segments.all.length) core.roll()
@@ -116,6 +128,8 @@ export class LogRetention {
       logStartOffset: core.logStartOffset
     })
     const unsavedSnapshot = await core.durability.prepareRetirement(start)
+    // Recovery takes a missing first segment for a lost one, unless the stored log start offset explains it.
+    if (!(await core.durability.saveStartBeforeRetirement(start))) return core.deps.onChange()
     await removeOldSnapshots(core.deps, start)
     // Remove the segments durably first. If a crash left them without their transaction indexes, aborted records would
     // become visible.

@@ -99,7 +99,13 @@ export class LogTruncation {
     const { highWatermark, logStartOffset } = core
     await reloadProducers(
       core.deps,
-      { segments: core.segments.all, snapshots, logStartOffset, highWatermark },
+      {
+        segments: core.segments.all,
+        snapshots,
+        logStartOffset,
+        highWatermark,
+        purgedOffset: core.compaction.purgedOffset
+      },
       core.producers
     )
     core.isTruncating = false
@@ -136,6 +142,7 @@ export class LogTruncation {
         await this.#truncate(start, async () => {
           await beginClear(core.deps, start)
           this.#checkpoint.unfreeze()
+          await this.#checkpoint.saveClearOffset(start)
         })
       }
       await this.#restartAt(start)
@@ -148,6 +155,7 @@ export class LogTruncation {
   async #restartAt(offset: number): Promise<void> {
     const core = this.#core
     await core.durability.releaseJournal(core.logEndOffset)
+    if (offset > core.segments.all[0]!.baseOffset) await this.#checkpoint.saveClearOffset(offset)
     // Clear the epochs first. After a crash, recovery rebuilds them from whichever batches remain.
     core.epochs.clear()
     core.epochFile.changed()
@@ -172,5 +180,6 @@ export class LogTruncation {
     await core.deps.disk.syncDir(core.deps.dir)
     core.durability.restartedAt(offset)
     core.deps.onChange()
+    await this.#checkpoint.saveClearOffset(-1)
   }
 }

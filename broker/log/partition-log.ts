@@ -24,6 +24,7 @@ import { LogCore, type PartitionLogDependencies } from './log-core.ts'
 import { LogEpochs } from './log-epochs.ts'
 import type { LogFlusher } from './log-flusher.ts'
 import { LogHealth } from './log-health.ts'
+import { LogIntegrity } from './log-integrity.ts'
 import { LogProducers } from './log-producers.ts'
 import { LogRetention } from './log-retention.ts'
 import { LogTimestamps } from './log-timestamps.ts'
@@ -63,6 +64,7 @@ export class PartitionLog {
   readonly truncation: LogTruncation
   readonly retention: LogRetention
   readonly health: LogHealth
+  readonly integrity: LogIntegrity
   readonly compaction: LogCompaction
   readonly flusher: Pick<LogFlusher, 'flushNow' | 'flushTo' | 'schedule'>
   readonly segments: Pick<SegmentList, 'all' | 'estimateBytesFrom'>
@@ -85,6 +87,7 @@ export class PartitionLog {
     this.truncation = new LogTruncation(core, this.checkpoint)
     this.retention = new LogRetention(core)
     this.health = new LogHealth(core)
+    this.integrity = new LogIntegrity(loaded.damage, loaded.wasClosedCleanly === true, deps.onIntegrityReset)
     this.compaction = core.compaction
     this.flusher = core.flusher
     this.segments = core.segments

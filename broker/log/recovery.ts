@@ -19,9 +19,15 @@ import {
   TIME_INDEX_SUFFIX
 } from '../../src/storage/file-names.ts'
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
+import {
+  EMPTY_RECORD,
+  UNKNOWN_PURGED_OFFSET,
+  type LogDamage,
+  type ReplicaRecord
+} from '../../src/storage/replica-state.ts'
 import { readSmallFile, writeSmallFile } from '../../src/storage/small-file.ts'
-import { finishClear } from './clear-marker.ts'
-import type { LogOffsets } from './directory/checkpoints.ts'
+import { findClearMarker, finishClear } from './clear-marker.ts'
+import { incomplete, worseOf } from './log-integrity.ts'
 import type { FilePool } from './segment/file-pool.ts'
 import { LeaderEpochs } from './leader-epochs.ts'
 import type { LogConfig } from './log-config.ts'
@@ -47,8 +53,10 @@ export interface LoadDependencies {
   readonly metrics: Metrics
 }
 
-/** The checkpointed offsets of a log, and a flag that is true if the previous process shut down cleanly. */
-export interface LoadHints extends LogOffsets {
+/** The stored state of a log, and how far it can be trusted. */
+export interface LoadHints extends ReplicaRecord {
+  /** True if the record has a checksum or is still in memory. No segment after its log start offset was deleted then. */
+  readonly isVerified?: boolean
   /** True after a clean shutdown, in which case no scan is needed. */
   readonly clean: boolean
 }
@@ -68,6 +76,8 @@ export interface LoadedLog {
   readonly repairedOffset: number
   /** True if the log was loaded from a summary and its files have not been checked yet. */
   readonly isUnconfirmed?: boolean
+  readonly damage?: LogDamage | undefined
+  readonly wasClosedCleanly?: boolean
 }
 
 /** Loads and recovers a log. All loaded batches are durable. Rejects only with DiskError, leaving no file open. */
@@ -75,9 +85,18 @@ export async function loadLog(deps: LoadDependencies, config: LogConfig, hints: 
   const opened: Segment[] = []
   try {
     const names = await finishReplacements(deps.disk, deps.dir, await deps.disk.list(deps.dir))
-    const start = await finishClear(deps, names)
-    if (start === undefined) return await load(deps, config, hints, names, opened)
-    const cleared = { ...hints, clean: false, recoveryPoint: start, cleanedOffset: Math.min(hints.cleanedOffset, 0) }
+    const start = hints.isVerified === true ? hints.clearOffset : findClearMarker(names)
+    if (start < 0) return await load(deps, config, hints, names, opened)
+    await finishClear(deps, names, start)
+    const cleared = {
+      ...EMPTY_RECORD,
+      clean: false,
+      logStartOffset: start,
+      recoveryPoint: start,
+      cleanedOffset: Math.min(hints.cleanedOffset, 0),
+      purgedOffset: hints.purgedOffset,
+      damage: hints.damage
+    }
     return await load(deps, config, cleared, await deps.disk.list(deps.dir), opened)
   } catch (error) {
     await Promise.allSettled(opened.map((segment) => segment.close()))
@@ -113,7 +132,7 @@ export async function createLog(deps: LoadDependencies, config: LogConfig): Prom
 export function loadLogFromSummary(
   deps: LoadDependencies,
   config: LogConfig,
-  offsets: LogOffsets,
+  offsets: ReplicaRecord,
   summary: LogSummary
 ): LoadedLog | undefined {
   const { cleanedOffset, highWatermark, logStartOffset, purgedOffset, recoveryPoint: end, repairedOffset } = offsets
@@ -128,6 +147,7 @@ export function loadLogFromSummary(
   // Only a replay can find the transactions whose markers are beyond the high watermark (see `reloadProducers`).
   if (highWatermark < end && producers.hasMarkers) return undefined
   producers.snapshotOffset = end
+  if (offsets.snapshotOffset === end) producers.snapshotChecksum = offsets.snapshotChecksum
   for (const aborted of decodeAborted(summary.aborted).entries) producers.aborted.add(aborted)
   const epochs = new LeaderEpochs(summary.epochs)
   epochs.truncateFromEnd(end)
@@ -143,7 +163,9 @@ export function loadLogFromSummary(
     cleanedOffset,
     purgedOffset,
     repairedOffset,
-    isUnconfirmed: true
+    isUnconfirmed: true,
+    damage: offsets.damage,
+    wasClosedCleanly: true
   }
 }
 
@@ -196,10 +218,18 @@ async function load(
   if (onDisk === undefined ? epochs.entries.length > 0 : onDisk !== epochText) {
     await writeSmallFile(deps.disk, `${deps.dir}/${EPOCH_FILE}`, epochText)
   }
+  let { purgedOffset } = hints
+  if (purgedOffset === UNKNOWN_PURGED_OFFSET)
+    purgedOffset = config.compaction === undefined ? -1 : segments.at(-1)!.baseOffset
+  const loss =
+    logEndOffset < hints.recoveryPoint
+      ? incomplete(`the log ends at offset ${logEndOffset}, before its recovery point ${hints.recoveryPoint}`, hints)
+      : undefined
   const producers = await recoverProducers(
     deps,
-    { segments, snapshots, logStartOffset, highWatermark: hints.highWatermark },
-    names
+    { segments, snapshots, logStartOffset, highWatermark: hints.highWatermark, purgedOffset },
+    names,
+    hints
   )
   // After a truncation, only the recovery point is checkpointed immediately, so the stored cleaned offset may be too
   // high. Records appended after the truncation have not been compacted.
@@ -211,7 +241,9 @@ async function load(
     logStartOffset,
     highWatermark: hints.highWatermark,
     cleanedOffset,
-    purgedOffset: hints.purgedOffset,
+    damage: worseOf(hints.damage, loss),
+    wasClosedCleanly: hints.clean,
+    purgedOffset,
     repairedOffset: hints.repairedOffset
   }
 }

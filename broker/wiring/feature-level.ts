@@ -1,6 +1,6 @@
 // Connects the cluster's feature level to the broker's data directory and metrics.
 
-import { OLDEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
+import { DISK_FAULT_LEVEL, OLDEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
 import type { Metrics } from '../../src/ports.ts'
 import type { MetadataLoader } from '../cluster/metadata-loader.ts'
 import type { LogManager } from '../log/log-manager.ts'
@@ -13,6 +13,7 @@ export function followFeatureLevel(metadata: MetadataLoader, logs: LogManager, m
     if (previous.offset < 0 && featureLevel === OLDEST_FEATURE_LEVEL) logs.distrustPurgedOffsets()
     // Release 0.2 would not replay the journal.
     if (featureLevel > OLDEST_FEATURE_LEVEL) logs.enableJournal()
+    if (featureLevel >= DISK_FAULT_LEVEL) logs.enableReplicaState()
     return Promise.resolve()
   })
 }

@@ -1,5 +1,7 @@
 // Builds and parses the file and directory names of partition logs, following Kafka's naming conventions.
 
+/** The two copies of the checksummed state of all replicas. They exist from feature level 3 on. */
+export const REPLICA_STATE_FILES: readonly string[] = ['replica-state.0', 'replica-state.1']
 /** The checkpoint files of a data directory. Each stores one offset per partition. */
 export const RECOVERY_POINTS_FILE = 'recovery-point-offset-checkpoint'
 export const LOG_STARTS_FILE = 'log-start-offset-checkpoint'

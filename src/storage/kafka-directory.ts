@@ -8,6 +8,7 @@ import {
   parsePartitionDir,
   PURGED_OFFSETS_FILE,
   REPAIRED_OFFSETS_FILE,
+  REPLICA_STATE_FILES,
   RESERVE_FILE
 } from './file-names.ts'
 import { IDENTITY_FILE } from './properties.ts'
@@ -19,6 +20,7 @@ const BOOTSTRAP_FILE = 'bootstrap.checkpoint'
 /** Java starts every properties file with a date comment, such as `#Sat Dec 26 12:58:35 UTC 2026`. */
 const JAVA_DATE_COMMENT = /^#\w{3} \w{3} \d\d \d\d:\d\d:\d\d \S+ \d{4}\r?$/m
 const WEIR_ONLY_FILES: ReadonlySet<string> = new Set([
+  ...REPLICA_STATE_FILES,
   RESERVE_FILE,
   LOG_SUMMARIES_FILE,
   PURGED_OFFSETS_FILE,

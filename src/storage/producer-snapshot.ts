@@ -49,6 +49,11 @@ export function encodeProducers(entries: readonly ProducerEntry[]): Uint8Array {
   return bytes
 }
 
+/** Returns the checksum that is stored in a snapshot, without verifying it. */
+export function snapshotChecksum(bytes: Uint8Array): number {
+  return bytes.length < PREFIX_BYTES ? -1 : new ByteReader(bytes, 2).uint32()
+}
+
 /**
  * Decodes a producer snapshot. If it is invalid, `problem` gives the reason and `entries` holds the readable entries.
  */

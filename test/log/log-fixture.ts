@@ -13,6 +13,7 @@ import { Quarantine } from '../../broker/log/quarantine/quarantine.ts'
 import { TailBudget } from '../../broker/log/tail-cache.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import { baseOffset, batchBytes, lastOffset, partitionLeaderEpoch } from '../../src/records/batch.ts'
+import { EMPTY_RECORD } from '../../src/storage/replica-state.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { FakeLogger, FakeMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
@@ -36,15 +37,7 @@ export const CONFIG: LogConfig = {
   flushMs: Number.MAX_SAFE_INTEGER
 }
 
-export const UNCLEAN: LoadHints = {
-  clean: false,
-  recoveryPoint: 0,
-  logStartOffset: 0,
-  highWatermark: 0,
-  cleanedOffset: -1,
-  purgedOffset: -1,
-  repairedOffset: -1
-}
+export const UNCLEAN: LoadHints = { ...EMPTY_RECORD, clean: false }
 export const CLEAN: LoadHints = { ...UNCLEAN, clean: true }
 
 class LogMetrics extends FakeMetrics {
@@ -113,6 +106,8 @@ export async function createLogFixture(
     onCorruption: () => {},
     lowerRecoveryPoint: () => Promise.resolve(),
     saveLogStart: () => Promise.resolve(),
+    saveReplicaState: () => Promise.resolve(),
+    onIntegrityReset: () => {},
     saveCheckpoints: () => Promise.resolve(),
     ...more
   }

@@ -3,7 +3,7 @@
 
 import type { Clock, Logger } from '../../../src/ports.ts'
 import { CLEANED_SUFFIX } from '../../../src/storage/file-names.ts'
-import type { LogOffsets } from '../directory/checkpoints.ts'
+import type { LogOffsets } from '../../../src/storage/replica-state.ts'
 import { cleanableRange, groupSegments, type CleanableRange } from './cleanable.ts'
 import type { FilePool } from '../segment/file-pool.ts'
 import type { LogConfig } from '../log-config.ts'
@@ -23,6 +23,8 @@ export interface LogCompactionDependencies extends SegmentListDependencies {
   onChange(): void
   /** Writes the offsets reported through `onChange` to the checkpoint files. Rejects with DiskError. */
   saveCheckpoints(): Promise<void>
+  /** Like `saveCheckpoints`, but does nothing below feature level 3. */
+  saveReplicaState(): Promise<void>
 }
 
 /** The operations that compaction needs from the partition log. */
@@ -314,6 +316,9 @@ export class LogCompaction {
       },
       signal
     )
+    // Recovery replays the batches after the producer snapshot that the state names, so those must not be compacted.
+    this.#deps.onChange()
+    await this.#deps.saveReplicaState()
     const before = sealed.filter(({ baseOffset }) => baseOffset < endOffset)
     let bytesAfter = 0
     for (const group of groupSegments(before, this.#log.config())) {
@@ -362,11 +367,17 @@ export class LogCompaction {
     // follower that subscribes later sees the new `purgedOffset`.
     if (purgedOffset > this.purgeLimit()) this.abort()
     if (purgedOffset > 0 && !signal.aborted) await this.#savePurgedOffset(Math.max(this.#purgedOffset, purgedOffset))
+    const { generation } = aborted
     const sizeBytes = await this.replace(
       group,
       () => !signal.aborted,
       () => aborted.compacted(this.#deps, group[0]!.baseOffset, endOffset, abortMarkers)
     )
+    if (aborted.generation !== generation) {
+      // Until the state has the new checksum, recovery would rebuild the transaction indexes.
+      this.#deps.onChange()
+      await this.#deps.saveReplicaState()
+    }
     // If the last source segment is still in the log, the replacement did not happen, for example because retention
     // deleted some of the source segments. Abort so that the remaining segments are not recorded as compacted.
     if (this.#segments.all.includes(group.at(-1)!)) this.abort()

@@ -1,121 +1,98 @@
-// Reads and writes the checkpoint files of a data directory. There is one file each for the recovery points, log start
-// offsets, high watermarks, and the cleaned, purged and repaired offsets of all logs.
+// Stores one record for each log of a data directory. From feature level 3 on, the records are in the replica state
+// file, and the offset files are derived from them. Until then, only the offset files are stored.
 //
-// A recovery point on disk must never exceed the durable part of the log, or recovery would trust unsynced data. This
-// module therefore tracks an upper bound for each recovery point on disk, and a truncation waits until that bound has
-// been lowered.
+// A stored recovery point must never exceed the durable part of the log, and a stored high watermark must never cover
+// uncommitted records. This module therefore tracks an upper bound for both, and a truncation waits until they are low
+// enough.
 
 import type { Disk, Logger } from '../../../src/ports.ts'
-import { decodeOffsets, encodeOffsets, type CheckpointEntry } from '../../../src/storage/checkpoint-format.ts'
+import { crc32c } from '../../../src/records/crc32c.ts'
+import { REPLICA_STATE_FILES } from '../../../src/storage/file-names.ts'
 import {
-  CLEANED_OFFSETS_FILE,
-  HIGH_WATERMARKS_FILE,
-  LOG_STARTS_FILE,
-  partitionDirName,
-  PURGED_OFFSETS_FILE,
-  RECOVERY_POINTS_FILE,
-  REPAIRED_OFFSETS_FILE
-} from '../../../src/storage/file-names.ts'
-import { readSmallFile, writeSmallFile } from '../../../src/storage/small-file.ts'
+  EMPTY_RECORD,
+  encodeReplicaState,
+  RECORD_NUMBERS,
+  type LogDamage,
+  type ReplicaRecord,
+  type ReplicaState
+} from '../../../src/storage/replica-state.ts'
+import { writeSmallFile } from '../../../src/storage/small-file.ts'
+import { readBytesOrEmpty } from '../../../src/storage/unreadable-file.ts'
+import { worseOf } from '../log-integrity.ts'
+import { writeCopies } from './mirrored-file.ts'
+import { encodeOffsetFile, OFFSET_FILES } from './offset-files.ts'
 
-export interface LogOffsets {
-  readonly recoveryPoint: number
-  readonly logStartOffset: number
-  readonly highWatermark: number
-  /** See `LogCompaction.cleanedOffset`. -1 means that the log was never compacted and has no offset gaps. */
-  readonly cleanedOffset: number
-  /** See `LogCompaction.purgedOffset`. */
-  readonly purgedOffset: number
-  /** See `LogCompaction.repairedOffset`. */
-  readonly repairedOffset: number
+interface CheckpointsDependencies {
+  readonly disk: Disk
+  readonly dir: string
+  readonly logger: Logger
 }
 
-export interface PartitionOffsets extends LogOffsets {
-  readonly topic: string
-  readonly partition: number
-}
-
-const NO_OFFSETS: LogOffsets = {
-  recoveryPoint: 0,
-  logStartOffset: 0,
-  highWatermark: 0,
-  cleanedOffset: -1,
-  purgedOffset: -1,
-  repairedOffset: -1
-}
-
-/** The checkpoint files, in the order in which they are written. */
-const FILES = [
-  ['logStartOffset', LOG_STARTS_FILE],
-  ['recoveryPoint', RECOVERY_POINTS_FILE],
-  ['highWatermark', HIGH_WATERMARKS_FILE],
-  ['purgedOffset', PURGED_OFFSETS_FILE],
-  ['repairedOffset', REPAIRED_OFFSETS_FILE],
-  ['cleanedOffset', CLEANED_OFFSETS_FILE]
-] as const
+/** A lower bound for the log start offset on disk, and upper bounds for the other offsets. */
+type StoredBounds = Pick<ReplicaRecord, 'recoveryPoint' | 'highWatermark' | 'clearOffset' | 'logStartOffset'>
 
 export class Checkpoints {
-  readonly #disk: Disk
-  readonly #dir: string
-  /** The offsets that the next `write` saves, keyed by partition directory name. */
-  readonly #offsets: Map<string, PartitionOffsets>
-  /**
-   * What is known about the offsets currently stored in the checkpoint files. Every partition that might appear in the
-   * files has an entry. The recovery point on disk is at most `recoveryPoint`. The log start offset on disk is at least
-   * `logStartOffset`.
-   */
-  readonly #onDisk: Map<string, Pick<LogOffsets, 'recoveryPoint' | 'logStartOffset'>>
-  /** The partitions and the files that have changed since the last `write`. */
+  readonly #deps: CheckpointsDependencies
+  #header: Omit<ReplicaState, 'records'>
+  /** The records that the next `write` saves, keyed by partition directory name. */
+  readonly #records: Map<string, ReplicaRecord>
+  readonly #bounds: Map<string, StoredBounds>
+  /** The records and the files that have changed since they were last written. */
   readonly #changed = new Set<string>()
-  readonly #staleFiles = new Set<string>(FILES.map(([, file]) => file))
+  readonly #staleFiles = new Set<string>([...REPLICA_STATE_FILES, ...OFFSET_FILES.map(([, file]) => file)])
+  /** The checksum of each file that this process has written. */
+  readonly #checksums = new Map<string, number>()
+  #usesStateFile: boolean
 
-  private constructor(disk: Disk, dir: string, offsets: Map<string, PartitionOffsets>) {
-    this.#disk = disk
-    this.#dir = dir
-    this.#offsets = offsets
-    this.#onDisk = new Map(offsets)
+  constructor(deps: CheckpointsDependencies, { records, ...header }: ReplicaState, usesStateFile: boolean) {
+    this.#deps = deps
+    this.#header = { ...header, cleanEpoch: -1 }
+    this.#records = new Map(records)
+    this.#bounds = new Map(records)
+    this.#usesStateFile = usesStateFile
   }
 
-  /**
-   * Loads the checkpoint files. If a file is corrupt, it is ignored, and recovery then scans the logs from the start.
-   * Rejects with DiskError on an I/O failure.
-   */
-  static async load(disk: Disk, dir: string, logger: Logger): Promise<Checkpoints> {
-    const offsets = new Map<string, { -readonly [Key in keyof PartitionOffsets]: PartitionOffsets[Key] }>()
-    for (const [key, file] of FILES) {
-      for (const { topic, partition, offset } of await readOffsets(disk, dir, file, logger)) {
-        const name = partitionDirName(topic, partition)
-        const entry = offsets.get(name) ?? { topic, partition, ...NO_OFFSETS }
-        entry[key] = offset
-        offsets.set(name, entry)
-      }
+  get usesStateFile(): boolean {
+    return this.#usesStateFile
+  }
+  /** True once this process has written the state file. */
+  get hasWrittenStateFile(): boolean {
+    return this.#checksums.has(REPLICA_STATE_FILES[0]!)
+  }
+
+  /** Switches to the state file. `names` are the partition directories, which the offset files may not all list. */
+  enableStateFile(names: Iterable<string>): void {
+    this.#usesStateFile = true
+    for (const name of names) if (!this.#records.has(name)) this.#records.set(name, EMPTY_RECORD)
+  }
+
+  setHeader(fields: Partial<Pick<ReplicaState, 'cleanEpoch' | 'voters'>>): void {
+    this.#header = { ...this.#header, ...fields }
+    this.#staleFiles.add(REPLICA_STATE_FILES[0]!)
+  }
+
+  /** Returns the most recent record of a log. A new log has none until it differs from an empty one. */
+  get(name: string): ReplicaRecord | undefined {
+    return this.#records.get(name)
+  }
+
+  /** Sets the record that the next `write` saves. Passing undefined removes it. */
+  set(name: string, record: ReplicaRecord | undefined): void {
+    const before = this.#records.get(name)
+    if (record === undefined ? before === undefined : isUnchanged(before, record)) return
+    this.#staleFiles.add(REPLICA_STATE_FILES[0]!)
+    for (const [key, file] of OFFSET_FILES) {
+      if ((before ?? EMPTY_RECORD)[key] !== record?.[key]) this.#staleFiles.add(file)
     }
-    // Format version 2 has no purged offsets, so assume that the whole compacted range may have been purged.
-    for (const entry of offsets.values()) if (entry.purgedOffset < 0) entry.purgedOffset = entry.cleanedOffset
-    return new Checkpoints(disk, dir, offsets)
-  }
-
-  /**
-   * Returns the most recent offsets of a partition, which were either loaded from disk or passed to `set`. For an
-   * unknown partition, returns the offsets of an empty log.
-   */
-  get(name: string): LogOffsets {
-    return this.#offsets.get(name) ?? NO_OFFSETS
-  }
-
-  /**
-   * Sets the offsets that the next `write` saves for a partition. Passing undefined removes the partition from the
-   * files. A new log is not listed until one of its offsets changes.
-   */
-  set(name: string, offsets: PartitionOffsets | undefined): void {
-    const before = this.#offsets.get(name)
-    if (before === undefined && offsets === undefined) return
-    const stale = FILES.filter(([key]) => (before ?? NO_OFFSETS)[key] !== offsets?.[key])
-    if (stale.length === 0) return
-    for (const [, file] of stale) this.#staleFiles.add(file)
     this.#changed.add(name)
-    if (offsets === undefined) this.#offsets.delete(name)
-    else this.#offsets.set(name, offsets)
+    if (record === undefined) this.#records.delete(name)
+    else this.#records.set(name, record)
+  }
+
+  /** Adds `damage` to the record of a log that is not open. */
+  addDamage(name: string, damage: LogDamage): void {
+    const record = this.get(name) ?? { ...EMPTY_RECORD, abortedChecksum: this.#usesStateFile ? 0 : -1 }
+    this.set(name, { ...record, damage: worseOf(record.damage, damage) })
   }
 
   /**
@@ -123,78 +100,100 @@ export class Checkpoints {
    * updating them, so any compacted range may have been purged, and the offset of an uncompacted log is left over.
    */
   distrustPurgedOffsets(): void {
-    for (const [name, offsets] of this.#offsets) {
+    for (const [name, offsets] of this.#records) {
       const { cleanedOffset, purgedOffset } = offsets
       if (cleanedOffset < 0) this.set(name, { ...offsets, purgedOffset: -1, repairedOffset: -1 })
       else this.set(name, { ...offsets, purgedOffset: Math.max(purgedOffset, cleanedOffset) })
     }
   }
 
-  /** Removes the offsets of every partition for which `shouldKeep` returns false. */
-  retainOnly(shouldKeep: (topic: string, partition: number) => boolean): void {
-    for (const [name, { topic, partition }] of this.#offsets) {
-      if (!shouldKeep(topic, partition)) this.set(name, undefined)
-    }
+  retainOnly(shouldKeep: (name: string) => boolean): void {
+    for (const name of this.#records.keys()) if (!shouldKeep(name)) this.set(name, undefined)
   }
 
-  /** Returns true if a checkpoint file on disk may list the partition. */
-  isOnDisk(name: string): boolean {
-    return this.#onDisk.has(name)
+  /** Returns true if the last `set` of a log is durable. */
+  isSaved(name: string): boolean {
+    return !this.#changed.has(name)
   }
 
-  /** Returns an upper bound for the partition's recovery point on disk. */
-  recoveryPointMax(name: string): number {
-    return this.#onDisk.get(name)?.recoveryPoint ?? 0
+  boundsOf(name: string): StoredBounds {
+    return this.#bounds.get(name) ?? EMPTY_RECORD
   }
 
-  /** Returns the partition's log start offset as stored on disk. */
-  logStartOffset(name: string): number {
-    return this.#onDisk.get(name)?.logStartOffset ?? 0
-  }
-
-  /**
-   * Writes the changed files and resolves once they are durable. Rejects with DiskError on an I/O failure. Calls must
-   * not overlap.
-   */
+  /** Makes all changes durable. Like the following methods, it rejects with DiskError, and calls must not overlap. */
   async write(): Promise<void> {
-    const files = FILES.filter(([, file]) => this.#staleFiles.delete(file))
-    if (files.length === 0) return
-    const entries = [...this.#offsets.values()]
-    const changed = Array.from(this.#changed, (name) => ({ name, offsets: this.#offsets.get(name) }))
-    for (const { name, offsets = NO_OFFSETS } of changed) {
-      this.#onDisk.set(name, {
-        recoveryPoint: Math.max(this.recoveryPointMax(name), offsets.recoveryPoint),
-        logStartOffset: Math.min(this.logStartOffset(name), offsets.logStartOffset)
+    const changed = Array.from(this.#changed, (name) => ({ name, record: this.#records.get(name) }))
+    for (const { name, record = EMPTY_RECORD } of changed) {
+      const bounds = this.boundsOf(name)
+      this.#bounds.set(name, {
+        recoveryPoint: Math.max(bounds.recoveryPoint, record.recoveryPoint),
+        highWatermark: Math.max(bounds.highWatermark, record.highWatermark),
+        clearOffset: Math.max(bounds.clearOffset, record.clearOffset),
+        logStartOffset: Math.min(bounds.logStartOffset, record.logStartOffset)
       })
     }
-    try {
-      for (const [key, file] of files) {
-        await writeSmallFile(this.#disk, `${this.#dir}/${file}`, encodeOffsets(entriesOf(entries, key)))
+    await (this.#usesStateFile ? this.#writeStateFile() : this.writeOffsetFiles())
+    for (const { name, record } of changed) {
+      if (record === undefined) this.#bounds.delete(name)
+      else this.#bounds.set(name, record)
+      if (record === this.#records.get(name)) this.#changed.delete(name)
+    }
+  }
+
+  #writeStateFile(): Promise<void> {
+    return this.#writeStale(REPLICA_STATE_FILES, async () => {
+      this.#header = { ...this.#header, sequence: this.#header.sequence + 1 }
+      const bytes = encodeReplicaState({ ...this.#header, records: this.#records })
+      await writeCopies(this.#deps, REPLICA_STATE_FILES, bytes)
+      for (const file of REPLICA_STATE_FILES) this.#checksums.set(file, crc32c(bytes))
+    })
+  }
+
+  writeOffsetFiles(): Promise<void> {
+    const { dir, disk } = this.#deps
+    const stale = OFFSET_FILES.filter(([, file]) => this.#staleFiles.has(file))
+    const files = stale.map(([, file]) => file)
+    return this.#writeStale(files, async () => {
+      const records = new Map(this.#records)
+      for (const [key, file] of stale) {
+        const bytes = Buffer.from(encodeOffsetFile(records, key))
+        await writeSmallFile(disk, `${dir}/${file}`, bytes)
+        this.#checksums.set(file, crc32c(bytes))
       }
+    })
+  }
+
+  /** Calls `write` if any of `files` is stale. They stay stale if it fails. */
+  async #writeStale(files: readonly string[], write: () => Promise<void>): Promise<void> {
+    const stale = files.filter((file) => this.#staleFiles.delete(file))
+    try {
+      if (stale.length > 0) await write()
     } catch (error) {
-      for (const [, file] of files) this.#staleFiles.add(file)
+      for (const file of stale) this.#staleFiles.add(file)
       throw error
     }
-    for (const { name, offsets } of changed) {
-      if (offsets === undefined) this.#onDisk.delete(name)
-      else this.#onDisk.set(name, offsets)
-      if (offsets === this.#offsets.get(name)) this.#changed.delete(name)
+  }
+
+  /** Reads the files back, and marks those that have changed on disk as stale. */
+  async verify(): Promise<void> {
+    const { dir, disk, logger } = this.#deps
+    for (const [file, checksum] of this.#checksums) {
+      if (this.#staleFiles.has(file)) continue
+      const bytes = await readBytesOrEmpty(disk, `${dir}/${file}`)
+      if (bytes !== undefined && crc32c(bytes) === checksum) continue
+      logger.warn('rewriting a missing or corrupt file', { path: `${dir}/${file}` })
+      this.#staleFiles.add(file)
     }
   }
 }
 
-function* entriesOf(all: readonly PartitionOffsets[], key: keyof LogOffsets): Iterable<CheckpointEntry> {
-  for (const { partition, topic, [key]: offset } of all) if (offset >= 0) yield { topic, partition, offset }
-}
-
-async function readOffsets(disk: Disk, dir: string, file: string, logger: Logger): Promise<readonly CheckpointEntry[]> {
-  const text = await readSmallFile(disk, `${dir}/${file}`)
-  if (text === undefined) return []
-  const decoded = decodeOffsets(text)
-  if (decoded.ok) return decoded.value
-  logger.error('ignoring corrupt checkpoint file, logs will be scanned from the start', {
-    file,
-    reason: decoded.fault.message
-  })
-  return []
+function isUnchanged(before: ReplicaRecord | undefined, record: ReplicaRecord): boolean {
+  if (before?.damage !== record.damage) return false
+  if (before === undefined)
+    return record.clearOffset < 0 && OFFSET_FILES.every(([key]) => record[key] === EMPTY_RECORD[key])
+  return (
+    before.topicId === record.topicId &&
+    before.layout === record.layout &&
+    RECORD_NUMBERS.every((field) => before[field] === record[field])
+  )
 }

@@ -5,20 +5,25 @@ import { weirError } from '../../../src/base/error-code.ts'
 import { DiskError, type Disk, type DiskLock, type Random } from '../../../src/ports.ts'
 import { CLEAN_SHUTDOWN_FILE } from '../../../src/storage/file-names.ts'
 import { encodeProperties, IDENTITY_FILE, parseProperties } from '../../../src/storage/properties.ts'
+import type { DataDirIdentity } from '../../../src/storage/replica-state.ts'
 import { readSmallFile, writeSmallFile } from '../../../src/storage/small-file.ts'
+import { readTextOrEmpty } from '../../../src/storage/unreadable-file.ts'
 import { parseUuidText, uuidText } from '../../../src/storage/uuid-text.ts'
 
-const LOCK_FILE = '.lock'
+export const LOCK_FILE = '.lock'
 /**
  * The error codes that indicate missing write access to a directory. This process cannot have created entries in such a
  * directory.
  */
 const NO_ACCESS: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS'])
 
-export interface DataDirIdentity {
-  readonly clusterId: string
-  readonly nodeId: number
-  readonly directoryId: string
+/** Says that the directory has a replica state, so that its loss is not mistaken for a directory of release 0.3. */
+const STATE_PROPERTY = 'replica.state.version'
+
+interface ClaimOptions extends Omit<DataDirIdentity, 'directoryId'> {
+  readonly disk: Disk
+  readonly dir: string
+  readonly random: Random
 }
 
 /** Locks the data directory. Rejects with WeirError KAFKA_STORAGE_ERROR if another process holds the lock. */
@@ -35,53 +40,41 @@ export async function lockDirectory(disk: Disk, dir: string): Promise<DiskLock> 
   }
 }
 
-/**
- * Returns a function that detects whether the locked data directory has been deleted or replaced. The function resolves
- * with the path of the missing or replaced file, or with undefined if the directory is intact. Must be called while the
- * lock is held.
- */
-export async function createOwnershipCheck(disk: Disk, dir: string): Promise<() => Promise<string | undefined>> {
-  const lock = `${dir}/${LOCK_FILE}`
-  const held = await disk.identityOf(lock)
-  return async () => {
-    const found = await disk.identityOf(lock)
-    if (found === undefined || found !== held) return lock
-    // An operator may have replaced meta.properties with an edited copy, so it does not have to be the same file. It
-    // only has to exist.
-    const identity = `${dir}/${IDENTITY_FILE}`
-    return (await disk.exists(identity)) ? undefined : identity
-  }
+export function encodeIdentity({ clusterId, directoryId, nodeId }: DataDirIdentity, hasReplicaState: boolean): string {
+  return encodeProperties({
+    version: 1,
+    'cluster.id': clusterId,
+    'node.id': nodeId,
+    'directory.id': uuidText(directoryId),
+    ...(hasReplicaState && { [STATE_PROPERTY]: 1 })
+  })
 }
 
 /**
- * Reads the identity file of `dir`, or creates the file if the directory is new. Rejects with WeirError
- * INCONSISTENT_CLUSTER_ID if the directory belongs to another cluster. Rejects with KAFKA_STORAGE_ERROR if the
- * directory belongs to another node, or if the identity file is invalid.
+ * Returns the identity of a directory, and creates its identity file if there is none. The identity that is `stored` in
+ * the replica state has a checksum, and therefore overrides that file. Rejects with WeirError INCONSISTENT_CLUSTER_ID
+ * if the directory belongs to another cluster. Rejects with KAFKA_STORAGE_ERROR if the directory belongs to another
+ * node, or if its only identity is invalid.
  */
 export async function claimDirectory(
-  disk: Disk,
-  dir: string,
-  configured: { readonly clusterId: string; readonly nodeId: number },
-  random: Random
-): Promise<DataDirIdentity> {
+  options: ClaimOptions,
+  stored: DataDirIdentity | undefined
+): Promise<{ readonly identity: DataDirIdentity; readonly hasReplicaState: boolean }> {
+  const { clusterId, dir, disk, nodeId, random } = options
   const path = `${dir}/${IDENTITY_FILE}`
-  const text = await readSmallFile(disk, path)
-  if (text === undefined) {
-    const identity = { ...configured, directoryId: random.id() }
-    await syncParents(disk, dir)
-    await writeSmallFile(
-      disk,
-      path,
-      encodeProperties({
-        version: 1,
-        'cluster.id': identity.clusterId,
-        'node.id': identity.nodeId,
-        'directory.id': uuidText(identity.directoryId)
-      })
-    )
-    return identity
-  }
+  let text = stored === undefined ? await readSmallFile(disk, path) : encodeIdentity(stored, true)
+  const isMissing = stored === undefined ? text === undefined : !(await disk.exists(path))
+  text ??= encodeIdentity({ clusterId, nodeId, directoryId: random.id() }, false)
   const found = new Map(parseProperties(text))
+  const identity = checkIdentity(path, found, options)
+  if (isMissing) {
+    await syncParents(disk, dir)
+    await writeSmallFile(disk, path, text)
+  }
+  return { identity, hasReplicaState: found.has(STATE_PROPERTY) }
+}
+
+function checkIdentity(path: string, found: ReadonlyMap<string, string>, configured: ClaimOptions): DataDirIdentity {
   const clusterId = found.get('cluster.id')
   const nodeId = found.get('node.id')
   const directoryId = parseUuidText(found.get('directory.id') ?? '')
@@ -126,7 +119,7 @@ async function syncParents(disk: Disk, dir: string): Promise<void> {
 
 /** Returns the broker epoch of the last clean shutdown, or -1 if the clean-shutdown file is missing or corrupt. */
 export async function readCleanShutdown(disk: Disk, dir: string): Promise<number> {
-  const text = (await readSmallFile(disk, `${dir}/${CLEAN_SHUTDOWN_FILE}`)) ?? ''
+  const text = (await readTextOrEmpty(disk, `${dir}/${CLEAN_SHUTDOWN_FILE}`)) ?? ''
   const epoch = /^\{"version":0,"brokerEpoch":(\d{1,16})\}$/.exec(text.trim())?.[1]
   return epoch === undefined ? -1 : Number(epoch)
 }

@@ -15,8 +15,12 @@ import {
   encodePartitionMetadata,
   PARTITION_METADATA_FILE
 } from '../../../src/storage/properties.ts'
-import { createSmallFile, readSmallFile, writeSmallFile } from '../../../src/storage/small-file.ts'
+import { createSmallFile, writeSmallFile } from '../../../src/storage/small-file.ts'
+import { readTextOrEmpty } from '../../../src/storage/unreadable-file.ts'
 import { DirectorySync } from './directory-sync.ts'
+
+/** Two random ids agree in this many of their 32 hex digits with a probability below 10^-18. */
+const EQUAL_DIGITS_MIN = 24
 
 export interface PartitionDirsDependencies {
   readonly dir: string
@@ -54,6 +58,10 @@ export class PartitionDirs {
 
   get hasBegunChanges(): boolean {
     return this.#hasBegunChanges
+  }
+
+  mayExist(name: string): boolean {
+    return this.#known.has(name)
   }
 
   /**
@@ -98,24 +106,30 @@ export class PartitionDirs {
   }
 
   /**
-   * Durably assigns the directory `name` to `topicId`. Awaits `forgetOffsets` before starting a new log in the
-   * directory. It can be retried after a failure.
+   * Durably assigns the directory `name` to `topicId`. `storedOwner` is its topic id in the replica state. Before a new
+   * log starts in the directory, awaits `forgetOffsets` with the previous owner. It can be retried after a failure.
    */
-  async claim(name: string, topicId: string, forgetOffsets: () => Promise<void>): Promise<ClaimResult> {
+  async claim(
+    name: string,
+    topicId: string,
+    storedOwner: string | undefined,
+    forgetOffsets: (owner?: string) => Promise<void>
+  ): Promise<ClaimResult> {
     const { disk, logger } = this.#deps
     const dir = `${this.#deps.dir}/${name}`
     const path = `${dir}/${PARTITION_METADATA_FILE}`
     const isKnown = this.#known.has(name)
     this.#known.add(name)
-    const text = isKnown ? await readSmallFile(disk, path) : undefined
+    const text = isKnown ? await readTextOrEmpty(disk, path) : undefined
     if (text === undefined && !(isKnown && (await disk.exists(dir)))) {
       await forgetOffsets()
       await disk.makeDir(dir)
       await this.#writeOwner(name, topicId, createSmallFile)
       return 'new'
     }
-    const owner = decodePartitionMetadata(text ?? '')
-    if (owner === topicId) {
+    const found = decodePartitionMetadata(text ?? '')
+    const owner = findOtherOwner(topicId, storedOwner, found)
+    if (owner === undefined && found === topicId) {
       if (!this.#unsynced.has(name)) return 'owned'
       await this.#writeOwner(name, topicId, writeSmallFile)
       return 'adopted'
@@ -131,7 +145,8 @@ export class PartitionDirs {
     } else {
       // A directory with neither a topic id nor a log file was still being created when the process crashed.
       if (owner !== undefined) await this.setAside(name, { reason: 'the directory belongs to another topic id', owner })
-      await forgetOffsets()
+      await forgetOffsets(owner)
+      this.#known.add(name)
       await disk.makeDir(dir)
     }
     await this.#writeOwner(name, topicId, writeSmallFile)
@@ -149,11 +164,7 @@ export class PartitionDirs {
 
   /** Returns the names of the partition directories, excluding those marked as deleted or stray. */
   async list(): Promise<readonly string[]> {
-    const names = await this.#deps.disk.list(this.#deps.dir)
-    return names.filter((name) => {
-      const found = parsePartitionDir(name)
-      return found !== undefined && found.suffix === undefined
-    })
+    return (await this.#deps.disk.list(this.#deps.dir)).filter(isLogDir)
   }
 
   /**
@@ -167,6 +178,7 @@ export class PartitionDirs {
     const aside = suffixedDirName(topic, partition, random.id(), 'stray')
     logger.warn('renaming stray partition directory', { name, aside, ...why })
     await disk.rename(`${dir}/${name}`, `${dir}/${aside}`)
+    this.#known.delete(name)
     await this.#sync.sync()
   }
 
@@ -183,4 +195,21 @@ export class PartitionDirs {
     await this.#sync.sync()
     await disk.remove(deletedDir)
   }
+}
+
+/** Returns true for the name of a partition directory that is not marked as deleted or stray. */
+export function isLogDir(name: string): boolean {
+  const found = parsePartitionDir(name)
+  return found !== undefined && found.suffix === undefined
+}
+
+/**
+ * Returns the topic id of a directory if it belongs to a topic other than `topicId`. `found` is the id in its
+ * partition.metadata, which has no checksum. Topic ids are random, so one that shares most digits with `topicId` is a
+ * corrupt copy of it. An unrelated one means that the directory is older than the topic, whatever the stored state says.
+ */
+function findOtherOwner(topicId: string, stored: string | undefined, found: string | undefined): string | undefined {
+  if (stored !== undefined && stored !== topicId) return stored
+  const equalDigits = found?.split('').filter((digit, index) => digit === topicId[index]).length ?? 0
+  return equalDigits >= EQUAL_DIGITS_MIN ? undefined : found
 }

@@ -2,13 +2,15 @@
 // next to the segments.
 //
 // An index file is written when its segment is sealed or the log is closed. It is always written before the producer
-// snapshot for the same offset. Recovery finds later aborts by replaying the batches after the snapshot.
+// snapshot for the same offset. Recovery finds later aborts by replaying the batches after the snapshot. Kafka's
+// format has no checksum, so the replica state holds one for the entries of all files.
 
-import { DiskError, type Disk } from '../../../src/ports.ts'
+import type { Disk } from '../../../src/ports.ts'
+import { crc32c } from '../../../src/records/crc32c.ts'
 import { decodeAborted, encodeAborted, type AbortedTransaction } from '../../../src/storage/aborted-index.ts'
-import { offsetFileName, parseOffsetFileName, TXN_INDEX_SUFFIX } from '../../../src/storage/file-names.ts'
-import { readSmallBytes, writeSmallFile } from '../../../src/storage/small-file.ts'
-import { STALE } from '../segment/file-pool.ts'
+import { LOG_SUFFIX, offsetFileName, parseOffsetFileName, TXN_INDEX_SUFFIX } from '../../../src/storage/file-names.ts'
+import { writeSmallFile } from '../../../src/storage/small-file.ts'
+import { readBytesOrEmpty } from '../../../src/storage/unreadable-file.ts'
 
 interface TxnIndexLocation {
   readonly disk: Disk
@@ -23,6 +25,7 @@ export class AbortedTransactions {
   /** The aborted transactions, ordered by marker offset. */
   #all: AbortedTransaction[] = []
   #generation = 0
+  #lastChecksum: { readonly key: string; readonly value: number } | undefined
 
   /**
    * A counter that changes whenever entries are removed. If the counter changes during a read of the log, this list may
@@ -40,6 +43,18 @@ export class AbortedTransactions {
   /** Removes the entries whose markers are at or after `offset`. A replay from that offset adds them again. */
   forgetFrom(offset: number): void {
     this.#all.length = this.#firstAt(offset)
+    this.#lastChecksum = undefined
+  }
+
+  /** Returns the CRC-32C of the entries whose markers are in [start, end). */
+  checksum(start: number, end: number): number {
+    const [from, to] = [this.#firstAt(start), this.#firstAt(end)]
+    if (from >= to) return 0
+    const key = `${this.#generation} ${from} ${to}`
+    if (this.#lastChecksum?.key !== key) {
+      this.#lastChecksum = { key, value: crc32c(encodeAborted(this.#all.slice(from, to))) }
+    }
+    return this.#lastChecksum.value
   }
 
   /** Returns the aborted transactions that overlap the offsets [from, end). The result may include a few others. */
@@ -91,7 +106,7 @@ export class AbortedTransactions {
     const corrupt: CorruptTxnIndex[] = []
     for (const base of await basesOf(location, names)) {
       const path = pathOf(location, base)
-      const { entries, problem } = decodeAborted((await readSmallBytes(disk, path)) ?? new Uint8Array(0))
+      const { entries, problem } = decodeAborted((await readBytesOrEmpty(disk, path)) ?? new Uint8Array(0))
       const reason = problem ?? findInconsistency(entries, base)
       if (reason !== undefined) {
         corrupt.push({ path, reason })
@@ -114,8 +129,17 @@ export class AbortedTransactions {
   /** Removes the entries whose markers are at or after `end`. Must be called before any further append. */
   async truncateTo(location: TxnIndexLocation, end: number): Promise<void> {
     if (this.#all.length === 0) return
-    const [corrupt] = await this.load(location, 0, end)
-    if (corrupt !== undefined) throw new DiskError(STALE, corrupt.path, `${corrupt.path}: ${corrupt.reason}`)
+    this.forgetFrom(end)
+    this.#generation++
+    const base = (await basesOf(location, undefined, LOG_SUFFIX)).findLast((offset) => offset <= end) ?? 0
+    await this.save(location, base, end)
+    await removeFiles(location, this.#firstAt(base) < this.#all.length ? base + 1 : base, Infinity)
+  }
+
+  /** Removes all entries and files. */
+  clear(location: TxnIndexLocation): Promise<void> {
+    this.forgetFrom(0)
+    return removeFiles(location, 0, Infinity)
   }
 
   /** Removes the entries whose markers are before `start`, the base offset of the log's first segment. */
@@ -143,8 +167,8 @@ export class AbortedTransactions {
 }
 
 /**
- * Returns a description of the first inconsistency in the entries, or undefined if there is none. Kafka's .txnindex
- * format has no checksum, so other corruption goes undetected.
+ * Returns a description of the first inconsistency in the entries, or undefined if there is none. Below feature
+ * level 3, this is the only check.
  */
 function findInconsistency(entries: readonly AbortedTransaction[], base: number): string | undefined {
   if (entries.length === 0) return 'the file is empty'
@@ -168,10 +192,14 @@ function pathOf({ dir }: TxnIndexLocation, base: number): string {
   return `${dir}/${offsetFileName(base, TXN_INDEX_SUFFIX)}`
 }
 
-async function basesOf({ dir, disk }: TxnIndexLocation, names?: readonly string[]): Promise<readonly number[]> {
+async function basesOf(
+  { dir, disk }: TxnIndexLocation,
+  names?: readonly string[],
+  suffix = TXN_INDEX_SUFFIX
+): Promise<readonly number[]> {
   return (names ?? (await disk.list(dir)))
     .map(parseOffsetFileName)
-    .filter((file) => file?.suffix === TXN_INDEX_SUFFIX)
+    .filter((file) => file?.suffix === suffix)
     .map((file) => file!.offset)
     .sort((a, b) => a - b)
 }

@@ -2,6 +2,7 @@
 // reject with DiskError.
 
 import { batchBytes } from '../../../src/records/batch.ts'
+import type { ProducerChecksums, ReplicaRecord } from '../../../src/storage/replica-state.ts'
 import { CorruptRangeError, type CorruptRange } from '../segment/corruption.ts'
 import { loadSnapshot, removeSnapshots, saveProducers, type SnapshotDependencies } from './producer-snapshots.ts'
 import { ProducerState } from './producer-state.ts'
@@ -15,6 +16,9 @@ interface ReplayedLog {
   readonly snapshots: readonly number[]
   readonly logStartOffset: number
   readonly highWatermark: number
+  /** See `LogCompaction.purgedOffset`. */
+  readonly purgedOffset: number
+  readonly stored?: ProducerChecksums
 }
 
 /**
@@ -24,30 +28,50 @@ interface ReplayedLog {
 export async function recoverProducers(
   deps: SnapshotDependencies,
   log: ReplayedLog,
-  names: readonly string[]
+  names: readonly string[],
+  stored: ReplicaRecord
 ): Promise<ProducerState> {
   const producers = new ProducerState()
   const active = log.segments.at(-1)!
-  let { snapshots } = log
-  for (const { path, reason } of await producers.aborted.load(deps, log.logStartOffset, active.nextOffset, names)) {
-    deps.logger.error('corrupt transaction index, rebuilding it from the log', {
-      topic: deps.topic,
-      partition: deps.partition,
-      path,
-      reason
-    })
-    // Delete the snapshots first, because a snapshot implies that all earlier transaction indexes are complete.
-    snapshots = await removeSnapshots(deps, () => true)
-    await deps.disk.syncDir(deps.dir)
-    await deps.disk.remove(path)
-  }
+  const snapshots = await loadAborted(deps, producers, log, names, stored)
   // A crash right after a segment roll can leave the sealed segment without its snapshot and transaction index. No
   // later flush would write them, so write them now.
-  await reloadProducers(deps, { ...log, snapshots }, producers, async (segment) => {
+  await reloadProducers(deps, { ...log, snapshots, stored }, producers, async (segment) => {
     if (segment === active || segment.nextOffset <= producers.snapshotOffset || !producers.isComplete) return
     await saveProducers(deps, producers, { base: segment.baseOffset, end: segment.nextOffset }, producers.snapshot())
   })
   return producers
+}
+
+/**
+ * Loads the transaction indexes. A snapshot implies that all earlier entries are correct, so this deletes the snapshots
+ * for which `stored` cannot confirm that, and resolves with the offsets of the others.
+ */
+async function loadAborted(
+  deps: SnapshotDependencies,
+  { aborted }: ProducerState,
+  log: ReplayedLog,
+  names: readonly string[],
+  stored: ReplicaRecord
+): Promise<readonly number[]> {
+  const { dir, disk, logger, partition, topic } = deps
+  const hasChecksum = stored.abortedChecksum >= 0
+  let trustedEnd = hasChecksum ? stored.snapshotOffset : Infinity
+  let [corrupt] = await aborted.load(deps, log.logStartOffset, log.segments.at(-1)!.nextOffset, names)
+  if (hasChecksum && aborted.checksum(stored.logStartOffset, trustedEnd) !== stored.abortedChecksum) {
+    corrupt ??= { path: dir, reason: 'the entries do not match the replica state' }
+  }
+  if (corrupt !== undefined) {
+    logger.error('corrupt transaction index, rebuilding it from the log', { topic, partition, ...corrupt })
+    trustedEnd = 0
+  }
+  // No replay can replace a snapshot of deleted segments.
+  trustedEnd = Math.max(trustedEnd, log.segments[0]!.baseOffset)
+  if (corrupt === undefined && log.snapshots.every((offset) => offset <= trustedEnd)) return log.snapshots
+  const snapshots = await removeSnapshots(deps, (offset) => offset > trustedEnd)
+  await disk.syncDir(dir)
+  if (corrupt !== undefined) await aborted.clear(deps)
+  return snapshots
 }
 
 /**
@@ -60,17 +84,24 @@ export async function reloadProducers(
   producers: ProducerState,
   onReplayed?: (segment: Segment) => Promise<void>
 ): Promise<void> {
-  const newest = await loadSnapshot(deps, producers, log.snapshots)
+  const newest = await loadSnapshot(deps, producers, log.snapshots, log.stored)
+  const { snapshotChecksum } = producers
   // Transactions whose markers are above the high watermark still hold back the last stable offset, but a snapshot does
   // not list them. Replay from an earlier snapshot to find them.
   const start = log.segments[0]!.baseOffset
   const earlier = log.snapshots.filter((offset) => offset >= start && offset <= log.highWatermark)
   const goesBack = newest > log.highWatermark && producers.hasMarkers && (earlier.length > 0 || start === 0)
-  const from = goesBack ? await loadSnapshot(deps, producers, earlier) : newest
+  let from = goesBack ? await loadSnapshot(deps, producers, earlier) : newest
   // The batches between the snapshot and the first segment were deleted, and may have included transaction markers.
   // Therefore forget all open transactions. Replaying the remaining batches restores those that are still open.
-  if (from < start) producers.transactions.clear()
+  // Compaction may likewise have purged the markers that follow an old snapshot.
+  const mayLackMarkers = from < Math.min(log.purgedOffset, log.segments.at(-1)!.baseOffset)
+  if (from < start || (mayLackMarkers && producers.transactions.firstOffset < from)) {
+    from = 0
+    producers.transactions.clear()
+  }
   producers.snapshotOffset = newest
+  producers.snapshotChecksum = snapshotChecksum
   producers.aborted.forgetFrom(newest)
   const nowMs = deps.clock.wallMs()
   for (const segment of log.segments) {

@@ -3,7 +3,10 @@
 
 import type { Clock, Disk, Logger } from '../../../src/ports.ts'
 import { offsetFileName, parseOffsetFileName, SNAPSHOT_SUFFIX } from '../../../src/storage/file-names.ts'
-import { readSmallBytes, writeSmallFile } from '../../../src/storage/small-file.ts'
+import { snapshotChecksum } from '../../../src/storage/producer-snapshot.ts'
+import type { ProducerChecksums } from '../../../src/storage/replica-state.ts'
+import { writeSmallFile } from '../../../src/storage/small-file.ts'
+import { readBytesOrEmpty } from '../../../src/storage/unreadable-file.ts'
 import type { ProducerState } from './producer-state.ts'
 
 interface SnapshotLocation {
@@ -45,6 +48,7 @@ export async function saveSnapshot(
 ): Promise<void> {
   await writeSmallFile(location.disk, pathOf(location, offset), snapshot)
   producers.snapshotOffset = offset
+  producers.snapshotChecksum = snapshotChecksum(snapshot)
 }
 
 /** Returns the offsets of the snapshot files in `names`, in ascending order. */
@@ -87,14 +91,20 @@ export async function removeOldSnapshots(location: SnapshotLocation, offset: num
 export async function loadSnapshot(
   deps: SnapshotDependencies,
   producers: ProducerState,
-  offsets: readonly number[]
+  offsets: readonly number[],
+  stored?: ProducerChecksums
 ): Promise<number> {
-  producers.clear()
   for (const offset of offsets.toReversed()) {
     const path = pathOf(deps, offset)
-    const bytes = await readSmallBytes(deps.disk, path)
-    const problem = bytes === undefined ? 'the file is missing' : producers.load(bytes, deps.clock.wallMs())
-    if (problem === undefined) return offset
+    const bytes = (await readBytesOrEmpty(deps.disk, path)) ?? new Uint8Array(0)
+    const checksum = snapshotChecksum(bytes)
+    const isOther = stored?.snapshotOffset === offset && ![-1, checksum].includes(stored.snapshotChecksum)
+    const problem = isOther ? 'the file does not match the replica state' : producers.load(bytes, deps.clock.wallMs())
+    if (problem === undefined) {
+      producers.snapshotOffset = offset
+      producers.snapshotChecksum = checksum
+      return offset
+    }
     deps.logger.warn('failed to read producer snapshot, falling back to an older one', {
       topic: deps.topic,
       partition: deps.partition,
@@ -103,5 +113,6 @@ export async function loadSnapshot(
     })
     await deps.disk.remove(path)
   }
+  producers.clear()
   return 0
 }

@@ -22,6 +22,7 @@ import {
   NO_COORDINATOR_EPOCH,
   type ProducerEntry
 } from '../../../src/storage/producer-snapshot.ts'
+import type { ProducerChecksums } from '../../../src/storage/replica-state.ts'
 import { AbortedTransactions } from './aborted-transactions.ts'
 import { OpenTransactions } from './open-transactions.ts'
 
@@ -101,6 +102,8 @@ export class ProducerState {
   readonly aborted = new AbortedTransactions()
   /** The offset of the newest snapshot file, or 0 if there is none. */
   snapshotOffset = 0
+  /** The checksum in that file, or -1 if it is unknown. */
+  snapshotChecksum = -1
   /** Transaction outcomes are unknown from this offset onward, because a replay skipped corrupt batches. */
   #unknownFrom: number | undefined
 
@@ -343,6 +346,7 @@ export class ProducerState {
 
   clear(): void {
     this.snapshotOffset = 0
+    this.snapshotChecksum = -1
     this.#unknownFrom = undefined
     this.#producers.clear()
     this.#awaited = undefined
@@ -350,6 +354,16 @@ export class ProducerState {
   }
 
   // ---- snapshot files -------------------------------------------------------------------------------------
+
+  /** Identifies the files that hold this state, as far as they cover the offsets [start, recoveryPoint). */
+  checksums(start: number, recoveryPoint: number): ProducerChecksums {
+    const snapshotOffset = Math.min(this.snapshotOffset, recoveryPoint)
+    return {
+      snapshotOffset,
+      snapshotChecksum: snapshotOffset === this.snapshotOffset ? this.snapshotChecksum : -1,
+      abortedChecksum: this.aborted.checksum(start, snapshotOffset)
+    }
+  }
 
   /** Encodes a snapshot file with the latest batches of each producer, oldest first. The caller owns the bytes. */
   snapshot(): Uint8Array {

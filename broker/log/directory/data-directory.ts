@@ -1,0 +1,100 @@
+// Opens a broker's data directory: locks it, verifies its identity, and decides which of the stored state to believe.
+
+import type { Random } from '../../../src/ports.ts'
+import { REPLICA_STATE_FILES } from '../../../src/storage/file-names.ts'
+import { rejectKafkaDirectory } from '../../../src/storage/kafka-directory.ts'
+import type { LogSummary } from '../../../src/storage/log-summaries.ts'
+import {
+  decodeReplicaState,
+  EMPTY_RECORD,
+  UNKNOWN_PURGED_OFFSET,
+  type ReplicaRecord
+} from '../../../src/storage/replica-state.ts'
+import { uncertain } from '../log-integrity.ts'
+import { Checkpoints } from './checkpoints.ts'
+import { FreeSpace, type FreeSpaceDependencies } from './free-space.ts'
+import { claimDirectory, lockDirectory, readCleanShutdown } from './identity.ts'
+import { readCopies } from './mirrored-file.ts'
+import { readOffsetFiles } from './offset-files.ts'
+import { Ownership } from './ownership.ts'
+import { isLogDir, PartitionDirs } from './partition-dirs.ts'
+import { readStoredTopics, type StoredTopics } from './stored-topics.ts'
+import { readSummaries } from './summary-file.ts'
+
+export interface DataDirectoryOptions extends FreeSpaceDependencies {
+  readonly nodeId: number
+  readonly clusterId: string
+  readonly random: Random
+}
+
+export interface DataDirectory {
+  readonly ownership: Ownership
+  readonly directoryId: string
+  /** The broker epoch of the previous process if it shut down cleanly, otherwise -1. */
+  readonly previousBrokerEpoch: number
+  /** The listing of the directory at startup. */
+  readonly names: ReadonlySet<string>
+  readonly stored: StoredTopics
+  /** The content of `quorum-voters` according to the replica state, if there is one. */
+  readonly voters: string | undefined
+  readonly checkpoints: Checkpoints
+  readonly dirs: PartitionDirs
+  readonly space: FreeSpace
+  /** The summaries of the logs that have not been opened yet, keyed by directory name. */
+  readonly summaries: Map<string, LogSummary>
+}
+
+const LOST_RECORD: ReplicaRecord = {
+  ...EMPTY_RECORD,
+  purgedOffset: UNKNOWN_PURGED_OFFSET,
+  abortedChecksum: 0,
+  damage: uncertain('the stored replica state is missing or corrupt')
+}
+
+/** See `LogManager.open`. */
+export async function openDataDirectory(options: DataDirectoryOptions): Promise<DataDirectory> {
+  const { disk, dir, logger } = options
+  await disk.makeDir(dir)
+  await rejectKafkaDirectory(disk, dir)
+  const lock = await lockDirectory(disk, dir)
+  try {
+    const { problems, valid } = await readCopies(options, REPLICA_STATE_FILES, decodeReplicaState)
+    for (const reason of problems) logger.error('ignoring an unusable copy of the replica state', { reason })
+    const [state] = valid.toSorted((a, b) => b.sequence - a.sequence)
+    const { identity, hasReplicaState } = await claimDirectory(options, state?.identity)
+    const usesStateFile = hasReplicaState || problems.length > 0
+    const space = new FreeSpace(options)
+    // Measure the free space before writing any files. If the volume is full, the measurement deletes the reserve
+    // file, which frees enough space for the broker to start.
+    await space.measure()
+    const markedEpoch = await readCleanShutdown(disk, dir)
+    const previousBrokerEpoch = !usesStateFile || markedEpoch === state?.cleanEpoch ? markedEpoch : -1
+    const names = new Set(await disk.list(dir))
+    const summaries = await readSummaries(options, previousBrokerEpoch, names)
+    const records =
+      state?.records ?? (usesStateFile ? replaceLostRecords(options, names) : await readOffsetFiles(disk, dir, logger))
+    const header = { sequence: 0, identity, cleanEpoch: -1, voters: '' }
+    const checkpoints = new Checkpoints(options, state ?? { ...header, records }, usesStateFile)
+    return {
+      ownership: await Ownership.create(options, lock, identity, checkpoints),
+      directoryId: identity.directoryId,
+      previousBrokerEpoch,
+      names,
+      stored: await readStoredTopics(disk, dir, names, summaries),
+      voters: state?.voters,
+      checkpoints,
+      dirs: new PartitionDirs(options, names),
+      space,
+      summaries
+    }
+  } catch (error) {
+    await lock.release()
+    throw error
+  }
+}
+
+/** The offset files are no substitute for the replica state, because they lag behind it. */
+function replaceLostRecords({ logger }: DataDirectoryOptions, names: Iterable<string>): Map<string, ReplicaRecord> {
+  logger.error('both copies of the replica state are missing or corrupt, logs will be scanned from the start')
+  return new Map([...names].filter(isLogDir).map((name) => [name, LOST_RECORD]))
+}

@@ -1,0 +1,91 @@
+// Decides from the stored state how a log is opened: from its summary, by recovery, or as a new log.
+
+import { partitionDirName } from '../../src/storage/file-names.ts'
+import { EMPTY_RECORD, type ReplicaRecord } from '../../src/storage/replica-state.ts'
+import type { DataDirectory } from './directory/data-directory.ts'
+import type { LogCheckpointer } from './log-checkpointer.ts'
+import type { LogConfig } from './log-config.ts'
+import { incomplete, NEW_LOG, uncertain, worseOf } from './log-integrity.ts'
+import type { PartitionLog } from './partition-log.ts'
+import { createLog, loadLog, loadLogFromSummary, type LoadDependencies, type LoadedLog } from './recovery.ts'
+
+const DIRECTORY_LOST = 'the partition directory is missing'
+
+export interface LoadRequest {
+  readonly topicId: string
+  readonly config: LogConfig
+  /** The closed instance of a log that is being reopened after it went offline. */
+  readonly failed: PartitionLog | undefined
+  /** True if an earlier attempt to open the log has failed. It then needs recovery even after a clean shutdown. */
+  readonly isRetry: boolean
+}
+
+export class LogLoader {
+  readonly #directory: DataDirectory
+  readonly #checkpointer: LogCheckpointer
+
+  constructor(directory: DataDirectory, checkpointer: LogCheckpointer) {
+    this.#directory = directory
+    this.#checkpointer = checkpointer
+  }
+
+  /** Rejects with DiskError, in which case the call can be retried. */
+  async load(deps: LoadDependencies, { config, failed, isRetry, topicId }: LoadRequest): Promise<LoadedLog> {
+    const { checkpoints, dirs, previousBrokerEpoch, summaries } = this.#directory
+    const name = partitionDirName(deps.topic, deps.partition)
+    let stored = checkpoints.get(name)
+    const summary = summaries.get(name)
+    summaries.delete(name)
+    if (summary?.topicId === topicId) {
+      const known = loadLogFromSummary(deps, config, stored ?? EMPTY_RECORD, summary)
+      if (known !== undefined) return known
+    }
+    if (failed !== undefined) {
+      stored = failed.checkpoint.toRecoveryRecord(topicId, worseOf(failed.integrity.damage, stored?.damage))
+    }
+    let isNew = false
+    const claimed = await dirs.claim(name, topicId, stored?.topicId || undefined, (owner) => {
+      stored = this.#restartRecord(deps, topicId, stored, owner)
+      isNew = stored === undefined
+      checkpoints.set(name, stored)
+      return this.#checkpointer.saveUnless(() => checkpoints.isSaved(name))
+    })
+    // With a replica state, a log has no record only if it was still empty at the last checkpoint.
+    const isVerified = stored === undefined ? checkpoints.usesStateFile : stored.topicId === topicId
+    const record = stored ?? { ...EMPTY_RECORD, abortedChecksum: isVerified ? 0 : -1 }
+    const damage = isNew ? NEW_LOG : record.damage
+    if (claimed === 'new' && record.logStartOffset === 0) return { ...(await createLog(deps, config)), damage }
+    const clean = claimed === 'owned' && previousBrokerEpoch >= 0 && failed === undefined && !isRetry
+    return loadLog(deps, config, { ...record, damage, clean, isVerified })
+  }
+
+  /**
+   * Returns the record of a log that starts without files, or undefined if it has not existed before. `owner` is the
+   * topic id of the directory that had its name, if any.
+   */
+  #restartRecord(
+    { logger, metrics, partition, topic }: LoadDependencies,
+    topicId: string,
+    stored: ReplicaRecord | undefined,
+    owner: string | undefined
+  ): ReplicaRecord | undefined {
+    if (stored === undefined || (stored.topicId || (owner ?? topicId)) !== topicId) return undefined
+    // The offset files have no topic ids. After a crash, they may still list a deleted topic with the same name.
+    const isSameTopic = stored.topicId === topicId
+    if (!isSameTopic && this.#directory.previousBrokerEpoch < 0) return undefined
+    const logStartOffset = isSameTopic ? stored.logStartOffset : 0
+    let damage = incomplete(DIRECTORY_LOST, stored)
+    if (damage.lostEnd <= stored.logStartOffset) damage = uncertain(DIRECTORY_LOST)
+    else {
+      const { lostEnd, reason } = damage
+      metrics.count('weir_log_lost_durable_total')
+      logger.error('data loss detected: flushed records are missing from this disk', {
+        topic,
+        partition,
+        reason,
+        lostEnd
+      })
+    }
+    return { ...EMPTY_RECORD, topicId, logStartOffset, damage: worseOf(stored.damage, damage) }
+  }
+}

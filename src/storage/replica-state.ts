@@ -1,0 +1,160 @@
+// The format of the replica state file, which holds everything that recovery believes about a broker's data directory.
+//
+//   File:   CRC-32C of the remaining bytes, version (int16), sequence number (int64), cluster id (string), node id
+//           (int32), directory id (string), broker epoch of a clean shutdown (int64), voters (string), then the records
+//   Record: partition directory name and topic id (strings), the `RECORD_NUMBERS` (varlongs), layout (uvarint length,
+//           bytes), condition (int8), and unless that is intact, the lost end (varlong) and the reason (string)
+
+import { ByteReader, ByteWriter } from '../base/bytes.ts'
+import { crc32c } from '../records/crc32c.ts'
+
+const VERSION = 1
+const CRC_BYTES = 4
+const CONDITIONS = ['intact', 'uncertain', 'incomplete'] as const
+
+/** An uncertain log may lack records that were flushed to it, and an incomplete log does lack them. */
+export type LogCondition = (typeof CONDITIONS)[number]
+
+export interface LogDamage {
+  readonly condition: Exclude<LogCondition, 'intact'>
+  readonly reason: string
+  /** The greater of the stored high watermark and the recovery point before the loss, or -1 if they are unknown. */
+  readonly lostEnd: number
+}
+
+export interface LogOffsets {
+  readonly recoveryPoint: number
+  readonly logStartOffset: number
+  readonly highWatermark: number
+  /** See `LogCompaction.cleanedOffset`. -1 means that the log was never compacted and has no offset gaps. */
+  readonly cleanedOffset: number
+  /** See `LogCompaction.purgedOffset`. */
+  readonly purgedOffset: number
+  /** See `LogCompaction.repairedOffset`. */
+  readonly repairedOffset: number
+  /** The encoded leader epochs and segment sizes before the recovery point. It is the same object while unchanged. */
+  readonly layout?: Uint8Array | undefined
+}
+
+/** Identifies the content of a log's producer snapshot and transaction indexes. */
+export interface ProducerChecksums {
+  /** The offset of the newest snapshot that recovery may use. It is at most the recovery point. */
+  readonly snapshotOffset: number
+  /** The checksum in that snapshot, or -1 if it is unknown. */
+  readonly snapshotChecksum: number
+  /** The CRC-32C of the transaction index entries from the log start offset to `snapshotOffset`, or -1 if unknown. */
+  readonly abortedChecksum: number
+}
+
+export interface ReplicaRecord extends LogOffsets, ProducerChecksums {
+  /** Empty if the record was not taken from an open log, but from the offset files, or replaces a lost one. */
+  readonly topicId: string
+  /** The offset at which a log that is being emptied restarts, otherwise -1. */
+  readonly clearOffset: number
+  readonly damage: LogDamage | undefined
+}
+
+export const RECORD_NUMBERS = [
+  'recoveryPoint',
+  'logStartOffset',
+  'highWatermark',
+  'cleanedOffset',
+  'purgedOffset',
+  'repairedOffset',
+  'clearOffset',
+  'snapshotOffset',
+  'snapshotChecksum',
+  'abortedChecksum'
+] as const
+
+/** The purged offset of a log whose record was lost. */
+export const UNKNOWN_PURGED_OFFSET = Number.MAX_SAFE_INTEGER
+
+/** The record of a new log. */
+export const EMPTY_RECORD: ReplicaRecord = {
+  topicId: '',
+  recoveryPoint: 0,
+  logStartOffset: 0,
+  highWatermark: 0,
+  cleanedOffset: -1,
+  purgedOffset: -1,
+  repairedOffset: -1,
+  clearOffset: -1,
+  snapshotOffset: 0,
+  snapshotChecksum: -1,
+  abortedChecksum: -1,
+  layout: undefined,
+  damage: undefined
+}
+
+export interface DataDirIdentity {
+  readonly clusterId: string
+  readonly nodeId: number
+  readonly directoryId: string
+}
+
+export interface ReplicaState {
+  /** Increases with every write, so that the newer of two copies can be identified. */
+  readonly sequence: number
+  readonly identity: DataDirIdentity
+  /** The broker epoch if a clean shutdown wrote this state, otherwise -1. */
+  readonly cleanEpoch: number
+  /** The content of the `quorum-voters` file. */
+  readonly voters: string
+  /** The records, keyed by partition directory name. */
+  readonly records: ReadonlyMap<string, ReplicaRecord>
+}
+
+export function encodeReplicaState({ cleanEpoch, identity, records, sequence, voters }: ReplicaState): Uint8Array {
+  const writer = new ByteWriter()
+  writer.int32(0)
+  writer.int16(VERSION)
+  writer.int64(sequence)
+  writer.string(identity.clusterId)
+  writer.int32(identity.nodeId)
+  writer.string(identity.directoryId)
+  writer.int64(cleanEpoch)
+  writer.string(voters)
+  for (const [name, record] of records) {
+    const { damage, layout, topicId } = record
+    writer.string(name)
+    writer.string(topicId)
+    for (const field of RECORD_NUMBERS) writer.varlong(record[field])
+    writer.uvarint(layout?.length ?? 0)
+    if (layout !== undefined) writer.bytes(layout)
+    writer.int8(CONDITIONS.indexOf(damage?.condition ?? 'intact'))
+    if (damage === undefined) continue
+    writer.varlong(damage.lostEnd)
+    writer.string(damage.reason)
+  }
+  const bytes = writer.finish()
+  writer.patchInt32(0, crc32c(bytes.subarray(CRC_BYTES)))
+  return bytes
+}
+
+/** Returns the state, or an error message if the file is invalid. */
+export function decodeReplicaState(bytes: Uint8Array): ReplicaState | string {
+  const reader = new ByteReader(bytes)
+  if (reader.uint32() !== crc32c(bytes.subarray(CRC_BYTES))) return 'checksum mismatch'
+  const version = reader.int16()
+  if (version !== VERSION) return reader.fault ?? `unsupported version ${version}, expected ${VERSION}`
+  const sequence = reader.int64()
+  const identity = { clusterId: reader.string(), nodeId: reader.int32(), directoryId: reader.string() }
+  const cleanEpoch = reader.int64()
+  const voters = reader.string()
+  const records = new Map<string, ReplicaRecord>()
+  let topicId = ''
+  while (reader.remaining > 0 && reader.fault === undefined) {
+    const name = reader.string()
+    topicId = reader.stringLike(topicId)
+    const record = { ...EMPTY_RECORD, topicId }
+    for (const field of RECORD_NUMBERS) record[field] = reader.varlong()
+    const layoutBytes = reader.uvarint()
+    if (layoutBytes > 0) record.layout = reader.bytes(layoutBytes)
+    const condition = CONDITIONS[reader.int8()]
+    if (condition === undefined) return `the record of ${name} has an unknown condition`
+    if (condition !== 'intact') record.damage = { condition, lostEnd: reader.varlong(), reason: reader.string() }
+    records.set(name, record)
+  }
+  return reader.fault ?? { sequence, identity, cleanEpoch, voters, records }
+}
