@@ -7,7 +7,7 @@ import { portableCrc32c } from './portable/crc32c.ts'
 
 const checksum = (loadNativePackage('@node-rs/crc32') as typeof Crc32 | undefined)?.crc32c ?? portableCrc32c
 
-/** Returns the checksum as an unsigned 32-bit integer. */
-export function crc32c(bytes: Uint8Array): number {
-  return checksum(bytes)
+/** Returns the checksum as an unsigned 32-bit integer. Pass the checksum of any preceding bytes as `previous`. */
+export function crc32c(bytes: Uint8Array, previous?: number): number {
+  return checksum(bytes, previous)
 }

@@ -26,6 +26,7 @@ function expectSame(actual: Uint8Array | string, expected: Buffer): void {
 describe('JavaScript fallbacks', () => {
   it('compute the same CRC-32C', () => {
     for (const sample of SAMPLES) expect(portableCrc32c(sample)).to.equal(crc32c(sample))
+    expect(portableCrc32c(TEXT.subarray(5), crc32c(TEXT.subarray(0, 5)))).to.equal(crc32c(TEXT))
   })
 
   it('write LZ4 that the native package and Java can read, and read what the native package writes', () => {

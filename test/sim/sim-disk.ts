@@ -39,6 +39,7 @@ interface InjectedDiskError {
 }
 
 const DISK_BYTES = 2 ** 40
+const THREAD_POOL_SIZE = 4
 
 export class SimDisk {
   readonly #world: World
@@ -49,6 +50,9 @@ export class SimDisk {
   readonly #identities = new WeakMap<DirectoryEntry, string>()
   #lastIdentity = 0
   #stalledUntilMs = 0
+  #hangs: Pick<InjectedDiskError, 'op' | 'path'>[] = []
+  /** The functions that resume the calls that hang. */
+  #hungCalls: (() => void)[] = []
   /** The free space on the volume. It is unlimited until `fill` is called. */
   #freeBytes = Infinity
   openFilesMax: number
@@ -140,6 +144,7 @@ export class SimDisk {
 
   /** Handles a process kill. The kernel still completes some of the process's pending operations. */
   killed(lifetime: ProcessLifetime): void {
+    this.#hungCalls = []
     for (const operation of [...this.#pending]) {
       if (operation.lifetime !== lifetime) continue
       this.#pending.delete(operation)
@@ -148,6 +153,7 @@ export class SimDisk {
   }
 
   losePower(): void {
+    this.#hungCalls = []
     this.#locks.clear()
     this.#pending.clear()
     this.#root.losePower(this.#random)
@@ -179,7 +185,17 @@ export class SimDisk {
     this.#stalledUntilMs = Math.max(this.#stalledUntilMs, this.#world.nowMs + ms)
   }
 
+  /**
+   * Makes every asynchronous `op` on a matching path hang until `heal` is called. Once such calls occupy the whole thread
+   * pool, all other asynchronous operations wait too.
+   */
+  hang(op: DiskOperation, path: RegExp): void {
+    this.#hangs.push({ op, path })
+  }
+
   heal(): void {
+    this.#hangs = []
+    for (const resume of this.#hungCalls.splice(0)) resume()
     this.#faults = []
     this.#freeBytes = Infinity
     this.#stalledUntilMs = 0
@@ -226,6 +242,8 @@ export class SimDisk {
   #handle(lifetime: ProcessLifetime, file: SimFile, path: string): DiskFile {
     let closed = false
     let isUnsure = false
+    let hasUnsyncedWrites = false
+    const { writebackErrors } = file
     const enter = (op: DiskOperation) => {
       if (closed || !lifetime.alive) throw failure('EBADF', path, `${op}: the handle is closed`)
       this.#mayFail(op, path)
@@ -247,6 +265,7 @@ export class SimDisk {
       },
       writeNow: (parts, position) => {
         enter('write')
+        hasUnsyncedWrites = true
         this.#write(file, path, parts, position)
       },
       sync: () => {
@@ -255,11 +274,13 @@ export class SimDisk {
           this.#world.fail('disk', `${lifetime.node} retried a failed sync of ${path}, which does not make it durable`)
         }
         const covered = file.beginSync()
+        hasUnsyncedWrites = false
         return this.#later(
           lifetime,
           'sync',
           path,
           () => {
+            if (file.writebackErrors > writebackErrors) throw failure('EIO', path, 'sync: writeback failed')
             file.endSync(covered)
           },
           () => {
@@ -274,10 +295,13 @@ export class SimDisk {
           this.#freeBytes += file.size - size
           file.truncate(size)
         }),
-      close: () =>
-        this.#later(lifetime, 'close', path, () => {
+      close: () => {
+        // An error that is injected into the next sync strikes the writeback instead, when no descriptor can report it.
+        if (hasUnsyncedWrites && lifetime.alive && this.#takeFault('sync', path) !== undefined) file.failWriteback()
+        return this.#later(lifetime, 'close', path, () => {
           closed = true
         })
+      }
     }
   }
 
@@ -325,15 +349,19 @@ export class SimDisk {
       }
       this.#pending.add(operation)
       this.onBegin?.(op, path)
-      this.#world.after(
-        this.#time(op),
-        lifetime,
-        op,
-        () => {
-          if (this.#pending.delete(operation)) operation.finish()
-        },
-        path
-      )
+      const start = () =>
+        this.#world.after(
+          this.#time(op),
+          lifetime,
+          op,
+          () => {
+            if (this.#pending.delete(operation)) operation.finish()
+          },
+          path
+        )
+      const isHung = this.#hangs.some((hang) => hang.op === op && hang.path.test(path))
+      if (isHung || this.#hungCalls.length >= THREAD_POOL_SIZE) this.#hungCalls.push(start)
+      else start()
     })
   }
 
@@ -380,12 +408,16 @@ export class SimDisk {
   }
 
   #mayFail(op: DiskOperation, path: string): void {
-    if (this.#faults.length === 0) return
+    const injected = this.#takeFault(op, path)
+    if (injected !== undefined) throw failure(injected.code, path, `${op}: injected fault`)
+  }
+
+  #takeFault(op: DiskOperation, path: string): InjectedDiskError | undefined {
+    if (this.#faults.length === 0) return undefined
     const index = this.#faults.findIndex((injected) => injected.op === op && injected.path.test(path))
     const injected = this.#faults[index]
-    if (injected === undefined) return
-    if (injected.once) this.#faults.splice(index, 1)
-    throw failure(injected.code, path, `${op}: injected fault`)
+    if (injected?.once === true) this.#faults.splice(index, 1)
+    return injected
   }
 
   #find(path: string): DirectoryEntry | undefined {

@@ -39,6 +39,8 @@ export class SimFile {
   #open = false
   /** Incremented whenever existing bytes may have changed. Overwriting trailing zeros counts as an append. */
   changes = 0
+  /** The number of failed writebacks. Each is reported only to the descriptors that were open at the time. */
+  writebackErrors = 0
 
   get size(): number {
     return this.#size
@@ -148,6 +150,13 @@ export class SimFile {
 
   failSync(covered: readonly Stage[]): void {
     for (const stage of covered) stage.lost = true
+  }
+
+  /** Simulates a failure of the kernel's background writeback of all unsynced changes. */
+  failWriteback(): void {
+    if (this.isDurable) return
+    this.failSync(this.beginSync())
+    this.writebackErrors++
   }
 
   /** Like `read`, but the result includes the flipped bits. */

@@ -1,11 +1,13 @@
 // Gives access to all segment files of a broker through a bounded number of file descriptors. A file is opened on
 // demand, and closed when it is idle or its descriptor is needed for another file.
 //
-// An fsync also covers data written through an earlier descriptor, because dirty pages belong to the file.
+// An fsync on a new descriptor may not report that an earlier write has failed. A file with unsynced writes is therefore
+// pinned: it keeps its descriptor until it is synced. If too many files are pinned, a file keeps checksums of its writes
+// instead, and repeats them before the fsync (see unsynced-ranges.ts).
 
 import { noop, Semaphore } from '../../../src/base/async.ts'
 import { DiskError, type Disk, type DiskFile } from '../../../src/ports.ts'
-import { LOG_SUFFIX } from '../../../src/storage/file-names.ts'
+import { UnsyncedRanges } from './unsynced-ranges.ts'
 import {
   WRITE_BEHIND_APPEND_BYTES_MAX,
   WRITE_BEHIND_BYTES,
@@ -15,6 +17,8 @@ import {
 
 /** The DiskError code for log files that no longer match the state in memory. The log must be recovered. */
 export const STALE = 'ESTALE'
+/** An unpinned file is synced after this many bytes, because repeating its writes blocks the event loop. */
+const UNPINNED_BYTES_MAX = 1024 * 1024
 
 export class FilePool {
   readonly disk: Disk
@@ -26,10 +30,11 @@ export class FilePool {
   readonly buffers = new WriteBehindBuffers()
   readonly #openMax: number
   /**
-   * The open files, least recently used first. Each value is the round in which the file was last used. Every call to
-   * `closeCold` starts a new round.
+   * The open files that are not pinned, least recently used first. Each value is the round in which the file was last
+   * used. Every call to `closeCold` starts a new round.
    */
   readonly #open = new Map<PooledFile, number>()
+  readonly #pinned = new Set<PooledFile>()
   #round = 0
 
   /** `openMax` is the maximum number of open files, and must be at least 2. */
@@ -40,7 +45,7 @@ export class FilePool {
   }
 
   get openFiles(): number {
-    return this.#open.size
+    return this.#open.size + this.#pinned.size
   }
 
   /** Creates a file. Throws DiskError, whose code is EEXIST if the file already exists. */
@@ -79,15 +84,29 @@ export class FilePool {
    * Called by `PooledFile` whenever it uses its descriptor. Closes the least recently used file if the pool is full.
    */
   used(file: PooledFile): void {
+    if (this.#pinned.has(file)) return
     this.#open.delete(file)
-    if (this.#open.size >= this.#openMax) {
+    if (this.openFiles >= this.#openMax) {
       for (const oldest of this.#open.keys()) if (oldest.release()) break
     }
     this.#open.set(file, this.#round)
   }
 
+  /** Exempts an open file from eviction. Returns false if that could leave no file to evict. */
+  pin(file: PooledFile): boolean {
+    if (this.#pinned.has(file)) return true
+    if (this.#pinned.size + 1 >= this.#openMax / 2 || !this.#open.delete(file)) return false
+    this.#pinned.add(file)
+    return true
+  }
+
+  unpin(file: PooledFile): void {
+    if (this.#pinned.delete(file)) this.#open.set(file, this.#round)
+  }
+
   /** Called by `PooledFile` when it closes its descriptor. */
   released(file: PooledFile): void {
+    this.#pinned.delete(file)
     this.#open.delete(file)
   }
 }
@@ -101,7 +120,10 @@ export class PooledFile implements DiskFile {
   /** The number of writes and truncations so far. `#syncedChanges` counts those covered by an fsync. */
   #changes = 0
   #syncedChanges: number
-  #wasOpen = false
+  /** The writes that were made without a pin since the last fsync started. */
+  #unpinnedWrites: UnsyncedRanges | undefined
+  /** The latest fsync, unless it has succeeded. A failure is permanent, because the kernel reports it only once. */
+  #lastSync: Promise<void> | undefined
   #isDeferred: boolean
   #isClosed = false
   /** The write-behind buffer. Its first `#bufferedBytes` belong in the file at `#bufferPosition`. */
@@ -155,7 +177,28 @@ export class PooledFile implements DiskFile {
   writeNow(parts: readonly Uint8Array[], position: number): void {
     this.writeOut()
     this.#changes++
-    this.#ensureOpen().writeNow(parts, position)
+    this.#write(parts, position)
+  }
+
+  #write(parts: readonly Uint8Array[], position: number): void {
+    const file = this.#ensureOpen()
+    this.#unpinnedWrites?.remove(
+      file,
+      this.#path,
+      position,
+      parts.reduce((end, part) => end + part.length, position)
+    )
+    file.writeNow(parts, position)
+    if (this.#pool.pin(this)) return
+    const writes = (this.#unpinnedWrites ??= new UnsyncedRanges())
+    const wasBelowLimit = writes.sizeBytes < UNPINNED_BYTES_MAX
+    let at = position
+    for (const part of parts) {
+      writes.add(part, at)
+      at += part.length
+    }
+    // The owner of the file gets any error from its next `sync`.
+    if (wasBelowLimit && writes.sizeBytes >= UNPINNED_BYTES_MAX) this.#call((open) => this.#syncOn(open)).catch(noop)
   }
 
   /**
@@ -180,7 +223,7 @@ export class PooledFile implements DiskFile {
   /** Writes the write-behind buffer to the file. Throws DiskError, in which case the buffer is kept. */
   writeOut(): void {
     if (this.#buffer === undefined) return
-    this.#ensureOpen().writeNow([this.#buffer.subarray(0, this.#bufferedBytes)], this.#bufferPosition)
+    this.#write([this.#buffer.subarray(0, this.#bufferedBytes)], this.#bufferPosition)
     this.#dropBuffer()
   }
 
@@ -198,14 +241,32 @@ export class PooledFile implements DiskFile {
     if (this.isSynced) return
     this.writeOut()
     const changes = this.#changes
-    await this.#call((file) => file.sync())
+    await this.#call((file) => this.#syncOn(file))
     this.#syncedChanges = Math.max(this.#syncedChanges, changes)
+  }
+
+  /** Syncs everything but the write-behind buffer. Must run within `#call`, which keeps the descriptor open. */
+  async #syncOn(file: DiskFile): Promise<void> {
+    const start = async () => {
+      const writes = this.#unpinnedWrites
+      this.#unpinnedWrites = undefined
+      this.#pool.unpin(this)
+      writes?.prepareSync(file, this.#path)
+      await file.sync()
+    }
+    const sync = (this.#lastSync = this.#lastSync?.then(start) ?? start())
+    await sync
+    if (this.#lastSync === sync) this.#lastSync = undefined
   }
 
   async truncate(size: number): Promise<void> {
     this.writeOut()
-    await this.#call((file) => file.truncate(size))
-    this.#changes++
+    await this.#call(async (file) => {
+      this.#unpinnedWrites?.remove(file, this.#path, size, Infinity)
+      await file.truncate(size)
+      this.#changes++
+      if (!this.#pool.pin(this)) await this.#syncOn(file)
+    })
   }
 
   /** Renames the file. It is kept open during the rename, because reopening it under either name could fail. */
@@ -231,14 +292,15 @@ export class PooledFile implements DiskFile {
     this.release()
   }
 
-  /** Closes the descriptor until the next use. Returns false if a pending operation is using the descriptor. */
+  /** Closes the descriptor of an unpinned file until the next use. Returns false if an operation is using it. */
   release(): boolean {
     if (this.#calls > 0) return false
-    // Errors from close can be ignored, because the next fsync also reports a failed delayed write.
+    // Errors from close can be ignored, because the next sync verifies and repeats any unsynced writes.
     this.#closeDescriptor().catch(noop)
     return true
   }
 
+  /** Unsynced writes may be lost without an error, so recovery writes them again. */
   close(): Promise<void> {
     this.#isClosed = true
     this.#dropBuffer()
@@ -249,7 +311,7 @@ export class PooledFile implements DiskFile {
     const file = this.#file
     if (typeof file === 'number') return Promise.resolve()
     this.#file = file.size()
-    this.#wasOpen = true
+    this.#unpinnedWrites?.descriptorClosed()
     this.#pool.released(this)
     return file.close()
   }
@@ -291,10 +353,7 @@ export class PooledFile implements DiskFile {
     try {
       file = this.#pool.disk.openNow(path)
     } catch (error) {
-      // If a .log file was deleted while this process was using it, records have been lost, so rethrow ENOENT. Any
-      // other missing file is reported as `STALE` and handled by recovery.
-      const isLost = this.#wasOpen && path.endsWith(LOG_SUFFIX)
-      if (isLost || !(error instanceof DiskError) || error.code !== 'ENOENT') throw error
+      if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
       throw new DiskError(STALE, path, `${path} is missing`, error)
     }
     const found = file.size()

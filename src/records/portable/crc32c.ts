@@ -6,9 +6,9 @@ const POLYNOMIAL = 0x82f63b78
 /** The lookup tables. Entry `256 * n + b` is the CRC remainder for the byte `b` followed by `n` zero bytes. */
 let tables: Int32Array | undefined
 
-export function portableCrc32c(bytes: Uint8Array): number {
+export function portableCrc32c(bytes: Uint8Array, previous = 0): number {
   const table = (tables ??= createTables())
-  let crc = -1
+  let crc = ~previous
   let at = 0
   for (; at + 4 <= bytes.length; at += 4) {
     crc ^= bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)
