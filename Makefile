@@ -154,9 +154,9 @@ drill-smoke: build
 	done; \
 	echo "$$passed passed, $$failed failed"; [ $$failed -eq 0 ]
 
-# Builds the previous release from the Git history, and runs the rolling-upgrade drill from it.
+# Builds the previous release from the Git history, and runs the rolling-upgrade drill from it. Option: RELEASE=0.2.
 drill-upgrade: build
-	@from=$$(node dist/test/compat/earlier-release/main.js) && $(WEIR) drill rolling-upgrade --from "$$from" --trials $(TRIALS)
+	@from=$$(node dist/test/compat/earlier-release/main.js $(RELEASE)) && $(WEIR) drill rolling-upgrade --from "$$from" --trials $(TRIALS)
 
 # Fuzzes every listener of a cluster. Options: LISTENER=kafka,sasl and DURATION=seconds per listener (default 60).
 fuzz: build

@@ -59,7 +59,7 @@ export function storedBrokerValues(
     if (!parsed.ok) return parsed
     // An older broker would ignore the value. What release 0.2 accepts has no effect, and remains allowed.
     const isLevelOne = LEVEL_ONE_BROKER_SETTINGS.has(name) && parsed.value === key.default
-    const tooNew = checkFeatureLevel(image, LIVE_CONFIG_LEVEL, `changing ${name}`)
+    const tooNew = checkFeatureLevel(image, key.featureLevel ?? LIVE_CONFIG_LEVEL, `changing ${name}`)
     if (tooNew !== undefined && !isLevelOne) return errFrom(tooNew)
     if (brokerId === undefined || key.clusterWide !== true) stored.push({ key: name, value })
     // Setting the cluster's value for one broker succeeds without any effect, so that existing scripts keep working.

@@ -308,6 +308,7 @@ export const BROKER_KEYS = {
     max: FOREVER,
     default: 604_800_000,
     dynamic: true,
+    featureLevel: 3,
     doc:
       'How long the broker keeps the log data that recovery, a repair or an unclean election has removed. The data is ' +
       'deleted earlier if disk space is low'
@@ -319,6 +320,7 @@ export const BROKER_KEYS = {
     max: FOREVER,
     default: -1,
     dynamic: true,
+    featureLevel: 3,
     doc: 'The maximum size of the quarantine. -1 means that only the free disk space limits it'
   },
   'log.retention.check.interval.ms': {

@@ -17,6 +17,8 @@ interface KeyBase {
   readonly dynamic?: true
   /** The setting has one value for the whole cluster, and cannot be changed for a single broker. */
   readonly clusterWide?: true
+  /** The feature level that a dynamic change needs, for a setting that release 0.3 does not have. */
+  readonly featureLevel?: number
   /** For a broker setting that provides the default of a topic setting, the name of that topic setting. */
   readonly defaultFor?: string
   /** An internal setting is omitted from describe responses unless it has been set. */

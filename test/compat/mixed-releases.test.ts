@@ -1,7 +1,8 @@
-// Tests the promise that nodes of the previous release and of this one work together until the upgrade is finalized.
+// Tests the promise that nodes of an earlier release and of this one work together until the upgrade is finalized.
 // `weir drill rolling-upgrade` tests the same promise under load, with groups and transactions.
 
 import { expect } from 'chai'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
@@ -13,27 +14,35 @@ import { LEVEL_ONE_BROKER_SETTINGS, topicSettingLevel } from '../../src/config/l
 import { imageHash } from '../../src/metadata/image.ts'
 import { encodeSnapshot } from '../../src/metadata/snapshot.ts'
 import { featureLevelOf } from '../../src/metadata/codec.ts'
-import { RELEASE_VERSION } from '../../src/base/release.ts'
+import { RELEASE_VERSION, versionText } from '../../src/base/release.ts'
+import { entryName, QUARANTINE_DIR } from '../../src/storage/quarantine-format.ts'
 import { run, skip } from '../interop/external-program.ts'
 import { EACH_KIND, replayed } from '../metadata/samples.ts'
 import { contentsOf } from '../support/directory-contents.ts'
 import { until } from '../support/ledger.ts'
 import { builtPath } from '../support/paths.ts'
-import { buildEarlierRelease } from './earlier-release/build.ts'
+import { buildEarlierRelease, EARLIER_RELEASES, type EarlierRelease } from './earlier-release/build.ts'
 
 const TOPIC = 'orders'
 const WAIT_MS = 60_000
 
-describe('nodes of the previous release and of this one @slow', () => {
+for (const release of EARLIER_RELEASES) {
+  describe(`nodes of release ${release.name} and of this one @slow`, () => {
+    testMixedReleases(release)
+  })
+}
+
+function testMixedReleases(from: EarlierRelease): void {
+  const level = from.featureLevel
   let earlier = ''
   before(async function () {
-    const built = await buildEarlierRelease()
+    const built = await buildEarlierRelease(from)
     if ('missing' in built) return skip(this, built.missing)
     earlier = built.directory
   })
   const earlierModule = <T>(path: string) => import(pathToFileURL(join(earlier, 'dist', path)).href) as Promise<T>
 
-  it('agree on the topic settings that are allowed at feature level 1', async () => {
+  it(`agree on the topic settings that are allowed at feature level ${level}`, async () => {
     const old = await earlierModule<{ checkTopicConfigs: typeof checkTopicConfigs }>('src/config/admin-keys.js')
     const common = ['', 'true', 'false', '0:1', '*', '0.5', '64MB', '10s', '9223372036854775807']
     const numbers = [-2, -1, 0, 1, 3, 9, 23, 24, 60, 61, 32_767, 32_768, 2 ** 23, 2 ** 23 + 1]
@@ -44,27 +53,34 @@ describe('nodes of the previous release and of this one @slow', () => {
         const entries = new Map([[name, value]])
         if (checkTopicConfigs(entries) !== undefined) continue
         const isUnderstood = old.checkTopicConfigs(entries) === undefined
-        expect(topicSettingLevel(name, value) === 1, `${name}=${value}`).to.equal(isUnderstood)
+        expect(topicSettingLevel(name, value) <= level, `${name}=${value}`).to.equal(isUnderstood)
       }
     }
   })
 
-  it('agree on the broker settings that can be stored at feature level 1', async () => {
+  it(`agree on the broker settings that can be stored at feature level ${level}`, async () => {
     const old = await earlierModule<{ ADMIN_KEYS: typeof ADMIN_KEYS }>('src/config/admin-keys.js')
     const stored = Object.entries(old.ADMIN_KEYS.broker).filter(([, key]) => key.dynamic === true)
-    expect([...LEVEL_ONE_BROKER_SETTINGS]).to.have.members(stored.map(([name]) => name))
+    const allowed = Object.entries(ADMIN_KEYS.broker)
+      .filter(([, key]) => key.dynamic === true && (key.featureLevel ?? level) <= level)
+      .map(([name]) => name)
+    expect(level === 1 ? [...LEVEL_ONE_BROKER_SETTINGS] : allowed).to.have.members(stored.map(([name]) => name))
     for (const [name, key] of stored) {
       expect(ADMIN_KEYS.broker[name]?.dynamic, name).to.equal(true)
-      expect(String(ADMIN_KEYS.broker[name]!.default), name).to.equal(key.default)
+      expect(String(ADMIN_KEYS.broker[name]!.default), name).to.equal(String(key.default))
     }
   })
 
-  it('agree on a snapshot with every record of feature level 1', async () => {
+  it(`agree on a snapshot with every record of feature level ${level}`, async () => {
     const old = await earlierModule<{ decodeSnapshot(bytes: Uint8Array, offset: number): unknown }>(
       'src/metadata/snapshot.js'
     )
     const oldImage = await earlierModule<{ imageHash(image: unknown): string }>('src/metadata/image.js')
-    const image = replayed(EACH_KIND.filter((record) => featureLevelOf(record) === 1))
+    const image = replayed(
+      EACH_KIND.filter((record) => featureLevelOf(record) <= level).map((record) =>
+        record.kind === 'featureLevel' ? { ...record, level } : record
+      )
+    )
     expect(oldImage.imageHash(old.decodeSnapshot(encodeSnapshot(image), 0))).to.equal(imageHash(image))
   })
 
@@ -106,12 +122,16 @@ describe('nodes of the previous release and of this one @slow', () => {
       for (const node of nodes) {
         await launch(node, release)
         await node.ready()
-        await until(async () => (await weir.admin.describeHealth()).problems[0]?.message, WAIT_MS)
-        const producer = weir.producer()
-        written.push(`record ${written.length}`)
-        await producer.send({ topic: TOPIC, value: written.at(-1)! })
-        await producer.close()
+        await writeRecord()
       }
+    }
+
+    async function writeRecord(): Promise<void> {
+      await until(async () => (await weir.admin.describeHealth()).problems[0]?.message, WAIT_MS)
+      const producer = weir.producer()
+      written.push(`record ${written.length}`)
+      await producer.send({ topic: TOPIC, value: written.at(-1)! })
+      await producer.close()
     }
 
     async function expectAllRecords(): Promise<void> {
@@ -122,52 +142,77 @@ describe('nodes of the previous release and of this one @slow', () => {
       expect(values).to.deep.equal(written)
     }
 
-    it('report their versions while the active controller runs the previous release', async () => {
+    it('report their versions while the active controller runs the earlier release', async () => {
       await roll(cluster.brokers.slice(0, 1), undefined)
       const { state, featureLevel, nodes } = await weir.admin.describeUpgrade()
-      expect([state, featureLevel]).to.deep.equal(['in-progress', 1])
-      expect(nodes.map(({ version }) => version)).to.deep.equal(['', '', '', RELEASE_VERSION, ''])
+      expect([state, featureLevel]).to.deep.equal(['in-progress', level])
+      expect(nodes.map(({ version }) => version)).to.deep.equal(
+        Array.from({ length: 5 }, () => from.version).with(3, RELEASE_VERSION)
+      )
       expect((await cli('node', 'list')).out)
         .to.include(RELEASE_VERSION)
-        .and.include('0.2 or earlier')
+        .and.include(versionText(from.version))
       const { code, err } = await cli('cluster', 'upgrade', 'finalize')
       expect(code).to.not.equal(0)
       expect(err).to.include('controller 1, controller 2, controller 3, broker 2')
     })
 
-    it('say that group settings need a newer release', async () => {
-      const group = { scope: 'group', name: 'billing' } as const
-      for (const call of [
-        () => weir.admin.describeConfigs(group),
-        () => weir.admin.alterConfigs(group, { set: { 'consumer.session.timeout.ms': '50s' } })
-      ]) {
-        const error = await call().catch((reason: unknown) => reason)
-        expect((error as Error).message).to.include('feature level 2')
-      }
-    })
+    if (level === 1) {
+      it('say that group settings need a newer release', async () => {
+        const group = { scope: 'group', name: 'billing' } as const
+        for (const call of [
+          () => weir.admin.describeConfigs(group),
+          () => weir.admin.alterConfigs(group, { set: { 'consumer.session.timeout.ms': '50s' } })
+        ]) {
+          const error = await call().catch((reason: unknown) => reason)
+          expect((error as Error).message).to.include('feature level 2')
+        }
+      })
 
-    it('say that the history needs a newer release', async () => {
-      expect(await weir.admin.listHistory().catch(String)).to.include('the metadata history needs feature level 2')
-    })
+      it('say that the history needs a newer release', async () => {
+        expect(await weir.admin.listHistory().catch(String)).to.include('the metadata history needs feature level 2')
+      })
+    }
 
-    it('cannot finalize while one broker runs the previous release', async () => {
+    it('cannot finalize while one broker runs the earlier release', async () => {
       await roll(cluster.controllers, undefined)
       const direct = await connect({ bootstrap: [cluster.controllers[0]!.grpc], timeoutMs: WAIT_MS })
       const error = await direct.admin.finalizeUpgrade().catch((reason: unknown) => reason)
       await direct.close()
       expect(error).to.include({ name: 'INVALID_UPDATE_VERSION' })
-      expect((error as Error).message).to.include('broker 2 runs release 0.2 or earlier')
+      expect((error as Error).message).to.include(`broker 2 runs release ${versionText(from.version)}`)
     })
 
     it('can be rolled back after all nodes were upgraded', async () => {
       await roll(cluster.brokers.slice(1), undefined)
-      expect(await weir.admin.describeUpgrade()).to.include({ state: 'ready', featureLevel: 1 })
+      expect(await weir.admin.describeUpgrade()).to.include({ state: 'ready', featureLevel: level })
       await weir.admin.setUser('alice', 'a long password')
       await weir.admin.createTopic({ name: 'deleted', partitions: 1, replicationFactor: 2 })
       await weir.admin.deleteTopic('deleted')
+      const entry = join(
+        cluster.brokers[0]!.dir,
+        QUARANTINE_DIR,
+        entryName({ source: `${TOPIC}-0`, createdMs: Date.now(), kind: 'committed' })
+      )
+      mkdirSync(entry, { recursive: true })
+      writeFileSync(join(entry, '00000000000000000000.log'), 'a torn batch')
+      const quarantined = contentsOf(entry)
       await roll([...cluster.controllers, ...cluster.brokers], earlier)
+      expect(contentsOf(entry), 'the quarantine').to.deep.equal(quarantined)
       await expectAllRecords()
       expect((await weir.admin.listUsers()).map(({ name }) => name)).to.deep.equal(['alice'])
+    })
+
+    it('recover the data of each other after a crash of all brokers', async () => {
+      for (const release of [undefined, earlier]) {
+        for (const node of cluster.brokers) node.kill('SIGKILL')
+        await Promise.all(cluster.brokers.map((node) => node.exited))
+        for (const { dir } of cluster.brokers) expect(existsSync(join(dir, 'journal.state'))).to.equal(level > 1)
+        await Promise.all(cluster.brokers.map((node) => launch(node, release)))
+        await Promise.all(cluster.brokers.map((node) => node.ready()))
+        await writeRecord()
+        await expectAllRecords()
+      }
     })
 
     it('can finalize after a second upgrade', async () => {
@@ -176,7 +221,7 @@ describe('nodes of the previous release and of this one @slow', () => {
       expect(await weir.admin.describeUpgrade()).to.include({ state: 'finalized' })
     })
 
-    it('stop a broker of the previous release after finalization, and leave its logs unchanged', async () => {
+    it('stop a broker of the earlier release after finalization, and leave its logs unchanged', async () => {
       const node = cluster.brokers[1]!
       node.kill('SIGTERM')
       await node.exited
@@ -189,7 +234,7 @@ describe('nodes of the previous release and of this one @slow', () => {
       await expectAllRecords()
     })
 
-    it('stop a controller of the previous release after finalization', async () => {
+    it('stop a controller of the earlier release after finalization', async () => {
       const node = cluster.controllers[2]!
       await launch(node, earlier)
       expect(await node.exited).to.not.equal(0)
@@ -198,4 +243,4 @@ describe('nodes of the previous release and of this one @slow', () => {
       await expectAllRecords()
     })
   })
-})
+}

@@ -321,7 +321,7 @@ describe('admin service', () => {
         address: 'c1:1',
         active: true,
         nearlyFull: false,
-        maxFeatureLevel: 2
+        maxFeatureLevel: 3
       })
       first!.kill()
       await fixture.time.advance(50)

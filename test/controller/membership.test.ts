@@ -180,7 +180,7 @@ describe('controller membership', () => {
       [2, 'c2:1', /^INCONSISTENT_CLUSTER_ID.*has cluster.id other, expected c/],
       [7, 'c3:1', /is controller 3, not controller 7/],
       [4, 'c4:1', /running without quorum.join/],
-      [6, 'c6:1', /supports feature levels up to 1, but the cluster is at level 2/],
+      [6, 'c6:1', /supports feature levels up to 1, but the cluster is at level 3/],
       [9, 'c9:1', /has the data of a different quorum/],
       [8, 'c8:1', /^BROKER_NOT_AVAILABLE.*controller 8 at c8:1/],
       [1, 'c3:1', /^DUPLICATE_VOTER.*at c1:1/],

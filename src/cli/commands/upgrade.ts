@@ -2,8 +2,9 @@
 
 import type { Command } from 'commander'
 
-import { ErrorCode, WeirError, weirError } from '../../base/error-code.ts'
+import { ErrorCode, WeirError } from '../../base/error-code.ts'
 import { versionText } from '../../base/release.ts'
+import { pendingNodes, unfinishedUpgradeError } from '../../client/admin/upgrade-status.ts'
 import type { NodeVersion, UpgradeStatus } from '../../client/types.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { keyValueTable, table } from '../output/table.ts'
@@ -62,13 +63,6 @@ function nextStep(upgrade: UpgradeStatus): string {
   }
 }
 
-function pendingNodes({ featureLevel, nodes }: UpgradeStatus): string {
-  return nodes
-    .filter(({ maxFeatureLevel = featureLevel }) => maxFeatureLevel <= featureLevel)
-    .map(nameOf)
-    .join(', ')
-}
-
 function nameOf({ kind, id }: NodeVersion): string {
   return `${kind} ${id}`
 }
@@ -80,11 +74,7 @@ async function finalize(run: CommandRun, { dryRun = false, level }: FinalizeOpti
     .catch(async (error: unknown) => {
       if (!(error instanceof WeirError) || error.code !== ErrorCode.UNSUPPORTED_VERSION) throw error
       // The request reached a node of release 0.2, which cannot report what is missing.
-      throw weirError(
-        'INVALID_UPDATE_VERSION',
-        `cannot finalize the upgrade; not upgraded yet, or down: ${pendingNodes(await admin.describeUpgrade())}`,
-        'upgrade every node first'
-      )
+      throw unfinishedUpgradeError(await admin.describeUpgrade())
     })
   await run.print({ ...result, dryRun }, () => {
     if (result.level === result.previousLevel) return `feature level ${result.level} is already finalized\n`

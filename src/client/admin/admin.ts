@@ -25,7 +25,7 @@ import { deleteQueue, describeQueue, listQueues, redriveQueue } from './queue-ad
 import { QuorumAdmin } from './quorum-admin.ts'
 import { describeReplicas } from './replica-description.ts'
 import { TransactionAdmin } from './transaction-admin.ts'
-import { observeUpgrade, rethrowConfigError } from './upgrade-status.ts'
+import { observeUpgrade, rethrowConfigError, unfinishedUpgradeError } from './upgrade-status.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type {
   AccessAnswer,
@@ -271,8 +271,13 @@ export class WeirAdmin implements Admin {
     return observeUpgrade(this.#cluster, await this.describeCluster())
   }
 
-  finalizeUpgrade({ level, validateOnly = false }: FinalizeUpgradeOptions = {}): Promise<FinalizedUpgrade> {
-    return this.#mutate(methods.admin.finalizeUpgrade, { level, validateOnly })
+  async finalizeUpgrade({ level, validateOnly = false }: FinalizeUpgradeOptions = {}): Promise<FinalizedUpgrade> {
+    const result = await this.#mutate(methods.admin.finalizeUpgrade, { level, validateOnly })
+    if (level !== undefined || result.level > result.previousLevel) return result
+    // An active controller of the older release knows no higher level, so it reports that nothing is left to finalize.
+    const status = await this.describeUpgrade()
+    if (status.state === 'in-progress') throw unfinishedUpgradeError(status)
+    return result
   }
 
   async listPartitions(topics: readonly string[] = [], onlyUnhealthy = false): Promise<readonly PartitionListing[]> {

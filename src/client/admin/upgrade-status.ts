@@ -41,6 +41,22 @@ export function upgradeStatus(featureLevel: number, nodes: readonly NodeVersion[
   return { state, featureLevel, finalizableLevel, nodes }
 }
 
+/** Lists the nodes that are down or support no level above the finalized one. */
+export function pendingNodes({ featureLevel, nodes }: UpgradeStatus): string {
+  return nodes
+    .filter(({ maxFeatureLevel = featureLevel }) => maxFeatureLevel <= featureLevel)
+    .map(({ id, kind }) => `${kind} ${id}`)
+    .join(', ')
+}
+
+export function unfinishedUpgradeError(status: UpgradeStatus): WeirError {
+  return weirError(
+    'INVALID_UPDATE_VERSION',
+    `cannot finalize the upgrade; not upgraded yet, or down: ${pendingNodes(status)}`,
+    'upgrade every node first'
+  )
+}
+
 /** Rethrows the error of a request about settings. Release 0.2 reports a group's settings as a malformed request. */
 export function rethrowConfigError(error: unknown): never {
   if (!(error instanceof WeirError) || !error.message.includes('scope 2 is no ConfigScope')) throw error

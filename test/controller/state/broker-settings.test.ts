@@ -119,6 +119,15 @@ describe('broker and cluster settings', () => {
     expect(cluster.partition()).to.deep.include({ leader: 2, isr: [2] })
   })
 
+  it('need feature level 3 if release 0.3 could neither apply nor unset them', () => {
+    const cluster = new StateCluster().brokers(1)
+    const settings = { 'log.quarantine.retention.ms': '1000' }
+    cluster.image = { ...cluster.image, featureLevel: 2 }
+    expect(alter(cluster, '', settings)).to.include('needs feature level 3')
+    cluster.image = { ...cluster.image, featureLevel: 3 }
+    expect(alter(cluster, '', settings)).to.equal('')
+  })
+
   it('can only repeat a default at feature level 1, and then never override a file', () => {
     const cluster = new StateCluster().brokers(1)
     publish(cluster, 1, { 'log.retention.hours': '2160' })
