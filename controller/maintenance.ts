@@ -12,6 +12,7 @@ import { BrokerSessions } from './broker-sessions.ts'
 import { DisconnectionMonitor } from './disconnection-monitor.ts'
 import type { Origin } from './history/events.ts'
 import { IsrCleanup } from './isr-cleanup.ts'
+import { LeaderRecovery } from './leader-recovery.ts'
 import { LoadReports } from './load-reports.ts'
 import { MoveScheduler } from './move-scheduler.ts'
 import type { Command } from './state/commands.ts'
@@ -31,6 +32,8 @@ export interface MaintenanceDependencies extends BoundaryDependencies {
   readonly graceMs: number
   /** Returns the value of move.max.concurrent. */
   concurrentMovesMax(): number
+  /** Returns the value of leader.recovery.timeout.ms. */
+  recoveryTimeoutMs(): number
   readonly rebalanceDelayMs: number
   readonly balanceSettings: BalanceSettings
   /** Returns the feature level at which a new cluster starts. */
@@ -42,6 +45,7 @@ export class Maintenance {
   readonly sessions: BrokerSessions
   readonly loadReports: LoadReports
   readonly balancer: Balancer
+  readonly leaderRecovery: LeaderRecovery
   readonly #autoBalancer: AutoBalancer
   readonly #deps: MaintenanceDependencies
   readonly #boundary: ErrorBoundary
@@ -57,6 +61,7 @@ export class Maintenance {
     const timers = new ErrorBoundary(deps, { task: 'controller maintenance' })
     this.#deps = deps
     this.#boundary = timers
+    this.leaderRecovery = new LeaderRecovery(deps)
     this.sessions = new BrokerSessions({
       clock,
       timers,
@@ -167,6 +172,7 @@ export class Maintenance {
     this.#disconnections.stop()
     this.#autoBalancer.stop()
     this.loadReports.stop()
+    this.leaderRecovery.stop()
     this.#moves.stop()
   }
 

@@ -21,6 +21,7 @@ import { forNodesOnly } from '../src/rpc/node-callers.ts'
 import { methods } from '../src/rpc/protos.ts'
 import { ActiveController } from './active-controller.ts'
 import type { Balancer } from './balancer.ts'
+import type { LeaderRecovery } from './leader-recovery.ts'
 import type { LoadReports } from './load-reports.ts'
 import type { BrokerSessions } from './broker-sessions.ts'
 import { MembershipChanges } from './membership-changes.ts'
@@ -194,6 +195,7 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
       live.update(image)
       feed.append(data, image)
       ports.metrics.gauge('weir_feature_level', image.featureLevel)
+      maintenance.leaderRecovery.applied(delta, image)
       if (controller.isActive) maintenance.committed(delta)
     },
     restored: (image) => {
@@ -235,6 +237,7 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     recovery,
     sessions: maintenance.sessions,
     balancer: maintenance.balancer,
+    leaderRecovery: maintenance.leaderRecovery,
     loadReports: maintenance.loadReports,
     transport
   }
@@ -286,6 +289,7 @@ function createMaintenance(
       return config['broker.session.timeout.ms']
     },
     balanceSettings: config,
+    recoveryTimeoutMs: () => config['leader.recovery.timeout.ms'],
     concurrentMovesMax: () => config['move.max.concurrent'],
     get fenceOnHints() {
       return config['broker.fence.on.connection.loss']
@@ -352,6 +356,7 @@ interface ServiceDependencies {
   readonly recovery: RecoveryGate
   readonly sessions: BrokerSessions
   readonly balancer: Balancer
+  readonly leaderRecovery: LeaderRecovery
   readonly loadReports: LoadReports
   readonly transport: RaftTransport
 }
@@ -372,6 +377,7 @@ function createHandlers(ports: Ports, services: ServiceDependencies): readonly H
     sessions,
     quorum: driver,
     balancer: services.balancer,
+    leaderRecovery: services.leaderRecovery,
     forwarder,
     clock,
     delays,

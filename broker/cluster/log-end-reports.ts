@@ -1,19 +1,19 @@
-// Reports this broker's log end offsets to the controller after a quorum recovery, until the affected partitions have
-// leaders again.
+// Describes this broker's logs of leaderless partitions to the controller, until those partitions have leaders again.
 
 import { WeirError } from '../../src/base/error-code.ts'
+import { getOrCreate } from '../../src/base/maps.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import { partitionOf, type MetadataImage } from '../../src/metadata/image.ts'
-import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import { NetworkError, type Logger, type Timer, type Timers } from '../../src/ports.ts'
 import type { LogEnd } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { ControllerLink } from './controller-link.ts'
 import type { MetadataLoader } from './metadata-loader.ts'
 
+/** The interval between rounds of reports, for each request that a round needs. */
 const REPORT_EVERY_MS = 250
 const TIMEOUT_MS = 2_000
-const PARTITIONS_PER_REQUEST = 5_000
+const PARTITIONS_PER_REQUEST = 2_000
 
 export interface LogEndReportsDependencies {
   readonly brokerId: number
@@ -21,26 +21,21 @@ export interface LogEndReportsDependencies {
   readonly logger: Logger
   readonly link: ControllerLink
   readonly metadata: MetadataLoader
-  readonly replicas: { partition(topicId: string, index: number): ReportedReplica | undefined }
+  readonly replicas: { logEnd(topicId: string, index: number): LogEnd | undefined }
   brokerEpoch(): number
-}
-
-interface ReportedReplica {
-  readonly leaderEpoch: number
-  readonly log: {
-    readonly offline: boolean
-    readonly epochs: { readonly latestEpoch: number }
-    readonly logEndOffset: number
-  }
 }
 
 export class LogEndReports {
   readonly #deps: LogEndReportsDependencies
-  readonly #waiting = new Map<string, { readonly topicId: string; readonly partition: number }>()
-  /** Set while a report is scheduled or in flight. */
+  /** The leaderless partitions of each topic id. */
+  readonly #waiting = new Map<string, Set<number>>()
   #timer: Timer | undefined
+  #isReporting = false
+  /** True if the next round has something new to report, so it must not wait. */
+  #isUrgent = false
   #closed = false
 
+  /** Must be created after the replica manager, so that the logs are open when a metadata change arrives here. */
   constructor(deps: LogEndReportsDependencies) {
     this.#deps = deps
     deps.metadata.subscribe((delta, _previous, next) => Promise.resolve(this.#metadataChanged(delta, next)))
@@ -52,23 +47,29 @@ export class LogEndReports {
   }
 
   #metadataChanged(delta: MetadataDelta, next: MetadataImage): void {
+    this.#isUrgent ||= [...delta.changedBrokers].includes(this.#deps.brokerId)
     for (const topicId of delta.changedTopicIds) {
       for (const partition of delta.changedPartitions(topicId)) {
-        if (this.#needsReport(next, topicId, partition))
-          this.#waiting.set(`${topicId}/${partition}`, { topicId, partition })
+        if (!this.#needsReport(next, topicId, partition)) continue
+        getOrCreate(this.#waiting, topicId, () => new Set<number>()).add(partition)
+        this.#isUrgent = true
       }
     }
-    this.#schedule()
+    if (this.#isUrgent) this.#schedule(0)
   }
 
   #needsReport(image: MetadataImage, topicId: string, partition: number): boolean {
     const state = partitionOf(image, topicId, partition)
-    return state !== undefined && awaitsLogEnds(state) && state.replicas.includes(this.#deps.brokerId)
+    return state?.leader === -1 && state.replicas.includes(this.#deps.brokerId)
   }
 
-  #schedule(): void {
-    if (this.#closed || this.#timer !== undefined || this.#waiting.size === 0) return
-    this.#timer = this.#deps.timers.after(REPORT_EVERY_MS, () => {
+  #schedule(delayMs: number): void {
+    const { brokerId, metadata, timers } = this.#deps
+    // The controller ignores the reports of a fenced broker.
+    const isFenced = metadata.image.brokers.get(brokerId)?.fenced !== false
+    if (this.#closed || this.#isReporting || this.#waiting.size === 0 || isFenced) return
+    if (this.#timer !== undefined) timers.cancel(this.#timer)
+    this.#timer = timers.after(delayMs, () => {
       void this.#report()
     })
   }
@@ -77,6 +78,10 @@ export class LogEndReports {
     const { brokerId, link, logger } = this.#deps
     const brokerEpoch = this.#deps.brokerEpoch()
     const all = this.#logEnds()
+    const intervalMs = REPORT_EVERY_MS * Math.max(all.length / PARTITIONS_PER_REQUEST, 1)
+    this.#timer = undefined
+    this.#isReporting = true
+    this.#isUrgent = false
     try {
       while (all.length > 0 && !this.#closed) {
         const logEnds = all.splice(0, PARTITIONS_PER_REQUEST)
@@ -86,23 +91,20 @@ export class LogEndReports {
       if (!(error instanceof WeirError || error instanceof NetworkError)) throw error
       logger.debug('failed to report log end offsets, retrying', { reason: error.message })
     }
-    this.#timer = undefined
-    this.#schedule()
+    this.#isReporting = false
+    this.#schedule(this.#isUrgent ? 0 : intervalMs)
   }
 
-  /**
-   * Returns the log ends to report. An offline log is omitted rather than reported as empty, because it may be the most
-   * recent replica.
-   */
   #logEnds(): LogEnd[] {
+    const { metadata, replicas } = this.#deps
     const ends: LogEnd[] = []
-    for (const [key, { topicId, partition }] of this.#waiting) {
-      const replica = this.#deps.replicas.partition(topicId, partition)
-      if (!this.#needsReport(this.#deps.metadata.image, topicId, partition)) this.#waiting.delete(key)
-      else if (replica?.log.offline === false) {
-        const { leaderEpoch, log } = replica
-        ends.push({ topicId, partition, leaderEpoch, lastEpoch: log.epochs.latestEpoch, endOffset: log.logEndOffset })
+    for (const [topicId, partitions] of this.#waiting) {
+      for (const partition of partitions) {
+        if (!this.#needsReport(metadata.image, topicId, partition)) partitions.delete(partition)
+        const end = partitions.has(partition) ? replicas.logEnd(topicId, partition) : undefined
+        if (end !== undefined) ends.push(end)
       }
+      if (partitions.size === 0) this.#waiting.delete(topicId)
     }
     return ends
   }

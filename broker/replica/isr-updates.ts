@@ -5,6 +5,7 @@ import { sleep } from '../../src/base/async.ts'
 import { ErrorCode, errorName, WeirError } from '../../src/base/error-code.ts'
 import type { AlterPartition, AlterPartitionResult } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
+import { withChange } from '../../src/metadata/image.ts'
 import { isReassigning } from '../../src/metadata/reassignment.ts'
 import { NetworkError, type Logger, type Timers } from '../../src/ports.ts'
 import type { ControllerLink } from '../cluster/controller-link.ts'
@@ -49,6 +50,7 @@ interface PendingIsrChange {
   readonly newIsr: AlterPartition['newIsr']
   readonly leaderEpoch: number
   readonly partitionEpoch: number
+  readonly clearsEligible: boolean
   readonly isRetry: boolean
 }
 
@@ -69,6 +71,7 @@ export class IsrUpdates {
       newIsr: isr.map((brokerId) => ({ brokerId, brokerEpoch: this.#brokerEpochFor(partition, brokerId) })),
       leaderEpoch: partition.leaderEpoch,
       partitionEpoch: partition.image.partitionEpoch,
+      clearsEligible: partition.leader?.mustClearEligible(isr) === true,
       isRetry: false
     })
     if (this.#sending || this.#closed) return
@@ -129,12 +132,10 @@ export class IsrUpdates {
       // The result omits the replica set, so wait for the metadata update if the replica set may have changed. The new
       // ISR may have completed a reassignment, and the result of a retry may include any number of later changes.
       if (isReassigning(proposal.partition.image) || result.partitionEpoch > proposal.partitionEpoch + 1) return false
-      proposal.partition.update({
-        ...proposal.partition.image,
-        isr: result.isr,
-        partitionEpoch: result.partitionEpoch,
-        leaderRecovering: false
-      })
+      const { eligible, isr, partitionEpoch } = result
+      proposal.partition.update(
+        withChange(proposal.partition.image, { isr, eligible, partitionEpoch, leaderRecovering: false })
+      )
       return false
     }
     this.#deps.logger.info('controller rejected ISR proposal', {
@@ -165,8 +166,8 @@ function asRetry(proposal: PendingIsrChange): PendingIsrChange {
   return { ...proposal, isRetry: true }
 }
 
-function toWire({ isRetry, leaderEpoch, newIsr, partition, partitionEpoch }: PendingIsrChange): AlterPartition {
-  return { topicId: partition.topicId, partition: partition.index, leaderEpoch, partitionEpoch, newIsr, isRetry }
+function toWire({ isr: _isr, partition, ...change }: PendingIsrChange): AlterPartition {
+  return { topicId: partition.topicId, partition: partition.index, ...change }
 }
 
 /**

@@ -10,6 +10,9 @@ import type { Partition } from './partition.ts'
 /** The backoff before retrying a broker that did not respond. */
 const RETRY_BACKOFF_MS = 20
 
+/** The id that stands for the active controller in a list of broker ids. */
+export const CONTROLLER = -1
+
 export interface LeadershipCheckDependencies {
   readonly timers: Timers
   /**
@@ -51,11 +54,13 @@ export class LeadershipCheck {
   }
 
   /**
-   * The members of the maximal ISR other than this broker. Only these brokers could have been elected as the new
-   * leader.
+   * The nodes that would know of a new leader: the other members of the maximal ISR. Eligible replicas can be elected
+   * too, but are usually down, so the controller is asked in their place.
    */
   get #others(): readonly number[] {
-    return this.#isLeader ? this.#leader!.otherMembers : []
+    if (!this.#isLeader) return []
+    const { otherMembers } = this.#leader!
+    return this.#partition.image.eligible === undefined ? otherMembers : [...otherMembers, CONTROLLER]
   }
 
   async #runNextRound(before: Promise<boolean> | undefined): Promise<boolean> {
@@ -76,6 +81,7 @@ export class LeadershipCheck {
       if (known !== undefined) return known <= this.#leaderEpoch
       await sleep(this.#deps.timers, RETRY_BACKOFF_MS)
     }
-    return true
+    // A broker that has just left the ISR may have become eligible.
+    return brokerId === CONTROLLER || this.#confirmWith(CONTROLLER)
   }
 }

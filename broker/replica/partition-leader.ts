@@ -2,7 +2,7 @@
 // for the high watermark. An instance lives for one leader epoch.
 
 import { assert } from '../../src/base/assert.ts'
-import type { PartitionImage } from '../../src/metadata/image.ts'
+import { eligibleOf, type PartitionImage } from '../../src/metadata/image.ts'
 import type { Clock, Logger } from '../../src/ports.ts'
 import type { AppendResult, PartitionLog } from '../log/partition-log.ts'
 import {
@@ -60,6 +60,8 @@ export interface FollowerAck {
   readonly logStartOffset: number
 }
 
+/** How long a leader that was elected after an outage waits for running eligible replicas before it commits alone. */
+const ELIGIBLE_WAIT_MS = 500
 const NO_REPLICAS: readonly number[] = []
 
 export class PartitionLeader {
@@ -81,6 +83,8 @@ export class PartitionLeader {
   #proposedIsr: readonly number[] | undefined
   #appendedBytes = 0
   #hasResigned = false
+  /** The monotonic time at which the wait of `awaitEligible` ends. */
+  #eligibleWaitEndMs = -1
   /** The lagging followers that are kept in the ISR to remain eligible for leader election. See `checkIsr`. */
   #retained = NO_REPLICAS
   /** The followers whose blocked rebuild has been logged. */
@@ -153,6 +157,12 @@ export class PartitionLeader {
   /** Returns the error message for a request that is rejected because too many requests are already waiting. */
   describeParkedLimit(): string {
     return `the queue of waiting requests is full (max.parked.requests=${this.#deps.parkedMax})`
+  }
+
+  /** Gives the eligible replicas a moment to rejoin the ISR, so that no record has to depend on this disk alone. */
+  awaitEligible(): void {
+    if (this.#partition.image.eligible === undefined) return
+    this.#eligibleWaitEndMs = this.#deps.clock.monotonicMs() + ELIGIBLE_WAIT_MS
   }
 
   start(): void {
@@ -263,7 +273,8 @@ export class PartitionLeader {
   completeDeletions(): void {
     if (this.#deletions === undefined || this.#deletions.isEmpty) return
     const { image, log } = this.#partition
-    const members = [...image.isr, ...(this.#proposedIsr ?? [])]
+    this.#clearEligible()
+    const members = [...image.isr, ...eligibleOf(image), ...(this.#proposedIsr ?? [])]
     this.#deletions.reach(
       lowWatermark({
         leaderId: this.#deps.brokerId,
@@ -276,10 +287,12 @@ export class PartitionLeader {
 
   /** Recomputes the high watermark. Call this after every change that can affect it. */
   advanceHighWatermark(): void {
+    if (!this.#partition.isFullyInSync) this.#clearEligible()
     this.completeDeletions()
     const offset = this.#replicatedEnd()
     const { log, watchers } = this.#partition
     if (offset === undefined || offset <= log.highWatermark) return
+    assert(offset <= this.#partition.ackableEnd, 'a leader must not commit records that it cannot acknowledge')
     log.setHighWatermark(offset)
     this.#produces.reach(offset)
     watchers.highWatermarkMoved()
@@ -296,6 +309,8 @@ export class PartitionLeader {
       return least
     }
     const { image, minIsr } = this.#partition
+    // An eligible replica can be elected, so it must have every committed record.
+    if (image.eligible !== undefined) return undefined
     return highWatermark({
       leaderId: this.#deps.brokerId,
       ownEnd: ackableEnd,
@@ -429,6 +444,7 @@ export class PartitionLeader {
     this.#releaseReconnected()
     if (this.#proposedIsr !== undefined) return
     this.advanceHighWatermark()
+    if (this.proposedIsr !== undefined) return
     const {
       image: { isr },
       index,
@@ -488,11 +504,12 @@ export class PartitionLeader {
    */
   get #isSettled(): boolean {
     const {
-      image: { isr },
+      image: { eligible, isr },
       log
     } = this.#partition
     return (
       this.#proposedIsr === undefined &&
+      (eligible === undefined || !this.mustClearEligible(isr)) &&
       [...this.#followers.values()].every(({ ackOffset, id }) =>
         isr.includes(id) ? ackOffset === log.logEndOffset : ackOffset < 0
       )
@@ -532,7 +549,30 @@ export class PartitionLeader {
     if (joining.length > 0) this.#propose([...image.isr, ...joining])
   }
 
+  /**
+   * True if the replicas outside `isr` must stop being eligible, because records are to be committed or deleted without
+   * them. A lone leader postpones that until there is such a record.
+   */
+  mustClearEligible(isr: readonly number[]): boolean {
+    const { log, minIsr } = this.#partition
+    if (this.#deletions?.isEmpty === false) return true
+    return isr.length >= minIsr && (isr.length > 1 || log.highWatermark < log.logEndOffset)
+  }
+
+  #clearEligible(): void {
+    const { eligible, isr } = this.#partition.image
+    if (eligible === undefined || this.#proposedIsr !== undefined || this.#hasResigned) return
+    const isWaiting =
+      isr.length === 1 &&
+      this.#deps.clock.monotonicMs() < this.#eligibleWaitEndMs &&
+      eligible.some((id) => this.#deps.eligibleBrokerEpoch(id) !== undefined)
+    if (isWaiting) this.#setUnsettled(true)
+    else if (this.mustClearEligible(isr)) this.#propose([...isr])
+  }
+
   #propose(isr: readonly number[]): void {
+    assert(this.#proposedIsr === undefined, 'a partition has at most one pending ISR proposal')
+    assert(isr.includes(this.#deps.brokerId), 'a proposed ISR must contain the leader')
     this.#proposedIsr = isr
     this.#proposeIsr(isr)
   }

@@ -53,6 +53,7 @@ export class Partition {
   #isFullyInSync = false
   #leader: PartitionLeader | undefined
   #isFollower = false
+  #hasBeenInSync = false
   /** The latest high watermark received from the leader. */
   #leaderHighWatermark = 0
   /** The monotonic time at which the partition last failed over, or had no leader or too few in-sync replicas. */
@@ -74,8 +75,8 @@ export class Partition {
     this.index = of.index
     this.log = of.log
     this.#config = of.config
-    this.#setImage(of.image)
     this.#deps = of.deps
+    this.#setImage(of.image)
     this.log.onFlushed = () => {
       if (this.#leader === undefined) this.onAckable?.()
       else this.#leader.advanceHighWatermark()
@@ -117,6 +118,10 @@ export class Partition {
   }
   get leaderEpoch(): number {
     return this.#leaderEpoch
+  }
+  /** True if this replica has been in the ISR under a leader since its log was opened. */
+  get hasBeenInSync(): boolean {
+    return this.#hasBeenInSync
   }
   /** True if every replica is in the ISR. */
   get isFullyInSync(): boolean {
@@ -199,6 +204,8 @@ export class Partition {
    * on disk and the replica accepts appends.
    */
   lead(image: PartitionImage, logLevel: 'info' | 'debug' = 'info'): Promise<void> {
+    assert(image.isr.includes(this.#deps.brokerId), 'a leader must be in the ISR')
+    const followsOutage = this.#image.leader === -1
     this.#leaveRole(image)
     return this.transitions.run(async () => {
       if (!this.#canTakeRole(image)) return
@@ -218,6 +225,7 @@ export class Partition {
         epochStartOffset: leader.epochStartOffset,
         highWatermark: this.log.highWatermark
       })
+      if (followsOutage) leader.awaitEligible()
       leader.start()
       // Wake the fetches that arrived before this replica became leader.
       this.watchers.highWatermarkMoved()
@@ -262,6 +270,11 @@ export class Partition {
     this.#leaderEpoch = image.leaderEpoch
     this.#replicationFactor = replicationFactor(image)
     this.#isFullyInSync = image.replicas.every((id) => image.isr.includes(id))
+    const { brokerId } = this.#deps
+    if (image.leader === -1 || !image.isr.includes(brokerId) || this.log.offline) return
+    this.#hasBeenInSync = true
+    // An ISR member has every committed record. A leader that lacks some must report that first; see own-loss.ts.
+    if (image.leader !== brokerId || this.log.integrity.condition !== 'incomplete') this.log.integrity.reset()
   }
 
   #leaveRole(image: PartitionImage): void {

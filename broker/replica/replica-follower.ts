@@ -15,6 +15,8 @@ import {
   type Peer,
   type Timers
 } from '../../src/ports.ts'
+import { REPORT_RETRY_MS, type ReportMissingRecords } from '../cluster/missing-records-reporter.ts'
+import { committedFrom, truncateDiverged, truncationOffset } from './divergence.ts'
 import type { Divergence, ReplicaPush, ReplicaRequest, ReplicaResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { Partition } from './partition.ts'
@@ -40,8 +42,9 @@ export interface ReplicaFollowerDependencies {
   onUnreachable(): void
   /** Called when the partition cannot store the leader's records because this broker's disk is full. */
   onNoSpace(partition: Partition): void
-  /** Called when committed records are truncated, which means data loss after an unclean election or a lost disk. */
-  onTruncatedBelowHighWatermark(partition: Partition, offset: number): void
+  /** Replaces an emptied log that starts after the point of divergence, because a log start offset cannot decrease. */
+  recreate(partition: Partition): void
+  readonly reportMissingRecords: ReportMissingRecords
 }
 
 /** How often a replica on a full disk checks for free space. */
@@ -83,6 +86,8 @@ interface FollowedPartition {
    * The subscription stays open to receive the leader's log start offset, because deleting old records may free space.
    */
   dropping: boolean
+  /** True once this replica has refused to truncate committed records in this leader epoch. */
+  hasRefused: boolean
   /** The next backoff before resubscribing. It doubles on each attempt until the leader sends records. */
   backoffMs: number
 }
@@ -130,6 +135,7 @@ export class ReplicaFollower {
       sendLimit: undefined,
       paused: false,
       dropping: false,
+      hasRefused: false,
       backoffMs: FIRST_BACKOFF_MS
     }
     this.#byPartition.set(partition, followed)
@@ -332,8 +338,9 @@ export class ReplicaFollower {
     const followed = this.#bySubscription.get(push.subscription)
     if (followed === undefined || !this.#isCurrent(followed)) return
     const code = push.status?.code ?? 0
-    if (push.diverging !== null && push.diverging !== undefined) this.#handleDivergence(followed, push.diverging)
-    else if (push.rebuildPurgedOffset !== undefined) {
+    if (push.diverging !== null && push.diverging !== undefined) {
+      void this.#handleDivergence(followed, push.diverging, push.highWatermark)
+    } else if (push.rebuildPurgedOffset !== undefined) {
       this.#rebuild(followed, push.rebuildPurgedOffset, push.logStartOffset)
     } else if (push.producerSnapshot !== undefined) this.#adoptProducers(followed, push.producerSnapshot)
     else if (code !== 0) this.#handleError(followed, code, push.logStartOffset)
@@ -424,17 +431,17 @@ export class ReplicaFollower {
         logEndOffset: partition.log.logEndOffset,
         leaderLogStart
       })
-      this.#rewrite(followed, () => partition.log.truncation.truncateFullyAndStartAt(leaderLogStart))
+      const quarantine = followed.hasRefused ? 'the leader deleted the offsets of a log conflict' : undefined
+      this.#rewrite(followed, () => partition.log.truncation.truncateFullyAndStartAt(leaderLogStart, { quarantine }))
       return
     }
     this.#subscribeLater(followed)
   }
 
   /** Resubscribes from the log end offset after a backoff. */
-  #subscribeLater(followed: FollowedPartition): void {
+  #subscribeLater(followed: FollowedPartition, delayMs = Math.min(followed.backoffMs, this.#deps.backoffMs)): void {
     this.#unsubscribe(followed, true)
     followed.paused = true
-    const delayMs = Math.min(followed.backoffMs, this.#deps.backoffMs)
     followed.backoffMs = delayMs * 2
     this.#deps.timers.after(delayMs, () => {
       followed.paused = false
@@ -442,39 +449,50 @@ export class ReplicaFollower {
     })
   }
 
-  /**
-   * Performs one round of truncation. The next subscription shows whether the logs now match or diverge further back.
-   */
-  #handleDivergence(followed: FollowedPartition, diverging: Divergence): void {
-    const { log } = followed.partition
-    const own = log.epochs.endOffsetFor(diverging.epoch)
-    const target =
-      own === undefined
-        ? diverging.endOffset
-        : own.epoch === diverging.epoch
-          ? Math.min(own.endOffset, diverging.endOffset)
-          : own.endOffset
-    const offset = Math.max(Math.min(target, log.logEndOffset), log.logStartOffset)
-    this.#deps.logger.info('truncating log that diverges from the leader', {
-      topic: followed.partition.topic,
-      partition: followed.partition.index,
-      leaderEpoch: followed.leaderEpoch,
-      divergingEpoch: diverging.epoch,
-      offset,
-      logEndOffset: log.logEndOffset,
-      highWatermark: log.highWatermark
+  async #handleDivergence(
+    followed: FollowedPartition,
+    diverging: Divergence,
+    leaderHighWatermark: number
+  ): Promise<void> {
+    const { partition } = followed
+    const target = truncationOffset(partition, diverging)
+    const committed = committedFrom(partition, target, leaderHighWatermark)
+    if (committed !== undefined) {
+      this.#unsubscribe(followed, true)
+      const isLossRecorded = await this.#deps.reportMissingRecords(committed)
+      if (!isLossRecorded) return this.#refuseTruncation(followed, committed.fromOffset)
+    }
+    this.#rewrite(followed, async () => {
+      await truncateDiverged(this.#deps, partition, { target, isLossRecorded: committed !== undefined })
+      if (target >= partition.log.logStartOffset || partition.log.offline) return
+      this.remove(partition)
+      this.#deps.recreate(partition)
     })
-    if (offset < log.highWatermark) this.#deps.onTruncatedBelowHighWatermark(followed.partition, offset)
-    // If the records to be truncated were already compacted, older records with the same keys may be gone, so the log
-    // must be rebuilt. Compacted records are truncated only after data loss.
-    const lacksRecords =
-      offset < log.compaction.cleanedOffset && !followed.partition.image.isr.includes(this.#deps.brokerId)
-    if (lacksRecords) this.#rebuild(followed, 0)
-    else this.#rewrite(followed, () => log.truncation.truncateTo(offset))
+  }
+
+  /** Keeps the log as it is. Each new subscription diverges again, which repeats the report to the controller. */
+  #refuseTruncation(followed: FollowedPartition, offset: number): void {
+    const { leaderId: leader, logger } = this.#deps
+    const {
+      index: partition,
+      log: { highWatermark },
+      topic
+    } = followed.partition
+    if (!followed.hasRefused) {
+      logger.error('refusing to truncate committed records that the leader lacks', {
+        topic,
+        partition,
+        leader,
+        offset,
+        highWatermark
+      })
+    }
+    followed.hasRefused = true
+    this.#subscribeLater(followed, REPORT_RETRY_MS)
   }
 
   /** Clears the log, and then replicates the leader's log from its start. */
-  #rebuild(followed: FollowedPartition, purgedOffset: number, leaderLogStart = -1): void {
+  #rebuild(followed: FollowedPartition, purgedOffset: number, leaderLogStart: number): void {
     const { index, log, topic } = followed.partition
     if (leaderLogStart === log.logEndOffset) {
       this.#deps.logger.info(

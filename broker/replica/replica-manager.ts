@@ -11,12 +11,16 @@ import { localChanges, type LocalChange, type LocalChangeKind } from '../../src/
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { DiskError, type Ports, type Timer } from '../../src/ports.ts'
 import { LOG_CONCURRENCY } from '../log/hosted-log.ts'
+import type { LogEnd } from '../../src/rpc/messages.ts'
+import type { ReportMissingRecords } from '../cluster/missing-records-reporter.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { ExpansionQueue } from './expansion-queue.ts'
 import type { FailedReplica, ReplicaName } from './failed-replicas.ts'
 import { ReplicaFollower } from './replica-follower.ts'
 import { ReplicationThrottle } from './replication-throttle.ts'
+import { logEndOf } from './log-end.ts'
+import { reportOwnLoss } from './own-loss.ts'
 import { Partition, type PartitionDependencies } from './partition.ts'
 import { WaiterLimit } from './purgatory.ts'
 import { TopicConfigs } from './topic-configs.ts'
@@ -40,6 +44,7 @@ export interface ReplicaManagerDependencies {
   lastControllerResponseMs: PartitionDependencies['lastControllerResponseMs']
   proposeIsr: PartitionDependencies['proposeIsr']
   readonly recompress: PartitionDependencies['recompress']
+  readonly reportMissingRecords: ReportMissingRecords
   onUnreachable(brokerId: number): void
   /** Returns true if `PeerMonitor` reports the broker as disconnected. */
   isDisconnected(brokerId: number): boolean
@@ -135,6 +140,12 @@ export class ReplicaManager {
 
   partition(topicId: string, index: number): Partition | undefined {
     return this.#hosted.get(topicId)?.get(index)
+  }
+
+  /** See `logEndOf`. */
+  logEnd(topicId: string, index: number): LogEnd | undefined {
+    const partition = this.partition(topicId, index)
+    return partition && logEndOf(partition)
   }
 
   /** Returns a snapshot of the hosted partitions. Later changes do not affect the returned array. */
@@ -304,7 +315,9 @@ export class ReplicaManager {
     if (partition === undefined) return
     this.#unfollow(partition)
     await this.#guard(change, () => partition.lead(change.image, logLevel))
-    if (partition.leader !== undefined) this.onBecomeLeader?.(partition)
+    if (partition.leader === undefined) return
+    if (partition.log.integrity.condition === 'incomplete') void reportOwnLoss(this.#deps, partition, image)
+    this.onBecomeLeader?.(partition)
   }
 
   async #follow(change: LocalChange, image: MetadataImage): Promise<void> {
@@ -438,19 +451,22 @@ export class ReplicaManager {
         // Leave the ISR now. Otherwise this replica would block producers until replica.lag.time.max.ms has passed.
         if (image.isr.includes(this.#deps.brokerId)) this.#deps.onReplicaFailed({ topicId, topic, partition: index })
       },
-      onTruncatedBelowHighWatermark: (partition, offset) => {
-        ports.metrics.count('weir_truncated_below_high_watermark_total')
-        ports.logger.error('truncating committed records from this replica', {
-          topic: partition.topic,
-          partition: partition.index,
-          leader: leaderId,
-          offset,
-          highWatermark: partition.log.highWatermark
-        })
-      }
+      recreate: (partition) => void this.#recreate(partition),
+      reportMissingRecords: this.#deps.reportMissingRecords
     })
     this.#followers.set(leaderId, follower)
     return follower
+  }
+
+  /** Deletes a follower's log and follows with a new one, unless the replica has been given another role meanwhile. */
+  #recreate(partition: Partition): Promise<void> {
+    const { index, leaderEpoch, topic, topicId } = partition
+    return this.#changes.run(async () => {
+      if (this.#closed || this.partition(topicId, index) !== partition || partition.leaderEpoch !== leaderEpoch) return
+      const change = { kind: 'follow', topicId, topic, partition: index, image: partition.image } as const
+      await this.#remove(change, this.#image)
+      await this.#follow(change, this.#image)
+    })
   }
 
   #unfollow(partition: Partition): void {

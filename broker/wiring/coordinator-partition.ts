@@ -4,10 +4,11 @@
 import { err, errFrom, ErrorCode, fault, ok, WeirError, type Fault } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
 import { methods } from '../../src/rpc/protos.ts'
+import type { AdminCalls } from '../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import type { CoordinatorLog } from '../coordinator/shard.ts'
 import { CorruptRangeError } from '../log/segment/corruption.ts'
-import { LeadershipCheck, type LeadershipCheckDependencies } from '../replica/leadership-check.ts'
+import { CONTROLLER, LeadershipCheck, type LeadershipCheckDependencies } from '../replica/leadership-check.ts'
 import type { Partition } from '../replica/partition.ts'
 
 const READ_BYTES = 1024 * 1024
@@ -78,19 +79,19 @@ export function createCoordinatorLog(partition: Partition, deps: LeadershipCheck
   }
 }
 
-/** Returns a function that asks another broker for the latest leader epoch that it knows for a partition. */
-export function createEpochFetcher(calls: BrokerCalls): LeadershipCheckDependencies['fetchLeaderEpoch'] {
-  return async (brokerId, { index: partition, topicId }) => {
+/** Returns a function that asks another node for the latest leader epoch that it knows for a partition. */
+export function createEpochFetcher(
+  calls: BrokerCalls,
+  admin: AdminCalls
+): LeadershipCheckDependencies['fetchLeaderEpoch'] {
+  const caller = { principal: NODE, timeoutMs: EPOCH_TIMEOUT_MS }
+  return async (brokerId, { index: partition, topic, topicId }) => {
     try {
-      const { leaderEpoch } = await calls.call(
-        brokerId,
-        methods.replica.knownEpoch,
-        { topicId, partition },
-        {
-          principal: NODE,
-          timeoutMs: EPOCH_TIMEOUT_MS
-        }
-      )
+      if (brokerId === CONTROLLER) {
+        const { topics } = await admin.describeTopics({ names: [topic] }, caller)
+        return topics[0]?.topic?.partitions[partition]?.leaderEpoch
+      }
+      const { leaderEpoch } = await calls.call(brokerId, methods.replica.knownEpoch, { topicId, partition }, caller)
       return leaderEpoch < 0 ? undefined : leaderEpoch
     } catch (error) {
       if (!(error instanceof WeirError)) throw error

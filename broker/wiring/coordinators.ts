@@ -92,10 +92,10 @@ export function createCoordinators(
 function attachCoordinators(
   hosted: readonly HostedCoordinator[],
   { timers }: Ports,
-  { brokerCalls, image, metadata }: ClusterMembership,
+  { adminCalls, brokerCalls, image, metadata }: ClusterMembership,
   replicas: ReplicaManager
 ): void {
-  const leadership = { timers, fetchLeaderEpoch: createEpochFetcher(brokerCalls) }
+  const leadership = { timers, fetchLeaderEpoch: createEpochFetcher(brokerCalls, adminCalls) }
   replicas.onBecomeLeader = (partition) => {
     for (const { runtime, topic } of hosted) {
       if (coordinatorTopic(image(), topic.name)?.id !== partition.topicId) continue

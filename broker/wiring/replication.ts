@@ -5,6 +5,7 @@ import type { BrokerConfig } from '../../src/config/keys.ts'
 import { partitionOf } from '../../src/metadata/image.ts'
 import type { Ports } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
+import { createMissingRecordsReporter } from '../cluster/missing-records-reporter.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import type { RecompressBatch } from '../replica/batch-recompression.ts'
 import { FailedReplicas } from '../replica/failed-replicas.ts'
@@ -61,6 +62,7 @@ export function createReplication(
     image,
     brokerEpoch,
     recompress,
+    reportMissingRecords: createMissingRecordsReporter({ brokerId, timers, link, brokerEpoch }),
     lastControllerResponseMs: () => lifecycle.lastResponseMs,
     isDisconnected: (id) => peers.disconnected.has(id),
     proposeIsr: (partition, isr) => {

@@ -1,6 +1,7 @@
 // Determines the cause that the history records for a command.
 
 import type { HistoryCause } from '../../src/base/history-kinds.ts'
+import { DISK_FAULT_LEVEL } from '../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Command, CommandKind, CommandOf } from '../state/commands.ts'
 import type { Origin } from './events.ts'
@@ -38,6 +39,8 @@ const CAUSES: Readonly<Record<CommandKind, HistoryCause | undefined>> = {
   deleteAcls: 'admin-request',
   alterQuotas: 'admin-request',
   electNewestLogs: 'quorum-recovery',
+  electUncleanLeader: 'unclean-election',
+  reportMissingRecords: 'log-failed',
   moveLeadersOffCorruptReplicas: 'corrupt-replica',
   avoidDisconnections: 'disconnection',
   removeFencedPeers: 'broker-fenced',
@@ -53,6 +56,9 @@ export function originOf(image: MetadataImage, command: Command, known: Partial<
 function detailsOf(image: MetadataImage, command: Command): Partial<Origin> {
   if (command.kind === 'registerBroker') return { cause: registrationCause(image, command), broker: command.brokerId }
   if (command.kind === 'electLeaders') return command.unclean ? { cause: 'unclean-election' } : {}
+  if (command.kind === 'reportMissingRecords' && image.featureLevel >= DISK_FAULT_LEVEL) {
+    return { cause: 'log-conflict', broker: command.brokerId }
+  }
   if (command.kind === 'avoidDisconnections') {
     const pairs = [...command.disconnections].flatMap(([id, peers]) =>
       peers.filter((peer) => id < peer).map((peer) => `${id} and ${peer}`)

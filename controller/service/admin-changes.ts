@@ -93,6 +93,9 @@ export const ADMIN_CHANGES: ReadonlyMap<string, SplitChanges<unknown, unknown>> 
       status: response?.partitions[index]?.status
     }))
   ),
+  row(admin.electUncleanLeader, ({ broker, partition, topic }, response) => [
+    { resource: `TOPIC:${topic}`, request: { partition, broker: response?.leader ?? broker } }
+  ]),
   row(admin.finalizeUpgrade, ({ level }, response) => [
     { resource: 'FEATURE:weir.version', request: { level: response?.level ?? level } }
   ]),

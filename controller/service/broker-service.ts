@@ -18,7 +18,7 @@ import { methods } from '../../src/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../broker-sessions.ts'
 import type { LoadReports } from '../load-reports.ts'
-import { LogEndElections } from '../log-end-elections.ts'
+import type { LeaderRecovery } from '../leader-recovery.ts'
 import { PART_BYTES, type FeedPart, type FeedReader, type MetadataFeed } from '../metadata-feed.ts'
 import { reportedRelease } from '../node-releases.ts'
 import type { RaftDriver } from '../raft-driver.ts'
@@ -35,6 +35,7 @@ const DRAIN_WAIT_MS = 2_000
 export interface BrokerServiceDependencies extends BoundaryDependencies {
   readonly controller: ActiveController
   readonly sessions: BrokerSessions
+  readonly leaderRecovery: LeaderRecovery
   readonly loadReports: LoadReports
   readonly stranded: StrandedBrokers
   readonly feed: MetadataFeed
@@ -49,7 +50,6 @@ export interface BrokerServiceDependencies extends BoundaryDependencies {
 
 export function brokerService(deps: BrokerServiceDependencies): readonly Handler[] {
   const { controller } = deps
-  const elections = new LogEndElections(controller, deps.logger)
   deps.loadReports.onOverdue = () => {
     for (const brokerStream of deps.brokerStreams) brokerStream.askForLoad()
   }
@@ -68,8 +68,12 @@ export function brokerService(deps: BrokerServiceDependencies): readonly Handler
     }),
     unary(methods.brokerLink.reportLogEnds, async (request) => {
       checkCount(request.logEnds)
-      await elections.report(request)
+      await deps.leaderRecovery.reportLogEnds(request)
       return { status: okStatus }
+    }),
+    unary(methods.brokerLink.reportMissingRecords, async (request) => {
+      checkCount(request.reports)
+      return { status: okStatus, recorded: await deps.leaderRecovery.reportMissingRecords(request) }
     }),
     unary(methods.brokerLink.reportLoad, (request) =>
       Promise.resolve().then(() => {
@@ -103,7 +107,8 @@ async function register(
     directoryId,
     hasState: request.hasState,
     topicIds: request.topicIds,
-    release: reportedRelease(request)
+    release: reportedRelease(request),
+    responsive: deps.sessions.responsive()
   })
   deps.sessions.ensureSession(brokerId, brokerEpoch)
   return { status: okStatus, brokerEpoch, clusterId }
@@ -133,7 +138,8 @@ async function alterPartitions(
       status: statusOf(error),
       leaderEpoch: image?.leaderEpoch ?? -1,
       partitionEpoch: image?.partitionEpoch ?? -1,
-      isr: image?.isr ?? []
+      isr: image?.isr ?? [],
+      eligible: image?.eligible ?? []
     }))
   }
 }

@@ -28,7 +28,8 @@ import { releaseFields } from '../node-releases.ts'
 import type { Forwarder } from './forwarder.ts'
 import { requestedBy } from './request-origin.ts'
 import type { CancellableDelays } from './cancellable-delays.ts'
-import { electLeaders } from './elect-leaders.ts'
+import type { LeaderRecovery } from '../leader-recovery.ts'
+import { electLeaders, electUncleanLeader } from './elect-leaders.ts'
 import { resolveTopics } from './resolve-topics.ts'
 
 const POLL_MS = 10
@@ -53,6 +54,7 @@ export interface ClusterServiceDependencies {
   readonly nodeId: number
   readonly controller: ActiveController
   readonly sessions: BrokerSessions
+  readonly leaderRecovery: LeaderRecovery
   readonly quorum: QuorumDriver
   readonly balancer: { readonly imbalance: string }
   readonly forwarder: Forwarder
@@ -82,6 +84,9 @@ export function clusterService(deps: ClusterServiceDependencies): readonly Handl
     forwarder.active(methods.admin.listPartitions, async ({ topics, onlyUnhealthy }, { principal }) => ({
       partitions: listPartitions(resolveTopics(deps.access, principal, await controller.read(), topics), onlyUnhealthy)
     })),
+    forwarder.idempotent(methods.admin.electUncleanLeader, (request, caller) =>
+      electUncleanLeader(deps, request, requestedBy(caller))
+    ),
     forwarder.idempotent(methods.admin.electLeaders, (request, caller) =>
       electLeaders(deps, request, requestedBy(caller))
     ),

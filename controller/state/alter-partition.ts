@@ -8,7 +8,8 @@ import { withChange, type MetadataImage, type PartitionImage } from '../../src/m
 import { isReassigning } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
-import { partitionChange } from './leadership.ts'
+import { eligibilityRule, tracksEligibility } from './eligibility.ts'
+import { partitionChange } from './partition-change.ts'
 import { completeReassignment } from './reassignment-commands.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
@@ -25,6 +26,8 @@ export interface IsrProposal {
   readonly newIsr: readonly IsrMember[]
   /** True if an earlier request with this proposal may still arrive or be committed. */
   readonly isRetry?: boolean | undefined
+  /** True if the leader is about to commit or delete records without the replicas outside `newIsr`. */
+  readonly clearsEligible?: boolean | undefined
 }
 
 export interface AlterPartition {
@@ -49,6 +52,7 @@ export function alterPartition(
   const stale = checkBrokerEpoch(image, command.brokerId, command.brokerEpoch)
   if (stale !== undefined) return errFrom(stale)
   const records: MetadataRecord[] = []
+  const withEligible = eligibilityRule(image)
   const seen = new StringSet()
   const reply = command.partitions.map((proposal): AlterPartitionResult => {
     const { topicId, partition } = proposal
@@ -71,7 +75,8 @@ export function alterPartition(
     if (invalid !== undefined) return { topicId, partition, fault: invalid, image: undefined }
     const recovered = old.leaderRecovering ? { leaderRecovering: false } : {}
     const completed = isReassigning(old) ? completeReassignment(image, { ...old, isr }) : undefined
-    const change = partitionChange(topic, partition, { isr, ...recovered, ...completed })
+    const cleared = proposal.clearsEligible === true && tracksEligibility(image) ? { eligible: [] } : {}
+    const change = withEligible(partitionChange(topic, partition, { isr, ...recovered, ...completed, ...cleared }))
     records.push(change)
     return { topicId, partition, fault: undefined, image: withChange(old, change) }
   })
@@ -98,6 +103,7 @@ function isAlreadyApplied(old: PartitionImage, proposal: IsrProposal, senderId: 
     proposal.leaderEpoch === old.leaderEpoch &&
     proposal.partitionEpoch <= old.partitionEpoch &&
     !old.leaderRecovering &&
+    (proposal.clearsEligible !== true || old.eligible === undefined) &&
     proposed.length === old.isr.length &&
     new Set(proposed).size === proposed.length &&
     proposed.every((id) => old.isr.includes(id))

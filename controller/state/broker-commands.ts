@@ -15,6 +15,7 @@ import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch, notRegistered } from './broker-epoch.ts'
 import { checkBrokerRelease } from './feature-commands.ts'
+import { completeReplicas } from './eligibility.ts'
 import { removeFromPartitions, transferLeaderships, electWhereLeaderless, type DrainReply } from './leadership.ts'
 import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
 
@@ -39,6 +40,8 @@ export interface RegisterBroker {
   readonly topicIds: readonly string[]
   /** The broker's release. By default, it is the controller's own. */
   readonly release?: NodeRelease
+  /** See `RemovalOptions`. */
+  readonly responsive?: readonly number[]
 }
 
 export interface RegisterReply {
@@ -72,8 +75,9 @@ export function registerBroker(
     )
   }
   const brokerEpoch = image.offset + 1
+  const removal = { diskLost, restarted: true, responsive: command.responsive }
   return accept({ brokerEpoch }, [
-    ...(before === undefined ? [] : removeFromPartitions(image, brokerId, { diskLost, restarted: true }, keepAlive)),
+    ...(before === undefined ? [] : removeFromPartitions(image, brokerId, removal, keepAlive)),
     {
       kind: 'registerBroker',
       brokerId,
@@ -271,10 +275,10 @@ export function unregisterBroker(
   if (!broker.fenced) {
     return err('INVALID_REQUEST', `broker ${brokerId} is still active`, 'drain and stop the broker first')
   }
-  // Without the registration, a broker that returns with an empty disk could not be told from this one. As the only
-  // ISR member it would become the leader, and the other replicas would discard their records.
+  // Without the registration, a broker that returns with an empty disk could not be told from this one. Its replicas
+  // therefore count as lost.
   for (const { name, partitions } of image.topics.values()) {
-    const partition = partitions.findIndex(({ isr }) => isr.length === 1 && isr[0] === brokerId)
+    const partition = partitions.findIndex((state) => completeReplicas(state).join() === String(brokerId))
     if (partition === -1) continue
     return err(
       'INVALID_REQUEST',
@@ -283,7 +287,7 @@ export function unregisterBroker(
     )
   }
   return accept(undefined, [
-    ...removeFromPartitions(image, brokerId, { diskLost: false }, keepAlive),
+    ...removeFromPartitions(image, brokerId, { diskLost: true }, keepAlive),
     ...unregistrationRecords(image, broker)
   ])
 }

@@ -21,7 +21,11 @@ import { avoidDisconnections } from './disconnected-brokers.ts'
 import { finalizeUpgrade, formCluster } from './feature-commands.ts'
 import { failReplicas } from './failed-replica-commands.ts'
 import { moveLeadersOffCorruptReplicas } from './corrupt-replicas.ts'
-import { electLeaders, rebalanceLeaders, moveLeadersOffFullBrokers, removeFencedPeers } from './leadership.ts'
+import { tracksEligibility, withEligibility } from './eligibility.ts'
+import { rebalanceLeaders, moveLeadersOffFullBrokers } from './leadership.ts'
+import { removeFencedPeers, withUnknownLosses } from './legacy-elections.ts'
+import { reportMissingRecords } from './missing-records.ts'
+import { electLeaders, electUncleanLeader } from './requested-elections.ts'
 import { startQueuedMoves } from './move-queue-commands.ts'
 import { applyPlannedMoves } from './planned-moves.ts'
 import { movePartitions } from './reassignment-commands.ts'
@@ -30,7 +34,7 @@ import { alterPartition } from './alter-partition.ts'
 import { addPartitions, createTopics, deleteTopics } from './topic-commands.ts'
 import { createAcls, deleteAcls } from './acl-commands.ts'
 import { alterQuotas } from './quota-commands.ts'
-import { electNewestLogs } from './recovered-metadata.ts'
+import { electNewestLogs } from './recovery-elections.ts'
 import { alterUsers } from './user-commands.ts'
 
 export type { CommandResult, Decision } from './command-result.ts'
@@ -38,7 +42,8 @@ export { PARTITIONS_MAX } from './topic-commands.ts'
 export type { AlterConfigs, AlterConfigResult, ConfigAlteration } from './config-commands.ts'
 export type { AlterPartitionResult, IsrProposal } from './alter-partition.ts'
 export type { CreateTopicResult, CreateTopics, NewTopic, TopicResult } from './topic-commands.ts'
-export { canTransferAny, type ElectResult } from './leadership.ts'
+export { canTransferAny } from './leadership.ts'
+export type { ElectResult } from './requested-elections.ts'
 
 /** Changes no metadata. Its Raft entry adds a change that was made by other means to the metadata history. */
 function recordChange(_image: MetadataImage, _command: { readonly kind: 'recordChange' }): CommandResult<undefined> {
@@ -62,6 +67,7 @@ const HANDLERS = {
   resumeBroker,
   alterPartition,
   electLeaders,
+  electUncleanLeader,
   rebalanceLeaders,
   movePartitions,
   startQueuedMoves,
@@ -75,6 +81,7 @@ const HANDLERS = {
   deleteAcls,
   alterQuotas,
   electNewestLogs,
+  reportMissingRecords,
   moveLeadersOffCorruptReplicas,
   avoidDisconnections,
   removeFencedPeers,
@@ -87,6 +94,9 @@ export type Command = CommandOf<CommandKind>
 type HandledBy<K extends CommandKind> = ReturnType<(typeof HANDLERS)[K]>
 export type ReplyOf<K extends CommandKind> = Extract<HandledBy<K>, { readonly ok: true }>['value']['reply']
 
+/** The commands that compare logs, and therefore record their own losses. */
+const COMPARING_COMMANDS: ReadonlySet<CommandKind> = new Set(['electLeaders', 'electUncleanLeader', 'electNewestLogs'])
+
 /** Evaluates a command. `image` must include the effects of all earlier commands, even uncommitted ones. */
 export function handle<C extends Command>(
   image: MetadataImage,
@@ -98,5 +108,9 @@ export function handle<C extends Command>(
     command: Command,
     keepAlive: KeepAlive
   ) => CommandResult<ReplyOf<C['kind']>>
-  return handler(image, command, keepAlive)
+  const result = handler(image, command, keepAlive)
+  if (!result.ok) return result
+  const { records, reply } = result.value
+  if (tracksEligibility(image)) return accept(reply, withEligibility(image, records))
+  return COMPARING_COMMANDS.has(command.kind) ? result : accept(reply, withUnknownLosses(image, records))
 }

@@ -22,7 +22,7 @@ import { uncleanElectionEnabled } from './election.ts'
 import { checkTopicSettingLevels } from './feature-commands.ts'
 import { checkGroup, checkGroupCount, checkGroupKey, checkGroupValue } from './group-settings.ts'
 import { compactionFault } from './internal-topic-commands.ts'
-import { electUncleanly } from './leadership.ts'
+import { electUncleanly } from './legacy-elections.ts'
 
 export interface ConfigAlteration {
   readonly scope: AdminScope
@@ -154,7 +154,7 @@ function withElections(image: MetadataImage, records: readonly MetadataRecord[])
   const enabled = [...image.topics.values()].filter(
     ({ id }) => uncleanElectionEnabled(next, id) && !uncleanElectionEnabled(image, id)
   )
-  return [...records, ...enabled.flatMap((topic) => electUncleanly(image, topic))]
+  return [...records, ...enabled.flatMap((topic) => electUncleanly(next, topic))]
 }
 
 function checkTopicKey(name: string): Fault | undefined {

@@ -6,7 +6,7 @@ import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { activeIn, electLeader } from './election.ts'
-import { partitionChange } from './leadership.ts'
+import { partitionChange } from './partition-change.ts'
 
 export interface CorruptReplica {
   readonly brokerId: number

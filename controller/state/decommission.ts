@@ -8,6 +8,7 @@ import { isReassigning, targetReplicas } from '../../src/metadata/reassignment.t
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { unregistrationRecords } from './broker-commands.ts'
 import { notRegistered } from './broker-epoch.ts'
+import { completeReplicas } from './eligibility.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { pendingTarget, PLANNED_MOVES_MAX, plannedMoveRecords, type ConditionalMove } from './planned-moves.ts'
 import { startMove } from './reassignment-commands.ts'
@@ -40,6 +41,7 @@ export interface DecommissionReply {
 export interface LeaderlessPartition {
   readonly topic: string
   readonly partition: number
+  /** The in-sync and the eligible replicas. */
   readonly isr: readonly number[]
 }
 
@@ -103,7 +105,7 @@ export function decommissionBroker(
       leaderless: leaderless.length,
       firstLeaderless: leaderless
         .slice(0, LEADERLESS_MAX)
-        .map(({ topic, partition, state }) => ({ topic: topic.name, partition, isr: state.isr }))
+        .map(({ topic, partition, state }) => ({ topic: topic.name, partition, isr: completeReplicas(state) }))
     },
     [
       ...draining,

@@ -9,7 +9,7 @@ import { type MetadataImage, type PartitionImage } from '../../src/metadata/imag
 import { replicationFactor } from '../../src/metadata/reassignment.ts'
 import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
 import { activeIn, unfencedIn } from './election.ts'
-import { changePartitions, type PartitionUpdate } from './leadership.ts'
+import { changePartitions, type PartitionUpdate } from './partition-change.ts'
 
 /** Maps each broker id to the brokers that it cannot reach. The relation is symmetric, and no list is empty. */
 export type Disconnections = ReadonlyMap<number, readonly number[]>

@@ -2,11 +2,13 @@
 // directory failure in Kafka.
 
 import { errFrom } from '../../src/base/error-code.ts'
-import type { MetadataImage, PartitionImage, TopicImage } from '../../src/metadata/image.ts'
+import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
-import { activeIn, electLeader, uncleanElectionEnabled, unfencedIn } from './election.ts'
-import { electedChange, partitionChange, type PartitionUpdate } from './leadership.ts'
+import { tracksEligibility } from './eligibility.ts'
+import { removeReplica } from './leadership.ts'
+import { legacyFailure } from './legacy-elections.ts'
+import { partitionChange } from './partition-change.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
 export interface FailReplicas {
@@ -38,36 +40,12 @@ export function failReplicas(image: MetadataImage, command: FailReplicas): Comma
     const topic = image.topics.get(topicId)
     const old = topic?.partitions[partition]
     if (topic === undefined || old?.replicas.includes(command.brokerId) !== true) return -1
-    const change = removeFailedReplica(image, topic, old, { brokerId: command.brokerId, lost })
+    const { brokerId } = command
+    const change = tracksEligibility(image)
+      ? { leader: old.leader, ...removeReplica(image, old, { brokerId, diskLost: lost, hasResponsivePeer: true }) }
+      : legacyFailure(image, topic, old, { brokerId, lost })
     changes.set(`${topicId}/${partition}`, partitionChange(topic, partition, change))
     return old.leaderEpoch + 1
   })
   return accept(reply, [...changes.values()])
-}
-
-/**
- * Returns the change that removes a failed replica from a partition.
- *
- * If the replica is the last ISR member, it stays in the ISR and remains the leader, because no other replica has all
- * acknowledged records. If its files were deleted, however, the partition has no leader until an unclean election. If
- * the ISR has other members, a failed leader always steps down, even when all of those members are fenced. The reason
- * is that the failed leader may have lost records by the time it recovers.
- */
-function removeFailedReplica(
-  image: MetadataImage,
-  topic: TopicImage,
-  old: PartitionImage,
-  { brokerId, lost }: { readonly brokerId: number; readonly lost: boolean }
-): PartitionUpdate {
-  const others = old.isr.filter((id) => id !== brokerId)
-  const isr = others.length > 0 || lost ? others : old.isr
-  if (old.leader !== brokerId) return { leader: old.leader, isr }
-  const active = activeIn(image)
-  const elected = electLeader(
-    { replicas: old.replicas, isr: others },
-    (id) => id !== brokerId && active(id),
-    others.length === 0 && uncleanElectionEnabled(image, topic.id)
-  )
-  const staysLeader = elected.leader === -1 && !lost && others.every(unfencedIn(image))
-  return staysLeader ? { leader: brokerId } : electedChange(elected, isr)
 }

@@ -1,135 +1,63 @@
-// Computes leader and ISR changes for brokers that join, leave or drain, for leader rebalancing, and for elections that
-// an admin requests.
+// Computes leader and ISR changes for brokers that join, leave or drain, and for leader rebalancing.
 
-import { err, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
-import { topicSetting } from '../../src/config/resolver.ts'
-import { topicByName, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/metadata/image.ts'
+import { err, ok, type Result } from '../../src/base/error-code.ts'
+import { eligibleOf, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
-import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
-import {
-  activeIn,
-  electLeader,
-  electSuccessor,
-  uncleanElectionEnabled,
-  unfencedIn,
-  type CanLead,
-  type ElectionOutcome
-} from './election.ts'
 import { accept, type CommandResult, type Decision, type KeepAlive } from './command-result.ts'
-
-/** The changes to one partition. Absent fields are left unchanged. */
-export type PartitionUpdate = Omit<PartitionChangeRecord, 'kind' | 'topicId' | 'partition' | 'partitionEpoch'>
-
-export function partitionChange(topic: TopicImage, partition: number, change: PartitionUpdate): PartitionChangeRecord {
-  const partitionEpoch = topic.partitions[partition]!.partitionEpoch + 1
-  return { kind: 'partitionChange', topicId: topic.id, partition, partitionEpoch, ...change }
-}
-
-/** Returns the change that makes `elected` the leader. After an unclean election, the ISR contains only the leader. */
-export function electedChange(elected: ElectionOutcome, isr: readonly number[] | undefined): PartitionUpdate {
-  if (elected.unclean) return { leader: elected.leader, isr: [elected.leader], leaderRecovering: true }
-  return isr === undefined ? { leader: elected.leader } : { leader: elected.leader, isr }
-}
+import { activeIn, electLeader, electSuccessor, unfencedIn, type CanLead } from './election.ts'
+import { completeReplicas, tracksEligibility } from './eligibility.ts'
+import { legacyElection, legacyRemoval } from './legacy-elections.ts'
+import { changePartitions, type PartitionUpdate } from './partition-change.ts'
+import { isSoleEligible } from './recovery-elections.ts'
 
 export interface RemovalOptions {
-  /**
-   * If true, the broker is removed from an ISR even if it is the last member. A partition whose ISR becomes empty needs
-   * an unclean election.
-   */
+  /** If true, the broker's replicas are gone, so it is not eligible to lead either. */
   readonly diskLost: boolean
-  /** True if a new incarnation of the broker has registered. See `canResumeAlone`. */
+  /** True if a new incarnation of the broker has registered. */
   readonly restarted?: boolean
   /**
-   * The brokers that have a working connection to the controller. If this list is set, a broker is removed from an ISR
-   * only if the ISR has another broker that is unfenced and in this list. Otherwise the ISR is kept, because any of its
-   * brokers could be the first to come back online.
+   * The brokers that have a working connection to the controller. If none of them remains in an ISR, the removed broker
+   * stays eligible, because it could be the first to come back online. By default, all brokers count as responsive.
    */
   readonly responsive?: readonly number[] | undefined
 }
 
-/**
- * Removes `brokerId` as the leader of all its partitions, and removes it from every ISR that has other members. If the
- * broker is the last member of an ISR, it stays there, because no other replica has all acknowledged records. Such a
- * partition has no leader until the broker returns.
- */
+/** Removes `brokerId` from every ISR, and elects a successor wherever it was the leader. */
 export function removeFromPartitions(
   image: MetadataImage,
   brokerId: number,
-  { diskLost, responsive, restarted }: RemovalOptions,
+  { diskLost, responsive, restarted = false }: RemovalOptions,
   keepAlive: KeepAlive
 ): PartitionChangeRecord[] {
   const remaining = responsive && new Set(responsive.filter(unfencedIn(image)))
+  const isResponsivePeer = (id: number) => id !== brokerId && (remaining?.has(id) ?? true)
   return changePartitions(image, (topic, old) => {
     keepAlive()
-    const inIsr = old.isr.includes(brokerId)
-    const leads = old.leader === brokerId
-    if (!inIsr && !leads) return undefined
-    const others = old.isr.filter((id) => id !== brokerId)
-    const isr =
-      restarted && !diskLost && canResumeAlone(image, topic, old, brokerId)
-        ? [brokerId]
-        : diskLost || others.some((id) => remaining?.has(id) ?? true)
-          ? others
-          : old.isr
-    const shrunk = isr.length < old.isr.length ? isr : undefined
-    if (!leads) return shrunk === undefined ? undefined : { isr: shrunk }
-    const elected = electSuccessor(
-      image,
-      { replicas: old.replicas, isr },
-      brokerId,
-      uncleanElectionEnabled(image, topic.id)
-    )
-    // By convention, the last element of a leaderless partition's ISR is its most recent leader.
-    const isKeptLeaderless = elected.leader === -1 && shrunk === undefined && others.length > 0
-    return electedChange(elected, isKeptLeaderless ? [...others, brokerId] : shrunk)
+    if (!old.isr.includes(brokerId) && !(diskLost && eligibleOf(old).includes(brokerId))) return undefined
+    const hasResponsivePeer = old.isr.some(isResponsivePeer)
+    return tracksEligibility(image)
+      ? removeReplica(image, old, { brokerId, diskLost, hasResponsivePeer })
+      : legacyRemoval(image, topic, old, { brokerId, diskLost, hasResponsivePeer, restarted })
   })
 }
 
-/**
- * True if a restarted broker should become the only ISR member instead of leaving the ISR. The broker must have been
- * the last leader, and all other members must be fenced. Without this rule, the partition could wait forever for a
- * member that never returns. The rule does not apply with flush.mode=replicated, where a restarted broker may have lost
- * committed records.
- */
-function canResumeAlone(image: MetadataImage, topic: TopicImage, old: PartitionImage, brokerId: number): boolean {
-  const lastLeader = old.leader === -1 ? old.isr.at(-1) : old.leader
-  return (
-    lastLeader === brokerId &&
-    !old.isr.some((id) => id !== brokerId && unfencedIn(image)(id)) &&
-    topicSetting(image, topic.id, 'flush.mode') === 'sync'
-  )
-}
-
-/**
- * Removes fenced brokers from every ISR that contains `brokerId`. The broker `brokerId` must have a working connection
- * to the controller; see `RemovalOptions`.
- */
-export interface RemoveFencedPeers {
-  readonly kind: 'removeFencedPeers'
-  readonly brokerId: number
-}
-
-export function removeFencedPeers(
+/** Returns the change that takes a replica out of service. If the ISR becomes empty, the logs will be compared. */
+export function removeReplica(
   image: MetadataImage,
-  { brokerId }: RemoveFencedPeers,
-  keepAlive: KeepAlive
-): CommandResult<undefined> {
-  const isUnfenced = unfencedIn(image)
-  return accept(
-    undefined,
-    !isUnfenced(brokerId)
-      ? []
-      : changePartitions(image, (_topic, old) => {
-          keepAlive()
-          if (!old.isr.includes(brokerId)) return undefined
-          // Keep the leader even if it is fenced, which happens only while a multi-entry command is incomplete.
-          const isr = old.isr.filter((id) => id === old.leader || isUnfenced(id))
-          return isr.length < old.isr.length ? { isr } : undefined
-        })
-  )
+  old: PartitionImage,
+  removal: { readonly brokerId: number; readonly diskLost: boolean; readonly hasResponsivePeer: boolean }
+): PartitionUpdate {
+  const { brokerId, diskLost, hasResponsivePeer } = removal
+  const isr = old.isr.filter((id) => id !== brokerId)
+  const change =
+    old.leader === brokerId
+      ? { leader: electSuccessor(image, { replicas: old.replicas, isr }, brokerId, false).leader, isr }
+      : { isr }
+  if (diskLost) return { ...change, eligible: eligibleOf(old).filter((id) => id !== brokerId) }
+  return hasResponsivePeer ? change : { ...change, eligible: completeReplicas(old).filter((id) => !isr.includes(id)) }
 }
 
-/** Elects `brokerId`, which has just become eligible, for each leaderless partition that it is allowed to lead. */
+/** Elects `brokerId`, which has just become available, for each leaderless partition that needs no log comparison. */
 export function electWhereLeaderless(
   image: MetadataImage,
   brokerId: number,
@@ -137,9 +65,10 @@ export function electWhereLeaderless(
 ): PartitionChangeRecord[] {
   return changePartitions(image, (topic, old) => {
     keepAlive()
-    if (old.leader !== -1 || !old.replicas.includes(brokerId) || awaitsLogEnds(old)) return undefined
-    const elected = electLeader(old, (id) => id === brokerId, uncleanElectionEnabled(image, topic.id))
-    return elected.leader === -1 ? undefined : electedChange(elected, undefined)
+    if (old.leader !== -1 || !old.replicas.includes(brokerId)) return undefined
+    if (old.isr.includes(brokerId)) return { leader: brokerId }
+    if (isSoleEligible(old)) return { leader: brokerId, isr: old.replicas, eligible: [] }
+    return legacyElection(image, topic, old, (id) => id === brokerId)
   })
 }
 
@@ -190,56 +119,7 @@ export function canTransferAny(image: MetadataImage, brokerId: number): boolean 
   return false
 }
 
-/** Elects leaders for the leaderless partitions of a topic for which unclean elections have just been enabled. */
-export function electUncleanly(image: MetadataImage, topic: TopicImage): PartitionChangeRecord[] {
-  return changeTopicPartitions(topic, (old) => {
-    const elected = old.leader === -1 && !awaitsLogEnds(old) ? electLeader(old, activeIn(image), true) : undefined
-    return elected === undefined || elected.leader === -1 ? undefined : electedChange(elected, undefined)
-  })
-}
-
-// ---- requested elections --------------------------------------------------------------------------------
-
-export interface ElectLeaders {
-  readonly kind: 'electLeaders'
-  /** The partitions, without duplicates. An empty list selects all partitions that need an election. */
-  readonly partitions: readonly { readonly topic: string; readonly partition: number }[]
-  /** If true, elect any active replica for a leaderless partition. If false, elect the preferred leader. */
-  readonly unclean: boolean
-}
-
-export interface ElectResult {
-  readonly topic: string
-  readonly partition: number
-  readonly fault: Fault | undefined
-}
-
-export function electLeaders(
-  image: MetadataImage,
-  command: ElectLeaders,
-  keepAlive: KeepAlive
-): CommandResult<readonly ElectResult[]> {
-  const active = activeIn(image)
-  const reply: ElectResult[] = []
-  const records: PartitionChangeRecord[] = []
-  const all = command.partitions.length === 0
-  for (const { topic: name, partition } of all ? allPartitions(image) : command.partitions) {
-    keepAlive()
-    const topic = topicByName(image, name)
-    const old = topic?.partitions[partition]
-    if (topic === undefined || old === undefined) {
-      const unknown = fault('UNKNOWN_TOPIC_OR_PARTITION', `partition ${partition} of topic ${name} does not exist`)
-      reply.push({ topic: name, partition, fault: unknown })
-      continue
-    }
-    const change = command.unclean ? electAnyReplica(old, active) : electPreferred(old, active)
-    if (change.ok) records.push(partitionChange(topic, partition, change.value))
-    if (change.ok || !all) reply.push({ topic: name, partition, fault: change.ok ? undefined : change.fault })
-  }
-  return accept(reply, records)
-}
-
-function electPreferred(old: PartitionImage, canLead: CanLead): Result<PartitionUpdate> {
+export function electPreferred(old: PartitionImage, canLead: CanLead): Result<PartitionUpdate> {
   const preferred = old.replicas[0]!
   if (old.leader === preferred) {
     return err('ELECTION_NOT_NEEDED', `the preferred leader ${preferred} is already the leader`)
@@ -252,21 +132,6 @@ function electPreferred(old: PartitionImage, canLead: CanLead): Result<Partition
     )
   }
   return ok({ leader: preferred })
-}
-
-function electAnyReplica(old: PartitionImage, canLead: CanLead): Result<PartitionUpdate> {
-  if (old.leader !== -1) {
-    return err('ELECTION_NOT_NEEDED', `the partition already has a leader, broker ${old.leader}`)
-  }
-  const elected = electLeader(old, canLead, true)
-  if (elected.leader === -1) {
-    return err(
-      'ELIGIBLE_LEADERS_NOT_AVAILABLE',
-      `none of the replicas ${old.replicas.join(', ')} is active`,
-      'start one of these brokers'
-    )
-  }
-  return ok(electedChange(elected, undefined))
 }
 
 export interface RebalanceLeaders {
@@ -321,33 +186,4 @@ export function moveLeadersOffFullBrokers(
     return leader === -1 ? undefined : { leader }
   })
   return accept(records.length, records)
-}
-
-// ---- iteration ------------------------------------------------------------------------------------------
-
-export function changePartitions(
-  image: MetadataImage,
-  decide: (topic: TopicImage, old: PartitionImage) => PartitionUpdate | undefined
-): PartitionChangeRecord[] {
-  const records: PartitionChangeRecord[] = []
-  for (const topic of image.topics.values()) records.push(...changeTopicPartitions(topic, (old) => decide(topic, old)))
-  return records
-}
-
-function changeTopicPartitions(
-  topic: TopicImage,
-  decide: (old: PartitionImage) => PartitionUpdate | undefined
-): PartitionChangeRecord[] {
-  const records: PartitionChangeRecord[] = []
-  for (const [partition, old] of topic.partitions.entries()) {
-    const change = decide(old)
-    if (change !== undefined) records.push(partitionChange(topic, partition, change))
-  }
-  return records
-}
-
-function* allPartitions(image: MetadataImage): Generator<{ topic: string; partition: number }> {
-  for (const topic of image.topics.values()) {
-    for (const partition of topic.partitions.keys()) yield { topic: topic.name, partition }
-  }
 }

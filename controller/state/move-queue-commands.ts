@@ -4,7 +4,7 @@ import { isActive, type MetadataImage } from '../../src/metadata/image.ts'
 import { reassigningPartitions } from '../../src/metadata/reassignment.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
 import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
-import { partitionChange } from './leadership.ts'
+import { partitionChange } from './partition-change.ts'
 import { startReassignment } from './reassignment-commands.ts'
 
 /** The maximum number of moves that one command starts. */

@@ -16,7 +16,8 @@ import { MOVE_QUEUE_LEVEL, queuedMoveOf } from '../../src/metadata/move-queue.ts
 import { isReassigning, reassignedLists, targetReplicas, originalReplicas } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { electSuccessor, unfencedIn } from './election.ts'
-import { partitionChange, type PartitionUpdate } from './leadership.ts'
+import { completeReplicas } from './eligibility.ts'
+import { partitionChange, type PartitionUpdate } from './partition-change.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { replicasFault } from './placement.ts'
 
@@ -143,9 +144,11 @@ export function startReassignment(
 function cancelReassignment(image: MetadataImage, old: PartitionImage): Result<PartitionUpdate> {
   if (!isReassigning(old)) return err('NO_REASSIGNMENT_IN_PROGRESS', 'the partition is not being reassigned')
   const replicas = originalReplicas(old)
+  const complete = completeReplicas(old)
   const inSync = replicas.filter((id) => old.isr.includes(id))
   // A fenced ISR member may never return, so do not remove other ISR members if only fenced ones would remain.
-  const isSafe = inSync.some(unfencedIn(image)) || (inSync.length > 0 && inSync.length === old.isr.length)
+  const isSafe =
+    inSync.some(unfencedIn(image)) || (complete.length > 0 && complete.every((id) => replicas.includes(id)))
   if (isSafe) return ok(withReplicas(image, old, replicas))
   return err(
     'INVALID_REPLICA_ASSIGNMENT',

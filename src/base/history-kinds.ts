@@ -67,6 +67,8 @@ export type HistoryCause =
   | 'balance'
   | 'broker-replacement'
   | 'replication-factor'
+  | 'log-comparison'
+  | 'log-conflict'
   | 'quorum-recovery'
   | 'backup-restore'
 

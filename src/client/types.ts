@@ -3,6 +3,7 @@
 // Declares AsyncDisposable for programs whose compiler options do not include it.
 /// <reference lib="esnext.disposable" preserve="true" />
 
+import type { UncleanElection, UncleanElectionOptions } from './admin/election-types.ts'
 import type { WeirError } from '../base/error-code.ts'
 import type { ClientTls } from '../os/client-file.ts'
 import type { Clock, Network, Random, Timers } from '../ports.ts'
@@ -60,6 +61,7 @@ export type * from './admin/loss-types.ts'
 export type * from './consumer/consumer-types.ts'
 export type * from './diagnosis/diagnosis-types.ts'
 export type * from './group/group-types.ts'
+export type * from './admin/election-types.ts'
 export type * from './admin/health-types.ts'
 export type * from './admin/history-types.ts'
 export type * from './admin/queue-types.ts'
@@ -399,6 +401,11 @@ export interface Admin extends AccessAdmin, BalanceAdmin, DataLossAdmin, Diagnos
     partitions: readonly TopicPartition[],
     options?: { readonly unclean?: boolean }
   ): Promise<readonly Outcome<TopicPartition>[]>
+  /**
+   * Elects a leader without waiting for absent replicas, or settles a log conflict. The result says which committed
+   * records may be lost. Rejects with ELECTION_NOT_NEEDED if the partition has a leader and no conflict.
+   */
+  electUncleanLeader(partition: TopicPartition, options?: UncleanElectionOptions): Promise<UncleanElection>
   /**
    * Starts reassigning each partition to the brokers in `replicas`, with the preferred leader first. An empty
    * `replicas` list cancels the reassignment in progress. Use `listMoves` to monitor progress.

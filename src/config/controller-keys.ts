@@ -159,6 +159,17 @@ export const CONTROLLER_KEYS = {
     dynamic: true,
     doc: 'How long a broker must be fenced before balance.mode=continuous replaces its replicas'
   },
+  'leader.recovery.timeout.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 0,
+    max: 86_400_000,
+    default: 30_000,
+    dynamic: true,
+    doc:
+      'How long a partition whose in-sync replicas have all restarted waits for absent replicas, before it trusts a ' +
+      'single eligible replica without comparing its log with theirs'
+  },
   'leader.rebalance.delay.ms': {
     type: 'int',
     unit: 'ms',

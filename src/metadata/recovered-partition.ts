@@ -10,6 +10,6 @@ import type { PartitionImage } from './records.ts'
  */
 export const RECOVERY_GAP = 10_000_000
 
-export function awaitsLogEnds({ isr, leader, leaderEpoch, leaderRecovering }: PartitionImage): boolean {
-  return leader === -1 && isr.length === 0 && leaderRecovering && leaderEpoch >= RECOVERY_GAP
+export function awaitsLogEnds({ eligible, isr, leader, leaderEpoch, leaderRecovering }: PartitionImage): boolean {
+  return leader === -1 && isr.length === 0 && eligible === undefined && leaderRecovering && leaderEpoch >= RECOVERY_GAP
 }

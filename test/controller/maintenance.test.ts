@@ -88,6 +88,7 @@ class MaintenanceFixture {
       }
     }
     this.maintenance = new Maintenance({
+      recoveryTimeoutMs: () => 30_000,
       concurrentMovesMax: () => 8,
       balanceSettings: { 'balance.mode': 'off', 'balance.interval.ms': 86_400_000, 'balance.broker.timeout.ms': 1_000 },
       clusterId: 'c',

@@ -6,7 +6,8 @@ import { MetadataHistory } from '../../controller/history/metadata-history.ts'
 import { decodeBackup, planRestore, type BrokerInventory } from '../../controller/quorum-restore.ts'
 import { QuorumBackups } from '../../controller/service/backup-service.ts'
 import { CancellableDelays } from '../../controller/service/cancellable-delays.ts'
-import { electNewestLogs } from '../../controller/state/recovered-metadata.ts'
+import { handle } from '../../controller/state/commands.ts'
+import { LOG } from './state/cluster.ts'
 import { downloadBackup } from '../../src/client/admin/backup-download.ts'
 import { MetadataDelta } from '../../src/metadata/delta.ts'
 import { NEWEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
@@ -207,9 +208,10 @@ describe('planning a restore', () => {
     const { image, recoveryEpoch } = planRestore(backup, undefined, NOW_MS)
     const brokers = new Map([[3, { ...image.brokers.get(3)!, fenced: false }]])
     const elected = (lastEpoch: number) => {
-      const ends = new Map([[3, { brokerEpoch: 3, leaderEpoch: recoveryEpoch, lastEpoch, endOffset: 1 }]])
-      const partitions = [{ topicId: OLD, partition: 1, ends }]
-      const result = electNewestLogs({ ...image, brokers }, { kind: 'electNewestLogs', partitions })
+      const epochs = [{ epoch: lastEpoch, startOffset: 0 }]
+      const logs = [{ ...LOG, brokerId: 3, brokerEpoch: 3, leaderEpoch: recoveryEpoch, epochs }]
+      const partitions = [{ topicId: OLD, partition: 1, logs }]
+      const result = handle({ ...image, brokers }, { kind: 'electNewestLogs', partitions })
       return result.ok && result.value.reply
     }
     expect([elected(7), elected(recoveryEpoch + 1)]).to.deep.equal([1, 0])

@@ -301,6 +301,11 @@ const CLUSTER_STEPS: readonly Step[] = [
   ['Admin/BackupQuorum', { backupId: 'gone', position: 1 }],
   ['Admin/DrainBroker', { id: 1, ...id }, 'changed DrainBroker BROKER:1'],
   ['Admin/DrainBroker', { id: 1, ...id }],
+  [
+    'Admin/ElectUncleanLeader',
+    { topic: 't', partition: 99, validateOnly: false, ...id },
+    'failed ElectUncleanLeader TOPIC:t UNKNOWN_TOPIC_OR_PARTITION'
+  ],
   ['Admin/ResumeBroker', { id: 1, ...id }, 'changed ResumeBroker BROKER:1']
 ]
 

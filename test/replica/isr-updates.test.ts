@@ -56,6 +56,7 @@ class IsrFixture {
             status,
             leaderEpoch,
             partitionEpoch: partitionEpoch + 1 + this.laterChanges,
+            eligible: [],
             isr: newIsr.map(({ brokerId }) => brokerId)
           }))
         }

@@ -117,6 +117,7 @@ export async function start(
     proposeIsr: (_partition, isr) => {
       proposals.push(isr)
     },
+    reportMissingRecords: () => Promise.resolve(true),
     isDisconnected: () => false,
     lastControllerResponseMs: () => time.monotonicMs(),
     onUnreachable: () => {},

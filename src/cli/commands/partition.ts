@@ -10,16 +10,13 @@ import { option, type CommandRun, type CommandLine } from '../command-run.ts'
 import { bytesText } from '../output/progress-bar.ts'
 import { table } from '../output/table.ts'
 import { partitionCells, partitionHeaders } from '../output/partition-text.ts'
+import { addElect } from './partition-elect.ts'
 import { addMoves } from './partition-moves.ts'
 
 interface ListOptions {
   readonly topic?: readonly string[]
   readonly unhealthy?: boolean
   readonly compaction?: boolean
-}
-interface ElectOptions {
-  readonly unclean?: boolean
-  readonly yes?: boolean
 }
 
 export function addPartition(program: Command, cli: CommandLine): void {
@@ -37,16 +34,7 @@ export function addPartition(program: Command, cli: CommandLine): void {
     .argument('<topic:p>', 'topic and partition, such as orders:0', option(parseTopicPartition))
     .description('list the active idempotent and transactional producers of a partition')
     .action(cli.action(producers))
-  partition
-    .command('elect')
-    .argument('<topic:p>', 'topic and partition, such as orders:0', option(parseTopicPartition))
-    .description('elect the preferred replica as the partition leader')
-    .option(
-      '--unclean',
-      'elect an out-of-sync replica if no in-sync replica is available; may lose acknowledged records'
-    )
-    .option('-y, --yes', 'skip the confirmation prompt')
-    .action(cli.action(elect))
+  addElect(partition, cli)
 }
 
 async function list(run: CommandRun, options: ListOptions): Promise<void> {
@@ -116,21 +104,4 @@ async function producers(run: CommandRun, target: TopicPartition): Promise<void>
       ])
     )
   )
-}
-
-async function elect(run: CommandRun, target: TopicPartition, options: ElectOptions): Promise<void> {
-  const unclean = options.unclean === true
-  const name = `${target.topic}:${target.partition}`
-  if (
-    unclean &&
-    !(await run.confirm(`an unclean election for ${name} may permanently lose acknowledged records`, options.yes))
-  )
-    return
-  const { admin } = await run.connect()
-  const [outcome] = await admin.electLeaders([target], { unclean })
-  // ELECTION_NOT_NEEDED means that the preferred replica is already the leader.
-  const { error } = outcome ?? {}
-  if (error !== undefined && error.name !== 'ELECTION_NOT_NEEDED') throw error
-  const now = (await admin.listPartitions([target.topic])).find(({ partition }) => partition === target.partition)
-  await run.print({ ...target, leader: now?.leader ?? -1 }, () => `broker ${now?.leader ?? -1} leads ${name}\n`)
 }

@@ -274,6 +274,16 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
     ['partitions', required(listOf(PARTITION))],
     ['options', shape<NonNullable<Parameters<Admin['electLeaders']>[1]>>({ unclean: BOOLEAN }, { aliases: NO_DRY_RUN })]
   ],
+  electUncleanLeader: [
+    ['partition', PARTITION],
+    [
+      'options',
+      shape<NonNullable<Parameters<Admin['electUncleanLeader']>[1]>>(
+        { broker: INTEGER, validateOnly: BOOLEAN },
+        { aliases: DRY_RUN }
+      )
+    ]
+  ],
   movePartitions: [
     ['moves', required(listOf(MOVE))],
     ['options', shape<NonNullable<Parameters<Admin['movePartitions']>[1]>>({ queue: BOOLEAN }, { aliases: NO_DRY_RUN })]

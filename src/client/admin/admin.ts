@@ -4,6 +4,8 @@
 import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
 import { listAllMoves } from '../../base/move-pages.ts'
 import { NetworkError, type Method } from '../../ports.ts'
+import { LOG_CONDITIONS } from '../../base/log-condition.ts'
+import type { UncleanElection, UncleanElectionOptions } from './election-types.ts'
 import type { MovePlan as WirePlan, NewTopic as WireTopic, PartitionMetadata } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
 import { newCredential } from '../../os/scram.ts'
@@ -305,6 +307,16 @@ export class WeirAdmin implements Admin {
       unclean: options.unclean ?? false
     })
     return response.partitions.map(({ topic, partition, status }) => ({ topic, partition, error: errorOf(status) }))
+  }
+
+  async electUncleanLeader(
+    { partition, topic }: TopicPartition,
+    { broker, validateOnly = false }: UncleanElectionOptions = {}
+  ): Promise<UncleanElection> {
+    const request = { topic, partition, broker, validateOnly }
+    const { leader, loss, replicas } = await this.#mutate(methods.admin.electUncleanLeader, request)
+    const conditionOf = (name: string) => LOG_CONDITIONS.find((known) => known === name) ?? 'absent'
+    return { leader, loss, replicas: replicas.map((one) => ({ ...one, condition: conditionOf(one.condition) })) }
   }
 
   async movePartitions(

@@ -27,6 +27,7 @@ import type { BrokerShare as _weir_v1_BrokerShare, BrokerShare__Output as _weir_
 import type { ClusterHealth as _weir_v1_ClusterHealth, ClusterHealth__Output as _weir_v1_ClusterHealth__Output } from './weir/v1/ClusterHealth.ts';
 import type { CompactionProgress as _weir_v1_CompactionProgress, CompactionProgress__Output as _weir_v1_CompactionProgress__Output } from './weir/v1/CompactionProgress.ts';
 import type { ComparedLog as _weir_v1_ComparedLog, ComparedLog__Output as _weir_v1_ComparedLog__Output } from './weir/v1/ComparedLog.ts';
+import type { ComparedReplica as _weir_v1_ComparedReplica, ComparedReplica__Output as _weir_v1_ComparedReplica__Output } from './weir/v1/ComparedReplica.ts';
 import type { ConfigAlteration as _weir_v1_ConfigAlteration, ConfigAlteration__Output as _weir_v1_ConfigAlteration__Output } from './weir/v1/ConfigAlteration.ts';
 import type { ConfigAlterationResult as _weir_v1_ConfigAlterationResult, ConfigAlterationResult__Output as _weir_v1_ConfigAlterationResult__Output } from './weir/v1/ConfigAlterationResult.ts';
 import type { ConfigDescription as _weir_v1_ConfigDescription, ConfigDescription__Output as _weir_v1_ConfigDescription__Output } from './weir/v1/ConfigDescription.ts';
@@ -80,6 +81,9 @@ import type { ElectLeadersRequest as _weir_v1_ElectLeadersRequest, ElectLeadersR
 import type { ElectLeadersResponse as _weir_v1_ElectLeadersResponse, ElectLeadersResponse__Output as _weir_v1_ElectLeadersResponse__Output } from './weir/v1/ElectLeadersResponse.ts';
 import type { ElectPartition as _weir_v1_ElectPartition, ElectPartition__Output as _weir_v1_ElectPartition__Output } from './weir/v1/ElectPartition.ts';
 import type { ElectResult as _weir_v1_ElectResult, ElectResult__Output as _weir_v1_ElectResult__Output } from './weir/v1/ElectResult.ts';
+import type { ElectUncleanLeaderRequest as _weir_v1_ElectUncleanLeaderRequest, ElectUncleanLeaderRequest__Output as _weir_v1_ElectUncleanLeaderRequest__Output } from './weir/v1/ElectUncleanLeaderRequest.ts';
+import type { ElectUncleanLeaderResponse as _weir_v1_ElectUncleanLeaderResponse, ElectUncleanLeaderResponse__Output as _weir_v1_ElectUncleanLeaderResponse__Output } from './weir/v1/ElectUncleanLeaderResponse.ts';
+import type { ElectionLoss as _weir_v1_ElectionLoss, ElectionLoss__Output as _weir_v1_ElectionLoss__Output } from './weir/v1/ElectionLoss.ts';
 import type { ExplainAccessRequest as _weir_v1_ExplainAccessRequest, ExplainAccessRequest__Output as _weir_v1_ExplainAccessRequest__Output } from './weir/v1/ExplainAccessRequest.ts';
 import type { ExplainAccessResponse as _weir_v1_ExplainAccessResponse, ExplainAccessResponse__Output as _weir_v1_ExplainAccessResponse__Output } from './weir/v1/ExplainAccessResponse.ts';
 import type { FetchPartition as _weir_v1_FetchPartition, FetchPartition__Output as _weir_v1_FetchPartition__Output } from './weir/v1/FetchPartition.ts';
@@ -213,6 +217,7 @@ export interface ProtoGrpcType {
       ClusterHealth: MessageTypeDefinition<_weir_v1_ClusterHealth, _weir_v1_ClusterHealth__Output>
       CompactionProgress: MessageTypeDefinition<_weir_v1_CompactionProgress, _weir_v1_CompactionProgress__Output>
       ComparedLog: MessageTypeDefinition<_weir_v1_ComparedLog, _weir_v1_ComparedLog__Output>
+      ComparedReplica: MessageTypeDefinition<_weir_v1_ComparedReplica, _weir_v1_ComparedReplica__Output>
       ConfigAlteration: MessageTypeDefinition<_weir_v1_ConfigAlteration, _weir_v1_ConfigAlteration__Output>
       ConfigAlterationResult: MessageTypeDefinition<_weir_v1_ConfigAlterationResult, _weir_v1_ConfigAlterationResult__Output>
       ConfigDescription: MessageTypeDefinition<_weir_v1_ConfigDescription, _weir_v1_ConfigDescription__Output>
@@ -267,6 +272,9 @@ export interface ProtoGrpcType {
       ElectLeadersResponse: MessageTypeDefinition<_weir_v1_ElectLeadersResponse, _weir_v1_ElectLeadersResponse__Output>
       ElectPartition: MessageTypeDefinition<_weir_v1_ElectPartition, _weir_v1_ElectPartition__Output>
       ElectResult: MessageTypeDefinition<_weir_v1_ElectResult, _weir_v1_ElectResult__Output>
+      ElectUncleanLeaderRequest: MessageTypeDefinition<_weir_v1_ElectUncleanLeaderRequest, _weir_v1_ElectUncleanLeaderRequest__Output>
+      ElectUncleanLeaderResponse: MessageTypeDefinition<_weir_v1_ElectUncleanLeaderResponse, _weir_v1_ElectUncleanLeaderResponse__Output>
+      ElectionLoss: MessageTypeDefinition<_weir_v1_ElectionLoss, _weir_v1_ElectionLoss__Output>
       ExplainAccessRequest: MessageTypeDefinition<_weir_v1_ExplainAccessRequest, _weir_v1_ExplainAccessRequest__Output>
       ExplainAccessResponse: MessageTypeDefinition<_weir_v1_ExplainAccessResponse, _weir_v1_ExplainAccessResponse__Output>
       FetchForm: EnumTypeDefinition

@@ -21,7 +21,10 @@ import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Outp
 import type { IsrMember as _weir_v1_IsrMember, IsrMember__Output as _weir_v1_IsrMember__Output } from './weir/v1/IsrMember.ts';
 import type { JoinStatus as _weir_v1_JoinStatus, JoinStatus__Output as _weir_v1_JoinStatus__Output } from './weir/v1/JoinStatus.ts';
 import type { Leader as _weir_v1_Leader, Leader__Output as _weir_v1_Leader__Output } from './weir/v1/Leader.ts';
+import type { LogDetails as _weir_v1_LogDetails, LogDetails__Output as _weir_v1_LogDetails__Output } from './weir/v1/LogDetails.ts';
 import type { LogEnd as _weir_v1_LogEnd, LogEnd__Output as _weir_v1_LogEnd__Output } from './weir/v1/LogEnd.ts';
+import type { LogEpoch as _weir_v1_LogEpoch, LogEpoch__Output as _weir_v1_LogEpoch__Output } from './weir/v1/LogEpoch.ts';
+import type { MissingRecords as _weir_v1_MissingRecords, MissingRecords__Output as _weir_v1_MissingRecords__Output } from './weir/v1/MissingRecords.ts';
 import type { MoveReport as _weir_v1_MoveReport, MoveReport__Output as _weir_v1_MoveReport__Output } from './weir/v1/MoveReport.ts';
 import type { NodeClient as _weir_v1_NodeClient, NodeDefinition as _weir_v1_NodeDefinition } from './weir/v1/Node.ts';
 import type { NodeEndpoint as _weir_v1_NodeEndpoint, NodeEndpoint__Output as _weir_v1_NodeEndpoint__Output } from './weir/v1/NodeEndpoint.ts';
@@ -34,6 +37,8 @@ import type { ReportLoadRequest as _weir_v1_ReportLoadRequest, ReportLoadRequest
 import type { ReportLoadResponse as _weir_v1_ReportLoadResponse, ReportLoadResponse__Output as _weir_v1_ReportLoadResponse__Output } from './weir/v1/ReportLoadResponse.ts';
 import type { ReportLogEndsRequest as _weir_v1_ReportLogEndsRequest, ReportLogEndsRequest__Output as _weir_v1_ReportLogEndsRequest__Output } from './weir/v1/ReportLogEndsRequest.ts';
 import type { ReportLogEndsResponse as _weir_v1_ReportLogEndsResponse, ReportLogEndsResponse__Output as _weir_v1_ReportLogEndsResponse__Output } from './weir/v1/ReportLogEndsResponse.ts';
+import type { ReportMissingRecordsRequest as _weir_v1_ReportMissingRecordsRequest, ReportMissingRecordsRequest__Output as _weir_v1_ReportMissingRecordsRequest__Output } from './weir/v1/ReportMissingRecordsRequest.ts';
+import type { ReportMissingRecordsResponse as _weir_v1_ReportMissingRecordsResponse, ReportMissingRecordsResponse__Output as _weir_v1_ReportMissingRecordsResponse__Output } from './weir/v1/ReportMissingRecordsResponse.ts';
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from './weir/v1/Status.ts';
 import type { Transaction as _weir_v1_Transaction, Transaction__Output as _weir_v1_Transaction__Output } from './weir/v1/Transaction.ts';
 import type { VoterList as _weir_v1_VoterList, VoterList__Output as _weir_v1_VoterList__Output } from './weir/v1/VoterList.ts';
@@ -68,7 +73,10 @@ export interface ProtoGrpcType {
       IsrMember: MessageTypeDefinition<_weir_v1_IsrMember, _weir_v1_IsrMember__Output>
       JoinStatus: MessageTypeDefinition<_weir_v1_JoinStatus, _weir_v1_JoinStatus__Output>
       Leader: MessageTypeDefinition<_weir_v1_Leader, _weir_v1_Leader__Output>
+      LogDetails: MessageTypeDefinition<_weir_v1_LogDetails, _weir_v1_LogDetails__Output>
       LogEnd: MessageTypeDefinition<_weir_v1_LogEnd, _weir_v1_LogEnd__Output>
+      LogEpoch: MessageTypeDefinition<_weir_v1_LogEpoch, _weir_v1_LogEpoch__Output>
+      MissingRecords: MessageTypeDefinition<_weir_v1_MissingRecords, _weir_v1_MissingRecords__Output>
       MoveReport: MessageTypeDefinition<_weir_v1_MoveReport, _weir_v1_MoveReport__Output>
       Node: SubtypeConstructor<typeof grpc.Client, _weir_v1_NodeClient> & { service: _weir_v1_NodeDefinition }
       NodeEndpoint: MessageTypeDefinition<_weir_v1_NodeEndpoint, _weir_v1_NodeEndpoint__Output>
@@ -81,6 +89,8 @@ export interface ProtoGrpcType {
       ReportLoadResponse: MessageTypeDefinition<_weir_v1_ReportLoadResponse, _weir_v1_ReportLoadResponse__Output>
       ReportLogEndsRequest: MessageTypeDefinition<_weir_v1_ReportLogEndsRequest, _weir_v1_ReportLogEndsRequest__Output>
       ReportLogEndsResponse: MessageTypeDefinition<_weir_v1_ReportLogEndsResponse, _weir_v1_ReportLogEndsResponse__Output>
+      ReportMissingRecordsRequest: MessageTypeDefinition<_weir_v1_ReportMissingRecordsRequest, _weir_v1_ReportMissingRecordsRequest__Output>
+      ReportMissingRecordsResponse: MessageTypeDefinition<_weir_v1_ReportMissingRecordsResponse, _weir_v1_ReportMissingRecordsResponse__Output>
       Status: MessageTypeDefinition<_weir_v1_Status, _weir_v1_Status__Output>
       Transaction: MessageTypeDefinition<_weir_v1_Transaction, _weir_v1_Transaction__Output>
       VoterList: MessageTypeDefinition<_weir_v1_VoterList, _weir_v1_VoterList__Output>

@@ -54,8 +54,8 @@ describe('register broker', () => {
       .and.deep.include({ isr: [1, 3] })
   })
 
-  it('keeps a broker that is the last member of an ISR, and lets it lead again once it is unfenced', () => {
-    const cluster = new StateCluster().brokers(1, 2).topic([1, 2], [1])
+  it('keeps a broker that is the last member of an ISR, and lets it lead again once it is unfenced (feature level 2)', () => {
+    const cluster = new StateCluster(2).brokers(1, 2).topic([1, 2], [1])
     cluster.register(1, { incarnationId: 'next' })
     expect(cluster.partition())
       .to.include({ leader: -1, leaderEpoch: 1 })
@@ -118,10 +118,11 @@ describe('fence and unfence', () => {
     cluster.fence(3)
     expect(cluster.partition())
       .to.include({ leader: -1, leaderEpoch: 2 })
-      .and.deep.include({ isr: [3] })
+      .and.deep.include({ isr: [], eligible: [3, 2] })
     cluster.unfence(1)
     expect(cluster.partition().leader, '1 is not in sync').to.equal(-1)
     cluster.unfence(3)
+    cluster.compare(cluster.report(3, { condition: 'open' }))
     expect(cluster.partition()).to.include({ leader: 3, leaderEpoch: 3 })
   })
 
@@ -132,8 +133,8 @@ describe('fence and unfence', () => {
     expect(cluster.records).to.deep.equal([])
   })
 
-  it('elects outside the ISR only where the topic allows it, and starts a new ISR', () => {
-    const cluster = new StateCluster().brokers(1, 2).topic([1, 2], [1])
+  it('elects outside the ISR only where the topic allows it, and starts a new ISR (feature level 2)', () => {
+    const cluster = new StateCluster(2).brokers(1, 2).topic([1, 2], [1])
     cluster.run({
       kind: 'alterConfigs',
       validateOnly: false,

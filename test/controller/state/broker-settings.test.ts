@@ -112,8 +112,8 @@ describe('broker and cluster settings', () => {
     expect(topicSetting(cluster.image, cluster.topicId(), 'min.insync.replicas')).to.equal(1)
   })
 
-  it('elect leaders for leaderless partitions once a default allows unclean elections', () => {
-    const cluster = new StateCluster().brokers(1, 2).topic([1, 2], [1])
+  it('elect leaders for leaderless partitions once a default allows unclean elections (feature level 2)', () => {
+    const cluster = new StateCluster(2).brokers(1, 2).topic([1, 2], [1])
     cluster.fence(1)
     alter(cluster, '', { 'unclean.leader.election.enable': 'true' })
     expect(cluster.partition()).to.deep.include({ leader: 2, isr: [2] })

@@ -15,10 +15,22 @@ import {
 } from '../../../controller/state/commands.ts'
 import type { ClusterState, Goal } from '../../../controller/planner/cluster-model.ts'
 import { planCluster, type ClusterPlan } from '../../../controller/planner/cluster-plan.ts'
+import type { ReportedLog } from '../../../controller/state/recovery-elections.ts'
 import { NO_LIMITS } from '../../../controller/state/replica-capacity.ts'
 import { finish } from '../planner/clusters.ts'
 
 export type CommandOutcome<C extends Command> = Result<ReplyOf<C['kind']>>
+
+/** An intact log with ten records of leader epoch 0. */
+export const LOG = {
+  condition: 'intact',
+  startOffset: 0,
+  highWatermark: 0,
+  endOffset: 10,
+  epochs: [{ epoch: 0, startOffset: 0 }],
+  hasCorruption: false,
+  hasTimedOut: false
+} as const
 
 export class StateCluster {
   image: MetadataImage = { ...EMPTY_IMAGE, offset: 0 }
@@ -27,8 +39,8 @@ export class StateCluster {
   /** All records so far, grouped by entry, with the metadata offset of each entry. */
   readonly log: { readonly offset: number; readonly records: readonly MetadataRecord[] }[] = []
 
-  constructor() {
-    this.run({ kind: 'formCluster', clusterId: 'c', featureLevel: NEWEST_FEATURE_LEVEL })
+  constructor(featureLevel = NEWEST_FEATURE_LEVEL) {
+    this.run({ kind: 'formCluster', clusterId: 'c', featureLevel })
   }
 
   /** Executes a command and commits its records. */
@@ -103,7 +115,7 @@ export class StateCluster {
     assert(result!.fault === undefined, () => `ISR ${isr.join()}: ${result!.fault!.message}`)
   }
 
-  /** Returns the command with which the current leader of partition t-0 proposes `isr`, using current epochs. */
+  /** Returns the command with which the current leader of partition t-0 proposes to commit with `isr` alone. */
   proposal(isr: readonly number[]): CommandOf<'alterPartition'> {
     const { leader, leaderEpoch, partitionEpoch } = this.partition()
     return {
@@ -116,10 +128,22 @@ export class StateCluster {
           partition: 0,
           leaderEpoch,
           partitionEpoch,
+          clearsEligible: true,
           newIsr: isr.map((id) => ({ brokerId: id, brokerEpoch: this.image.brokers.get(id)?.epoch ?? 0 }))
         }
       ]
     }
+  }
+
+  /** Returns a current report of broker `brokerId` for partition t-0. */
+  report(brokerId: number, more: Partial<ReportedLog> = {}): ReportedLog {
+    return { ...LOG, brokerId, brokerEpoch: this.epoch(brokerId), leaderEpoch: this.partition().leaderEpoch, ...more }
+  }
+
+  /** Compares the reported logs of partition t-0, and returns its leader. */
+  compare(...logs: readonly ReportedLog[]): number {
+    this.run({ kind: 'electNewestLogs', partitions: [{ topicId: this.topicId(), partition: 0, logs }] })
+    return this.partition().leader
   }
 
   topicId(name = 't'): string {

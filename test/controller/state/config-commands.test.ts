@@ -52,8 +52,8 @@ describe('alter configs', () => {
     expect(alter(cluster, '1', { nope: 'x' }, [], 'broker')).to.deep.equal(['INVALID_CONFIG'])
   })
 
-  it('elects leaders for leaderless partitions once unclean election is allowed', () => {
-    const cluster = new StateCluster().brokers(1, 2).topic([1, 2], [1])
+  it('elects leaders for leaderless partitions once unclean election is allowed (feature level 2)', () => {
+    const cluster = new StateCluster(2).brokers(1, 2).topic([1, 2], [1])
     cluster.fence(1)
     alter(cluster, 't', { 'unclean.leader.election.enable': 'true' })
     expect(cluster.partition()).to.deep.include({ leader: 2, isr: [2], leaderRecovering: true })

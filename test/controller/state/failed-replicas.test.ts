@@ -31,11 +31,17 @@ describe('a failed replica', () => {
     expect(cluster.partition()).to.deep.include({ leader: 1, leaderEpoch, isr: [1] })
   })
 
-  it('that is the last ISR member remains the leader in a new leader epoch', () => {
-    const cluster = new StateCluster().brokers(1, 2).topic([1, 2], [1])
+  it('that is the last ISR member remains the leader in a new leader epoch (feature level 2)', () => {
+    const cluster = new StateCluster(2).brokers(1, 2).topic([1, 2], [1])
     const leaderEpoch = cluster.partition().leaderEpoch + 1
     expect(fail(cluster, 1)).to.deep.equal([leaderEpoch])
     expect(cluster.partition()).to.deep.include({ leader: 1, leaderEpoch, isr: [1] })
+  })
+
+  it('that is the last ISR member becomes eligible, so that its reopened log is compared', () => {
+    const cluster = new StateCluster().brokers(1, 2).topic([1, 2], [1])
+    fail(cluster, 1)
+    expect(cluster.partition()).to.deep.include({ leader: -1, isr: [], eligible: [1] })
   })
 
   it('that is the last ISR member and lost its files leaves no leader until an unclean election', () => {
@@ -49,8 +55,8 @@ describe('a failed replica', () => {
     expect(cluster.partition()).to.deep.include({ leader: -1, isr: [] })
   })
 
-  it('that is the last ISR member hands over to a live replica if unclean elections are enabled', () => {
-    const cluster = new StateCluster().brokers(1, 2)
+  it('that is the last ISR member hands over to a live replica if unclean elections are enabled (feature level 2)', () => {
+    const cluster = new StateCluster(2).brokers(1, 2)
     cluster.create('t', { assignment: [[1, 2]], configs: [{ key: 'unclean.leader.election.enable', value: 'true' }] })
     cluster.setIsr([1])
     fail(cluster, 1)

@@ -10,13 +10,13 @@ function fence(cluster: StateCluster, brokerId: number, responsive: readonly num
 }
 
 function allFenced(order = [1, 2, 3], flushMode = 'sync'): StateCluster {
-  const cluster = new StateCluster().brokers(1, 2, 3, 4)
+  const cluster = new StateCluster(2).brokers(1, 2, 3, 4)
   cluster.create('t', { assignment: [[1, 2, 3]], configs: [{ key: 'flush.mode', value: flushMode }] })
   for (const id of order) fence(cluster, id, [4])
   return cluster
 }
 
-describe('an ISR without a responsive member', () => {
+describe('an ISR without a responsive member (feature level 2)', () => {
   it('keeps its members, and elects the first one that returns', () => {
     const cluster = allFenced()
     expect(cluster.partition()).to.deep.include({ leader: -1, isr: [1, 2, 3] })
@@ -25,7 +25,7 @@ describe('an ISR without a responsive member', () => {
   })
 
   it('does not stop the other ISRs of a fenced broker from shrinking', () => {
-    const cluster = new StateCluster().brokers(1, 2, 3).topic([1, 2])
+    const cluster = new StateCluster(2).brokers(1, 2, 3).topic([1, 2])
     cluster.create('other', { assignment: [[1, 3]] })
     fence(cluster, 1, [3])
     expect(cluster.partition().isr).to.deep.equal([1, 2])
@@ -33,7 +33,7 @@ describe('an ISR without a responsive member', () => {
   })
 
   it('does not shrink to a member that is responsive but fenced', () => {
-    const cluster = new StateCluster().brokers(1, 2).topic([1, 2])
+    const cluster = new StateCluster(2).brokers(1, 2).topic([1, 2])
     fence(cluster, 1, [])
     fence(cluster, 2, [1])
     cluster.run({ kind: 'removeFencedPeers', brokerId: 1 })
@@ -117,7 +117,7 @@ describe('an ISR without a responsive member', () => {
   })
 
   it('does not drop a disconnected member in favor of a fenced one', () => {
-    const cluster = new StateCluster().brokers(1, 2, 3)
+    const cluster = new StateCluster(2).brokers(1, 2, 3)
     cluster.create('t', { assignment: [[1, 2, 3]], configs: [{ key: 'min.insync.replicas', value: '2' }] })
     fence(cluster, 3, [])
     cluster.run({
@@ -144,7 +144,7 @@ describe('an ISR without a responsive member', () => {
   })
 
   it('is not reduced to its fenced members by canceling a reassignment', () => {
-    const cluster = new StateCluster().brokers(1, 2, 3).topic([1])
+    const cluster = new StateCluster(2).brokers(1, 2, 3).topic([1])
     const move = (replicas: readonly number[]) =>
       nameOf(cluster.run({ kind: 'movePartitions', moves: [{ topic: 't', partition: 0, replicas }] })[0])
     move([2, 3])

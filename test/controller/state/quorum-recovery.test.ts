@@ -2,7 +2,8 @@
 
 import { expect } from 'chai'
 
-import { recoveredImage, type ReportedLogEnd } from '../../../controller/state/recovered-metadata.ts'
+import { recoveredImage } from '../../../controller/state/recovered-metadata.ts'
+import type { ReportedLog } from '../../../controller/state/recovery-elections.ts'
 import { RECOVERY_GAP } from '../../../src/metadata/recovered-partition.ts'
 import { StateCluster } from './cluster.ts'
 
@@ -19,15 +20,12 @@ describe('metadata of a recovered quorum', () => {
   }
 
   /** Submits one report per broker, starting with broker 1, and returns the resulting leader. */
-  function elect(...reports: readonly Partial<ReportedLogEnd>[]): number {
-    const ends = new Map(
-      reports.map((end, at) => [
-        at + 1,
-        { brokerEpoch: cluster.epoch(at + 1), leaderEpoch: EPOCH, lastEpoch: 5, endOffset: 10, ...end }
-      ])
+  function elect(...reports: readonly Partial<ReportedLog & { lastEpoch: number }>[]): number {
+    return cluster.compare(
+      ...reports.map(({ lastEpoch: epoch = 5, ...more }, at) =>
+        cluster.report(at + 1, { epochs: [{ epoch, startOffset: 0 }], ...more })
+      )
     )
-    cluster.run({ kind: 'electNewestLogs', partitions: [{ topicId: cluster.topicId(), partition: 0, ends }] })
-    return cluster.partition().leader
   }
 
   it("resumes producer ids at 1,000 times the epoch, and keeps the surviving controller's settings", () => {
@@ -58,6 +56,7 @@ describe('metadata of a recovered quorum', () => {
     recover()
     cluster.fence(1)
     cluster.register(1, { incarnationId: 'new', directoryId: 'another' })
+    cluster.unfence(1)
     expect(elect({ lastEpoch: -1, endOffset: 0 }, {}, { endOffset: 11 })).to.equal(3)
   })
 
@@ -69,14 +68,16 @@ describe('metadata of a recovered quorum', () => {
     expect(elect({}, {}, {})).to.equal(3)
   })
 
-  it('waits for a current report from every replica, and for the most up-to-date replica to be active', () => {
+  it('waits for a current report from every replica, each of which must be unfenced', () => {
     cluster.topic([2, 1, 3])
     recover()
     expect([elect({}, {}), elect({}, {}, { brokerEpoch: 1 }), elect({}, {}, { leaderEpoch: 5 })]).to.deep.equal([
       -1, -1, -1
     ])
     cluster.fence(3)
-    expect([elect({}, {}, { endOffset: 11 }), elect({}, {}, {})]).to.deep.equal([-1, 2])
+    expect(elect({}, {}, { endOffset: 11 })).to.equal(-1)
+    cluster.unfence(3)
+    expect(elect({}, {}, {})).to.equal(2)
   })
 
   it('does not elect the first broker that returns, even if unclean elections are enabled', () => {

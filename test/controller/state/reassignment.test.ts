@@ -226,7 +226,7 @@ describe('decommission', () => {
     cluster.decommission(1)
     cluster.fence(1)
     cluster.decommission(1)
-    expect(cluster.partition()).to.deep.include({ replicas: [2, 1], isr: [1], leader: -1 })
+    expect(cluster.partition()).to.deep.include({ replicas: [2, 1], eligible: [1], leader: -1 })
   })
 
   it('reports partitions that only a dead broker has, and moves them after its return or an unclean election', () => {
@@ -241,6 +241,7 @@ describe('decommission', () => {
       })
       if (way === 'back') {
         cluster.unfence(1)
+        cluster.compare(cluster.report(1, { condition: 'open' }))
         expect(step(cluster)).to.deep.equal({ ...NONE_LEADERLESS, remaining: 1, forgotten: false })
         cluster.setIsr([1, 2])
       } else {

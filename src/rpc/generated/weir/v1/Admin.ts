@@ -45,6 +45,8 @@ import type { DrainBrokerRequest as _weir_v1_DrainBrokerRequest, DrainBrokerRequ
 import type { DrainBrokerResponse as _weir_v1_DrainBrokerResponse, DrainBrokerResponse__Output as _weir_v1_DrainBrokerResponse__Output } from '../../weir/v1/DrainBrokerResponse.ts';
 import type { ElectLeadersRequest as _weir_v1_ElectLeadersRequest, ElectLeadersRequest__Output as _weir_v1_ElectLeadersRequest__Output } from '../../weir/v1/ElectLeadersRequest.ts';
 import type { ElectLeadersResponse as _weir_v1_ElectLeadersResponse, ElectLeadersResponse__Output as _weir_v1_ElectLeadersResponse__Output } from '../../weir/v1/ElectLeadersResponse.ts';
+import type { ElectUncleanLeaderRequest as _weir_v1_ElectUncleanLeaderRequest, ElectUncleanLeaderRequest__Output as _weir_v1_ElectUncleanLeaderRequest__Output } from '../../weir/v1/ElectUncleanLeaderRequest.ts';
+import type { ElectUncleanLeaderResponse as _weir_v1_ElectUncleanLeaderResponse, ElectUncleanLeaderResponse__Output as _weir_v1_ElectUncleanLeaderResponse__Output } from '../../weir/v1/ElectUncleanLeaderResponse.ts';
 import type { ExplainAccessRequest as _weir_v1_ExplainAccessRequest, ExplainAccessRequest__Output as _weir_v1_ExplainAccessRequest__Output } from '../../weir/v1/ExplainAccessRequest.ts';
 import type { ExplainAccessResponse as _weir_v1_ExplainAccessResponse, ExplainAccessResponse__Output as _weir_v1_ExplainAccessResponse__Output } from '../../weir/v1/ExplainAccessResponse.ts';
 import type { FinalizeUpgradeRequest as _weir_v1_FinalizeUpgradeRequest, FinalizeUpgradeRequest__Output as _weir_v1_FinalizeUpgradeRequest__Output } from '../../weir/v1/FinalizeUpgradeRequest.ts';
@@ -264,6 +266,15 @@ export interface AdminClient extends grpc.Client {
   electLeaders(argument: _weir_v1_ElectLeadersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ElectLeadersResponse__Output>): grpc.ClientUnaryCall;
   electLeaders(argument: _weir_v1_ElectLeadersRequest, callback: grpc.requestCallback<_weir_v1_ElectLeadersResponse__Output>): grpc.ClientUnaryCall;
   
+  ElectUncleanLeader(argument: _weir_v1_ElectUncleanLeaderRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ElectUncleanLeaderResponse__Output>): grpc.ClientUnaryCall;
+  ElectUncleanLeader(argument: _weir_v1_ElectUncleanLeaderRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ElectUncleanLeaderResponse__Output>): grpc.ClientUnaryCall;
+  ElectUncleanLeader(argument: _weir_v1_ElectUncleanLeaderRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ElectUncleanLeaderResponse__Output>): grpc.ClientUnaryCall;
+  ElectUncleanLeader(argument: _weir_v1_ElectUncleanLeaderRequest, callback: grpc.requestCallback<_weir_v1_ElectUncleanLeaderResponse__Output>): grpc.ClientUnaryCall;
+  electUncleanLeader(argument: _weir_v1_ElectUncleanLeaderRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ElectUncleanLeaderResponse__Output>): grpc.ClientUnaryCall;
+  electUncleanLeader(argument: _weir_v1_ElectUncleanLeaderRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ElectUncleanLeaderResponse__Output>): grpc.ClientUnaryCall;
+  electUncleanLeader(argument: _weir_v1_ElectUncleanLeaderRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ElectUncleanLeaderResponse__Output>): grpc.ClientUnaryCall;
+  electUncleanLeader(argument: _weir_v1_ElectUncleanLeaderRequest, callback: grpc.requestCallback<_weir_v1_ElectUncleanLeaderResponse__Output>): grpc.ClientUnaryCall;
+  
   ExecuteBalance(argument: _weir_v1_BalanceRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
   ExecuteBalance(argument: _weir_v1_BalanceRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
   ExecuteBalance(argument: _weir_v1_BalanceRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
@@ -453,6 +464,8 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   
   ElectLeaders: grpc.handleUnaryCall<_weir_v1_ElectLeadersRequest__Output, _weir_v1_ElectLeadersResponse>;
   
+  ElectUncleanLeader: grpc.handleUnaryCall<_weir_v1_ElectUncleanLeaderRequest__Output, _weir_v1_ElectUncleanLeaderResponse>;
+  
   ExecuteBalance: grpc.handleUnaryCall<_weir_v1_BalanceRequest__Output, _weir_v1_MovePlan>;
   
   ExplainAccess: grpc.handleUnaryCall<_weir_v1_ExplainAccessRequest__Output, _weir_v1_ExplainAccessResponse>;
@@ -509,6 +522,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   DescribeTopics: MethodDefinition<_weir_v1_DescribeTopicsRequest, _weir_v1_DescribeTopicsResponse, _weir_v1_DescribeTopicsRequest__Output, _weir_v1_DescribeTopicsResponse__Output>
   DrainBroker: MethodDefinition<_weir_v1_DrainBrokerRequest, _weir_v1_DrainBrokerResponse, _weir_v1_DrainBrokerRequest__Output, _weir_v1_DrainBrokerResponse__Output>
   ElectLeaders: MethodDefinition<_weir_v1_ElectLeadersRequest, _weir_v1_ElectLeadersResponse, _weir_v1_ElectLeadersRequest__Output, _weir_v1_ElectLeadersResponse__Output>
+  ElectUncleanLeader: MethodDefinition<_weir_v1_ElectUncleanLeaderRequest, _weir_v1_ElectUncleanLeaderResponse, _weir_v1_ElectUncleanLeaderRequest__Output, _weir_v1_ElectUncleanLeaderResponse__Output>
   ExecuteBalance: MethodDefinition<_weir_v1_BalanceRequest, _weir_v1_MovePlan, _weir_v1_BalanceRequest__Output, _weir_v1_MovePlan__Output>
   ExplainAccess: MethodDefinition<_weir_v1_ExplainAccessRequest, _weir_v1_ExplainAccessResponse, _weir_v1_ExplainAccessRequest__Output, _weir_v1_ExplainAccessResponse__Output>
   FinalizeUpgrade: MethodDefinition<_weir_v1_FinalizeUpgradeRequest, _weir_v1_FinalizeUpgradeResponse, _weir_v1_FinalizeUpgradeRequest__Output, _weir_v1_FinalizeUpgradeResponse__Output>

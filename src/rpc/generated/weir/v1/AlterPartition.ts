@@ -9,7 +9,9 @@ export interface AlterPartition {
   'partitionEpoch'?: (number);
   'newIsr'?: (_weir_v1_IsrMember)[];
   'isRetry'?: (boolean);
+  'clearsEligible'?: (boolean);
   '_isRetry'?: "isRetry";
+  '_clearsEligible'?: "clearsEligible";
 }
 
 export interface AlterPartition__Output {
@@ -19,5 +21,7 @@ export interface AlterPartition__Output {
   'partitionEpoch': (number);
   'newIsr': (_weir_v1_IsrMember__Output)[];
   'isRetry'?: (boolean);
+  'clearsEligible'?: (boolean);
   '_isRetry'?: "isRetry";
+  '_clearsEligible'?: "clearsEligible";
 }

@@ -9,6 +9,7 @@ export interface AlterPartitionResult {
   'leaderEpoch'?: (number);
   'partitionEpoch'?: (number);
   'isr'?: (number)[];
+  'eligible'?: (number)[];
 }
 
 export interface AlterPartitionResult__Output {
@@ -18,4 +19,5 @@ export interface AlterPartitionResult__Output {
   'leaderEpoch': (number);
   'partitionEpoch': (number);
   'isr': (number)[];
+  'eligible': (number)[];
 }

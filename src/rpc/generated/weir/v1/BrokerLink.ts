@@ -14,6 +14,8 @@ import type { ReportLoadRequest as _weir_v1_ReportLoadRequest, ReportLoadRequest
 import type { ReportLoadResponse as _weir_v1_ReportLoadResponse, ReportLoadResponse__Output as _weir_v1_ReportLoadResponse__Output } from '../../weir/v1/ReportLoadResponse.ts';
 import type { ReportLogEndsRequest as _weir_v1_ReportLogEndsRequest, ReportLogEndsRequest__Output as _weir_v1_ReportLogEndsRequest__Output } from '../../weir/v1/ReportLogEndsRequest.ts';
 import type { ReportLogEndsResponse as _weir_v1_ReportLogEndsResponse, ReportLogEndsResponse__Output as _weir_v1_ReportLogEndsResponse__Output } from '../../weir/v1/ReportLogEndsResponse.ts';
+import type { ReportMissingRecordsRequest as _weir_v1_ReportMissingRecordsRequest, ReportMissingRecordsRequest__Output as _weir_v1_ReportMissingRecordsRequest__Output } from '../../weir/v1/ReportMissingRecordsRequest.ts';
+import type { ReportMissingRecordsResponse as _weir_v1_ReportMissingRecordsResponse, ReportMissingRecordsResponse__Output as _weir_v1_ReportMissingRecordsResponse__Output } from '../../weir/v1/ReportMissingRecordsResponse.ts';
 import type { WatchRequest as _weir_v1_WatchRequest, WatchRequest__Output as _weir_v1_WatchRequest__Output } from '../../weir/v1/WatchRequest.ts';
 import type { WatchResponse as _weir_v1_WatchResponse, WatchResponse__Output as _weir_v1_WatchResponse__Output } from '../../weir/v1/WatchResponse.ts';
 
@@ -72,6 +74,15 @@ export interface BrokerLinkClient extends grpc.Client {
   reportLogEnds(argument: _weir_v1_ReportLogEndsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReportLogEndsResponse__Output>): grpc.ClientUnaryCall;
   reportLogEnds(argument: _weir_v1_ReportLogEndsRequest, callback: grpc.requestCallback<_weir_v1_ReportLogEndsResponse__Output>): grpc.ClientUnaryCall;
   
+  ReportMissingRecords(argument: _weir_v1_ReportMissingRecordsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReportMissingRecordsResponse__Output>): grpc.ClientUnaryCall;
+  ReportMissingRecords(argument: _weir_v1_ReportMissingRecordsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ReportMissingRecordsResponse__Output>): grpc.ClientUnaryCall;
+  ReportMissingRecords(argument: _weir_v1_ReportMissingRecordsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReportMissingRecordsResponse__Output>): grpc.ClientUnaryCall;
+  ReportMissingRecords(argument: _weir_v1_ReportMissingRecordsRequest, callback: grpc.requestCallback<_weir_v1_ReportMissingRecordsResponse__Output>): grpc.ClientUnaryCall;
+  reportMissingRecords(argument: _weir_v1_ReportMissingRecordsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReportMissingRecordsResponse__Output>): grpc.ClientUnaryCall;
+  reportMissingRecords(argument: _weir_v1_ReportMissingRecordsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ReportMissingRecordsResponse__Output>): grpc.ClientUnaryCall;
+  reportMissingRecords(argument: _weir_v1_ReportMissingRecordsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReportMissingRecordsResponse__Output>): grpc.ClientUnaryCall;
+  reportMissingRecords(argument: _weir_v1_ReportMissingRecordsRequest, callback: grpc.requestCallback<_weir_v1_ReportMissingRecordsResponse__Output>): grpc.ClientUnaryCall;
+  
   Watch(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_WatchRequest, _weir_v1_WatchResponse__Output>;
   Watch(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_WatchRequest, _weir_v1_WatchResponse__Output>;
   watch(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_WatchRequest, _weir_v1_WatchResponse__Output>;
@@ -92,6 +103,8 @@ export interface BrokerLinkHandlers extends grpc.UntypedServiceImplementation {
   
   ReportLogEnds: grpc.handleUnaryCall<_weir_v1_ReportLogEndsRequest__Output, _weir_v1_ReportLogEndsResponse>;
   
+  ReportMissingRecords: grpc.handleUnaryCall<_weir_v1_ReportMissingRecordsRequest__Output, _weir_v1_ReportMissingRecordsResponse>;
+  
   Watch: grpc.handleBidiStreamingCall<_weir_v1_WatchRequest__Output, _weir_v1_WatchResponse>;
   
 }
@@ -103,5 +116,6 @@ export interface BrokerLinkDefinition extends grpc.ServiceDefinition {
   Register: MethodDefinition<_weir_v1_RegisterBrokerRequest, _weir_v1_RegisterBrokerResponse, _weir_v1_RegisterBrokerRequest__Output, _weir_v1_RegisterBrokerResponse__Output>
   ReportLoad: MethodDefinition<_weir_v1_ReportLoadRequest, _weir_v1_ReportLoadResponse, _weir_v1_ReportLoadRequest__Output, _weir_v1_ReportLoadResponse__Output>
   ReportLogEnds: MethodDefinition<_weir_v1_ReportLogEndsRequest, _weir_v1_ReportLogEndsResponse, _weir_v1_ReportLogEndsRequest__Output, _weir_v1_ReportLogEndsResponse__Output>
+  ReportMissingRecords: MethodDefinition<_weir_v1_ReportMissingRecordsRequest, _weir_v1_ReportMissingRecordsResponse, _weir_v1_ReportMissingRecordsRequest__Output, _weir_v1_ReportMissingRecordsResponse__Output>
   Watch: MethodDefinition<_weir_v1_WatchRequest, _weir_v1_WatchResponse, _weir_v1_WatchRequest__Output, _weir_v1_WatchResponse__Output>
 }

@@ -1,5 +1,6 @@
 // Original file: proto/link.proto
 
+import type { LogDetails as _weir_v1_LogDetails, LogDetails__Output as _weir_v1_LogDetails__Output } from '../../weir/v1/LogDetails.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface LogEnd {
@@ -8,6 +9,8 @@ export interface LogEnd {
   'leaderEpoch'?: (number);
   'lastEpoch'?: (number);
   'endOffset'?: (number | string | Long);
+  'details'?: (_weir_v1_LogDetails | null);
+  '_details'?: "details";
 }
 
 export interface LogEnd__Output {
@@ -16,4 +19,6 @@ export interface LogEnd__Output {
   'leaderEpoch': (number);
   'lastEpoch': (number);
   'endOffset': (number);
+  'details'?: (_weir_v1_LogDetails__Output | null);
+  '_details'?: "details";
 }

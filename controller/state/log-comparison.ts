@@ -1,0 +1,88 @@
+// Compares the logs of a leaderless partition. See "Recovery decisions" in docs/fault-model.md.
+//
+// The highest last epoch alone does not identify the right log. A leader can commit the records of an earlier epoch
+// without writing any of its own, and a former leader's uncommitted records then look more recent (figure 8 of the Raft
+// paper). The comparison therefore starts from the eligible replicas, and prefers another log only if that is provably
+// at least as complete.
+
+import type { LogCondition } from '../../src/base/log-condition.ts'
+
+/** What a replica reports about its log. */
+export interface LogReport {
+  readonly brokerId: number
+  readonly condition: LogCondition
+  readonly startOffset: number
+  readonly highWatermark: number
+  readonly endOffset: number
+  /** The log's most recent leader epochs that have batches, oldest first. */
+  readonly epochs: readonly { readonly epoch: number; readonly startOffset: number }[]
+  readonly hasCorruption: boolean
+}
+
+export interface LogComparison {
+  readonly newest: LogReport
+  /** The eligible replicas that are not known to lack records. If there are none, `newest` may lack some too. */
+  readonly trusted: readonly LogReport[]
+}
+
+/** Compares at least one log. Of equal logs, the first one wins. */
+export function compareLogs(logs: readonly LogReport[], eligible: readonly number[], uncleanEpoch = -1): LogComparison {
+  const isEligible = ({ brokerId }: LogReport) => eligible.includes(brokerId)
+  // An unclean election may have discarded what was committed before it.
+  const witnesses = logs.filter((log) => isEligible(log) || epochBefore(log, log.highWatermark) >= uncleanEpoch)
+  const complete = logs.filter((log) => witnesses.every((other) => contains(log, other, other.highWatermark)))
+  // If committed records conflict, no log is complete. The followers report that once there is a leader.
+  const candidates = complete.length > 0 ? complete : logs
+  const trusted = candidates.filter((log) => isEligible(log) && log.condition !== 'incomplete')
+  const base = newestOf(trusted.length > 0 ? trusted : candidates)
+  const longer = candidates.filter((log) => log.endOffset > base.endOffset && covers(log, base))
+  return { newest: longer.length > 0 ? newestOf(longer) : base, trusted }
+}
+
+/** True if `log` has all records of `other`, and none that `other` has deleted. */
+export function covers(log: LogReport, other: LogReport): boolean {
+  return log.startOffset >= other.startOffset && contains(log, other, other.endOffset)
+}
+
+/** Returns the offset up to which two logs are the same, as far as their reported epochs show. */
+export function commonEnd(a: LogReport, b: LogReport): number {
+  const end = Math.min(a.endOffset, b.endOffset)
+  const boundaries = [end, ...[...a.epochs, ...b.epochs].map(({ startOffset }) => startOffset)]
+  return Math.max(0, ...boundaries.filter((offset) => offset <= end && contains(a, b, offset)))
+}
+
+/** Returns the leader epoch of the record before `offset`, or -1 if it is unknown. */
+export function epochBefore({ epochs }: LogReport, offset: number): number {
+  return epochs.findLast(({ startOffset }) => startOffset < offset)?.epoch ?? -1
+}
+
+/** True if `log` has the records of `other` before `offset`. An offset and an epoch identify all earlier records. */
+function contains(log: LogReport, other: LogReport, offset: number): boolean {
+  if (offset > log.endOffset) return false
+  const [own, expected] = [epochBefore(log, offset), epochBefore(other, offset)]
+  return own === expected || own < 0 || expected < 0
+}
+
+function newestOf(logs: readonly LogReport[]): LogReport {
+  return logs.reduce((newest, log) => (compareRecency(log, newest) > 0 ? log : newest))
+}
+
+function compareRecency(a: LogReport, b: LogReport): number {
+  const [epochOfA, epochOfB] = [epochBefore(a, Infinity), epochBefore(b, Infinity)]
+  return (
+    // A log whose records have all been deleted has no epoch.
+    (epochOfA < 0 || epochOfB < 0 ? 0 : epochOfA - epochOfB) ||
+    a.endOffset - b.endOffset ||
+    Number(isSound(a)) - Number(isSound(b)) ||
+    a.startOffset - b.startOffset
+  )
+}
+
+/** True if recovery had no reason to doubt the end of the log. */
+export function isIntact({ condition }: LogReport): boolean {
+  return condition === 'open' || condition === 'intact'
+}
+
+function isSound(log: LogReport): boolean {
+  return isIntact(log) && !log.hasCorruption
+}

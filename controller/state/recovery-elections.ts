@@ -1,0 +1,195 @@
+// Elects leaders for partitions that have no ISR member left, from the logs that their replicas report. See "Recovery
+// decisions" in docs/fault-model.md.
+
+import { err, ok, type Result } from '../../src/base/error-code.ts'
+import { eligibleOf, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/metadata/image.ts'
+import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
+import { accept, type CommandResult, type Decision, type KeepAlive } from './command-result.ts'
+import { lossRecords } from './data-loss-commands.ts'
+import { activeIn, uncleanElectionEnabled, unfencedIn } from './election.ts'
+import { completeReplicas, SAFE_COPIES, tracksEligibility } from './eligibility.ts'
+import { commonEnd, compareLogs, covers, epochBefore, isIntact, type LogReport } from './log-comparison.ts'
+import { electedChange, partitionChange, type PartitionUpdate } from './partition-change.ts'
+
+/** A report is valid only while its `brokerEpoch` and `leaderEpoch` are current. */
+export interface ReportedLog extends LogReport {
+  readonly brokerEpoch: number
+  readonly leaderEpoch: number
+  /** True if the replica has waited leader.recovery.timeout.ms for the other replicas. */
+  readonly hasTimedOut: boolean
+}
+
+export interface ElectNewestLogs {
+  readonly kind: 'electNewestLogs'
+  /** The partitions to elect leaders for, without duplicates. */
+  readonly partitions: readonly {
+    readonly topicId: string
+    readonly partition: number
+    readonly logs: readonly ReportedLog[]
+  }[]
+}
+
+/** Elects a leader for each partition whose reports suffice. The reply is the number of leaders elected. */
+export function electNewestLogs(
+  image: MetadataImage,
+  command: ElectNewestLogs,
+  keepAlive: KeepAlive
+): CommandResult<number> {
+  const records: MetadataRecord[] = []
+  for (const { topicId, partition, logs: reported } of command.partitions) {
+    keepAlive()
+    const topic = image.topics.get(topicId)
+    const old = topic?.partitions[partition]
+    if (topic === undefined || old?.leader !== -1) continue
+    const logs = currentLogs(image, old, reported)
+    if (logs.length === 0) continue
+    const change = awaitsLogEnds(old) ? electAfterQuorumRecovery(old, logs) : electCleanly(image, old, logs)
+    if (change !== undefined) records.push(partitionChange(topic, partition, change))
+    else if (mayForceElection(image, topic, old, logs)) {
+      const forced = forceElection(image, topic, partition, { logs })
+      if (forced.ok) records.push(...forced.value.records)
+    }
+  }
+  return accept(records.filter(({ kind }) => kind === 'partitionChange').length, records)
+}
+
+/** Returns the valid reports of unfenced brokers, in order of leadership preference. */
+export function currentLogs(
+  image: MetadataImage,
+  { leaderEpoch, replicas }: PartitionImage,
+  logs: readonly ReportedLog[]
+): readonly ReportedLog[] {
+  const rank = ({ brokerId }: ReportedLog) =>
+    replicas.indexOf(brokerId) + (image.brokers.get(brokerId)!.draining ? replicas.length : 0)
+  return logs
+    .filter((log) => {
+      const broker = image.brokers.get(log.brokerId)
+      const isCurrent = broker?.epoch === log.brokerEpoch && log.leaderEpoch === leaderEpoch
+      return isCurrent && !broker.fenced && replicas.includes(broker.id)
+    })
+    .sort((a, b) => rank(a) - rank(b))
+}
+
+function electCleanly(
+  image: MetadataImage,
+  old: PartitionImage,
+  logs: readonly ReportedLog[]
+): PartitionUpdate | undefined {
+  if (isSoleEligible(old)) return { leader: old.replicas[0]!, isr: old.replicas }
+  const { newest, trusted } = compareLogs(logs, eligibleOf(old), old.uncleanEpoch)
+  if (trusted.length === 0) return undefined
+  const intact = logs.filter((log) => isIntact(log) && eligibleOf(old).includes(log.brokerId))
+  const isCertain = intact.length >= SAFE_COPIES || trusted.some(({ condition }) => condition === 'open')
+  const hasWaited = logs.length === old.replicas.length || logs.some((log) => log.hasTimedOut && trusted.includes(log))
+  return isCertain || hasWaited ? cleanChange(image, old, logs, newest) : undefined
+}
+
+/** True if there is no other log to compare with. A sole replica that has lost records leads, and reports the loss. */
+export function isSoleEligible(partition: PartitionImage): boolean {
+  return partition.replicas.length === 1 && eligibleOf(partition).length === 1
+}
+
+/** Eligible replicas with the same log as the leader start in the ISR, so that writes can resume immediately. */
+function cleanChange(
+  image: MetadataImage,
+  old: PartitionImage,
+  logs: readonly LogReport[],
+  leader: LogReport
+): PartitionUpdate {
+  const isInSync = (log: LogReport) =>
+    eligibleOf(old).includes(log.brokerId) && activeIn(image)(log.brokerId) && isIntact(log) && covers(log, leader)
+  const isr = logs.filter((log) => log === leader || isInSync(log)).map(({ brokerId }) => brokerId)
+  return { leader: leader.brokerId, isr, ...(old.leaderRecovering && { leaderRecovering: false }) }
+}
+
+/** The recovered quorum does not know which replicas were in sync, so all of them must report. */
+function electAfterQuorumRecovery(old: PartitionImage, logs: readonly ReportedLog[]): PartitionUpdate | undefined {
+  if (logs.length < old.replicas.length || logs.some(isAheadOfRecovery)) return undefined
+  // As after an unclean election, the ISR initially contains only the leader.
+  return electedChange({ leader: compareLogs(logs, [], old.uncleanEpoch).newest.brokerId, unclean: true }, undefined)
+}
+
+/**
+ * True if a log has records from a leader epoch that is still to come, which an earlier recovery from the same metadata can
+ * cause. A leader would reuse those epochs, and replicas could then diverge or truncate acknowledged records.
+ */
+export function isAheadOfRecovery(log: ReportedLog): boolean {
+  return epochBefore(log, Infinity) > log.leaderEpoch
+}
+
+/** With unclean.leader.election.enable, a partition waits only for the reports of the brokers that are running. */
+function mayForceElection(
+  image: MetadataImage,
+  topic: TopicImage,
+  old: PartitionImage,
+  logs: readonly ReportedLog[]
+): boolean {
+  return (
+    tracksEligibility(image) &&
+    !awaitsLogEnds(old) &&
+    (logs.length === old.replicas.filter(unfencedIn(image)).length || logs.some(({ hasTimedOut }) => hasTimedOut)) &&
+    uncleanElectionEnabled(image, topic.id)
+  )
+}
+
+// ---- unclean elections ----------------------------------------------------------------------------------
+
+export interface OffsetRange {
+  readonly fromOffset: number
+  /** Exclusive, or -1 if it is unknown. */
+  readonly toOffset: number
+}
+
+export interface ForcedElection {
+  readonly leader: number
+  /** The committed records that the leader may lack. Undefined if it is known to have all of them. */
+  readonly loss: OffsetRange | undefined
+}
+
+/** Elects `broker`, or by default the most recent log, for a leaderless partition without waiting for more reports. */
+export function forceElection(
+  image: MetadataImage,
+  topic: TopicImage,
+  partition: number,
+  { logs, broker }: { readonly logs: readonly LogReport[]; readonly broker?: number | undefined }
+): Result<Decision<ForcedElection>> {
+  const old = topic.partitions[partition]!
+  const compared = logs.length === 0 ? undefined : compareLogs(logs, completeReplicas(old), old.uncleanEpoch)
+  // Brokers of release 0.3 and earlier do not report their logs.
+  const leader =
+    broker ?? compared?.newest.brokerId ?? [...completeReplicas(old), ...old.replicas].find(activeIn(image))
+  if (leader === undefined) {
+    return err(
+      'ELIGIBLE_LEADERS_NOT_AVAILABLE',
+      `none of the replicas ${old.replicas.join(', ')} is active`,
+      'start one of these brokers'
+    )
+  }
+  const own = logs.find(({ brokerId }) => brokerId === leader)
+  const isBounded = own !== undefined && compared !== undefined && compared.trusted.length > 0
+  if (isBounded && covers(own, compared.newest)) {
+    return accept({ leader, loss: undefined }, [partitionChange(topic, partition, cleanChange(image, old, logs, own))])
+  }
+  const fromOffset = own === undefined || compared === undefined ? -1 : commonEnd(own, compared.newest)
+  const loss = { fromOffset, toOffset: isBounded ? compared.newest.endOffset : -1 }
+  return ok(uncleanElection(image, topic, partition, { leader, loss }))
+}
+
+/** Makes `leader` the only complete replica, which allows the others to truncate committed records. */
+export function uncleanElection(
+  image: MetadataImage,
+  topic: TopicImage,
+  partition: number,
+  { leader, loss }: { readonly leader: number; readonly loss: OffsetRange }
+): Decision<ForcedElection> {
+  const leaderEpoch = topic.partitions[partition]!.leaderEpoch + 1
+  const change = partitionChange(topic, partition, {
+    ...electedChange({ leader, unclean: true }, undefined),
+    ...(tracksEligibility(image) && { eligible: [], uncleanEpoch: leaderEpoch })
+  })
+  if (loss.toOffset >= 0 && loss.fromOffset >= loss.toOffset)
+    return { reply: { leader, loss: undefined }, records: [change] }
+  const lost = { topicId: topic.id, partition, brokerId: leader, leaderEpoch, ...loss }
+  return { reply: { leader, loss }, records: [change, ...lossRecords(image, { ...lost, cause: 'unclean-election' })] }
+}

@@ -1,0 +1,178 @@
+// The preferred and unclean elections that an admin requests.
+
+import { err, ok, type Fault, type Result } from '../../src/base/error-code.ts'
+import { topicByName, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
+import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
+import { activeIn, unfencedIn } from './election.ts'
+import { completeReplicas } from './eligibility.ts'
+import { electPreferred } from './leadership.ts'
+import { epochBefore } from './log-comparison.ts'
+import { partitionChange } from './partition-change.ts'
+import {
+  currentLogs,
+  forceElection,
+  uncleanElection,
+  type ForcedElection,
+  type OffsetRange,
+  type ReportedLog
+} from './recovery-elections.ts'
+
+/** Broker `brokerId` keeps the committed records in [fromOffset, toOffset), which the leader lacks. */
+export interface LogConflict {
+  readonly topicId: string
+  readonly partition: number
+  readonly brokerId: number
+  readonly leader: number
+  readonly fromOffset: number
+  readonly toOffset: number
+  readonly leaderHighWatermark: number
+}
+
+/** What the replicas have reported to the active controller. */
+export interface ElectionEvidence {
+  logsOf(topicId: string, partition: number): readonly ReportedLog[]
+  conflictsOf(topicId: string, partition: number): readonly LogConflict[]
+}
+
+export interface ElectLeaders {
+  readonly kind: 'electLeaders'
+  /** The partitions, without duplicates. An empty list selects all partitions that need an election. */
+  readonly partitions: readonly { readonly topic: string; readonly partition: number }[]
+  /** If true, elect the most recent log for a leaderless partition. If false, elect the preferred leader. */
+  readonly unclean: boolean
+  readonly evidence?: ElectionEvidence
+}
+
+export interface ElectResult {
+  readonly topic: string
+  readonly partition: number
+  readonly fault: Fault | undefined
+}
+
+export function electLeaders(
+  image: MetadataImage,
+  command: ElectLeaders,
+  keepAlive: KeepAlive
+): CommandResult<readonly ElectResult[]> {
+  const reply: ElectResult[] = []
+  const records: MetadataRecord[] = []
+  const all = command.partitions.length === 0
+  for (const { topic: name, partition } of all ? allPartitions(image) : command.partitions) {
+    keepAlive()
+    const found = findTopic(image, name, partition)
+    const change = !found.ok
+      ? found
+      : command.unclean
+        ? electUncleanly(image, found.value, { partition, evidence: command.evidence })
+        : electPreferredOf(image, found.value, partition)
+    if (change.ok) records.push(...change.value.records)
+    if (change.ok || !all) reply.push({ topic: name, partition, fault: change.ok ? undefined : change.fault })
+  }
+  return accept(reply, records)
+}
+
+export interface ElectUncleanLeader {
+  readonly kind: 'electUncleanLeader'
+  readonly topic: string
+  readonly partition: number
+  /** The broker to elect. By default, it is the one with the most recent log. */
+  readonly broker?: number | undefined
+  readonly validateOnly: boolean
+  readonly evidence?: ElectionEvidence | undefined
+}
+
+export interface UncleanElectionReply extends ForcedElection {
+  /** The replicas that were compared. A replica that has not reported has no condition, and offsets of -1. */
+  readonly replicas: readonly {
+    readonly broker: number
+    readonly eligible: boolean
+    readonly condition: string
+    readonly lastEpoch: number
+    readonly endOffset: number
+  }[]
+}
+
+export function electUncleanLeader(
+  image: MetadataImage,
+  command: ElectUncleanLeader
+): CommandResult<UncleanElectionReply> {
+  const { evidence, partition, validateOnly } = command
+  const found = findTopic(image, command.topic, partition)
+  if (!found.ok) return found
+  const elected = electUncleanly(image, found.value, command)
+  if (!elected.ok) return elected
+  const old = found.value.partitions[partition]!
+  const logs = currentLogs(image, old, evidence?.logsOf(found.value.id, partition) ?? [])
+  const replicas = (old.leader === -1 ? old.replicas : []).map((broker) => {
+    const log = logs.find(({ brokerId }) => brokerId === broker)
+    return {
+      broker,
+      eligible: completeReplicas(old).includes(broker),
+      condition: log?.condition ?? '',
+      lastEpoch: log === undefined ? -1 : epochBefore(log, Infinity),
+      endOffset: log?.endOffset ?? -1
+    }
+  })
+  return accept({ ...elected.value.reply, replicas }, validateOnly ? [] : elected.value.records)
+}
+
+function electUncleanly(
+  image: MetadataImage,
+  topic: TopicImage,
+  { broker, evidence, partition }: Pick<ElectUncleanLeader, 'broker' | 'evidence' | 'partition'>
+): CommandResult<ForcedElection> {
+  const old = topic.partitions[partition]!
+  if (broker !== undefined && !old.replicas.includes(broker)) {
+    return err('INVALID_REQUEST', `broker ${broker} is not among the replicas ${old.replicas.join(', ')}`)
+  }
+  if (broker !== undefined && !unfencedIn(image)(broker)) {
+    return err('ELIGIBLE_LEADERS_NOT_AVAILABLE', `broker ${broker} is fenced`, 'start it, or choose another replica')
+  }
+  if (old.leader === -1) {
+    const logs = currentLogs(image, old, evidence?.logsOf(topic.id, partition) ?? [])
+    return forceElection(image, topic, partition, { logs, broker })
+  }
+  const conflicts = evidence?.conflictsOf(topic.id, partition) ?? []
+  if (conflicts.length === 0) {
+    return err('ELECTION_NOT_NEEDED', `the partition already has a leader, broker ${old.leader}`)
+  }
+  const own = conflicts.find(({ brokerId }) => brokerId === broker)
+  if (broker === undefined || (own === undefined && !old.isr.includes(broker))) {
+    const followers = conflicts.map(({ brokerId }) => brokerId).join(' or ')
+    return err(
+      'INVALID_REQUEST',
+      `the leader, broker ${old.leader}, lacks committed records that broker ${followers} has`,
+      `choose the log to keep with \`weir partition elect ${topic.name}:${partition} --unclean --broker ID\``
+    )
+  }
+  return ok(uncleanElection(image, topic, partition, { leader: broker, loss: lossOfChoice(conflicts, own) }))
+}
+
+/** Returns the committed records that the other logs lose if `chosen` wins, or by default if the leader does. */
+function lossOfChoice(conflicts: readonly LogConflict[], chosen: LogConflict | undefined): OffsetRange {
+  if (chosen !== undefined) {
+    return { fromOffset: chosen.fromOffset, toOffset: Math.max(chosen.fromOffset, chosen.leaderHighWatermark) }
+  }
+  return {
+    fromOffset: Math.min(...conflicts.map(({ fromOffset }) => fromOffset)),
+    toOffset: Math.max(...conflicts.map(({ toOffset }) => toOffset))
+  }
+}
+
+function electPreferredOf(image: MetadataImage, topic: TopicImage, partition: number): CommandResult<undefined> {
+  const change = electPreferred(topic.partitions[partition]!, activeIn(image))
+  return change.ok ? accept(undefined, [partitionChange(topic, partition, change.value)]) : change
+}
+
+function findTopic(image: MetadataImage, name: string, partition: number): Result<TopicImage> {
+  const topic = topicByName(image, name)
+  if (topic?.partitions[partition] !== undefined) return ok(topic)
+  return err('UNKNOWN_TOPIC_OR_PARTITION', `partition ${partition} of topic ${name} does not exist`)
+}
+
+function* allPartitions(image: MetadataImage): Generator<{ topic: string; partition: number }> {
+  for (const topic of image.topics.values()) {
+    for (const partition of topic.partitions.keys()) yield { topic: topic.name, partition }
+  }
+}

@@ -1,0 +1,99 @@
+// `weir partition elect`: elects a partition's preferred leader, or forces an unclean election.
+
+import type { Command } from 'commander'
+
+import { WeirError } from '../../base/error-code.ts'
+import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { UncleanElection } from '../../client/admin/election-types.ts'
+import type { Admin } from '../../client/types.ts'
+import { option, type CommandLine, type CommandRun } from '../command-run.ts'
+import { table } from '../output/table.ts'
+import { integer, parseTopicPartition, UsageError } from '../parse.ts'
+
+interface ElectOptions {
+  readonly unclean?: boolean
+  readonly broker?: number
+  readonly dryRun?: boolean
+  readonly yes?: boolean
+}
+
+export function addElect(partition: Command, cli: CommandLine): void {
+  partition
+    .command('elect')
+    .argument('<topic:p>', 'topic and partition, such as orders:0', option(parseTopicPartition))
+    .description('elect the preferred replica as the partition leader')
+    .option('--unclean', 'elect the most recent log without waiting for absent replicas; may lose acknowledged records')
+    .option(
+      '--broker <id>',
+      'with --unclean, elect this broker; required to settle a log conflict',
+      option(integer(0, 2 ** 31 - 1))
+    )
+    .option('--dry-run', 'with --unclean, only show the logs and what would be lost')
+    .option('-y, --yes', 'skip the confirmation prompt')
+    .action(cli.action(elect))
+}
+
+async function elect(run: CommandRun, target: TopicPartition, options: ElectOptions): Promise<void> {
+  const { broker, dryRun = false, unclean = false, yes } = options
+  const isPlain = broker === undefined && !dryRun
+  if (!unclean && !isPlain) throw new UsageError('--broker and --dry-run need --unclean')
+  const { admin } = await run.connect()
+  if (!unclean) return electWithoutPlan(run, admin, target, false)
+  const name = nameOf(target)
+  try {
+    const plan = await admin.electUncleanLeader(target, { broker, validateOnly: true })
+    const preview = `${logTable(plan)}broker ${plan.leader} would lead ${name}: ${lossText(plan)}`
+    if (dryRun) return await run.print({ ...target, ...plan, dryRun }, () => `${preview}\n`)
+    if (!(await run.confirm(preview, yes))) return
+    const elected = await admin.electUncleanLeader(target, { broker })
+    if (!run.json) run.note(`${logTable(elected)}${lossText(elected)}`)
+    await run.print({ ...target, ...elected }, () => `broker ${elected.leader} leads ${name}\n`)
+  } catch (error) {
+    // There is no plan if the partition has a leader, or if the cluster runs release 0.3 or earlier.
+    const hasNoPlan = error instanceof WeirError && ['ELECTION_NOT_NEEDED', 'UNSUPPORTED_VERSION'].includes(error.name)
+    if (!hasNoPlan || !isPlain) throw error
+    const warning = `an unclean election for ${name} may permanently lose acknowledged records`
+    if (await run.confirm(warning, yes)) await electWithoutPlan(run, admin, target, true)
+  }
+}
+
+async function electWithoutPlan(
+  run: CommandRun,
+  admin: Admin,
+  target: TopicPartition,
+  unclean: boolean
+): Promise<void> {
+  const [outcome] = await admin.electLeaders([target], { unclean })
+  const { error } = outcome ?? {}
+  if (error !== undefined && error.name !== 'ELECTION_NOT_NEEDED') throw error
+  const now = (await admin.listPartitions([target.topic])).find(({ partition }) => partition === target.partition)
+  const leader = now?.leader ?? -1
+  await run.print({ ...target, leader }, () => `broker ${leader} leads ${nameOf(target)}\n`)
+}
+
+function nameOf({ partition, topic }: TopicPartition): string {
+  return `${topic}:${partition}`
+}
+
+function logTable({ replicas }: UncleanElection): string {
+  if (replicas.length === 0) return ''
+  const known = (value: number) => (value < 0 ? '-' : value)
+  return table(
+    ['broker', 'eligible', 'log', 'last epoch', 'end offset'],
+    replicas.map((one) => [
+      one.broker,
+      one.eligible ? 'yes' : 'no',
+      one.condition,
+      known(one.lastEpoch),
+      known(one.endOffset)
+    ])
+  )
+}
+
+function lossText({ loss }: UncleanElection): string {
+  if (loss === null) return 'no acknowledged record is known to be missing from its log'
+  if (loss.fromOffset < 0) return 'it has not reported its log, so the election may lose any acknowledged record'
+  return loss.toOffset < 0
+    ? `the election loses any acknowledged records from offset ${loss.fromOffset} on`
+    : `the election loses the records at offsets ${loss.fromOffset} to ${loss.toOffset - 1}`
+}

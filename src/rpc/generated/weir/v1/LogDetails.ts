@@ -1,0 +1,20 @@
+// Original file: proto/link.proto
+
+import type { LogEpoch as _weir_v1_LogEpoch, LogEpoch__Output as _weir_v1_LogEpoch__Output } from '../../weir/v1/LogEpoch.ts';
+import type { Long } from '@grpc/proto-loader';
+
+export interface LogDetails {
+  'condition'?: (string);
+  'startOffset'?: (number | string | Long);
+  'highWatermark'?: (number | string | Long);
+  'epochs'?: (_weir_v1_LogEpoch)[];
+  'hasCorruption'?: (boolean);
+}
+
+export interface LogDetails__Output {
+  'condition': (string);
+  'startOffset': (number);
+  'highWatermark': (number);
+  'epochs': (_weir_v1_LogEpoch__Output)[];
+  'hasCorruption': (boolean);
+}

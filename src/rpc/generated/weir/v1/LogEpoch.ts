@@ -1,0 +1,13 @@
+// Original file: proto/link.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface LogEpoch {
+  'epoch'?: (number);
+  'startOffset'?: (number | string | Long);
+}
+
+export interface LogEpoch__Output {
+  'epoch': (number);
+  'startOffset': (number);
+}

@@ -1,0 +1,23 @@
+// Original file: proto/link.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface MissingRecords {
+  'topicId'?: (string);
+  'partition'?: (number);
+  'leaderEpoch'?: (number);
+  'fromOffset'?: (number | string | Long);
+  'toOffset'?: (number | string | Long);
+  'recordEpoch'?: (number);
+  'leaderHighWatermark'?: (number | string | Long);
+}
+
+export interface MissingRecords__Output {
+  'topicId': (string);
+  'partition': (number);
+  'leaderEpoch': (number);
+  'fromOffset': (number);
+  'toOffset': (number);
+  'recordEpoch': (number);
+  'leaderHighWatermark': (number);
+}

@@ -1,0 +1,13 @@
+// Original file: proto/link.proto
+
+import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from '../../weir/v1/Status.ts';
+
+export interface ReportMissingRecordsResponse {
+  'status'?: (_weir_v1_Status | null);
+  'recorded'?: (boolean)[];
+}
+
+export interface ReportMissingRecordsResponse__Output {
+  'status': (_weir_v1_Status__Output | null);
+  'recorded': (boolean)[];
+}
