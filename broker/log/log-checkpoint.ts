@@ -3,7 +3,9 @@
 import { encodeAborted } from '../../src/storage/aborted-index.ts'
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
 import type { LogDamage, LogOffsets, ReplicaRecord } from '../../src/storage/replica-state.ts'
+import { restoreOwner } from './directory/partition-dirs.ts'
 import type { LogCore } from './log-core.ts'
+import { scrubProducerFiles } from './producer/producer-file-scrub.ts'
 
 /**
  * After this many appended bytes, a checkpoint also writes a producer snapshot. This bounds recovery time, because
@@ -77,6 +79,12 @@ export class LogCheckpoint {
     // records may differ from the leader's, so the high watermark must not mark them as committed.
     const highWatermark = start < logStartOffset ? start : record.highWatermark
     return { ...record, highWatermark, cleanedOffset: Math.min(record.cleanedOffset, highWatermark) }
+  }
+
+  /** Restores the small files that only recovery reads, if they were damaged on disk. */
+  async scrubFiles(topicId: string): Promise<void> {
+    await this.#core.runExclusive(() => restoreOwner(this.#core.deps, topicId))
+    await scrubProducerFiles(this.#core)
   }
 
   /** True if `prepare` has work to do. */

@@ -29,6 +29,15 @@ export class LogLoader {
     this.#checkpointer = checkpointer
   }
 
+  /** Durably marks logs that are not open as uncertain, by default all of them. Rejects with DiskError. */
+  async markUncertain(reason: string, names?: Iterable<string>): Promise<void> {
+    const { checkpoints, dirs } = this.#directory
+    for (const name of names ?? (await dirs.list())) {
+      if (dirs.mayExist(name)) checkpoints.addDamage(name, uncertain(reason))
+    }
+    await this.#checkpointer.saveReplicaState()
+  }
+
   /** Rejects with DiskError, in which case the call can be retried. */
   async load(deps: LoadDependencies, { config, failed, isRetry, topicId }: LoadRequest): Promise<LoadedLog> {
     const { checkpoints, dirs, previousBrokerEpoch, summaries } = this.#directory

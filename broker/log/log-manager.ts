@@ -123,7 +123,21 @@ export class LogManager {
     this.#files = new FilePool(options.disk, maxOpenSegmentFiles(options.disk.openFilesMax()))
     const { clock, dir, disk, journalBytes: bytesMax, logger, metrics, random, timers } = options
     this.#journal = new Journal(
-      { clock, dir, disk, logger, metrics, random, timers, bytesMax, files: this.#files, space: opened.space },
+      {
+        clock,
+        dir,
+        disk,
+        logger,
+        metrics,
+        random,
+        timers,
+        bytesMax,
+        files: this.#files,
+        space: opened.space,
+        quarantine: this.#quarantine,
+        isMirrored: () => opened.checkpoints.usesStateFile,
+        markUncertain: (reason, logs) => this.#loader.markUncertain(reason, logs)
+      },
       names
     )
     this.#flusher = new JournalFlusher(this.#journal, flusher, timers)
@@ -282,7 +296,7 @@ export class LogManager {
     await this.#dirs.beginChanges()
     // This replaces a damaged copy of the state, and revokes the clean shutdown in it.
     await (this.#firstSave ??= this.#trySaveReplicaState())
-    await this.#journal.recover()
+    await this.#journal.recover(this.#opened.checkpoints.usesStateFile && this.previousBrokerEpoch >= 0)
   }
 
   /** Switches to the files of feature level 3. Call it once the cluster can no longer be rolled back to release 0.3. */
@@ -292,6 +306,7 @@ export class LogManager {
     checkpoints.enableStateFile([...names].filter((name) => isLogDir(name) && this.#dirs.mayExist(name)))
     for (const hosted of this.#hosted.values()) this.#checkpointer.changed(hosted)
     void this.#trySaveReplicaState()
+    this.#journal.saveState().catch(ignoreDiskError)
   }
 
   /** A failure is only logged, because the next checkpoint tries again. */

@@ -24,6 +24,8 @@ export const VOTERS_FILE = 'quorum-voters'
 /** The two files of the write-ahead journal, and the file that lists its live entries. A clean shutdown deletes them. */
 export const JOURNAL_FILES: readonly string[] = ['journal.0', 'journal.1']
 export const JOURNAL_STATE_FILE = 'journal.state'
+/** The state file and its copy, which exists from feature level 3 on. */
+export const JOURNAL_STATE_FILES: readonly string[] = [JOURNAL_STATE_FILE, 'journal.mirror']
 /** A file that reserves disk space. When the volume is full, the broker deletes the file to free that space. */
 export const RESERVE_FILE = '.reserve'
 

@@ -148,3 +148,19 @@ export function decodeJournalState(bytes: Uint8Array): JournalState | string {
   if (firstFile !== 0 && firstFile !== 1) return `invalid file index ${firstFile}, expected 0 or 1`
   return reader.fault ?? { id, firstSequence, firstFile, fences }
 }
+
+/**
+ * Returns the newer of up to two copies of the state. `heads` are the first bytes of the journal files, which decide
+ * between the states of different journals. Within one journal, entries only ever become obsolete.
+ */
+export function newestJournalState(
+  [a, b]: readonly JournalState[],
+  heads: readonly Uint8Array[]
+): JournalState | undefined {
+  if (a === undefined || b === undefined) return a
+  if (a.id !== b.id) {
+    return heads.some((head) => readFrameHeader(head, 0, { ...b, firstSequence: 0 }) !== undefined) ? b : a
+  }
+  if (a.firstSequence !== b.firstSequence) return a.firstSequence > b.firstSequence ? a : b
+  return [...b.fences].some(([name, sequence]) => sequence > (a.fences.get(name) ?? 0)) ? b : a
+}

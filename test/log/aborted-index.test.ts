@@ -93,12 +93,12 @@ describe('aborted transaction index', () => {
     expect(abortedOffsets(await next.open(LOG))).to.deep.equal([0, 2, 4])
   })
 
-  it('takes the log offline for recovery when a truncation finds a corrupt index file', async () => {
+  it('does not read a corrupt index file during a truncation', async () => {
     const fixture = createDataDirFixture()
     const log = await run(fixture, 0, 1, 2)
     fixture.disk.put(FIRST_INDEX, new Uint8Array(5))
     await log.truncation.truncateTo(4)
-    expect(log.offline).to.equal(true)
+    expect([log.offline, ...abortedOffsets(log)]).to.deep.equal([false, 0, 2])
     expect(abortedOffsets(await run(crashed(fixture)))).to.include.members([0, 2])
   })
 })

@@ -401,7 +401,6 @@ describe('log recovery, failures during recovery', () => {
       ['open', /06\.index$/],
       ['read', /12\.log$/],
       ['list', /./],
-      ['read', /snapshot$/],
       ['read', /epoch/],
       ['sync', /12\.log$/],
       ['syncDir', /./]

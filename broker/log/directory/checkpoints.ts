@@ -63,6 +63,7 @@ export class Checkpoints {
   /** Switches to the state file. `names` are the partition directories, which the offset files may not all list. */
   enableStateFile(names: Iterable<string>): void {
     this.#usesStateFile = true
+    for (const [, file] of OFFSET_FILES) this.#staleFiles.add(file)
     for (const name of names) if (!this.#records.has(name)) this.#records.set(name, EMPTY_RECORD)
   }
 
@@ -156,7 +157,7 @@ export class Checkpoints {
     return this.#writeStale(files, async () => {
       const records = new Map(this.#records)
       for (const [key, file] of stale) {
-        const bytes = Buffer.from(encodeOffsetFile(records, key))
+        const bytes = Buffer.from(encodeOffsetFile(records, key, !this.#usesStateFile))
         await writeSmallFile(disk, `${dir}/${file}`, bytes)
         this.#checksums.set(file, crc32c(bytes))
       }

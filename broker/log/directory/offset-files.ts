@@ -57,10 +57,14 @@ async function readOffsets(disk: Disk, dir: string, file: string, logger: Logger
   return []
 }
 
-/** Encodes the file that holds the offset `key`. */
+/**
+ * Encodes the file that holds the offset `key`. A log start offset that is too high deletes records on all replicas. If
+ * the file `isBelieved`, it therefore lists each twice, and every release then uses the smaller one.
+ */
 export function encodeOffsetFile(
   records: ReadonlyMap<string, LogOffsets>,
-  key: (typeof OFFSET_FILES)[number][0]
+  key: (typeof OFFSET_FILES)[number][0],
+  isBelieved: boolean
 ): string {
   const entries: CheckpointEntry[] = []
   for (const [name, { [key]: offset }] of records) {
@@ -68,5 +72,5 @@ export function encodeOffsetFile(
     const dash = name.lastIndexOf('-')
     entries.push({ topic: name.slice(0, dash), partition: Number(name.slice(dash + 1)), offset })
   }
-  return encodeOffsets(entries)
+  return encodeOffsets(isBelieved && key === 'logStartOffset' ? entries.concat(entries) : entries)
 }

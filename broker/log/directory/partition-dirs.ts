@@ -17,6 +17,7 @@ import {
 } from '../../../src/storage/properties.ts'
 import { createSmallFile, writeSmallFile } from '../../../src/storage/small-file.ts'
 import { readTextOrEmpty } from '../../../src/storage/unreadable-file.ts'
+import { STALE } from '../segment/file-pool.ts'
 import { DirectorySync } from './directory-sync.ts'
 
 /** Two random ids agree in this many of their 32 hex digits with a probability below 10^-18. */
@@ -195,6 +196,21 @@ export class PartitionDirs {
     await this.#sync.sync()
     await disk.remove(deletedDir)
   }
+}
+
+/** Rewrites the partition.metadata in `dir`, the directory of an open log, if it is missing or corrupt. */
+export async function restoreOwner(
+  { dir, disk, logger }: Omit<PartitionDirsDependencies, 'random'>,
+  topicId: string
+): Promise<void> {
+  const path = `${dir}/${PARTITION_METADATA_FILE}`
+  const found = decodePartitionMetadata((await readTextOrEmpty(disk, path)) ?? '')
+  if (found === topicId) return
+  if (findOtherOwner(topicId, undefined, found) !== undefined) {
+    throw new DiskError(STALE, path, `${path} names the topic id ${found}, expected ${topicId}`)
+  }
+  logger.warn('rewriting a missing or corrupt file', { path })
+  await writeSmallFile(disk, path, encodePartitionMetadata(topicId))
 }
 
 /** Returns true for the name of a partition directory that is not marked as deleted or stray. */

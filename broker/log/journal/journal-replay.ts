@@ -4,8 +4,9 @@
 import { forEachYielding, noop } from '../../../src/base/async.ts'
 import { DiskError, type Disk, type Timers } from '../../../src/ports.ts'
 import { JOURNAL_FILES, LOG_SUFFIX, offsetFileName } from '../../../src/storage/file-names.ts'
-import type { JournalEntry, JournalState } from '../../../src/storage/journal-format.ts'
+import { BLOCK_BYTES, type JournalEntry, type JournalState } from '../../../src/storage/journal-format.ts'
 import { scanFrames, type FrameHandler } from '../../../src/storage/journal-scan.ts'
+import { tryRead } from '../../../src/storage/unreadable-file.ts'
 import type { FilePool, PooledFile } from '../segment/file-pool.ts'
 
 const SYNC_CONCURRENCY = 16
@@ -31,9 +32,11 @@ export interface ReplayResult {
   readonly frames: number
   readonly endSequence: number
   readonly replayedBytes: number
+  /** Set if a part of the journal was unreadable. */
+  readonly readError: DiskError | undefined
 }
 
-/** Skips invalid frames. Rejects with DiskError if the journal cannot be read. */
+/** Skips invalid and unreadable frames. Rejects with DiskError. */
 export async function replayJournal(
   deps: ReplayDependencies,
   state: JournalState,
@@ -43,6 +46,7 @@ export async function replayJournal(
   let frames = 0
   let endSequence = state.firstSequence
   let replayedBytes = 0
+  let readError: DiskError | undefined
   const replayFrame = (sequence: number, entries: readonly JournalEntry[]) => {
     if (sequence >= scope.endSequence) return
     const followsInvalidFrame = sequence > state.firstSequence + frames
@@ -57,25 +61,45 @@ export async function replayJournal(
   }
   try {
     for (const index of [state.firstFile, 1 - state.firstFile]) {
-      await readFrames(deps.disk, `${deps.dir}/${JOURNAL_FILES[index]!}`, state, replayFrame)
+      const path = `${deps.dir}/${JOURNAL_FILES[index]!}`
+      readError = (await readFrames(deps.disk, path, state, replayFrame)) ?? readError
     }
     await forEachYielding(deps.timers, [...logs.values()], SYNC_CONCURRENCY, (log) => log.sync())
   } finally {
     for (const log of logs.values()) await log.close()
   }
   const errors = new Map(Array.from(logs, ([name, { error }]) => [name, error]))
-  return { logs: errors, frames, endSequence, replayedBytes }
+  return { logs: errors, frames, endSequence, replayedBytes, readError }
 }
 
-/** Scans a journal file, unless it is missing. */
-async function readFrames(disk: Disk, path: string, state: JournalState, each: FrameHandler): Promise<void> {
-  const file = unlessMissing(() => disk.openNow(path))
-  if (file === undefined) return
+/** Scans a journal file, unless it is missing. Resolves with the error if any of it is unreadable. */
+async function readFrames(
+  disk: Disk,
+  path: string,
+  state: JournalState,
+  each: FrameHandler
+): Promise<DiskError | undefined> {
+  const file = await tryRead(() => Promise.resolve(unlessMissing(() => disk.openNow(path))))
+  if (file === undefined || file instanceof DiskError) return file
+  let error: DiskError | undefined
+  const read = async (into: Uint8Array, position: number): Promise<number> => {
+    const result = await tryRead(() => file.read(into, position))
+    if (!(result instanceof DiskError)) return result
+    const length = Math.min(into.length, file.size() - position)
+    if (length <= BLOCK_BYTES) {
+      error = result
+      into.fill(0)
+    } else {
+      for (let at = 0; at < length; at += BLOCK_BYTES) await read(into.subarray(at, at + BLOCK_BYTES), position + at)
+    }
+    return length
+  }
   try {
-    await scanFrames(file, state, each)
+    await scanFrames({ size: () => file.size(), read }, state, each)
   } finally {
     await file.close()
   }
+  return error
 }
 
 /** Writes the entries of one log. After the first error, it writes nothing more. */

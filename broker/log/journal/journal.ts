@@ -13,13 +13,14 @@
 import { assert } from '../../../src/base/assert.ts'
 import { forEachYielding, SerialQueue } from '../../../src/base/async.ts'
 import { DiskError, type Clock, type Logger, type Metrics, type Random } from '../../../src/ports.ts'
-import { JOURNAL_FILES, JOURNAL_STATE_FILE, TEMPORARY_SUFFIX } from '../../../src/storage/file-names.ts'
-import { decodeJournalState, type JournalState } from '../../../src/storage/journal-format.ts'
-import { readSmallBytes } from '../../../src/storage/small-file.ts'
+import { JOURNAL_FILES, JOURNAL_STATE_FILES, TEMPORARY_SUFFIX } from '../../../src/storage/file-names.ts'
+import type { JournalState } from '../../../src/storage/journal-format.ts'
 import type { FreeSpace } from '../directory/free-space.ts'
+import type { Quarantine } from '../quarantine/quarantine.ts'
 import { replayJournal, type ReplayDependencies, type ReplayResult, type ReplayScope } from './journal-replay.ts'
+import { readJournalState } from './journal-state.ts'
 import { JournalWriter, type JournalWriterDependencies, type SegmentRange } from './journal-writer.ts'
-import { LiveEntries, needsSync, type JournaledLog, type LiveLog } from './live-entries.ts'
+import { LiveEntries, needsSync, type JournaledLog, type LiveLog, type StateLocation } from './live-entries.ts'
 
 /** The longest time between checkpoints, and the time before a failed checkpoint or journal is tried again. */
 const CHECKPOINT_INTERVAL_MS = 30_000
@@ -36,14 +37,17 @@ const CHECKPOINT_CONCURRENCY = 2
 /** A replay reads the whole journal. After a failed one, the next waits for this multiple of its duration. */
 const REPLAY_PAUSE_FACTOR = 4
 /** The files that can outlast the state file. */
-const LEFTOVER_FILES = [...JOURNAL_FILES, JOURNAL_STATE_FILE + TEMPORARY_SUFFIX]
+const LEFTOVER_FILES = [...JOURNAL_FILES, ...JOURNAL_STATE_FILES.map((name) => name + TEMPORARY_SUFFIX)]
 
-export interface JournalDependencies extends ReplayDependencies, JournalWriterDependencies {
+export interface JournalDependencies extends ReplayDependencies, JournalWriterDependencies, StateLocation {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
   readonly metrics: Metrics
   readonly space: Pick<FreeSpace, 'spareBytes' | 'recordWrite' | 'isFull' | 'hasSpaceForMoves'>
+  readonly quarantine: Pick<Quarantine, 'keep'>
+  /** Stores that the logs `names`, or by default all logs, may have lost entries. Rejects with DiskError. */
+  markUncertain(reason: string, names?: Iterable<string>): Promise<void>
 }
 
 export class Journal {
@@ -68,12 +72,19 @@ export class Journal {
   /** `names` is the listing of the data directory. */
   constructor(deps: JournalDependencies, names: ReadonlySet<string>) {
     this.#deps = deps
-    this.#needsRecovery = [JOURNAL_STATE_FILE, ...LEFTOVER_FILES].some((name) => names.has(name))
+    this.#needsRecovery = [...JOURNAL_STATE_FILES, ...LEFTOVER_FILES].some((name) => names.has(name))
   }
 
   /** Allows the journal to be created. Call it once the cluster can no longer be rolled back to release 0.2. */
   enable(): void {
     this.#isEnabled = this.#deps.bytesMax > 0
+  }
+
+  /** Call it when `isMirrored` has changed. Rejects with DiskError. */
+  async saveState(): Promise<void> {
+    if (this.#live === undefined || !this.isActive) return
+    this.#live.invalidate()
+    await this.#save(this.#live)
   }
 
   // ---- write ----------------------------------------------------------------------------------------------
@@ -125,7 +136,8 @@ export class Journal {
     const live = (this.#live = new LiveEntries(this.#deps, state, false))
     const writer = await JournalWriter.create(this.#deps)
     try {
-      // This also makes the names of the journal files durable.
+      // A state file whose journal files are missing is a sign of a disk fault.
+      await this.#deps.disk.syncDir(this.#deps.dir)
       await live.save()
       if (this.#isEnabled) this.#writer = writer
     } finally {
@@ -213,6 +225,16 @@ export class Journal {
     await live.save()
     this.#switchSequence = undefined
     this.#deps.metrics.count('weir_journal_checkpoints_total')
+    await this.#checkFiles()
+  }
+
+  /** Writes to a deleted file succeed, but no replay would find them. */
+  async #checkFiles(): Promise<void> {
+    const { dir, disk } = this.#deps
+    for (const name of JOURNAL_FILES) {
+      const path = `${dir}/${name}`
+      if (!(await disk.exists(path)) && this.isActive) throw new DiskError('ENOENT', path, `${path} was deleted`)
+    }
   }
 
   /** Syncs all logs and, if that succeeds, deletes the stopped journal. */
@@ -306,14 +328,22 @@ export class Journal {
 
   // ---- replay ---------------------------------------------------------------------------------------------
 
-  /** Replays the journal of the previous process. Must resolve before any log is touched. Rejects with DiskError. */
-  async recover(): Promise<void> {
+  /**
+   * Replays the journal of the previous process. Must resolve before any log is touched. A clean shutdown leaves no
+   * journal, so if `wasShutdownClean`, the disk has brought back an old one. Rejects with DiskError.
+   */
+  async recover(wasShutdownClean: boolean): Promise<void> {
     if (!this.#needsRecovery) return
     await this.#maintenance.run(async () => {
       if (!this.#needsRecovery) return
-      const state = await this.#readState()
+      const stored = wasShutdownClean ? undefined : await readJournalState(this.#deps, this.#deps.isMirrored())
+      const state = stored?.state ?? { id: this.#deps.random.id(), firstSequence: 0, firstFile: 0, fences: new Map() }
       const live = new LiveEntries(this.#deps, state, true)
-      const { endSequence, logs } = await this.#replay(state, { names: undefined, endSequence: Infinity })
+      const { endSequence, logs } = await this.#replay(
+        state,
+        { names: undefined, endSequence: Infinity },
+        stored?.problem
+      )
       for (const [name, error] of logs) {
         const log = live.add(name, undefined, state.firstSequence)
         log.lastSequence = endSequence - 1
@@ -326,16 +356,6 @@ export class Journal {
     })
   }
 
-  /** Returns the stored state. Without a valid one, no entry is known to be safe to replay. */
-  async #readState(): Promise<JournalState> {
-    const { dir, disk, random } = this.#deps
-    const bytes = await readSmallBytes(disk, `${dir}/${JOURNAL_STATE_FILE}`)
-    const state = bytes === undefined ? undefined : decodeJournalState(bytes)
-    if (typeof state === 'object') return state
-    if (state !== undefined) this.#reportLoss(`${JOURNAL_STATE_FILE} is corrupt: ${state}`)
-    return { id: random.id(), firstSequence: 0, firstFile: 0, fences: new Map() }
-  }
-
   /** Replays logs that are not open, and notes the outcome in each. Rejects with DiskError if the journal is unreadable. */
   async #replayLogs(live: LiveEntries, logs: readonly LiveLog[]): Promise<void> {
     assert(!logs.some(({ log }) => log?.isOpen), 'an open log must not be replayed')
@@ -344,16 +364,20 @@ export class Journal {
     for (const log of logs) this.#replayed(log, result.logs.get(log.name))
   }
 
-  async #replay(state: JournalState, scope: ReplayScope): Promise<ReplayResult> {
+  async #replay(state: JournalState, scope: ReplayScope, knownProblem?: string): Promise<ReplayResult> {
     const { clock, logger } = this.#deps
     const startMs = clock.monotonicMs()
     const result = await replayJournal(this.#deps, state, scope)
-    const { endSequence, frames, logs, replayedBytes } = result
+    const { endSequence, frames, logs, readError, replayedBytes } = result
     const durationMs = clock.monotonicMs() - startMs
     this.#nextReplayMs = clock.monotonicMs() + REPLAY_PAUSE_FACTOR * durationMs
     // Only the last frame can be torn, because a frame is written after the previous one is durable.
     const missing = endSequence - state.firstSequence - frames
-    if (missing > 0) this.#reportLoss(`${missing} of ${missing + frames} frames are invalid`)
+    // Below feature level 3, elections do not compare logs, so it is safer to keep the logs offline.
+    if (readError !== undefined && !this.#deps.isMirrored()) throw readError
+    const problem =
+      knownProblem ?? (missing > 0 ? `${missing} of ${missing + frames} frames are invalid` : readError?.message)
+    if (problem !== undefined) await this.#handleCorruption(problem, scope)
     logger.info('replayed the journal', { logs: logs.size, replayedBytes, durationMs: Math.round(durationMs) })
     return result
   }
@@ -367,9 +391,19 @@ export class Journal {
     log.error = error
   }
 
-  #reportLoss(reason: string): void {
-    this.#deps.metrics.count('weir_log_lost_durable_total')
-    this.#deps.logger.error('the journal is corrupt, so flushed records may be missing from this disk', { reason })
+  /** An invalid frame does not say which logs it held, so every log in `scope` becomes uncertain. */
+  async #handleCorruption(problem: string, scope: ReplayScope): Promise<void> {
+    const { dir, logger, metrics, quarantine } = this.#deps
+    const reason = `the journal is corrupt: ${problem}`
+    metrics.count('weir_log_lost_durable_total')
+    logger.error('the journal is corrupt, so flushed records may be missing from this disk', { reason: problem })
+    await this.#deps.markUncertain(reason, scope.names)
+    // The quarantine links the files, which therefore must not be written again.
+    if (this.isActive) this.#nextMaintenanceMs = 0
+    this.#stop()
+    await this.#writerClosed
+    const files = [...JOURNAL_FILES, ...JOURNAL_STATE_FILES].map((name) => `${dir}/${name}`)
+    await quarantine.keep({ kind: 'committed', reason, files })
   }
 
   /** Deletes the journal after all logs have been closed. Resolves with false if it is still needed. */

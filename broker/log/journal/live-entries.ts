@@ -3,9 +3,9 @@
 
 import { SerialQueue } from '../../../src/base/async.ts'
 import type { Disk, DiskError } from '../../../src/ports.ts'
-import { JOURNAL_STATE_FILE } from '../../../src/storage/file-names.ts'
 import { encodeJournalState, type JournalState } from '../../../src/storage/journal-format.ts'
-import { writeSmallFile } from '../../../src/storage/small-file.ts'
+import { writeCopies } from '../directory/mirrored-file.ts'
+import { stateFileNames } from './journal-state.ts'
 
 /** The interface that the journal needs from a partition log. */
 export interface JournaledLog {
@@ -35,9 +35,15 @@ export function needsSync(live: LiveLog, sequence = Infinity): boolean {
   return live.syncedBefore <= live.lastSequence && live.syncedBefore < sequence
 }
 
+export interface StateLocation {
+  readonly disk: Disk
+  readonly dir: string
+  /** Returns true from feature level 3 on. */
+  isMirrored(): boolean
+}
+
 export class LiveEntries {
-  readonly #disk: Disk
-  readonly #dir: string
+  readonly #location: StateLocation
   readonly #logs = new Map<string, LiveLog>()
   readonly #fences: Map<string, number>
   /** Serializes the changes to the state file. */
@@ -47,9 +53,8 @@ export class LiveEntries {
   #isRemoved = false
 
   /** `isSaved` is true if the state file already holds `state`. */
-  constructor(location: { readonly disk: Disk; readonly dir: string }, state: JournalState, isSaved: boolean) {
-    this.#disk = location.disk
-    this.#dir = location.dir
+  constructor(location: StateLocation, state: JournalState, isSaved: boolean) {
+    this.#location = location
     this.#fences = new Map(state.fences)
     this.#state = { ...state, fences: this.#fences }
     this.#isSaved = isSaved
@@ -90,6 +95,11 @@ export class LiveEntries {
     this.#isSaved = false
   }
 
+  /** Makes the next `save` write the state even if it is unchanged. */
+  invalidate(): void {
+    this.#isSaved = false
+  }
+
   /** Resolves once all earlier changes are durable. Concurrent callers share a write. Rejects with DiskError. */
   save(): Promise<void> {
     return this.#saving.run(async () => {
@@ -97,7 +107,7 @@ export class LiveEntries {
       const saved = { ...this.#state, fences: new Map(this.#fences) }
       this.#isSaved = true
       try {
-        await writeSmallFile(this.#disk, `${this.#dir}/${JOURNAL_STATE_FILE}`, encodeJournalState(saved))
+        await writeCopies(this.#location, stateFileNames(this.#location.isMirrored()), encodeJournalState(saved))
       } catch (error) {
         this.#isSaved = false
         throw error
@@ -111,8 +121,9 @@ export class LiveEntries {
   /** Makes all entries obsolete by deleting the state file, which needs no free disk space. Rejects with DiskError. */
   remove(): Promise<void> {
     return this.#saving.run(async () => {
-      await this.#disk.remove(`${this.#dir}/${JOURNAL_STATE_FILE}`)
-      await this.#disk.syncDir(this.#dir)
+      const { dir, disk } = this.#location
+      for (const name of stateFileNames(this.#location.isMirrored())) await disk.remove(`${dir}/${name}`)
+      await disk.syncDir(dir)
       this.#isRemoved = true
       this.#logs.clear()
     })

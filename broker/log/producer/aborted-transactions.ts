@@ -35,6 +35,10 @@ export class AbortedTransactions {
     return this.#generation
   }
 
+  get isEmpty(): boolean {
+    return this.#all.length === 0
+  }
+
   /** Adds an aborted transaction unless it is already listed. Duplicates occur when an abort marker is replayed. */
   add(aborted: AbortedTransaction): void {
     if (aborted.lastOffset > (this.#all.at(-1)?.lastOffset ?? -1)) this.#all.push(aborted)
@@ -134,6 +138,18 @@ export class AbortedTransactions {
     const base = (await basesOf(location, undefined, LOG_SUFFIX)).findLast((offset) => offset <= end) ?? 0
     await this.save(location, base, end)
     await removeFiles(location, this.#firstAt(base) < this.#all.length ? base + 1 : base, Infinity)
+  }
+
+  /** Rewrites the file of the segment at `base` if its entries in [start, end) are wrong, and resolves with its path. */
+  async restore(location: TxnIndexLocation, base: number, start: number, end: number): Promise<string | undefined> {
+    const expected = this.#all.slice(this.#firstAt(start), this.#firstAt(end))
+    if (expected.length === 0) return undefined
+    const path = pathOf(location, base)
+    const { entries, problem } = decodeAborted((await readBytesOrEmpty(location.disk, path)) ?? new Uint8Array(0))
+    const found = entries.filter(({ lastOffset }) => lastOffset >= start && lastOffset < end)
+    if (problem === undefined && Buffer.compare(encodeAborted(found), encodeAborted(expected)) === 0) return undefined
+    await this.save(location, base, end)
+    return path
   }
 
   /** Removes all entries and files. */

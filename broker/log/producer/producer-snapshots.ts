@@ -60,6 +60,10 @@ function snapshotOffsets(names: readonly string[]): readonly number[] {
     .sort((a, b) => a - b)
 }
 
+export async function listSnapshots({ dir, disk }: SnapshotLocation): Promise<readonly number[]> {
+  return snapshotOffsets(await disk.list(dir))
+}
+
 /**
  * Deletes the snapshots selected by `shouldRemove`, and resolves with the offsets of the remaining ones. `names` is an
  * optional list of the files in the log directory, which avoids listing the directory again. Rejects with DiskError on
@@ -77,9 +81,7 @@ export async function removeSnapshots(
 
 /** Deletes the snapshots before `offset` except the newest one, which preserves the state of idle producers. */
 export async function removeOldSnapshots(location: SnapshotLocation, offset: number): Promise<void> {
-  const newest = snapshotOffsets(await location.disk.list(location.dir)).findLast(
-    (snapshotOffset) => snapshotOffset < offset
-  )
+  const newest = (await listSnapshots(location)).findLast((snapshotOffset) => snapshotOffset < offset)
   if (newest !== undefined) await removeSnapshots(location, (snapshotOffset) => snapshotOffset < newest)
 }
 

@@ -101,6 +101,7 @@ export class LogScrubber {
       return this.#stepAfter(Math.max(this.#passStartMs + scrub.intervalMs - clock.monotonicMs(), 1), false)
     this.#isReading = true
     const bytes = await readNext(cursor)
+    if (cursor.offset >= cursor.endOffset) await cursor.hosted.log.checkpoint.scrubFiles(cursor.hosted.topicId)
     this.#isReading = false
     metrics.count('weir_log_scrubbed_bytes_total', bytes)
     if (this.#unfinished.delete(cursor.hosted) && cursor.offset < cursor.endOffset) {

@@ -1,0 +1,47 @@
+// Checks the transaction indexes and producer snapshots of an open log, and restores them from memory. A clean restart
+// never reads these files, so their damage would otherwise accumulate until a crash.
+
+import { decodeProducers, snapshotChecksum } from '../../../src/storage/producer-snapshot.ts'
+import { offsetFileName, SNAPSHOT_SUFFIX } from '../../../src/storage/file-names.ts'
+import { readBytesOrEmpty } from '../../../src/storage/unreadable-file.ts'
+import type { LogCore } from '../log-core.ts'
+import { listSnapshots } from './producer-snapshots.ts'
+
+/** The log's lock is held for one file at a time, because flushes wait for it. An I/O error takes the log offline. */
+export async function scrubProducerFiles(core: LogCore): Promise<void> {
+  const { deps, producers, segments } = core
+  if (!producers.isComplete) return
+  for (const segment of producers.aborted.isEmpty ? [] : [...segments.all]) {
+    await core.runExclusive(async () => {
+      const { baseOffset, nextOffset } = segment
+      const end = Math.min(nextOffset, producers.snapshotOffset)
+      if (!segments.all.includes(segment)) return
+      const path = await producers.aborted.restore(deps, baseOffset, Math.max(baseOffset, core.logStartOffset), end)
+      if (path !== undefined) deps.logger.warn('rewriting a missing or corrupt file', { path })
+    })
+  }
+  let offsets: readonly number[] = []
+  await core.runExclusive(async () => {
+    offsets = await listSnapshots(deps)
+  })
+  for (const offset of new Set([...offsets, producers.snapshotOffset])) {
+    if (offset > 0) await core.runExclusive(() => scrubSnapshot(core, offset))
+  }
+}
+
+async function scrubSnapshot(core: LogCore, offset: number): Promise<void> {
+  const { deps, producers } = core
+  const path = `${deps.dir}/${offsetFileName(offset, SNAPSHOT_SUFFIX)}`
+  const bytes = await readBytesOrEmpty(deps.disk, path)
+  const isNewest = offset === producers.snapshotOffset
+  if (bytes === undefined && !isNewest) return
+  const isValid = bytes !== undefined && decodeProducers(bytes).problem === undefined
+  if (isValid && (!isNewest || [-1, snapshotChecksum(bytes)].includes(producers.snapshotChecksum))) return
+  deps.logger.warn('discarding a missing or corrupt producer snapshot', { path })
+  await deps.disk.remove(path)
+  if (!isNewest) return
+  producers.snapshotOffset = (await listSnapshots(deps)).at(-1) ?? 0
+  producers.snapshotChecksum = -1
+  await core.flushWithProducers()
+  deps.onChange()
+}
