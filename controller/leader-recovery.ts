@@ -7,13 +7,13 @@ import { getOrCreate } from '../src/base/maps.ts'
 import { WeirError } from '../src/base/error-code.ts'
 import type { MetadataDelta } from '../src/metadata/delta.ts'
 import { DISK_FAULT_LEVEL } from '../src/metadata/feature-level.ts'
-import { partitionOf, type MetadataImage } from '../src/metadata/image.ts'
+import { eligibleOf, partitionOf, type MetadataImage } from '../src/metadata/image.ts'
 import { awaitsLogEnds } from '../src/metadata/recovered-partition.ts'
 import type { Clock, Logger } from '../src/ports.ts'
 import type { LogEnd, ReportLogEndsRequest, ReportMissingRecordsRequest } from '../src/rpc/messages.ts'
 import type { ActiveController } from './active-controller.ts'
 import { unfencedIn } from './state/election.ts'
-import type { LogReport } from './state/log-comparison.ts'
+import { compareLogs, type LogReport } from './state/log-comparison.ts'
 import type { ElectionEvidence, LogConflict } from './state/requested-elections.ts'
 import { currentLogs, isAheadOfRecovery, type ReportedLog } from './state/recovery-elections.ts'
 
@@ -52,6 +52,20 @@ export class LeaderRecovery implements ElectionEvidence {
     if (state?.leader !== -1) return false
     const running = state.replicas.filter(unfencedIn(image))
     return currentLogs(image, state, this.logsOf(topicId, partition)).length < running.length
+  }
+
+  /** Describes the valid reports. An eligible log is also incomplete if another log shows that it lacks records. */
+  comparedLogs(topicId: string, partition: number): readonly Pick<LogReport, 'brokerId' | 'condition'>[] {
+    const { image } = this.#deps.controller()
+    const state = partitionOf(image, topicId, partition)
+    if (state?.leader !== -1) return []
+    const logs = currentLogs(image, state, this.logsOf(topicId, partition))
+    if (logs.length === 0) return []
+    const { trusted } = compareLogs(logs, eligibleOf(state), state.uncleanEpoch)
+    return logs.map((log) => ({
+      brokerId: log.brokerId,
+      condition: eligibleOf(state).includes(log.brokerId) && !trusted.includes(log) ? 'incomplete' : log.condition
+    }))
   }
 
   conflictsOf(topicId: string, partition: number): readonly LogConflict[] {

@@ -17,6 +17,7 @@ import type {
   ClusterHealth,
   DescribeClusterResponse,
   DescribeQuorumResponse,
+  LogConflict,
   PartitionListing,
   QuorumVoter
 } from '../../src/rpc/messages.ts'
@@ -82,7 +83,11 @@ export function clusterService(deps: ClusterServiceDependencies): readonly Handl
       describeCluster(deps, principal, await controller.read())
     ),
     forwarder.active(methods.admin.listPartitions, async ({ topics, onlyUnhealthy }, { principal }) => ({
-      partitions: listPartitions(resolveTopics(deps.access, principal, await controller.read(), topics), onlyUnhealthy)
+      partitions: listPartitions(
+        deps,
+        resolveTopics(deps.access, principal, await controller.read(), topics),
+        onlyUnhealthy
+      )
     })),
     forwarder.idempotent(methods.admin.electUncleanLeader, (request, caller) =>
       electUncleanLeader(deps, request, requestedBy(caller))
@@ -179,8 +184,12 @@ function lossesAndConflicts(
   const firstVisible = <T extends { readonly topic: string }>(items: readonly T[]) =>
     items.filter(({ topic }) => deps.access.isAuthorized(principal, 'describeTopic', topic)).slice(0, HEALTH_LISTED_MAX)
   const losses = dataLosses(image).filter(({ acknowledged }) => !acknowledged)
+  const conflicts = deps.leaderRecovery
+    .conflicts()
+    .map((one) => toLogConflict(image.topics.get(one.topicId)?.name ?? '', one))
   return {
-    ...(losses.length > 0 && { dataLosses: { losses: firstVisible(losses), total: losses.length } })
+    ...(losses.length > 0 && { dataLosses: { losses: firstVisible(losses), total: losses.length } }),
+    ...(conflicts.length > 0 && { logConflicts: { conflicts: firstVisible(conflicts), total: conflicts.length } })
   }
 }
 
@@ -211,14 +220,24 @@ function describeBroker(
   }
 }
 
-function listPartitions(topics: readonly TopicImage[], onlyUnhealthy: boolean): PartitionListing[] {
-  return topics.flatMap(({ name, partitions }) =>
-    partitions.flatMap((partition, index) =>
-      onlyUnhealthy && partition.leader !== -1 && !isUnderReplicated(partition)
-        ? []
-        : [{ topic: name, partition: partitionMetadata(index, partition), conflicts: [], comparedLogs: [] }]
-    )
+function listPartitions(
+  { leaderRecovery }: ClusterServiceDependencies,
+  topics: readonly TopicImage[],
+  onlyUnhealthy: boolean
+): PartitionListing[] {
+  return topics.flatMap(({ id, name, partitions }) =>
+    partitions.flatMap((state, index) => {
+      const conflicts = leaderRecovery.conflictsOf(id, index).map((one) => toLogConflict(name, one))
+      if (onlyUnhealthy && state.leader !== -1 && !isUnderReplicated(state) && conflicts.length === 0) return []
+      const comparedLogs = leaderRecovery.comparedLogs(id, index)
+      return [{ topic: name, partition: partitionMetadata(index, state), conflicts, comparedLogs }]
+    })
   )
+}
+
+function toLogConflict(topic: string, conflict: Omit<LogConflict, 'topic'>): LogConflict {
+  const { partition, brokerId, leader, fromOffset, toOffset } = conflict
+  return { topic, partition, brokerId, leader, fromOffset, toOffset }
 }
 
 // ---- controllers --------------------------------------------------------------------------------------------

@@ -65,7 +65,7 @@ describe('explain names the cause of a fault in a partition or broker @slow', ()
     expect(finding(broker, 'last-broker-change').message).to.match(/fenced/)
   })
 
-  it('all in-sync replicas are down, and starting one of them may not be enough', async () => {
+  it('all in-sync replicas went down at once', async () => {
     await create([1, 2], 1)
     await fixture.cluster.controller(1).kill()
     await Promise.all([1, 2].map((id) => fixture.cluster.broker(id).kill()))
