@@ -277,9 +277,9 @@ describe('controller maintenance', () => {
     }
   })
 
-  describe('brokers whose heartbeats stop at the same time', () => {
+  describe('brokers whose heartbeats stop at the same time (feature level 2)', () => {
     async function allSilent() {
-      const fixture = await new MaintenanceFixture().cluster()
+      const fixture = await new MaintenanceFixture({ initialFeatureLevel: () => 2 }).cluster()
       const storage = fixture.beating.get(1)!
       for (const id of [1, 2, 3]) {
         await fixture.pass(HEARTBEAT_MS)
@@ -319,7 +319,7 @@ describe('controller maintenance', () => {
     })
 
     it('leave the ISR on the next heartbeat of a member that was merely late', async () => {
-      const fixture = await new MaintenanceFixture().cluster()
+      const fixture = await new MaintenanceFixture({ initialFeatureLevel: () => 2 }).cluster()
       const storage = fixture.beating.get(1)!
       await fixture.pass(2 * SESSION_MS)
       fixture.beating.delete(1)
