@@ -32,13 +32,13 @@ NODE_BINARIES = $(foreach version,$(NODES),.cache/node-$(version)/node_modules/$
 # The drills that `make drill-smoke` runs, and the number of trials of each.
 DRILLS := kill-leader kill-follower kill-controller kill-leader-and-controller pause-leader kill-all disk-full \
 	replace-controllers scale-out \
-	isolate-leader kill-coordinator group-churn queue transactions bit-rot
+	isolate-leader kill-coordinator group-churn queue transactions bit-rot disk-fault
 TRIALS ?= 3
 WEIR := node dist/src/cli/main.js
 
 .PHONY: build test test-slow e2e lint verify fix proto proto-check demo bench bench-kafka profile cluster fuzz clean test-nodes drill-smoke interop \
 	bad-network pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft mutants compat-sample docs \
-	drill-upgrade test-console test-deploy
+	drill-upgrade drill-disk-fault test-console test-deploy
 
 # Installs when node_modules is missing or older than the lock file.
 node_modules/.package-lock.json: package-lock.json
@@ -144,7 +144,7 @@ test-nodes: build $(NODE_BINARIES)
 	done; exit $$status
 
 # As in the tests, an internal error that an error boundary would normally contain fails the drill.
-drill-smoke: export WEIR_FAIL_FAST = 1
+drill-smoke drill-disk-fault: export WEIR_FAIL_FAST = 1
 
 # Runs a few trials of each drill. A drill injects a fault under load and then counts lost records.
 drill-smoke: build
@@ -153,6 +153,10 @@ drill-smoke: build
 		else echo "FAILED drill $$drill: exit code $$?"; failed=$$((failed + 1)); fi; \
 	done; \
 	echo "$$passed passed, $$failed failed"; [ $$failed -eq 0 ]
+
+# Runs the whole matrix of the disk-fault drill. SEED=n chooses other files, bytes and restart orders.
+drill-disk-fault: build
+	@$(WEIR) drill disk-fault $(if $(SEED),--seed $(SEED))
 
 # Builds the previous release from the Git history, and runs the rolling-upgrade drill from it. Option: RELEASE=0.2.
 drill-upgrade: build

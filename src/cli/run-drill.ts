@@ -2,20 +2,20 @@
 
 import { tmpdir } from 'node:os'
 
-import { noop } from '../base/async.ts'
-import { weirError } from '../base/error-code.ts'
 import { nearest } from '../base/spelling.ts'
 import { chooseVolume } from '../drill/disk-full.ts'
 import { runDrill, type DrillOptions, type DrillReport } from '../drill/drill-runner.ts'
 import type { QueueVerdict } from '../drill/queue-trials.ts'
 import { DRILLS, type DrillScript } from '../drill/scripts.ts'
-import type { Spread } from '../drill/statistics.ts'
+import { formatSpread } from '../drill/statistics.ts'
 import { nodeDisk } from '../os/node-disk.ts'
 import { systemClock, systemTimers } from '../os/system.ts'
 import { BrokerProxies } from './local/broker-proxies.ts'
 import { startDrillMember, startDrillWorker } from './drill-member/start.ts'
-import { LocalCluster } from './local/local-cluster.ts'
+import { withDrillCluster } from './drill-cluster.ts'
+import type { LocalCluster } from './local/local-cluster.ts'
 import { UsageError } from './parse.ts'
+import { diskFaultText, runDiskFaultDrill } from './run-disk-fault-drill.ts'
 import { olderRelease, runSeparateTrials, upgradableNodes, UPGRADE_CONTROLLER_CONFIG } from './run-upgrade-drill.ts'
 import { startProgress } from './output/progress-bar.ts'
 import { EXIT, type ExitCode, type CommandRun } from './command-run.ts'
@@ -30,6 +30,8 @@ const VOLUME_CANDIDATES = [
 
 export interface DrillCommandOptions {
   readonly trials: number
+  /** False if `trials` is the default. */
+  readonly hasTrials: boolean
   readonly seed: number
   readonly rate: number
   /** The package directory of the older release. */
@@ -47,8 +49,18 @@ export async function drill(run: CommandRun, name: string, options: DrillCommand
     )
     return EXIT.success
   }
-  const report = await runScript(run, scriptOf(name), options)
-  await run.print(report, () => reportText(report))
+  const script = scriptOf(name)
+  if (options.from !== undefined && script.upgrades !== true) {
+    throw new UsageError(`--from does not apply to ${script.name}`, 'use it only with the rolling-upgrade drill')
+  }
+  const report =
+    script.changesFiles === true
+      ? await runDiskFaultDrill(run, script, {
+          seed: options.seed,
+          trials: options.hasTrials ? options.trials : undefined
+        })
+      : await runScript(run, script, options)
+  await run.print(report, () => ('cells' in report ? diskFaultText(report) : reportText(report)))
   if (report.verdict === 'red') run.note(`drill failed: ${report.reason}`)
   return report.verdict === 'green' ? EXIT.success : EXIT.checkFailed
 }
@@ -67,10 +79,7 @@ function scriptOf(name: string): DrillScript {
 }
 
 function runScript(run: CommandRun, script: DrillScript, options: DrillCommandOptions): Promise<DrillReport> {
-  if (script.upgrades !== true) {
-    if (options.from === undefined) return runOnTemporaryCluster(run, script, options)
-    throw new UsageError(`--from does not apply to ${script.name}`, 'use it only with the rolling-upgrade drill')
-  }
+  if (script.upgrades !== true) return runOnTemporaryCluster(run, script, options)
   const from = olderRelease(options.from)
   return runSeparateTrials(options, (seed, trial) => {
     run.note(`cluster ${trial} of ${options.trials}, seed ${seed}`)
@@ -85,18 +94,9 @@ async function runOnTemporaryCluster(
 ): Promise<DrillReport> {
   const volume = script.fillsDisk === true ? await chooseVolume(nodeDisk(), VOLUME_CANDIDATES) : undefined
   const proxies = script.isolatesLeader === true ? await BrokerProxies.listen(3) : undefined
-  const controllers = script.replacesControllers === true ? 1 : 3
-  const brokers = 3 + (script.spareBrokers ?? 0)
-  run.note(`starting ${controllers === 1 ? '1 controller' : `${controllers} controllers`} and ${brokers} brokers`)
-  const stop = new AbortController()
-  const removeHandler = run.io.onInterrupt(() => {
-    stop.abort()
-  }, 'withParent')
-  const cluster = await LocalCluster.start({
-    controllers,
-    brokers,
-    port: 'free',
-    signal: stop.signal,
+  const clusterOptions = {
+    controllers: script.replacesControllers === true ? 1 : 3,
+    brokers: 3 + (script.spareBrokers ?? 0),
     ...(options.from !== undefined && { release: options.from, controllerConfig: UPGRADE_CONTROLLER_CONFIG }),
     ...(proxies && { advertised: proxies.addresses }),
     ...(volume === undefined
@@ -105,49 +105,41 @@ async function runOnTemporaryCluster(
           temporaryRoot: volume.dir,
           brokerConfig: { 'log.min.free.bytes': String(volume.limitBytes) }
         })
-  })
-  proxies?.forwardTo(cluster.brokers)
-  const interrupted = new Promise<never>((_resolve, reject) => {
-    stop.signal.addEventListener('abort', () => {
-      reject(weirError('REQUEST_TIMED_OUT', 'the drill was interrupted', 'run the drill again'))
-    })
-  })
-  // `Promise.race` below reports the rejection.
-  interrupted.catch(noop)
-  const progress = await startProgress({
-    total: options.trials,
-    what: script.name,
-    show: (done) => `${done} trials`,
-    terminal: run.io.isErrTerminal,
-    nowMs: run.io.nowMs,
-    write: run.io.note
-  })
-  const onTrial = (trial: number, unavailableMs: number) => {
-    progress.update(trial, `${script.flipsBits ? 'repaired after' : 'unavailable'} ${Math.round(unavailableMs)} ms`)
   }
-  try {
-    run.note(`ready in ${Math.round(cluster.readyMs)} ms; running ${options.trials} trials: ${script.about}`)
-    const trials = runTrials(run, {
-      script,
-      ...options,
-      cluster,
-      onTrial,
-      ...(script.replacesControllers && { replaceable: cluster }),
-      disk: nodeDisk(),
-      ...(options.from !== undefined && { upgradable: upgradableNodes(cluster, options.from) }),
-      ...(proxies && { network: proxies }),
-      startMember: (topic, group, report) => startDrillMember(cluster.bootstrap, topic, group, report),
-      startWorker: (topic, group, report) => startDrillWorker(cluster.bootstrap, topic, group, report),
-      ...(volume === undefined ? {} : { volume })
+  return withDrillCluster(run, clusterOptions, async (cluster, interrupted) => {
+    proxies?.forwardTo(cluster.brokers)
+    const progress = await startProgress({
+      total: options.trials,
+      what: script.name,
+      show: (done) => `${done} trials`,
+      terminal: run.io.isErrTerminal,
+      nowMs: run.io.nowMs,
+      write: run.io.note
     })
-    return await Promise.race([trials, interrupted])
-  } finally {
-    removeHandler()
-    progress.stop()
-    proxies?.close()
-    cluster.killAll()
-    await cluster.close()
-  }
+    const onTrial = (trial: number, unavailableMs: number) => {
+      progress.update(trial, `${script.flipsBits ? 'repaired after' : 'unavailable'} ${Math.round(unavailableMs)} ms`)
+    }
+    try {
+      run.note(`ready in ${Math.round(cluster.readyMs)} ms; running ${options.trials} trials: ${script.about}`)
+      const trials = runTrials(run, {
+        script,
+        ...options,
+        cluster,
+        onTrial,
+        ...(script.replacesControllers && { replaceable: cluster }),
+        disk: nodeDisk(),
+        ...(options.from !== undefined && { upgradable: upgradableNodes(cluster, options.from) }),
+        ...(proxies && { network: proxies }),
+        startMember: (topic, group, report) => startDrillMember(cluster.bootstrap, topic, group, report),
+        startWorker: (topic, group, report) => startDrillWorker(cluster.bootstrap, topic, group, report),
+        ...(volume === undefined ? {} : { volume })
+      })
+      return await Promise.race([trials, interrupted])
+    } finally {
+      progress.stop()
+      proxies?.close()
+    }
+  })
 }
 
 async function runTrials(
@@ -165,10 +157,6 @@ async function runTrials(
 function measurementName({ replacement, rot }: DrillReport): string {
   if (replacement !== undefined) return 'metadata outage during a change without a kill'
   return rot === undefined ? 'unavailable' : 'time from restart to repair'
-}
-
-function formatSpread({ p50, p99, max }: Spread): string {
-  return `p50 ${p50}, p99 ${p99}, max ${max} ms`
 }
 
 function queueRows(queue: QueueVerdict): readonly (readonly [string, string])[] {

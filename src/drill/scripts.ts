@@ -45,6 +45,8 @@ export interface DrillScript {
   readonly copies?: true
   /** Flips bits in the brokers' segment files, and measures the time until the files are repaired. */
   readonly flipsBits?: true
+  /** Changes the files of one broker while all nodes are down, and measures the time until its replicas have healed. */
+  readonly changesFiles?: true
   /** Disconnects a partition leader from the other brokers without killing any process. */
   readonly isolatesLeader?: true
   /** Starts with one controller, and adds and removes controllers. Measures the longest gap in metadata commits. */
@@ -174,6 +176,13 @@ export const DRILLS: readonly DrillScript[] = [
     about: 'flip a bit in a replica that then becomes leader, and measure the time from restart to repair',
     limitMs: 30_000,
     flipsBits: true,
+    faults: () => []
+  },
+  {
+    name: 'disk-fault',
+    about: 'stop all nodes, then flip, truncate, delete or roll back each kind of file of one broker',
+    limitMs: 30_000,
+    changesFiles: true,
     faults: () => []
   }
 ]

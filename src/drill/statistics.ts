@@ -14,3 +14,7 @@ export function spread(values: readonly number[]): Spread {
   const at = (quantile: number) => Math.round(percentile(sorted, quantile))
   return { p50: at(0.5), p99: at(0.99), max: at(1) }
 }
+
+export function formatSpread({ p50, p99, max }: Spread): string {
+  return `p50 ${p50}, p99 ${p99}, max ${max} ms`
+}

@@ -7,17 +7,25 @@ import { option, type CommandLine } from '../command-run.ts'
 import type { DrillCommandOptions } from '../run-drill.ts'
 
 export function addDrill(program: Command, cli: CommandLine): void {
-  program
+  const command: Command = program
     .command('drill')
     .argument('<name>', 'drill to run, or `list` to list the drills')
     .description('inject faults into a temporary cluster under load and check for data loss')
-    .option('--trials <n>', 'number of trials', option(integer(1, 10_000)), 5)
+    .option(
+      '--trials <n>',
+      'number of trials; without this option, disk-fault runs its whole matrix',
+      option(integer(1, 10_000)),
+      5
+    )
     .option('--seed <n>', 'random seed for choosing the nodes to disrupt', option(integer(0, 2 ** 32 - 1)), 1)
     .option('--rate <n>', 'records per second', option(integer(10, 100_000)), 1_000)
     .option('--from <dir>', 'package directory of the older release, for the rolling-upgrade drill')
     .action(
-      cli.action(async (run, name: string, options: DrillCommandOptions) =>
-        (await import('../run-drill.ts')).drill(run, name, options)
+      cli.action(async (run, name: string, options: Omit<DrillCommandOptions, 'hasTrials'>) =>
+        (await import('../run-drill.ts')).drill(run, name, {
+          ...options,
+          hasTrials: command.getOptionValueSource('trials') !== 'default'
+        })
       )
     )
 }

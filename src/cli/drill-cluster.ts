@@ -1,0 +1,35 @@
+// Provides the temporary cluster of a drill, and removes it when the drill finishes or is interrupted.
+
+import { noop } from '../base/async.ts'
+import { weirError } from '../base/error-code.ts'
+import type { CommandRun } from './command-run.ts'
+import { LocalCluster, type LocalClusterOptions } from './local/local-cluster.ts'
+
+/** `use` must stop waiting for the drill when `interrupted` rejects. */
+export async function withDrillCluster<T>(
+  run: CommandRun,
+  options: Omit<LocalClusterOptions, 'data' | 'port' | 'signal'>,
+  use: (cluster: LocalCluster, interrupted: Promise<never>) => Promise<T>
+): Promise<T> {
+  const { brokers, controllers } = options
+  run.note(`starting ${controllers === 1 ? '1 controller' : `${controllers} controllers`} and ${brokers} brokers`)
+  const stop = new AbortController()
+  const removeHandler = run.io.onInterrupt(() => {
+    stop.abort()
+  }, 'withParent')
+  const cluster = await LocalCluster.start({ ...options, port: 'free', signal: stop.signal })
+  const interrupted = new Promise<never>((_resolve, reject) => {
+    stop.signal.addEventListener('abort', () => {
+      reject(weirError('REQUEST_TIMED_OUT', 'the drill was interrupted', 'run the drill again'))
+    })
+  })
+  // `use` reports the rejection.
+  interrupted.catch(noop)
+  try {
+    return await use(cluster, interrupted)
+  } finally {
+    removeHandler()
+    cluster.killAll()
+    await cluster.close()
+  }
+}

@@ -1,0 +1,46 @@
+// Reads and changes the data files of a node of a temporary cluster, for the `disk-fault` drill.
+
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+
+import type { DiskChange, DiskImage } from '../../drill/disk-fault/file-faults.ts'
+import { errnoOf } from '../../os/disk-error.ts'
+import type { LocalNode } from './local-node.ts'
+
+type NodePaths = Pick<LocalNode, 'configFile' | 'dir' | 'logFile'>
+
+/** Lists a directory, without the node's configuration and output, which a local cluster keeps beside the data. */
+function entriesOf({ configFile, dir, logFile }: NodePaths, path: string) {
+  return readdirSync(join(dir, path), { withFileTypes: true }).filter(
+    ({ name }) => ![configFile, logFile].includes(join(dir, path, name))
+  )
+}
+
+export function readDisk(node: NodePaths): DiskImage {
+  const image = new Map<string, Uint8Array>()
+  const visit = (dir: string) => {
+    for (const entry of entriesOf(node, dir)) {
+      const path = dir + entry.name
+      try {
+        if (entry.isDirectory()) visit(`${path}/`)
+        else if (entry.isFile()) image.set(path, readFileSync(join(node.dir, path)))
+      } catch (error) {
+        // A process that has just been suspended still completes a rename or removal that is in progress.
+        if (errnoOf(error) !== 'ENOENT') throw error
+      }
+    }
+  }
+  visit('')
+  return image
+}
+
+export function changeDisk(node: NodePaths, { path, removes, writes }: Omit<DiskChange, 'description'>): void {
+  if (removes) {
+    const paths = path === '' ? entriesOf(node, '').map(({ name }) => name) : [path]
+    for (const one of paths) rmSync(join(node.dir, one), { recursive: true })
+  }
+  for (const [file, bytes] of writes) {
+    mkdirSync(dirname(join(node.dir, file)), { recursive: true })
+    writeFileSync(join(node.dir, file), bytes)
+  }
+}
