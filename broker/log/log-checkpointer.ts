@@ -107,7 +107,7 @@ export class LogCheckpointer {
       await this.#checkpoints.write()
     } catch (error) {
       // The next write must report the saved log start offsets.
-      for (const hosted of logs) if (hosted.log.isOpen && this.#checkpoints.get(hosted.name)) this.#unsaved.add(hosted)
+      for (const hosted of logs) if (hosted.log.isOpen) this.#unsaved.add(hosted)
       throw error
     }
     for (const { log, name } of logs) log.checkpoint.logStartSaved(this.#checkpoints.boundsOf(name).logStartOffset)

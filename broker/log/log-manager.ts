@@ -397,13 +397,16 @@ export class LogManager {
       const hosted = this.#hosted.get(name)
       if (hosted?.topicId !== topicId) return
       this.#drop(hosted)
-      this.#opened.checkpoints.set(name, undefined)
       await this.#journal.syncLog(name)
       await hosted.log.abandon()
-      if (!keepRecords || hosted.log.logStartOffset >= hosted.log.logEndOffset) return this.#dirs.remove(name, topicId)
-      // If the log is offline, some of its records may exist only in the journal. A failed replay has been logged.
-      if (hosted.log.offline) await this.#journal.restore(name).catch(ignoreDiskError)
-      await this.#dirs.setAside(name, { reason: 'the topic was replaced', owner: topicId })
+      if (keepRecords && hosted.log.logStartOffset < hosted.log.logEndOffset) {
+        // If the log is offline, some of its records may exist only in the journal. A failed replay has been logged.
+        if (hosted.log.offline) await this.#journal.restore(name).catch(ignoreDiskError)
+        await this.#dirs.setAside(name, { reason: 'the topic was replaced', owner: topicId })
+      } else await this.#dirs.remove(name, topicId)
+      // The record must outlive the files, which could not be recovered without it.
+      this.#opened.checkpoints.set(name, undefined)
+      void this.#trySaveReplicaState()
     })
   }
 
@@ -428,12 +431,12 @@ export class LogManager {
       const { topic, partition } = parsePartitionDir(name)!
       return expected(topic, partition)
     }
-    this.#opened.checkpoints.retainOnly(isExpected)
     for (const name of await this.#dirs.list()) {
       if (isExpected(name)) continue
       this.#opened.summaries.delete(name)
       await this.#dirs.setAside(name, { reason: 'the partition is not assigned to this broker' })
     }
+    this.#opened.checkpoints.retainOnly(isExpected)
   }
 
   // ---- checkpoints ----------------------------------------------------------------------------------------

@@ -25,6 +25,7 @@ async function beforeCrash(broker: Broker): Promise<void> {
   await broker.saveRecoveryPoints()
   await broker.truncate(PLAIN, 3)
   await broker.append(PLAIN, COMPACTED)
+  broker.finalize()
   await broker.append(...ALL)
   await broker.compact(COMPACTED)
   await broker.delete(RECREATED)

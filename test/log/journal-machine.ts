@@ -66,6 +66,7 @@ class Model {
       .flatMap((batch) => [...recordsOf(batch, 0)])
       .map(({ offset, value }) => ({ offset, value: Buffer.from(value!).toString() }))
     expect(log.corruptRanges, `corrupt ranges of ${name}`).to.deep.equal([])
+    expect(log.integrity.storedDamage, `damage of ${name}`).to.equal(undefined)
     expect(logEndOffset, `end of ${name}`).to.be.at.least(this.flushedOffset)
     expect(logStartOffset, `start of ${name}`).to.be.at.most(this.logStartMax)
     const history = [this.values, ...this.former].find((values) => found.every((it) => values[it.offset] === it.value))
@@ -108,12 +109,14 @@ export class Machine {
   readonly #fault: Fault
   #faultAt: number
   #lastId = 0
+  /** True once feature level 3 is finalized. */
+  isFinalized = false
 
   /** `configs` has one element per partition. The fault comes before the operation with the index `faultAt`. */
   constructor(world: World, configs: readonly Partial<LogConfig>[], fault: Fault, faultAt: number) {
     this.world = world
     this.disk = new SimDisk(world, 'broker')
-    this.models = configs.map((config) => new Model(this.nextId(), config))
+    this.models = configs.map((config) => new Model(world.random.id(), config))
     this.#fault = fault
     this.#faultAt = faultAt
   }
@@ -193,7 +196,13 @@ export class Broker {
       })
     )
     this.#manager.enableJournal()
+    if (this.#machine.isFinalized) this.finalize()
     await Promise.all(models.map((_model, partition) => this.#log(partition)))
+  }
+
+  finalize(): void {
+    this.#machine.isFinalized = true
+    this.#manager!.enableReplicaState()
   }
 
   /** Appends one record to each of the partitions, and waits until each log is flushed or offline. */
@@ -244,7 +253,7 @@ export class Broker {
   async delete(partition: number): Promise<void> {
     const { models } = this.#machine
     const { config, topicId } = models[partition]!
-    models[partition] = new Model(this.#machine.nextId(), config)
+    models[partition] = new Model(this.#machine.world.random.id(), config)
     this.#logs.delete(partition)
     await this.#manager!.delete(orders(config, topicId, partition)).catch(ignoreDiskError)
   }

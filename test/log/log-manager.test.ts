@@ -513,7 +513,7 @@ describe('log manager, strays and checkpoints', () => {
     await log.flusher.flushNow()
     await next.checkpoint()
     expect(text(fixture, '/data/recovery-point-offset-checkpoint')).to.equal('0\n2\norders 0 5\norders 1 6\n')
-    expect(text(fixture, '/data/log-start-offset-checkpoint')).to.equal('0\n2\norders 0 1\norders 1 2\n')
+    expect(text(fixture, '/data/log-start-offset-checkpoint')).to.equal(`0\n4\n${'orders 0 1\norders 1 2\n'.repeat(2)}`)
     expect(text(fixture, '/data/replication-offset-checkpoint')).to.equal('0\n2\norders 0 4\norders 1 4\n')
     fixture.disk.losePower()
     const last = await (await fixture.open()).open(orders())

@@ -191,10 +191,10 @@ export class PartitionDirs {
     const { disk, dir } = this.#deps
     const { topic, partition } = parsePartitionDir(name)!
     const deletedDir = `${dir}/${suffixedDirName(topic, partition, topicId, 'delete')}`
-    await disk.rename(`${dir}/${name}`, deletedDir)
+    if (await disk.exists(`${dir}/${name}`)) await disk.rename(`${dir}/${name}`, deletedDir)
     this.#known.delete(name)
     await this.#sync.sync()
-    await disk.remove(deletedDir)
+    await this.#finishDeletion(deletedDir)
   }
 }
 
