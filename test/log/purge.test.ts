@@ -149,47 +149,49 @@ describe('purging tombstones and markers', () => {
 
   // The follower clears such a log because it must be truncated below its cleaned offset. If it found a part of the log
   // after a restart, or a lower cleaned offset, it would resume without the values that compaction had removed.
-  it('is either unchanged or empty after a crash or power loss while the log is cleared for a copy', async () => {
-    const request = orders({ compaction: COMPACTION, segmentBytes: 100 })
-    const stateOf = async (log: PartitionLog) =>
-      `[${await contentOf(log)}] in epoch ${log.epochs.latestEpoch}, cleaned to ${log.compaction.cleanedOffset}`
-    const [unchanged, empty] = ['[b c a] in epoch 0, cleaned to 5', '[] in epoch -1, cleaned to 0']
-    const crash = async (at: number) => {
-      const fixture = createDataDirFixture()
-      const first = await fixture.open()
-      const filling = await first.open(request)
-      for (const key of 'abca') filling.append(record(key, '1'), 0)
-      await pass(filling, fixture)
-      await first.close(1)
-      const disk = new CrashingDisk(fixture.disk, { at, when: 'after' })
-      const log = await (await fixture.open({ disk })).open(request)
-      expect(await stateOf(log)).to.equal(unchanged)
-      const opened = disk.effects
-      await log.truncation.clearForCopy(0).catch(() => undefined)
-      return { disk: fixture.disk, opened, effects: disk.effects }
-    }
-    const { effects, opened } = await crash(NEVER.at)
-    expect(effects - opened).to.be.above(10)
-    for (let at = opened + 1; at <= effects; at++) {
-      for (const death of ['kill', 'power loss']) {
-        const why = `${death} after effect ${at}`
-        const { disk } = await crash(at)
-        if (death === 'power loss') disk.losePower()
-        else disk.kill()
-        const fixture = createDataDirFixture(disk)
-        const manager = await fixture.open()
-        const log = await manager.open(request)
-        const state = await stateOf(log)
-        expect(state, why).to.be.oneOf([unchanged, empty])
-        expect(fixture.metrics.lost, why).to.equal(0)
-        log.append(record('new', '1'), 1)
-        await log.flusher.flushNow()
-        disk.losePower()
-        const again = await (await createDataDirFixture(disk).open()).open(request)
-        expect(await contentOf(again), why).to.equal(state === empty ? 'new' : 'b c a new')
+  for (const level of [2, 3])
+    it(`is either unchanged or empty after a crash while the log is cleared for a copy at level ${level}`, async () => {
+      const request = orders({ compaction: COMPACTION, segmentBytes: 100 })
+      const stateOf = async (log: PartitionLog) =>
+        `[${await contentOf(log)}] in epoch ${log.epochs.latestEpoch}, cleaned to ${log.compaction.cleanedOffset}`
+      const [unchanged, empty] = ['[b c a] in epoch 0, cleaned to 5', '[] in epoch -1, cleaned to 0']
+      const crash = async (at: number) => {
+        const fixture = createDataDirFixture()
+        const first = await fixture.open()
+        if (level === 3) first.enableReplicaState()
+        const filling = await first.open(request)
+        for (const key of 'abca') filling.append(record(key, '1'), 0)
+        await pass(filling, fixture)
+        await first.close(1)
+        const disk = new CrashingDisk(fixture.disk, { at, when: 'after' })
+        const log = await (await fixture.open({ disk })).open(request)
+        expect(await stateOf(log)).to.equal(unchanged)
+        const opened = disk.effects
+        await log.truncation.clearForCopy(0).catch(() => undefined)
+        return { disk: fixture.disk, opened, effects: disk.effects }
       }
-    }
-  })
+      const { effects, opened } = await crash(NEVER.at)
+      expect(effects - opened).to.be.above(10)
+      for (let at = opened + 1; at <= effects; at++) {
+        for (const death of ['kill', 'power loss']) {
+          const why = `${death} after effect ${at}`
+          const { disk } = await crash(at)
+          if (death === 'power loss') disk.losePower()
+          else disk.kill()
+          const fixture = createDataDirFixture(disk)
+          const manager = await fixture.open()
+          const log = await manager.open(request)
+          const state = await stateOf(log)
+          expect(state, why).to.be.oneOf([unchanged, empty])
+          expect(fixture.metrics.lost, why).to.equal(0)
+          log.append(record('new', '1'), 1)
+          await log.flusher.flushNow()
+          disk.losePower()
+          const again = await (await createDataDirFixture(disk).open()).open(request)
+          expect(await contentOf(again), why).to.equal(state === empty ? 'new' : 'b c a new')
+        }
+      }
+    })
 
   describe('before the marker of a clear is durable', () => {
     const request = orders({ compaction: COMPACTION, segmentBytes: 100 })

@@ -128,6 +128,7 @@ class RandomScenario {
 
   async #start(): Promise<void> {
     this.#manager = await this.#fixture.open({ tailCacheBytes: this.#below(2) * 3_000 })
+    if (this.#below(2) === 0) this.#manager.enableReplicaState()
     this.#log = await this.#manager.open(orders(this.#config))
   }
 
