@@ -15,6 +15,7 @@ import type { LoadReporter } from './cluster/load-reporter.ts'
 import { LogEndReports } from './cluster/log-end-reports.ts'
 import type { MetadataLoader } from './cluster/metadata-loader.ts'
 import { SegmentCleaner, type SegmentCleaning } from './log/compaction/segment-cleaner.ts'
+import { DiskWatchdog } from './log/directory/disk-watchdog.ts'
 import type { LogManager } from './log/log-manager.ts'
 import type { RecompressBatch } from './replica/batch-recompression.ts'
 import type { ReplicaManager } from './replica/replica-manager.ts'
@@ -91,6 +92,7 @@ export interface BrokerOptions {
 }
 
 interface BrokerComponents {
+  readonly watchdog: DiskWatchdog
   readonly logs: LogManager
   readonly membership: ClusterMembership
   readonly security: Security
@@ -145,7 +147,8 @@ async function createComponents(
 ): Promise<BrokerComponents> {
   const config = live.values
   const { clock, disk, logger, metrics, onInternalError, timers } = ports
-  const logs = await openLogs(live, ports, options.cleaning ?? new SegmentCleaner(ports))
+  const watchdog = new DiskWatchdog({ ...ports, dir: config['data.dir'], timeoutMs: () => config['log.io.timeout.ms'] })
+  const logs = await openLogs(live, { ...ports, disk: watchdog.disk }, options.cleaning ?? new SegmentCleaner(ports))
   const votersFile = await VotersFile.open(ports, config['data.dir'], logs)
   const membership = createMembership(live, ports, options.controllers ?? (() => config.controllers), votersFile)
   const { brokerCalls, brokerEpoch, brokerId, link, metadata } = membership
@@ -183,6 +186,7 @@ async function createComponents(
       }
     )
     return {
+      watchdog,
       logs,
       membership,
       security,
@@ -214,6 +218,7 @@ function startupOrder(config: BrokerConfig, ports: Ports, components: BrokerComp
     { start: () => readiness.start(onReadinessChange) },
     replication.replicas,
     { start: () => lifecycle.start(createLifecycleHooks(config, ports, components)) },
+    { start: () => components.watchdog.start({ isProbeWanted: () => lifecycle.suspectDisks.length > 0 }) },
     { start: () => peers.start(onPeersChange) },
     coordinators.internalTopics,
     groupLag,
@@ -244,6 +249,7 @@ function shutdownOrder(components: BrokerComponents): readonly Closeable[] {
     membership.link,
     membership.votersFile,
     membership.brokerCalls,
+    components.watchdog,
     { close: () => membership.metadata.idle() }
   ]
 }
@@ -278,6 +284,7 @@ function createLifecycleHooks(config: BrokerConfig, ports: Ports, components: Br
     }),
     storage: () => ({
       full: logs.isFull,
+      diskState: components.watchdog.state,
       replicasMax: config['max.replicas'],
       failedReplicas: replication.failedReplicas.count,
       damaged: replication.repairs.ranges,

@@ -110,7 +110,7 @@ const SPLITTABLE_COMMANDS: ReadonlySet<Command['kind']> = new Set([
   'unfenceBroker',
   'drainBroker',
   'resumeBroker',
-  'moveLeadersOffFullBrokers',
+  'avoidFaultyDisks',
   'avoidDisconnections',
   'removeFencedPeers',
   'unregisterBroker'

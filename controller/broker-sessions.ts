@@ -7,6 +7,7 @@
 // - Other brokers report it as unreachable. One report is enough if the broker has no stream to this controller. Two
 //   reports are required if the broker has a stream but has stopped sending heartbeats, while the reporters have not.
 
+import { DiskState, isSuspectDisk } from '../src/base/disk-state.ts'
 import type { HistoryCause } from '../src/base/history-kinds.ts'
 import type { NodeRelease } from '../src/base/release.ts'
 import type { Clock, Logger, Timer, Timers } from '../src/ports.ts'
@@ -43,6 +44,8 @@ export interface SessionsDependencies {
 export interface BrokerStorage {
   /** True if the broker is rejecting produce requests because its disk is full. */
   readonly full: boolean
+  /** A `DiskState`. Brokers of earlier releases report none. */
+  readonly diskState?: number | undefined
   /** The maximum number of replicas that the broker can host, or 0 if no limit is known. */
   readonly replicasMax: number
   /** The number of replicas whose log has failed and has not been reopened yet. */
@@ -213,8 +216,8 @@ export class BrokerSessions {
   storage(brokerId: number, brokerEpoch: number, storage: BrokerStorage): void {
     const session = this.#current(brokerId, brokerEpoch)
     if (session === undefined) return
-    const { damaged, failedReplicas, full, replicasMax } = storage
-    session.storage = { full, replicasMax, failedReplicas, damaged: damaged.slice(0, CORRUPT_RANGES_MAX) }
+    const { damaged, diskState, failedReplicas, full, replicasMax } = storage
+    session.storage = { full, diskState, replicasMax, failedReplicas, damaged: damaged.slice(0, CORRUPT_RANGES_MAX) }
     if (storage.full) session.lastFullMs = this.#nowMs()
     session.fullSinceMs = storage.full ? (session.fullSinceMs ?? this.#nowMs()) : undefined
   }
@@ -265,6 +268,13 @@ export class BrokerSessions {
   }
   corruptRanges(brokerId: number): readonly DamagedRange[] {
     return this.#sessions.get(brokerId)?.storage.damaged ?? []
+  }
+  diskState(brokerId: number): number {
+    return this.#sessions.get(brokerId)?.storage.diskState ?? DiskState.UNTESTED
+  }
+  /** Returns the running brokers whose disk is hung, or was a short time ago. */
+  suspectDisks(): readonly number[] {
+    return [...this.#sessions.keys()].filter((id) => isSuspectDisk(this.diskState(id)) && this.hasRecentContact(id))
   }
   /** Returns the brokers whose disk was full at any time in the last `ms` milliseconds. */
   fullWithin(ms: number): readonly number[] {

@@ -1,5 +1,5 @@
 // Runs the background tasks of the active controller: tracking broker sessions, fencing failed brokers, assigning the
-// id of a new cluster, rebalancing leaders, and moving leadership away from brokers that cannot reach each other.
+// id of a new cluster, rebalancing leaders, and moving leadership away from disconnected brokers and faulty disks.
 
 import { WeirError } from '../src/base/error-code.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../src/error-boundary.ts'
@@ -10,6 +10,7 @@ import { AutoBalancer, type BalanceSettings } from './auto-balancer.ts'
 import { Balancer } from './balancer.ts'
 import { BrokerSessions } from './broker-sessions.ts'
 import { DisconnectionMonitor } from './disconnection-monitor.ts'
+import { DiskFaultMonitor } from './disk-fault-monitor.ts'
 import type { Origin } from './history/events.ts'
 import { IsrCleanup } from './isr-cleanup.ts'
 import { LeaderRecovery } from './leader-recovery.ts'
@@ -51,6 +52,7 @@ export class Maintenance {
   readonly #boundary: ErrorBoundary
   readonly #rebalancer: PreferredLeaderRebalancer
   readonly #disconnections: DisconnectionMonitor
+  readonly #diskFaults: DiskFaultMonitor
   readonly #isrCleanup: IsrCleanup
   readonly #moves: MoveScheduler
   /** The brokers for which a fence command is in flight. */
@@ -116,6 +118,12 @@ export class Maintenance {
       avoid: (disconnections, unresponsive) =>
         this.#submit({ kind: 'avoidDisconnections', disconnections, unresponsive })
     })
+    this.#diskFaults = new DiskFaultMonitor({
+      timers,
+      sessions: this.sessions,
+      brokers: () => [...image().brokers.keys()],
+      submit
+    })
     this.#rebalancer = new PreferredLeaderRebalancer({
       clock,
       timers,
@@ -123,19 +131,7 @@ export class Maintenance {
         return deps.rebalanceDelayMs
       },
       image: () => deps.controller().image,
-      disconnected: () => this.#disconnections.current().keys(),
-      fullFor: (ms) => this.sessions.fullFor(ms),
-      fullWithin: (ms) => this.sessions.fullWithin(ms),
-      moveLeadersOffFullBrokers: (full, excluded) => {
-        submit({ kind: 'moveLeadersOffFullBrokers', full, excluded })
-      },
-      corruptReplicas: () =>
-        [...deps.controller().image.brokers.keys()].flatMap((brokerId) =>
-          this.sessions.corruptRanges(brokerId).map((range) => ({ brokerId, ...range }))
-        ),
-      moveLeadersOffCorruptReplicas: (corrupt) => {
-        submit({ kind: 'moveLeadersOffCorruptReplicas', corrupt })
-      },
+      unfit: () => [...this.#disconnections.current().keys(), ...this.#diskFaults.unfitBrokers()],
       rebalance: (brokers, max) => {
         submit({ kind: 'rebalanceLeaders', brokers, max })
       }
@@ -148,6 +144,7 @@ export class Maintenance {
     this.#deps.metrics.gauge('weir_controller_active', 1)
     this.sessions.start()
     this.#rebalancer.start()
+    this.#diskFaults.start()
     this.#disconnections.start()
     this.#autoBalancer.start()
     this.#moves.metadataChanged()
@@ -169,6 +166,7 @@ export class Maintenance {
     this.#deps.metrics.gauge('weir_controller_active', 0)
     this.sessions.stop()
     this.#rebalancer.stop()
+    this.#diskFaults.stop()
     this.#disconnections.stop()
     this.#autoBalancer.stop()
     this.loadReports.stop()

@@ -1,20 +1,13 @@
-// Moves leadership back to preferred leaders that have been unfenced for long enough, and away from brokers with a full
-// disk or a corrupt replica. Runs only on the active controller.
+// Moves leadership back to preferred leaders that have been unfenced for long enough. Runs only on the active
+// controller.
 
 import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Clock, Timer, Timers } from '../src/ports.ts'
-import type { CorruptReplica } from './state/corrupt-replicas.ts'
 
 /** The maximum number of leader changes per command. Any remaining partitions are handled by the next check. */
 const MOVES_MAX = 500
-const FULL_CHECK_MS = 500
-/**
- * A broker gives up its leaderships only after its disk has been full for `FULL_MS` milliseconds. The new leader's disk
- * must not have been full in the last `SPACE_MS` milliseconds. Without these delays, brokers that share a disk would
- * pass leadership back and forth, because they notice changes in free space at different times.
- */
-const FULL_MS = 2_000
-const SPACE_MS = 3_000
+/** The interval at which `delayMs` is checked for changes. */
+const SETTING_CHECK_MS = 500
 
 export interface RebalancerDependencies {
   readonly clock: Clock
@@ -22,17 +15,9 @@ export interface RebalancerDependencies {
   /** How long a broker must have been unfenced before leadership moves back to it. 0 disables rebalancing. */
   readonly delayMs: number
   image(): MetadataImage
-  /** Returns the brokers whose disk has been full for at least `ms` milliseconds. */
-  fullFor(ms: number): readonly number[]
-  /** Returns the brokers whose disk was full at any time in the last `ms` milliseconds. */
-  fullWithin(ms: number): readonly number[]
-  /** Returns the brokers that have lost contact with one or more other brokers. */
-  disconnected(): Iterable<number>
+  /** Returns the brokers that have a faulty disk, or have lost contact with other brokers. */
+  unfit(): Iterable<number>
   rebalance(brokers: readonly number[], max: number): void
-  /** Moves leadership away from the brokers in `full`, to brokers that are not in `excluded`. */
-  moveLeadersOffFullBrokers(full: readonly number[], excluded: readonly number[]): void
-  corruptReplicas(): readonly (CorruptReplica & { readonly noGoodCopy: boolean })[]
-  moveLeadersOffCorruptReplicas(corrupt: readonly CorruptReplica[]): void
 }
 
 export class PreferredLeaderRebalancer {
@@ -46,7 +31,7 @@ export class PreferredLeaderRebalancer {
   #timer: Timer | undefined
   /** The value of `delayMs` for which `#timer` was set. */
   #scheduledDelayMs = 0
-  #fullTimer: Timer | undefined
+  #settingTimer: Timer | undefined
 
   constructor(deps: RebalancerDependencies) {
     this.#deps = deps
@@ -55,26 +40,22 @@ export class PreferredLeaderRebalancer {
   /** Called when this controller becomes active. */
   start(): void {
     this.#schedule()
-    this.#scheduleFullCheck()
+    this.#scheduleSettingCheck()
   }
 
   /** Called when this controller stops being active. */
   stop(): void {
     if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
-    if (this.#fullTimer !== undefined) this.#deps.timers.cancel(this.#fullTimer)
+    if (this.#settingTimer !== undefined) this.#deps.timers.cancel(this.#settingTimer)
     this.#timer = undefined
-    this.#fullTimer = undefined
+    this.#settingTimer = undefined
     this.#unfencedSince.clear()
   }
 
-  #scheduleFullCheck(): void {
-    this.#fullTimer = this.#deps.timers.after(FULL_CHECK_MS, () => {
-      this.#scheduleFullCheck()
+  #scheduleSettingCheck(): void {
+    this.#settingTimer = this.#deps.timers.after(SETTING_CHECK_MS, () => {
+      this.#scheduleSettingCheck()
       if (this.#scheduledDelayMs !== this.#deps.delayMs) this.#schedule()
-      const full = this.#deps.fullFor(FULL_MS)
-      if (full.length > 0) this.#deps.moveLeadersOffFullBrokers(full, this.#deps.fullWithin(SPACE_MS))
-      const corrupt = this.#deps.corruptReplicas()
-      if (corrupt.length > 0) this.#deps.moveLeadersOffCorruptReplicas(corrupt)
     })
   }
 
@@ -92,13 +73,7 @@ export class PreferredLeaderRebalancer {
     const nowMs = this.#deps.clock.monotonicMs()
     const ready: number[] = []
     const image = this.#deps.image()
-    // Ignore corruption that affects all replicas. It may persist for a long time, and no other leader would be better.
-    const repairing = this.#deps.corruptReplicas().filter(({ noGoodCopy }) => !noGoodCopy)
-    const unfit = new Set([
-      ...this.#deps.fullFor(0),
-      ...this.#deps.disconnected(),
-      ...repairing.map(({ brokerId }) => brokerId)
-    ])
+    const unfit = new Set(this.#deps.unfit())
     for (const { id, epoch, fenced, draining } of image.brokers.values()) {
       const known = this.#unfencedSince.get(id)
       if (fenced || draining || unfit.has(id)) this.#unfencedSince.delete(id)

@@ -57,7 +57,10 @@ export interface BrokerLifecycleHooks {
   /** The contents of the data directory when this process started. */
   readonly stored: { readonly hasReplicas: boolean; readonly topicIds: readonly string[] }
   /** Returns the state of the data directory, which is sent with each heartbeat. */
-  storage(): Pick<WatchRequest, 'full' | 'replicasMax' | 'failedReplicas' | 'damaged' | 'moves' | 'lacksSpaceForMoves'>
+  storage(): Pick<
+    WatchRequest,
+    'full' | 'diskState' | 'replicasMax' | 'failedReplicas' | 'damaged' | 'moves' | 'lacksSpaceForMoves'
+  >
   /** Returns the settings of the configuration file, if the metadata does not contain them yet. */
   unpublishedFile(): WatchRequest['file']
   /** Returns the IDs of the brokers that `PeerMonitor` reports as disconnected. */
@@ -89,6 +92,7 @@ export class BrokerLifecycle {
   #sentOffset = -1
   #sentMs = 0
   #lastResponseMs = -Infinity
+  #suspectDisks: readonly number[] = []
   #wantShutdown = false
   #wantFence = false
   #mayStop = deferred<void>()
@@ -116,6 +120,10 @@ export class BrokerLifecycle {
   /** The time of the last message from the active controller, on the monotonic clock. */
   get lastResponseMs(): number {
     return this.#lastResponseMs
+  }
+  /** The brokers whose disk is hung or recovering, according to the active controller. */
+  get suspectDisks(): readonly number[] {
+    return this.#suspectDisks
   }
 
   /** Registers this broker in the background, and then sends heartbeats until `close` is called. */
@@ -294,6 +302,7 @@ export class BrokerLifecycle {
   #handleResponse(message: WatchResponse): void {
     this.#lastResponseMs = this.#deps.clock.monotonicMs()
     this.#reported.clear()
+    this.#suspectDisks = message.suspectDisks?.brokers ?? []
     this.#limitHeartbeatInterval(message.maxHeartbeatIntervalMs ?? Infinity)
     if (this.#state === 'fenced' && !message.fenced) this.#setState('active')
     else if (this.#state === 'active' && message.fenced) this.#setState('fenced')

@@ -48,6 +48,8 @@ export interface ReplicaManagerDependencies {
   onUnreachable(brokerId: number): void
   /** Returns true if `PeerMonitor` reports the broker as disconnected. */
   isDisconnected(brokerId: number): boolean
+  /** Returns true if the broker's disk is hung or recovering, and this broker's is not. */
+  hasWorseDisk(brokerId: number): boolean
   /** See `BrokerLifecycle.sendHeartbeatIfOverdue`. */
   sendHeartbeatIfOverdue(): void
   /**
@@ -113,7 +115,7 @@ export class ReplicaManager {
       isDisconnected: (id) => deps.isDisconnected(id),
       eligibleBrokerEpoch: (id) => {
         const broker = deps.image().brokers.get(id)
-        return isActive(broker) && !deps.isDisconnected(id) ? broker.epoch : undefined
+        return isActive(broker) && !deps.isDisconnected(id) && !deps.hasWorseDisk(id) ? broker.epoch : undefined
       },
       proposeIsr: (of, isr) => {
         metrics.count('weir_isr_changes_total')

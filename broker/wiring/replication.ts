@@ -65,6 +65,7 @@ export function createReplication(
     reportMissingRecords: createMissingRecordsReporter({ brokerId, timers, link, brokerEpoch }),
     lastControllerResponseMs: () => lifecycle.lastResponseMs,
     isDisconnected: (id) => peers.disconnected.has(id),
+    hasWorseDisk: (id) => lifecycle.suspectDisks.includes(id) && !lifecycle.suspectDisks.includes(brokerId),
     proposeIsr: (partition, isr) => {
       isrUpdates.propose(partition, isr)
     },

@@ -33,7 +33,7 @@ const CAUSES: Readonly<Record<CommandKind, HistoryCause | undefined>> = {
   decommissionBroker: 'decommission',
   allocateProducerIds: undefined,
   failReplicas: 'log-failed',
-  moveLeadersOffFullBrokers: 'disk-full',
+  avoidFaultyDisks: 'log-failed',
   alterUsers: 'admin-request',
   createAcls: 'admin-request',
   deleteAcls: 'admin-request',
@@ -41,7 +41,6 @@ const CAUSES: Readonly<Record<CommandKind, HistoryCause | undefined>> = {
   electNewestLogs: 'quorum-recovery',
   electUncleanLeader: 'unclean-election',
   reportMissingRecords: 'log-failed',
-  moveLeadersOffCorruptReplicas: 'corrupt-replica',
   avoidDisconnections: 'disconnection',
   removeFencedPeers: 'broker-fenced',
   recordChange: 'admin-request'
@@ -59,6 +58,7 @@ function detailsOf(image: MetadataImage, command: Command): Partial<Origin> {
   if (command.kind === 'reportMissingRecords' && image.featureLevel >= DISK_FAULT_LEVEL) {
     return { cause: 'log-conflict', broker: command.brokerId }
   }
+  if (command.kind === 'avoidFaultyDisks') return diskFaultOrigin(image, command)
   if (command.kind === 'avoidDisconnections') {
     const pairs = [...command.disconnections].flatMap(([id, peers]) =>
       peers.filter((peer) => id < peer).map((peer) => `${id} and ${peer}`)
@@ -69,6 +69,13 @@ function detailsOf(image: MetadataImage, command: Command): Partial<Origin> {
   // In these two commands, `brokerId` is a healthy broker and not the one whose state causes the change.
   if (command.kind === 'alterPartition' || command.kind === 'removeFencedPeers') return {}
   return 'brokerId' in command ? { broker: command.brokerId } : {}
+}
+
+function diskFaultOrigin(image: MetadataImage, { cause, faulty }: CommandOf<'avoidFaultyDisks'>): Partial<Origin> {
+  if (cause !== 'disk-hung') return { cause }
+  // Release 0.3 cannot list an event whose cause it does not know.
+  if (image.featureLevel < DISK_FAULT_LEVEL) return { cause: 'log-failed', broker: faulty[0]!.brokerId }
+  return { cause, detail: faulty.map(({ brokerId }) => brokerId).join(' or ') }
 }
 
 function registrationCause(image: MetadataImage, { brokerId, directoryId }: CommandOf<'registerBroker'>): HistoryCause {

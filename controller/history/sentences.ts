@@ -92,6 +92,7 @@ const REASONS: Readonly<Record<HistoryCause, Phrase>> = {
   'data-directory-failed': (event) => `${subject(event)} reported that its data directory had failed`,
   'data-directory-replaced': (event) => `${subject(event)} restarted with a new data directory`,
   'log-failed': ({ broker }) => `the log on broker ${broker} failed`,
+  'disk-hung': ({ detail }) => `the disk of broker ${detail} was hung`,
   'disk-full': () => "the previous leader's disk was full",
   'corrupt-replica': () => "the previous leader's replica had corrupt records",
   disconnection: ({ detail }) => `brokers ${detail} could not reach each other`,

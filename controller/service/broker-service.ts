@@ -331,6 +331,7 @@ export class BrokerStream {
 
   #response(part: FeedPart): WatchResponse {
     const { controller, nodeId, sessions } = this.#deps
+    const suspects = sessions.suspectDisks()
     return {
       controllerEpoch: controller.leadership.term,
       controllerId: nodeId,
@@ -340,6 +341,7 @@ export class BrokerStream {
       ...(this.#deps.loadReports.isWantedFrom(this.#broker!.id) && { wantsLoad: true }),
       fenced: controller.image.brokers.get(this.#broker!.id)?.fenced ?? true,
       maxHeartbeatIntervalMs: sessions.maxHeartbeatIntervalMs,
+      ...(suspects.length > 0 && { suspectDisks: { brokers: suspects } }),
       ...this.#changedVoters()
     }
   }

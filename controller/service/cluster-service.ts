@@ -215,6 +215,7 @@ function describeBroker(
     httpAddress,
     kafkaAddress,
     full: sessions.fullFor(0).includes(id),
+    ...(sessions.suspectDisks().includes(id) && { diskHung: true }),
     failedReplicas: sessions.failedReplicas(id),
     damaged: sessions.corruptRanges(id).filter(({ topic }) => access.isAuthorized(principal, 'describeTopic', topic))
   }

@@ -20,12 +20,12 @@ import { decommissionBroker } from './decommission.ts'
 import { avoidDisconnections } from './disconnected-brokers.ts'
 import { finalizeUpgrade, formCluster } from './feature-commands.ts'
 import { failReplicas } from './failed-replica-commands.ts'
-import { moveLeadersOffCorruptReplicas } from './corrupt-replicas.ts'
 import { tracksEligibility, withEligibility } from './eligibility.ts'
-import { rebalanceLeaders, moveLeadersOffFullBrokers } from './leadership.ts'
+import { rebalanceLeaders } from './leadership.ts'
 import { removeFencedPeers, withUnknownLosses } from './legacy-elections.ts'
 import { reportMissingRecords } from './missing-records.ts'
 import { electLeaders, electUncleanLeader } from './requested-elections.ts'
+import { avoidFaultyDisks } from './faulty-disks.ts'
 import { startQueuedMoves } from './move-queue-commands.ts'
 import { applyPlannedMoves } from './planned-moves.ts'
 import { movePartitions } from './reassignment-commands.ts'
@@ -75,14 +75,13 @@ const HANDLERS = {
   decommissionBroker,
   allocateProducerIds,
   failReplicas,
-  moveLeadersOffFullBrokers,
   alterUsers,
   createAcls,
   deleteAcls,
   alterQuotas,
   electNewestLogs,
   reportMissingRecords,
-  moveLeadersOffCorruptReplicas,
+  avoidFaultyDisks,
   avoidDisconnections,
   removeFencedPeers,
   recordChange

@@ -159,31 +159,3 @@ export function rebalanceLeaders(image: MetadataImage, command: RebalanceLeaders
   })
   return accept(records.length, records)
 }
-
-/** Moves leadership from brokers whose disks are full to other ISR members. */
-export interface MoveLeadersOffFullBrokers {
-  readonly kind: 'moveLeadersOffFullBrokers'
-  readonly full: readonly number[]
-  /** Brokers that must not become leaders, because their disks were full recently. */
-  readonly excluded: readonly number[]
-}
-
-/**
- * Moves leadership away from brokers with a full disk, and replies with the number of leaders changed. Such a broker
- * remains the leader if no other ISR member has disk space.
- */
-export function moveLeadersOffFullBrokers(
-  image: MetadataImage,
-  { full, excluded }: MoveLeadersOffFullBrokers,
-  keepAlive: KeepAlive
-): CommandResult<number> {
-  const active = activeIn(image)
-  const canLead: CanLead = (id) => !full.includes(id) && !excluded.includes(id) && active(id)
-  const records = changePartitions(image, (_topic, old) => {
-    keepAlive()
-    if (!full.includes(old.leader)) return undefined
-    const { leader } = electLeader(old, canLead, false)
-    return leader === -1 ? undefined : { leader }
-  })
-  return accept(records.length, records)
-}

@@ -418,6 +418,17 @@ tests:
         exp_samples:
           - { labels: '{job="bad", instance="a"}', value: 1 }
 
+  - name: WeirDiskHung
+    interval: 1m
+    input_series:
+      - { series: 'weir_log_disk_hung{job="bad", instance="a"}', values: 1x40 }
+      - { series: 'weir_log_disk_hung{job="healthy", instance="a"}', values: 0x40 }
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirDiskHung", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad", instance="a"}', value: 1 }
+
   - name: WeirDiskFull
     interval: 1m
     input_series:

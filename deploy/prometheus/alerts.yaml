@@ -322,6 +322,16 @@ groups:
           next_step: Enlarge the volume, shorten a retention, or move partitions to other brokers.
           runbook: docs/troubleshooting.md#disk-full
 
+      - alert: WeirDiskHung
+        expr: weir_log_disk_hung == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: A broker's disk does not respond.
+          description: 'Disk calls on {{ $labels.instance }} exceed log.io.timeout.ms.'
+          next_step: Check the device and the kernel log.
+          runbook: docs/troubleshooting.md#hung-disk
+
       - alert: WeirDiskFull
         expr: weir_log_volume_free_bytes < weir_log_volume_min_free_bytes
         for: 1m

@@ -54,6 +54,7 @@ export type HistoryCause =
   | 'data-directory-replaced'
   | 'log-failed'
   | 'disk-full'
+  | 'disk-hung'
   | 'corrupt-replica'
   | 'disconnection'
   | 'follower-lag'

@@ -290,6 +290,15 @@ export const BROKER_KEYS = {
     dynamic: true,
     doc: 'The interval between checkpoints of recovery points, log start offsets and high watermarks'
   },
+  'log.io.timeout.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 1_000,
+    max: FOREVER,
+    default: 4_000,
+    dynamic: true,
+    doc: 'How long a disk call may take before the disk counts as hung, and brokers with a working disk take over'
+  },
   'log.min.free.bytes': {
     type: 'int',
     unit: 'bytes',

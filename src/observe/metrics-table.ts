@@ -294,6 +294,11 @@ export const METRICS: readonly MetricRow[] = [
     help: "Free space on the volume that contains this broker's data.dir, in bytes."
   },
   {
+    name: 'weir_log_disk_hung',
+    kind: 'gauge',
+    help: '1 if a disk call has recently exceeded log.io.timeout.ms, otherwise 0.'
+  },
+  {
     name: 'weir_log_volume_min_free_bytes',
     kind: 'gauge',
     help: 'Free space below which this broker rejects new records (log.min.free.bytes), in bytes.'

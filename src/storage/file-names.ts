@@ -28,6 +28,8 @@ export const JOURNAL_STATE_FILE = 'journal.state'
 export const JOURNAL_STATE_FILES: readonly string[] = [JOURNAL_STATE_FILE, 'journal.mirror']
 /** A file that reserves disk space. When the volume is full, the broker deletes the file to free that space. */
 export const RESERVE_FILE = '.reserve'
+/** A temporary file with which a broker tests that its disk responds. It is never read. */
+export const PROBE_FILE = '.probe'
 
 /** The suffixes of files that are named after an offset. */
 export const LOG_SUFFIX = '.log'

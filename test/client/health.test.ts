@@ -22,6 +22,7 @@ const CASES: Readonly<Record<Exclude<HealthProblemCode, 'no-quorum' | 'no-broker
     'broker-unreachable': [{ probe: { error: 'timed out' } }],
     'brokers-disconnected': [{ node: { disconnectedBrokers: [1] }, otherNode: { disconnectedBrokers: [2] } }],
     'metadata-stalled': [{ node: { metadataStalled: true } }],
+    'disk-hung': [{ broker: { diskHung: true } }],
     'disk-full': [{ broker: { full: true } }],
     'replicas-failed': [{ broker: { failedReplicas: 1 } }],
     'records-corrupt': [{ broker: { damaged: [RANGE] } }],

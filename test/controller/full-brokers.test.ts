@@ -4,8 +4,7 @@
 import { expect } from 'chai'
 
 import { BrokerSessions } from '../../controller/broker-sessions.ts'
-import { PreferredLeaderRebalancer } from '../../controller/preferred-leader-rebalancer.ts'
-import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
+import { DiskFaultMonitor } from '../../controller/disk-fault-monitor.ts'
 import { FakeLogger } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
@@ -24,26 +23,16 @@ function fixture() {
       /* No session expires in these tests. */
     }
   })
-  const rebalancer = new PreferredLeaderRebalancer({
-    clock: time,
+  const monitor = new DiskFaultMonitor({
     timers: time,
-    delayMs: 0,
-    image: () => EMPTY_IMAGE,
-    rebalance: () => {
-      /* Never called in these tests. */
-    },
-    fullFor: (ms) => sessions.fullFor(ms),
-    fullWithin: (ms) => sessions.fullWithin(ms),
-    disconnected: () => [],
-    corruptReplicas: () => [],
-    moveLeadersOffCorruptReplicas: () => {},
-    moveLeadersOffFullBrokers: (full, excluded) => {
-      const fit = [1, 2, 3].filter((id) => !full.includes(id) && !excluded.includes(id))
-      if (fit.length > 0) moves.push(`${full.join()} to ${fit.join()}`)
+    sessions,
+    brokers: () => [1, 2, 3],
+    submit: ({ faulty, successors }) => {
+      moves.push(`${faulty.map(({ brokerId }) => brokerId).join()} to ${successors.join()}`)
     }
   })
   sessions.start()
-  rebalancer.start()
+  monitor.start()
   for (const id of [1, 2, 3]) sessions.ensureSession(id, 10)
   /** Sends heartbeats from all brokers for `ms` milliseconds. The brokers in `full` report a full disk. */
   const beat = async (full: readonly number[], ms: number) => {

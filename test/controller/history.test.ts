@@ -151,10 +151,12 @@ describe('the metadata history', () => {
         ...node.broker(1),
         replicas: [{ topicId: 'id-t', partition: 0 }]
       }),
-      'disk-full': () => ({ kind: 'moveLeadersOffFullBrokers', full: [1], excluded: [] }),
+      'disk-full': () => ({ kind: 'avoidFaultyDisks', cause: 'disk-full', faulty: [{ brokerId: 1 }], successors: [2] }),
       'corrupt-replica': () => ({
-        kind: 'moveLeadersOffCorruptReplicas',
-        corrupt: [{ brokerId: 1, topic: 't', partition: 0 }]
+        kind: 'avoidFaultyDisks',
+        cause: 'corrupt-replica',
+        successors: [2],
+        faulty: [{ brokerId: 1, topic: 't', partition: 0 }]
       }),
       disconnection: () => ({
         kind: 'avoidDisconnections',

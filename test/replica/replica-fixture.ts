@@ -118,6 +118,7 @@ export async function start(
       proposals.push(isr)
     },
     reportMissingRecords: () => Promise.resolve(true),
+    hasWorseDisk: () => false,
     isDisconnected: () => false,
     lastControllerResponseMs: () => time.monotonicMs(),
     onUnreachable: () => {},

@@ -28,6 +28,8 @@ export interface BrokerDescription extends ReleaseDescription {
   readonly kafkaAddress: string
   /** True if the broker rejects produce requests because the free space on its volume is below `log.min.free.bytes`. */
   readonly full: boolean
+  /** True if a disk call has recently exceeded `log.io.timeout.ms`, and otherwise absent. */
+  readonly diskHung?: boolean | undefined
   /** The number of replicas whose log has failed. Each recovers automatically once its files are usable again. */
   readonly failedReplicas: number
   /** The first 100 corrupt offset ranges on this broker, limited to topics that the caller is authorized to see. */

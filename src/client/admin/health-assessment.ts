@@ -112,6 +112,9 @@ function brokerProblems(broker: BrokerDescription, probes: readonly NodeProbe[])
   if (probe !== undefined) problems.push(...stallProblems(probe))
   if (full)
     problems.push({ code: 'disk-full', message: `broker ${id} is low on disk space and is rejecting produce requests` })
+  if (broker.diskHung === true) {
+    problems.push({ code: 'disk-hung', message: `the disk of broker ${id} did not respond within log.io.timeout.ms` })
+  }
   if (failedReplicas > 0) {
     problems.push({
       code: 'replicas-failed',

@@ -86,6 +86,7 @@ export type HealthProblemCode =
   | 'brokers-disconnected'
   | 'metadata-stalled'
   | 'disk-full'
+  | 'disk-hung'
   | 'replicas-failed'
   | 'records-corrupt'
   | 'data-loss'

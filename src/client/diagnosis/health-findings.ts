@@ -13,6 +13,7 @@ const NEXT_STEPS: Partial<Readonly<Record<HealthProblemCode, string>>> = {
   'controller-down': 'Start the controller, or check its log and the network.',
   'broker-unreachable': 'If the broker is running, run `weir doctor` to check its advertised address.',
   'brokers-disconnected': 'Check the network and the firewall between the gRPC ports of the two brokers.',
+  'disk-hung': 'Check the device and the kernel log. The broker rejoins by itself when its disk responds.',
   'disk-full': 'Free up space on its volume, shorten the retention of large topics, or move partitions elsewhere.',
   'records-corrupt':
     'Check the disk of the broker. If no replica has a good copy, see "Corrupt segments" in the manual.',

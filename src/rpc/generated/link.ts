@@ -40,6 +40,7 @@ import type { ReportLogEndsResponse as _weir_v1_ReportLogEndsResponse, ReportLog
 import type { ReportMissingRecordsRequest as _weir_v1_ReportMissingRecordsRequest, ReportMissingRecordsRequest__Output as _weir_v1_ReportMissingRecordsRequest__Output } from './weir/v1/ReportMissingRecordsRequest.ts';
 import type { ReportMissingRecordsResponse as _weir_v1_ReportMissingRecordsResponse, ReportMissingRecordsResponse__Output as _weir_v1_ReportMissingRecordsResponse__Output } from './weir/v1/ReportMissingRecordsResponse.ts';
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from './weir/v1/Status.ts';
+import type { SuspectDisks as _weir_v1_SuspectDisks, SuspectDisks__Output as _weir_v1_SuspectDisks__Output } from './weir/v1/SuspectDisks.ts';
 import type { Transaction as _weir_v1_Transaction, Transaction__Output as _weir_v1_Transaction__Output } from './weir/v1/Transaction.ts';
 import type { VoterList as _weir_v1_VoterList, VoterList__Output as _weir_v1_VoterList__Output } from './weir/v1/VoterList.ts';
 import type { WatchRequest as _weir_v1_WatchRequest, WatchRequest__Output as _weir_v1_WatchRequest__Output } from './weir/v1/WatchRequest.ts';
@@ -92,6 +93,7 @@ export interface ProtoGrpcType {
       ReportMissingRecordsRequest: MessageTypeDefinition<_weir_v1_ReportMissingRecordsRequest, _weir_v1_ReportMissingRecordsRequest__Output>
       ReportMissingRecordsResponse: MessageTypeDefinition<_weir_v1_ReportMissingRecordsResponse, _weir_v1_ReportMissingRecordsResponse__Output>
       Status: MessageTypeDefinition<_weir_v1_Status, _weir_v1_Status__Output>
+      SuspectDisks: MessageTypeDefinition<_weir_v1_SuspectDisks, _weir_v1_SuspectDisks__Output>
       Transaction: MessageTypeDefinition<_weir_v1_Transaction, _weir_v1_Transaction__Output>
       VoterList: MessageTypeDefinition<_weir_v1_VoterList, _weir_v1_VoterList__Output>
       WatchRequest: MessageTypeDefinition<_weir_v1_WatchRequest, _weir_v1_WatchRequest__Output>

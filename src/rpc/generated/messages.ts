@@ -299,6 +299,7 @@ export type SkippedDeadLetter = Message<import('./weir/v1/SkippedDeadLetter.ts')
 export type StalledMoves = Message<import('./weir/v1/StalledMoves.ts').StalledMoves__Output>
 export type Status = Message<import('./weir/v1/Status.ts').Status__Output>
 export type SuggestVotersResponse = Message<import('./weir/v1/SuggestVotersResponse.ts').SuggestVotersResponse__Output>
+export type SuspectDisks = Message<import('./weir/v1/SuspectDisks.ts').SuspectDisks__Output>
 export type SyncShareStatesRequest = Message<import('./weir/v1/SyncShareStatesRequest.ts').SyncShareStatesRequest__Output>
 export type SyncShareStatesResponse = Message<import('./weir/v1/SyncShareStatesResponse.ts').SyncShareStatesResponse__Output>
 export type TopicDescription = Message<import('./weir/v1/TopicDescription.ts').TopicDescription__Output>

@@ -19,8 +19,10 @@ export interface BrokerDescription {
   'damaged'?: (_weir_v1_DamagedRange)[];
   'version'?: (string);
   'maxFeatureLevel'?: (number);
+  'diskHung'?: (boolean);
   '_version'?: "version";
   '_maxFeatureLevel'?: "maxFeatureLevel";
+  '_diskHung'?: "diskHung";
 }
 
 export interface BrokerDescription__Output {
@@ -39,6 +41,8 @@ export interface BrokerDescription__Output {
   'damaged': (_weir_v1_DamagedRange__Output)[];
   'version'?: (string);
   'maxFeatureLevel'?: (number);
+  'diskHung'?: (boolean);
   '_version'?: "version";
   '_maxFeatureLevel'?: "maxFeatureLevel";
+  '_diskHung'?: "diskHung";
 }

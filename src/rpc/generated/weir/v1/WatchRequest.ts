@@ -26,6 +26,7 @@ export interface WatchRequest {
   'moves'?: (_weir_v1_MoveReport | null);
   'lacksSpaceForMoves'?: (boolean);
   'previousStreamUnanswered'?: (boolean);
+  'diskState'?: (number);
   '_incarnationId'?: "incarnationId";
   '_version'?: "version";
   '_featureLevel'?: "featureLevel";
@@ -33,6 +34,7 @@ export interface WatchRequest {
   '_moves'?: "moves";
   '_lacksSpaceForMoves'?: "lacksSpaceForMoves";
   '_previousStreamUnanswered'?: "previousStreamUnanswered";
+  '_diskState'?: "diskState";
 }
 
 export interface WatchRequest__Output {
@@ -56,6 +58,7 @@ export interface WatchRequest__Output {
   'moves'?: (_weir_v1_MoveReport__Output | null);
   'lacksSpaceForMoves'?: (boolean);
   'previousStreamUnanswered'?: (boolean);
+  'diskState'?: (number);
   '_incarnationId'?: "incarnationId";
   '_version'?: "version";
   '_featureLevel'?: "featureLevel";
@@ -63,4 +66,5 @@ export interface WatchRequest__Output {
   '_moves'?: "moves";
   '_lacksSpaceForMoves'?: "lacksSpaceForMoves";
   '_previousStreamUnanswered'?: "previousStreamUnanswered";
+  '_diskState'?: "diskState";
 }

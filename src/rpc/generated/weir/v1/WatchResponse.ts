@@ -2,6 +2,7 @@
 
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from '../../weir/v1/Status.ts';
 import type { VoterList as _weir_v1_VoterList, VoterList__Output as _weir_v1_VoterList__Output } from '../../weir/v1/VoterList.ts';
+import type { SuspectDisks as _weir_v1_SuspectDisks, SuspectDisks__Output as _weir_v1_SuspectDisks__Output } from '../../weir/v1/SuspectDisks.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface WatchResponse {
@@ -19,9 +20,11 @@ export interface WatchResponse {
   'wantsLoad'?: (boolean);
   'voters'?: (_weir_v1_VoterList | null);
   'maxHeartbeatIntervalMs'?: (number);
+  'suspectDisks'?: (_weir_v1_SuspectDisks | null);
   '_wantsLoad'?: "wantsLoad";
   '_voters'?: "voters";
   '_maxHeartbeatIntervalMs'?: "maxHeartbeatIntervalMs";
+  '_suspectDisks'?: "suspectDisks";
 }
 
 export interface WatchResponse__Output {
@@ -39,7 +42,9 @@ export interface WatchResponse__Output {
   'wantsLoad'?: (boolean);
   'voters'?: (_weir_v1_VoterList__Output | null);
   'maxHeartbeatIntervalMs'?: (number);
+  'suspectDisks'?: (_weir_v1_SuspectDisks__Output | null);
   '_wantsLoad'?: "wantsLoad";
   '_voters'?: "voters";
   '_maxHeartbeatIntervalMs'?: "maxHeartbeatIntervalMs";
+  '_suspectDisks'?: "suspectDisks";
 }

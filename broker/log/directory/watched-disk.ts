@@ -1,0 +1,73 @@
+// Wraps a Disk so that an observer sees each asynchronous call. Synchronous calls are not observed: one that hangs also
+// stops the heartbeats, so the controller fences the broker.
+
+import type { Disk, DiskFile, WriteThroughFile } from '../../../src/ports.ts'
+
+/** Must return a promise with the same outcome as `call`. */
+export type WatchCall = <T>(operation: string, path: string, call: Promise<T>) => Promise<T>
+
+export function watchedDisk(disk: Disk, watch: WatchCall): Disk {
+  const watchDirect = (file: WriteThroughFile, path: string): WriteThroughFile => ({
+    write: (bytes, position) => watch('write', path, file.write(bytes, position)),
+    close: () => file.close()
+  })
+  return {
+    open: async (path, options) => new WatchedFile(await watch('open', path, disk.open(path, options)), path, watch),
+    createNow: (path) => new WatchedFile(disk.createNow(path), path, watch),
+    openNow: (path) => new WatchedFile(disk.openNow(path), path, watch),
+    list: (dir) => watch('list', dir, disk.list(dir)),
+    exists: (path) => watch('stat', path, disk.exists(path)),
+    identityOf: (path) => watch('stat', path, disk.identityOf(path)),
+    makeDir: (dir) => watch('mkdir', dir, disk.makeDir(dir)),
+    rename: (from, to) => watch('rename', from, disk.rename(from, to)),
+    // A recursive removal can take any time on a healthy disk.
+    remove: (path) => disk.remove(path),
+    syncDir: (dir) => watch('sync', dir, disk.syncDir(dir)),
+    space: (dir) => watch('statfs', dir, disk.space(dir)),
+    openFilesMax: () => disk.openFilesMax(),
+    lock: (path) => disk.lock(path),
+    ...(disk.createDirect && {
+      createDirect: async (path) => {
+        const file = await watch('open', path, disk.createDirect!(path))
+        return file && watchDirect(file, path)
+      }
+    }),
+    ...(disk.link && { link: (from, to) => watch('link', from, disk.link!(from, to)) }),
+    ...(disk.modifiedMs && { modifiedMs: (path) => watch('stat', path, disk.modifiedMs!(path)) }),
+    ...(disk.setModifiedMs && { setModifiedMs: (path, ms) => watch('utimes', path, disk.setModifiedMs!(path, ms)) })
+  }
+}
+
+class WatchedFile implements DiskFile {
+  readonly #file: DiskFile
+  readonly #path: string
+  readonly #watch: WatchCall
+
+  constructor(file: DiskFile, path: string, watch: WatchCall) {
+    this.#file = file
+    this.#path = path
+    this.#watch = watch
+  }
+
+  size(): number {
+    return this.#file.size()
+  }
+  read(into: Uint8Array, position: number): Promise<number> {
+    return this.#watch('read', this.#path, this.#file.read(into, position))
+  }
+  readNow(into: Uint8Array, position: number): number {
+    return this.#file.readNow(into, position)
+  }
+  writeNow(parts: readonly Uint8Array[], position: number): void {
+    this.#file.writeNow(parts, position)
+  }
+  sync(): Promise<void> {
+    return this.#watch('sync', this.#path, this.#file.sync())
+  }
+  truncate(size: number): Promise<void> {
+    return this.#watch('truncate', this.#path, this.#file.truncate(size))
+  }
+  close(): Promise<void> {
+    return this.#file.close()
+  }
+}
