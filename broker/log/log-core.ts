@@ -11,6 +11,7 @@ import type { JournalFlusher } from './journal/journal-flusher.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LogConfig } from './log-config.ts'
 import { LogFlusher } from './log-flusher.ts'
+import { checkInvariants } from './log-invariants.ts'
 import { LogReader, type LogReaderDependencies } from './log-reader.ts'
 import { LogState } from './log-state.ts'
 import type { ProducerState } from './producer/producer-state.ts'
@@ -143,7 +144,11 @@ export class LogCore {
    */
   runExclusive(act: () => Promise<void>): Promise<void> {
     return this.exclusive.run(async () => {
-      if (!this.state.isClosed) await this.state.attempt(act)
+      if (this.state.isClosed) return
+      await this.state.attempt(async () => {
+        await act()
+        if (this.state.isOpen) checkInvariants(this, this.deps.dir)
+      })
     })
   }
 

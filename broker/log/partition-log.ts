@@ -248,6 +248,7 @@ export class PartitionLog {
 
   #write(bytes: Uint8Array, at: number, length: number, mode: WriteMode): void {
     const core = this.#core
+    assert(!core.isTruncating, 'a log must not be appended to while it is being truncated')
     const first = offsetWithin(bytes, at, core.logEndOffset)
     const next = lastOffset(bytes, at) + 1
     const nowMs = core.deps.clock.wallMs()

@@ -296,6 +296,7 @@ export const BROKER_KEYS = {
     min: 1_000,
     max: FOREVER,
     default: 4_000,
+    featureLevel: 3,
     dynamic: true,
     doc: 'How long a disk call may take before the disk counts as hung, and brokers with a working disk take over'
   },
