@@ -3,7 +3,7 @@
 
 import { assert } from '../../src/base/assert.ts'
 import { eligibleOf, type PartitionImage } from '../../src/metadata/image.ts'
-import type { Clock, Logger } from '../../src/ports.ts'
+import type { Clock, Logger, Timer, Timers } from '../../src/ports.ts'
 import type { AppendResult, PartitionLog } from '../log/partition-log.ts'
 import {
   highWatermark,
@@ -34,6 +34,7 @@ export interface LeaderView {
 export interface PartitionLeaderDependencies {
   readonly brokerId: number
   readonly clock: Clock
+  readonly timers: Timers
   readonly logger: Logger
   readonly waiterLimit: WaiterLimit
   /** The partition leaders that need periodic ISR checks. Each leader adds itself to this set and removes itself. */
@@ -60,8 +61,8 @@ export interface FollowerAck {
   readonly logStartOffset: number
 }
 
-/** How long a leader that was elected after an outage waits for running eligible replicas before it commits alone. */
-const ELIGIBLE_WAIT_MS = 500
+/** How long a leader that was elected after an outage waits for the eligible replicas before it commits alone. */
+const ELIGIBLE_WAIT_MS = 2_000
 const NO_REPLICAS: readonly number[] = []
 
 export class PartitionLeader {
@@ -83,8 +84,8 @@ export class PartitionLeader {
   #proposedIsr: readonly number[] | undefined
   #appendedBytes = 0
   #hasResigned = false
-  /** The monotonic time at which the wait of `awaitEligible` ends. */
-  #eligibleWaitEndMs = -1
+  /** Set during the wait of `awaitEligible`. */
+  #eligibleWait: Timer | undefined
   /** The lagging followers that are kept in the ISR to remain eligible for leader election. See `checkIsr`. */
   #retained = NO_REPLICAS
   /** The followers whose blocked rebuild has been logged. */
@@ -161,8 +162,17 @@ export class PartitionLeader {
 
   /** Gives the eligible replicas a moment to rejoin the ISR, so that no record has to depend on this disk alone. */
   awaitEligible(): void {
-    if (this.#partition.image.eligible === undefined) return
-    this.#eligibleWaitEndMs = this.#deps.clock.monotonicMs() + ELIGIBLE_WAIT_MS
+    const { eligible, isr } = this.#partition.image
+    if (eligible === undefined || isr.length > 1) return
+    this.#eligibleWait = this.#deps.timers.after(ELIGIBLE_WAIT_MS, () => {
+      this.#eligibleWait = undefined
+      this.advanceHighWatermark()
+    })
+  }
+
+  #endEligibleWait(): void {
+    if (this.#eligibleWait !== undefined) this.#deps.timers.cancel(this.#eligibleWait)
+    this.#eligibleWait = undefined
   }
 
   start(): void {
@@ -178,6 +188,7 @@ export class PartitionLeader {
     this.#followers.clear()
     this.#listFollowers()
     this.#hasResigned = true
+    this.#endEligibleWait()
     this.#produces.fail(code)
     this.#deletions?.fail(code)
   }
@@ -185,7 +196,8 @@ export class PartitionLeader {
   /** Called when the ISR or the replica set changes within this leader epoch. */
   imageChanged(): void {
     this.#proposedIsr = undefined
-    const { replicas } = this.#partition.image
+    const { isr, replicas } = this.#partition.image
+    if (isr.length > 1) this.#endEligibleWait()
     for (const id of replicas) {
       if (id !== this.#deps.brokerId && !this.#followers.has(id)) this.#followers.set(id, newFollower(id, 0))
     }
@@ -504,12 +516,11 @@ export class PartitionLeader {
    */
   get #isSettled(): boolean {
     const {
-      image: { eligible, isr },
+      image: { isr },
       log
     } = this.#partition
     return (
       this.#proposedIsr === undefined &&
-      (eligible === undefined || !this.mustClearEligible(isr)) &&
       [...this.#followers.values()].every(({ ackOffset, id }) =>
         isr.includes(id) ? ackOffset === log.logEndOffset : ackOffset < 0
       )
@@ -562,12 +573,7 @@ export class PartitionLeader {
   #clearEligible(): void {
     const { eligible, isr } = this.#partition.image
     if (eligible === undefined || this.#proposedIsr !== undefined || this.#hasResigned) return
-    const isWaiting =
-      isr.length === 1 &&
-      this.#deps.clock.monotonicMs() < this.#eligibleWaitEndMs &&
-      eligible.some((id) => this.#deps.eligibleBrokerEpoch(id) !== undefined)
-    if (isWaiting) this.#setUnsettled(true)
-    else if (this.mustClearEligible(isr)) this.#propose([...isr])
+    if (this.#eligibleWait === undefined && this.mustClearEligible(isr)) this.#propose([...isr])
   }
 
   #propose(isr: readonly number[]): void {

@@ -20,7 +20,7 @@ import type { FailedReplica, ReplicaName } from './failed-replicas.ts'
 import { ReplicaFollower } from './replica-follower.ts'
 import { ReplicationThrottle } from './replication-throttle.ts'
 import { logEndOf } from './log-end.ts'
-import { reportOwnLoss } from './own-loss.ts'
+import { mustDecline, reportOwnLoss } from './own-loss.ts'
 import { Partition, type PartitionDependencies } from './partition.ts'
 import { WaiterLimit } from './purgatory.ts'
 import { TopicConfigs } from './topic-configs.ts'
@@ -94,7 +94,7 @@ export class ReplicaManager {
     const {
       brokerId,
       config,
-      ports: { clock, logger, metrics },
+      ports: { clock, logger, metrics, timers },
       recompress
     } = deps
     this.recompress = recompress
@@ -102,6 +102,7 @@ export class ReplicaManager {
       brokerId,
       recompress,
       clock,
+      timers,
       logger,
       unsettled: new Set(),
       waiterLimit: new WaiterLimit(() => config['max.parked.requests']),
@@ -315,10 +316,14 @@ export class ReplicaManager {
   async #lead(change: LocalChange, image: MetadataImage, logLevel: 'info' | 'debug'): Promise<void> {
     const partition = await this.#host(change, image)
     if (partition === undefined) return
+    if (mustDecline(partition, change.image, image)) {
+      this.#deps.onReplicaFailed({ ...change, lost: true })
+      return this.#stop(change, image)
+    }
     this.#unfollow(partition)
     await this.#guard(change, () => partition.lead(change.image, logLevel))
     if (partition.leader === undefined) return
-    if (partition.log.integrity.condition === 'incomplete') void reportOwnLoss(this.#deps, partition, image)
+    if (partition.log.integrity.condition === 'incomplete') void reportOwnLoss(this.#deps, partition)
     this.onBecomeLeader?.(partition)
   }
 

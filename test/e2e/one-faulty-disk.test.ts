@@ -1,6 +1,6 @@
 // Changes the files of one stopped broker, and checks that no acknowledged record is lost and that its replica heals.
 
-import { cpSync, linkSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, linkSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 
 import { expect } from 'chai'
@@ -165,11 +165,29 @@ describe('one faulty disk @slow', () => {
     await until(async () => ((await cluster.weir.admin.describeHealth()).healthy ? 'health passes' : undefined))
   })
 
+  it('does not let a replica that knows of its loss lead at feature level 2', async () => {
+    const cluster = await startCluster({ controllerConfig: { 'initial.feature.level': '2' } })
+    await cluster.produce(100)
+    await cluster.stop([3, 2, 1])
+    rmSync(cluster.partitionDir(1), { recursive: true })
+    await cluster.start([1, 2, 3])
+    const { admin } = cluster.weir
+    await until(async () =>
+      (await admin.listPartitions([KEPT.topic]))[0]!.isr.length === 0 ? undefined : 'broker 1 leads'
+    )
+    expect(await admin.electUncleanLeader(KEPT)).to.deep.include({ leader: 2, loss: { fromOffset: 100, toOffset: -1 } })
+    await admin.acknowledgeDataLosses({ all: true })
+    await cluster.expectHealed()
+  })
+
   it('keeps committed records at feature level 2 until an operator chooses their log', async () => {
     const cluster = await startCluster({ controllerConfig: { 'initial.feature.level': '2' } })
     await cluster.produce(100)
     await cluster.stop([3, 2, 1])
     rmSync(cluster.partitionDir(1), { recursive: true })
+    // Without its checkpoints, the broker cannot tell that it ever had records.
+    const { dir } = cluster.broker(1)
+    for (const name of readdirSync(dir)) if (/checkpoint|summaries|replica-state/.test(name)) rmSync(join(dir, name))
     await cluster.start([1, 2, 3])
     await until(async () => {
       const { problems } = await cluster.weir.admin.describeHealth()

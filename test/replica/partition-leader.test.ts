@@ -2,10 +2,11 @@
 
 import { expect } from 'chai'
 
+import { CONTROLLER, LeadershipCheck } from '../../broker/replica/leadership-check.ts'
 import type { PartitionLeader } from '../../broker/replica/partition-leader.ts'
 import type { Partition } from '../../broker/replica/partition.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
-import type { PartitionImage } from '../../src/metadata/image.ts'
+import { withChange, type PartitionImage } from '../../src/metadata/image.ts'
 import { batch } from '../log/samples.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
@@ -64,7 +65,7 @@ class LeaderFixture {
    */
   decide(change: Partial<PartitionImage>): void {
     const { image } = this.partition
-    this.partition.update({ ...image, partitionEpoch: image.partitionEpoch + 1, ...change })
+    this.partition.update(withChange(image, { partitionEpoch: image.partitionEpoch + 1, ...change }))
   }
 }
 
@@ -206,6 +207,54 @@ describe('partition leader, resignation', () => {
     await led.broker.apply({ kind: 'partitionChange', topicId: TOPIC_ID, partition: 0, partitionEpoch: 2, leader: 1 })
     expect(partition.leader).to.not.equal(leader)
     expect([partition.leader!.epochStartOffset, partition.leader!.knowsCommittedEnd]).to.deep.equal([2, false])
+    await led.broker.stop()
+  })
+})
+
+describe('partition leader, eligible replicas', () => {
+  const ALONE = { isr: [1], eligible: [2] }
+
+  it('keeps them eligible until it has a record to commit, and commits only once they are not', async () => {
+    const led = await new LeaderFixture().start(ALONE)
+    led.leader.checkIsr()
+    expect(led.broker.proposals).to.deep.equal([])
+    await led.append(1)
+    expect([led.highWatermark, led.broker.proposals]).to.deep.equal([0, [[1]]])
+    led.decide({ eligible: [] })
+    expect(led.highWatermark).to.equal(1)
+    await led.broker.stop()
+  })
+
+  it('keeps them eligible below min.insync.replicas, until that setting is lowered', async () => {
+    const led = await new LeaderFixture().start(ALONE)
+    const { config } = led.partition
+    led.partition.setConfig({ ...config, 'min.insync.replicas': 2 })
+    await led.append(1)
+    expect(led.broker.proposals).to.deep.equal([])
+    led.partition.setConfig(config)
+    expect([led.highWatermark, led.broker.proposals]).to.deep.equal([0, [[1]]])
+    await led.broker.stop()
+  })
+
+  it('does not confirm a trim while one of them could bring the records back', async () => {
+    const led = await new LeaderFixture().start({ isr: [1, 2] })
+    await led.append(1)
+    led.ack(2, 1)
+    led.decide(ALONE)
+    led.leader.deleteRecordsBefore(1, () => led.woken.push('trimmed'))
+    await led.time.until('the leader proposes', () => led.broker.proposals.length > 0)
+    await led.time.until('the start is saved', () => led.partition.log.checkpoint.savedLogStart === 1)
+    expect(led.woken).to.deep.equal([])
+    led.decide({ eligible: [] })
+    expect(led.woken).to.deep.equal(['trimmed'])
+    await led.broker.stop()
+  })
+
+  it('asks the controller whether one of them has replaced it', async () => {
+    const led = await new LeaderFixture().start(ALONE)
+    const fetchLeaderEpoch = (id: number) => Promise.resolve(id === CONTROLLER ? 99 : undefined)
+    const check = new LeadershipCheck({ timers: led.time, fetchLeaderEpoch }, led.partition)
+    expect(await led.time.result(check.confirm())).to.equal(false)
     await led.broker.stop()
   })
 })

@@ -160,7 +160,7 @@ describe('scenarios', () => {
       for (const node of cluster.brokers.filter((other) => other !== last && other !== leader())) node.kill()
       await world.sleep(500)
       leader().kill()
-      expect(await world.until(() => leader() === last, 10_000)).to.equal(true)
+      expect(await world.until(() => last.broker!.replicas.partitions()[0]!.role === 'leader', 10_000)).to.equal(true)
       expect(await readAll(weir)).to.deep.equal(['first', 'second'])
       last.losePower()
       last.start()
