@@ -12,6 +12,7 @@ import type { ProducerState } from './producer/producer-state.ts'
 import type { LoadedLog } from './recovery.ts'
 import type { SegmentList } from './segment/segment-list.ts'
 import type { Segment } from './segment/segment.ts'
+import type { EpochFile } from './epoch-file.ts'
 
 export interface DurabilityDependencies {
   readonly topic: string
@@ -32,6 +33,7 @@ export interface DurableLog {
   readonly log: JournaledLog
   readonly state: LogState
   readonly segments: SegmentList
+  readonly epochFile: EpochFile
   /** Called after each flush. */
   readonly onFlushed: () => void
 }
@@ -46,6 +48,7 @@ export class Durability {
   readonly #deps: DurabilityDependencies
   readonly #state: LogState
   readonly #segments: SegmentList
+  readonly #epochFile: EpochFile
   readonly #producers: ProducerState
   readonly #onFlushed: () => void
   readonly journalCursor: JournalCursor
@@ -56,11 +59,16 @@ export class Durability {
   #isDirectoryDirty = false
 
   /** All batches currently in `segments` must be durable. */
-  constructor(deps: DurabilityDependencies, { log, onFlushed, segments, state }: DurableLog, loaded: LoadedLog) {
+  constructor(
+    deps: DurabilityDependencies,
+    { epochFile, log, onFlushed, segments, state }: DurableLog,
+    loaded: LoadedLog
+  ) {
     this.#onFlushed = onFlushed
     this.#deps = deps
     this.#state = state
     this.#segments = segments
+    this.#epochFile = epochFile
     this.#producers = loaded.producers
     this.#flushedOffset = segments.active.nextOffset
     this.#savedLogStart = loaded.logStartOffset
@@ -105,7 +113,9 @@ export class Durability {
     const { sizeBytes } = active
     const sealed = this.#unsynced
     this.#unsynced = []
+    const epochsSynced = this.#epochFile.syncJournal()?.catch((error: unknown) => this.#state.fail(error))
     await this.#state.attempt(() => this.#sync(sealed))
+    if (epochsSynced !== undefined) await epochsSynced
     if (this.#state.isOffline) return
     this.journalCursor.synced(active, sizeBytes)
     this.#flushedTo(end)

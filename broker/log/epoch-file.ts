@@ -1,4 +1,5 @@
-// Keeps the leader epoch checkpoint file of a partition log in sync with the epochs in memory.
+// Keeps the leader epoch checkpoint file of a partition log in sync with the epochs in memory, and
+// adds new epochs to the broker's epoch journal.
 //
 // Acknowledgements never wait for this file. Recovery scans all batches beyond the recovery point, and those batches
 // contain their epochs. The recovery point never advances past an epoch that is missing from the file. An epoch that
@@ -8,19 +9,70 @@ import type { Disk } from '../../src/ports.ts'
 import { encodeEpochs, EPOCH_FILE } from '../../src/storage/checkpoint-format.ts'
 import { writeSmallFile } from '../../src/storage/small-file.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
+import { partitionDirName } from '../../src/storage/file-names.ts'
+import type { EpochJournal } from './epoch-journal.ts'
+import { baseOffset, offsetWithin, partitionLeaderEpoch } from '../../src/records/batch.ts'
+
+export interface EpochFileDependencies {
+  readonly topic: string
+  readonly partition: number
+  readonly dir: string
+  readonly disk: Disk
+  readonly epochJournal: EpochJournal
+}
 
 export class EpochFile {
-  readonly #location: { readonly disk: Disk; readonly dir: string }
+  readonly #name: string
+  readonly #deps: EpochFileDependencies
   readonly #epochs: LeaderEpochs
   /** The lowest offset whose leader epoch has changed since the last write of the file started. */
   #changedFrom: number | undefined
   /** The lowest offset affected by the changes that are currently being written. */
   #writingFrom: number | undefined
+  /** The offset of the log's last entry in the epoch journal, or -1. */
+  #journaledOffset: number
+  /** The value of `EpochJournal.changes` after that entry. */
+  #journalChanges = 0
+  /** The last offset at which an epoch or a gap started without being recorded, below feature level 3. */
+  #unprotectedOffset = -1
 
-  /** The file in `location.dir` must already match `epochs`. */
-  constructor(location: { readonly disk: Disk; readonly dir: string }, epochs: LeaderEpochs) {
-    this.#location = location
+  /** The file in `deps.dir` must already match `epochs`. */
+  constructor(deps: EpochFileDependencies, epochs: LeaderEpochs) {
+    this.#deps = deps
     this.#epochs = epochs
+    this.#name = partitionDirName(deps.topic, deps.partition)
+    this.#journaledOffset = deps.epochJournal.entriesOf(this.#name).at(-1)?.startOffset ?? -1
+  }
+
+  /** Assigns the epoch of a batch that is about to be appended at `logEndOffset`. Throws DiskError. */
+  beforeAppend(bytes: Uint8Array, at: number, logEndOffset: number): void {
+    const { epochJournal } = this.#deps
+    const epoch = partitionLeaderEpoch(bytes, at)
+    const startOffset = offsetWithin(bytes, at, logEndOffset)
+    const beginsEpoch = this.#epochs.assign(epoch, startOffset) || this.#epochs.latest?.startOffset === logEndOffset
+    if (beginsEpoch) this.changed(logEndOffset)
+    if (!epochJournal.isEnabled) {
+      if (beginsEpoch || baseOffset(bytes, at) !== logEndOffset) this.#unprotectedOffset = logEndOffset
+    } else if (beginsEpoch || this.#journaledOffset >= logEndOffset) {
+      // An entry at or after the log end belongs to batches that were removed, and must be superseded.
+      if (startOffset > logEndOffset) {
+        epochJournal.add(this.#name, { epoch: this.#epochs.epochAt(logEndOffset), startOffset: logEndOffset })
+      }
+      epochJournal.add(this.#name, { epoch, startOffset })
+      this.#journaledOffset = startOffset
+      this.#journalChanges = epochJournal.changes
+    }
+  }
+
+  /** Makes the log's entries in the epoch journal durable, or returns undefined if they are. Rejects with DiskError. */
+  syncJournal(): Promise<void> | undefined {
+    const { epochJournal } = this.#deps
+    return epochJournal.isDurable(this.#journalChanges) ? undefined : epochJournal.sync()
+  }
+
+  /** Returns true if every epoch and gap from `offset` onward is recorded, and all future ones will be. */
+  isProtectedFrom(offset: number): boolean {
+    return this.#deps.epochJournal.isEnabled && offset > this.#unprotectedOffset
   }
 
   get isStale(): boolean {
@@ -45,7 +97,7 @@ export class EpochFile {
     this.#writingFrom = this.#changedFrom
     this.#changedFrom = undefined
     const text = encodeEpochs(this.#epochs.entries.filter(({ startOffset }) => startOffset < logEndOffset))
-    await writeSmallFile(this.#location.disk, `${this.#location.dir}/${EPOCH_FILE}`, text)
+    await writeSmallFile(this.#deps.disk, `${this.#deps.dir}/${EPOCH_FILE}`, text)
     this.#writingFrom = undefined
   }
 }

@@ -6,6 +6,7 @@ import type { LogDamage, LogOffsets, ReplicaRecord } from '../../src/storage/rep
 import { restoreOwner } from './directory/partition-dirs.ts'
 import type { LogCore } from './log-core.ts'
 import { scrubProducerFiles } from './producer/producer-file-scrub.ts'
+import { encodeLayout } from '../../src/storage/log-layout.ts'
 
 /**
  * After this many appended bytes, a checkpoint also writes a producer snapshot. This bounds recovery time, because
@@ -18,6 +19,7 @@ export type CheckpointOffsets = Pick<LogOffsets, 'recoveryPoint' | 'highWatermar
 export class LogCheckpoint {
   readonly #core: LogCore
   #frozen: CheckpointOffsets | undefined
+  #layout: Uint8Array | undefined
   #clearOffset = -1
 
   constructor(core: LogCore) {
@@ -36,7 +38,28 @@ export class LogCheckpoint {
   get offsets(): CheckpointOffsets {
     const { compaction, highWatermark } = this.#core
     const { recoveryPoint } = this
-    return this.#frozen ?? { recoveryPoint, highWatermark, cleanedOffset: compaction.cleanedOffset }
+    return (
+      this.#frozen ?? {
+        recoveryPoint,
+        highWatermark,
+        cleanedOffset: compaction.cleanedOffset,
+        layout: this.#layoutAt(recoveryPoint)
+      }
+    )
+  }
+
+  /** Returns the same array for as long as the layout is unchanged, or undefined if the log is not protected yet. */
+  #layoutAt(recoveryPoint: number): Uint8Array | undefined {
+    const { epochFile, epochs, logEndOffset, logStartOffset, segments } = this.#core
+    if (logEndOffset === 0 || !epochFile.isProtectedFrom(recoveryPoint)) return undefined
+    const flushed = segments.all.slice(0, -1).filter(({ nextOffset }) => nextOffset <= recoveryPoint)
+    const layout = encodeLayout({
+      startOffset: logStartOffset,
+      epochs: epochs.entries.filter(({ startOffset }) => startOffset < logEndOffset),
+      sealed: flushed.flatMap(({ expectation }) => expectation ?? [])
+    })
+    if (this.#layout === undefined || Buffer.compare(layout, this.#layout) !== 0) this.#layout = layout
+    return this.#layout
   }
 
   /** Keeps `offsets` at their current values until `unfreeze` is called. */
@@ -66,7 +89,15 @@ export class LogCheckpoint {
     const { compaction, producers } = this.#core
     const { clearOffset, offsets } = this
     const checksums = producers.checksums(logStartOffset, offsets.recoveryPoint)
-    return { topicId, damage, logStartOffset, clearOffset, ...offsets, ...compaction.purgeCheckpoint, ...checksums }
+    return {
+      topicId,
+      damage,
+      logStartOffset,
+      clearOffset,
+      ...offsets,
+      purgedOffset: compaction.purgedOffset,
+      ...checksums
+    }
   }
 
   /** Returns the record from which to recover this log after it has gone offline. */
@@ -133,7 +164,7 @@ export class LogCheckpoint {
    */
   get summary(): Omit<LogSummary, 'topicId'> | undefined {
     const core = this.#core
-    return !core.producers.isComplete
+    return !core.producers.isComplete || core.corruptRanges.length > 0
       ? undefined
       : {
           segments: core.segments.all.map(({ summary }) => summary),

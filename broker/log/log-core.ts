@@ -86,7 +86,7 @@ export class LogCore {
     }
     this.durability = new Durability(
       deps,
-      { log: this.flusher, state: this.state, segments: this.segments, onFlushed },
+      { log: this.flusher, state: this.state, segments: this.segments, epochFile: this.epochFile, onFlushed },
       loaded
     )
     this.reader = new LogReader(deps, this, this.state, this.segments, this.tail)
@@ -94,6 +94,12 @@ export class LogCore {
       deps,
       {
         config: () => this.config,
+        source: () => ({
+          dir: deps.dir,
+          epochs: [...this.epochs.entries],
+          logStartOffset: this.logStartOffset,
+          listsGaps: deps.epochJournal.isEnabled
+        }),
         stableEnd: () => Math.min(this.lastStableOffset, this.flushedOffset),
         evictBefore: (offset) => {
           this.tail.dropBefore(offset)

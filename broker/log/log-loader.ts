@@ -1,6 +1,6 @@
 // Decides from the stored state how a log is opened: from its summary, by recovery, or as a new log.
 
-import { partitionDirName } from '../../src/storage/file-names.ts'
+import { LOG_SUFFIX, partitionDirName } from '../../src/storage/file-names.ts'
 import { EMPTY_RECORD, type ReplicaRecord } from '../../src/storage/replica-state.ts'
 import type { DataDirectory } from './directory/data-directory.ts'
 import type { LogCheckpointer } from './log-checkpointer.ts'
@@ -10,6 +10,7 @@ import type { PartitionLog } from './partition-log.ts'
 import { createLog, loadLog, loadLogFromSummary, type LoadDependencies, type LoadedLog } from './recovery.ts'
 
 const DIRECTORY_LOST = 'the partition directory is missing'
+const LOG_DISCARDED = "the corrupt log is replaced with a copy of the leader's"
 
 export interface LoadRequest {
   readonly topicId: string
@@ -52,9 +53,13 @@ export class LogLoader {
     if (failed !== undefined) {
       stored = failed.checkpoint.toRecoveryRecord(topicId, worseOf(failed.integrity.damage, stored?.damage))
     }
+    const isDiscarded = failed?.repairer.isDiscarded === true
+    if (isDiscarded) await this.#discard(deps, failed, topicId)
     let isNew = false
     const claimed = await dirs.claim(name, topicId, stored?.topicId || undefined, (owner) => {
-      stored = this.#restartRecord(deps, topicId, stored, owner)
+      stored = isDiscarded
+        ? { ...EMPTY_RECORD, topicId, damage: worseOf(stored!.damage, incomplete(LOG_DISCARDED, stored!)) }
+        : this.#restartRecord(deps, topicId, stored, owner)
       isNew = stored === undefined
       checkpoints.set(name, stored)
       return this.#checkpointer.saveUnless(() => checkpoints.isSaved(name))
@@ -65,7 +70,17 @@ export class LogLoader {
     const damage = isNew ? NEW_LOG : record.damage
     if (claimed === 'new' && record.logStartOffset === 0) return { ...(await createLog(deps, config)), damage }
     const clean = claimed === 'owned' && previousBrokerEpoch >= 0 && failed === undefined && !isRetry
-    return loadLog(deps, config, { ...record, damage, clean, isVerified })
+    return loadLog(deps, config, { ...record, damage, clean, isVerified, isRetry })
+  }
+
+  /** Moves the segments of a discarded log to the quarantine, and removes its directory. */
+  async #discard(deps: LoadDependencies, log: PartitionLog, topicId: string): Promise<void> {
+    const { dir, disk, partition, quarantine, topic } = deps
+    if (!(await disk.exists(dir))) return
+    const files = (await disk.list(dir)).filter((name) => name.endsWith(LOG_SUFFIX)).map((name) => `${dir}/${name}`)
+    const offsets = { fromOffset: log.logStartOffset, toOffset: log.logEndOffset }
+    await quarantine.keep({ kind: 'replaced', reason: LOG_DISCARDED, topic, partition, files, ...offsets })
+    await this.#directory.dirs.remove(partitionDirName(topic, partition), topicId)
   }
 
   /**

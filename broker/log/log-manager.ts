@@ -140,7 +140,7 @@ export class LogManager {
       },
       names
     )
-    this.#flusher = new JournalFlusher(this.#journal, flusher, timers)
+    this.#flusher = new JournalFlusher(this.#journal, opened.epochJournal, flusher, timers)
     this.#dirs = opened.dirs
     this.#checkpointer = new LogCheckpointer(opened, timers)
     this.#loader = new LogLoader(opened, this.#checkpointer)
@@ -304,7 +304,12 @@ export class LogManager {
     const { checkpoints, names } = this.#opened
     if (checkpoints.usesStateFile) return
     checkpoints.enableStateFile([...names].filter((name) => isLogDir(name) && this.#dirs.mayExist(name)))
-    for (const hosted of this.#hosted.values()) this.#checkpointer.changed(hosted)
+    this.#opened.epochJournal.isEnabled = true
+    for (const hosted of this.#hosted.values()) {
+      this.#checkpointer.changed(hosted)
+      // The scrub lists the gaps of the existing segments.
+      this.#scrubber.restart(hosted)
+    }
     void this.#trySaveReplicaState()
     this.#journal.saveState().catch(ignoreDiskError)
   }
@@ -343,6 +348,7 @@ export class LogManager {
       metrics,
       flusher: this.#flusher,
       journal: this.#journal,
+      epochJournal: this.#opened.epochJournal,
       quarantine: this.#quarantine,
       tailBudget: this.#tailBudget,
       space: this.#opened.space,
@@ -450,6 +456,12 @@ export class LogManager {
     await this.#checkpointer.prepare()
     if (!this.#closed) await this.#checkpointer.save()
     if (!this.#closed) await this.#checkpointer.saveDerived()
+    if (this.#closed) return
+    const { checkpoints, epochJournal } = this.#opened
+    await epochJournal.prune((name) => {
+      if (!checkpoints.isSaved(name)) return 0
+      return checkpoints.get(name)?.recoveryPoint ?? (this.#dirs.mayExist(name) ? 0 : Infinity)
+    })
   }
 
   /** Call this before opening any log if release 0.2 may have used the directory since this release last did. */
@@ -503,6 +515,7 @@ export class LogManager {
       this.#recordShutdown(brokerEpoch ?? -1, isClean)
     )
     await this.#checkpointer.idle()
+    await this.#opened.epochJournal.close(false)
     await this.#opened.ownership.release()
   }
 
@@ -515,6 +528,7 @@ export class LogManager {
     await this.#checkpointer.save()
     await this.#checkpointer.saveDerived()
     if (!isClean) return
+    await this.#opened.epochJournal.close(true)
     await writeSummaries(this.#options, brokerEpoch, this.#hosted.values())
     await writeCleanShutdown(this.#options.disk, this.#options.dir, brokerEpoch)
   }

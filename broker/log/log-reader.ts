@@ -46,7 +46,7 @@ export class LogReader {
   }
 
   /** See `PartitionLog.read`. */
-  read(request: SegmentReadRequest, usesCache = true): SegmentRead | Promise<SegmentRead> {
+  read(request: SegmentReadRequest, usesCache = request.skipsCache !== true): SegmentRead | Promise<SegmentRead> {
     const endOffset = Math.min(request.endOffset, this.#log.logEndOffset)
     const nothing = { bytes: NO_BYTES, nextOffset: request.offset }
     if (request.offset >= endOffset || this.#state.isOffline) return nothing
@@ -98,7 +98,8 @@ export class LogReader {
     const { dir } = this.#deps
     if (this.#state.isOffline) throw new DiskError('EIO', dir, `${dir}: the log is offline`)
     for (const segment of [...this.#segments.all]) {
-      if (segment.largestTimestamp < timestamp || segment.nextOffset <= this.#log.logStartOffset) continue
+      const isOlder = segment.largestTimestamp < timestamp && !segment.hasUnknownTimestamps
+      if (isOlder || segment.nextOffset <= this.#log.logStartOffset) continue
       const found = await this.#findTimestamp(segment, timestamp)
       if (found !== undefined) return found
       if (this.#wasReplaced(segment, segment.nextOffset - 1)) return this.offsetForTimestamp(timestamp)

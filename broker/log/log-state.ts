@@ -7,6 +7,9 @@
 import { err, type Err } from '../../src/base/error-code.ts'
 import { DiskError, type LogFields, type Logger, type Metrics } from '../../src/ports.ts'
 
+/** The DiskError code for a log that is to be replaced with a copy of the leader's. */
+export const DISCARDED = 'ENOTRECOVERABLE'
+
 export interface LogStateDependencies {
   readonly topic: string
   readonly partition: number
@@ -18,7 +21,7 @@ export class LogState {
   readonly #deps: LogStateDependencies
   readonly #onOffline: () => void
   #isOffline = false
-  #isLost = false
+  #code: unknown
   #isClosed = false
 
   constructor(deps: LogStateDependencies, onOffline: () => void) {
@@ -29,9 +32,12 @@ export class LogState {
   get isOffline(): boolean {
     return this.#isOffline
   }
-  /** True when the log is offline because some of its files are missing. */
+  /** True when the log is offline because its directory is missing or it was discarded. */
   get isLost(): boolean {
-    return this.#isLost
+    return this.#code === 'ENOENT' || this.isDiscarded
+  }
+  get isDiscarded(): boolean {
+    return this.#code === DISCARDED
   }
   /** True as soon as the log starts closing. */
   get isClosed(): boolean {
@@ -60,7 +66,7 @@ export class LogState {
   #goOffline(cause: LogFields): void {
     if (this.#isOffline) return
     this.#isOffline = true
-    this.#isLost = cause['code'] === 'ENOENT'
+    this.#code = cause['code']
     this.#deps.metrics.count('weir_log_offline_total')
     this.#deps.logger.error('partition log is offline', {
       topic: this.#deps.topic,

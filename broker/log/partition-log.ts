@@ -11,8 +11,6 @@ import {
   lastOffset,
   lastOffsetDelta,
   maxTimestamp,
-  offsetWithin,
-  partitionLeaderEpoch,
   setBaseOffset,
   setLeaderEpoch,
   setLogAppendTime
@@ -113,7 +111,7 @@ export class PartitionLog {
   get isOpen(): boolean {
     return this.#core.state.isOpen
   }
-  /** True when the log is offline because some of its files are missing. */
+  /** See `LogState.isLost`. */
   get isLost(): boolean {
     return this.#core.state.isLost
   }
@@ -249,15 +247,11 @@ export class PartitionLog {
   #write(bytes: Uint8Array, at: number, length: number, mode: WriteMode): void {
     const core = this.#core
     assert(!core.isTruncating, 'a log must not be appended to while it is being truncated')
-    const first = offsetWithin(bytes, at, core.logEndOffset)
     const next = lastOffset(bytes, at) + 1
     const nowMs = core.deps.clock.wallMs()
     const batch = { sizeBytes: length, maxTimestamp: maxTimestamp(bytes, at), lastOffset: next - 1, nowMs }
     if (mustRoll(core.segments.active, batch, core.config, core.deps)) core.roll()
-    const beginsEpoch =
-      core.epochs.assign(partitionLeaderEpoch(bytes, at), first) ||
-      core.epochs.latest?.startOffset === core.logEndOffset
-    if (beginsEpoch) core.epochFile.changed(core.logEndOffset)
+    core.epochFile.beforeAppend(bytes, at, core.logEndOffset)
     const { active } = core.segments
     const { fileBytes } = active
     active.append(bytes, at, length, mode)
@@ -271,7 +265,7 @@ export class PartitionLog {
 
   /**
    * Reads complete batches. Returns synchronously for cached data and small file reads, and returns a promise
-   * otherwise. An I/O error takes the log offline. The result is empty if the log is offline or closed. Batches read
+   * otherwise. Errors other than EIO take the log offline. The result is empty if the log is offline or closed. Batches read
    * from a file are validated: a read stops before a corrupt range, and rejects with CorruptRangeError if it starts in
    * one.
    */
@@ -300,7 +294,12 @@ export class PartitionLog {
       producers: core.producers,
       compaction: core.compaction,
       logStartOffset: core.logStartOffset,
-      segmentOptions: { dir, indexIntervalBytes: core.config.indexIntervalBytes, minFreeBytes: space.reservedBytes },
+      segmentOptions: {
+        dir,
+        indexIntervalBytes: core.config.indexIntervalBytes,
+        minFreeBytes: space.reservedBytes,
+        listsGaps: core.deps.epochJournal.isEnabled
+      },
       runExclusive: (act) => core.runExclusive(act),
       roll: () => {
         core.roll()

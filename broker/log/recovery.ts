@@ -6,10 +6,9 @@
 // See src/storage/batch-format.ts for the rules on offset gaps.
 
 import type { Clock, Disk, Logger, Metrics } from '../../src/ports.ts'
-import { baseOffset, lastOffset, partitionLeaderEpoch } from '../../src/records/batch.ts'
 import { decodeAborted } from '../../src/storage/aborted-index.ts'
-import { decodeEpochs, encodeEpochs, EPOCH_FILE, type EpochStart } from '../../src/storage/checkpoint-format.ts'
 import {
+  GAP_INDEX_SUFFIX,
   INDEX_SUFFIX,
   isLeftover,
   LOG_SUFFIX,
@@ -25,21 +24,22 @@ import {
   type LogDamage,
   type ReplicaRecord
 } from '../../src/storage/replica-state.ts'
-import { readSmallFile, writeSmallFile } from '../../src/storage/small-file.ts'
 import { findClearMarker, finishClear } from './clear-marker.ts'
-import { incomplete, worseOf } from './log-integrity.ts'
+import { incomplete, uncertain, worseOf } from './log-integrity.ts'
 import type { FilePool } from './segment/file-pool.ts'
 import { LeaderEpochs } from './leader-epochs.ts'
 import type { LogConfig } from './log-config.ts'
-import { recoverProducers, replay } from './producer/producer-recovery.ts'
+import { recoverProducers } from './producer/producer-recovery.ts'
 import { ProducerState } from './producer/producer-state.ts'
 import { removeSnapshots } from './producer/producer-snapshots.ts'
 import type { Quarantine } from './quarantine/quarantine.ts'
 import { finishReplacements } from './segment/segment-replacement.ts'
 import { Segment, type SegmentOptions } from './segment/segment.ts'
 import { syncInterruptedTruncation } from './truncation-marker.ts'
-
-const UNSYNCED = 'the segment may contain a torn write after an unclean shutdown'
+import { decodeLayout } from '../../src/storage/log-layout.ts'
+import type { EpochJournal } from './epoch-journal.ts'
+import { EpochRecovery } from './epoch-recovery.ts'
+import { LogScan } from './segment/log-scan.ts'
 
 export interface LoadDependencies {
   readonly topic: string
@@ -47,6 +47,7 @@ export interface LoadDependencies {
   readonly dir: string
   readonly disk: Disk
   readonly files: FilePool
+  readonly epochJournal: EpochJournal
   readonly quarantine: Pick<Quarantine, 'keep'>
   readonly clock: Clock
   readonly logger: Logger
@@ -57,6 +58,8 @@ export interface LoadDependencies {
 export interface LoadHints extends ReplicaRecord {
   /** True if the record has a checksum or is still in memory. No segment after its log start offset was deleted then. */
   readonly isVerified?: boolean
+  /** True if an earlier attempt to open the log has failed. */
+  readonly isRetry?: boolean
   /** True after a clean shutdown, in which case no scan is needed. */
   readonly clean: boolean
 }
@@ -72,8 +75,6 @@ export interface LoadedLog {
   readonly cleanedOffset: number
   /** See `LogCompaction.purgedOffset`. */
   readonly purgedOffset: number
-  /** See `LogCompaction.repairedOffset`. */
-  readonly repairedOffset: number
   /** True if the log was loaded from a summary and its files have not been checked yet. */
   readonly isUnconfirmed?: boolean
   readonly damage?: LogDamage | undefined
@@ -120,8 +121,7 @@ export async function createLog(deps: LoadDependencies, config: LogConfig): Prom
     logStartOffset: 0,
     highWatermark: 0,
     cleanedOffset: -1,
-    purgedOffset: -1,
-    repairedOffset: -1
+    purgedOffset: -1
   }
 }
 
@@ -135,7 +135,7 @@ export function loadLogFromSummary(
   offsets: ReplicaRecord,
   summary: LogSummary
 ): LoadedLog | undefined {
-  const { cleanedOffset, highWatermark, logStartOffset, purgedOffset, recoveryPoint: end, repairedOffset } = offsets
+  const { cleanedOffset, highWatermark, logStartOffset, purgedOffset, recoveryPoint: end } = offsets
   const producers = new ProducerState()
   if (
     summary.segments.at(-1)?.nextOffset !== end ||
@@ -162,18 +162,22 @@ export function loadLogFromSummary(
     highWatermark,
     cleanedOffset,
     purgedOffset,
-    repairedOffset,
     isUnconfirmed: true,
     damage: offsets.damage,
     wasClosedCleanly: true
   }
 }
 
-export function segmentOptions({ files, dir }: LoadDependencies, config: LogConfig, offset: number): SegmentOptions {
+export function segmentOptions(
+  { dir, epochJournal, files }: LoadDependencies,
+  config: LogConfig,
+  offset: number
+): SegmentOptions {
   return {
     files,
     dir,
     baseOffset: offset,
+    protection: epochJournal,
     indexIntervalBytes: config.indexIntervalBytes,
     preallocates: config.flushMode === 'sync'
   }
@@ -187,15 +191,21 @@ async function load(
   opened: Segment[]
 ): Promise<LoadedLog> {
   await syncInterruptedTruncation(deps, names)
-  const bases = await removeLeftoverFiles(deps, names)
+  await removeLeftoverFiles(deps, names)
   const optionsAt = (offset: number) => segmentOptions(deps, config, offset)
-  const { epochs, onDisk } = await loadEpochs(deps)
-  for (const [index, base] of bases.entries()) {
-    const isTail = !hints.clean && (bases[index + 1] ?? Infinity) >= hints.recoveryPoint
-    opened.push(await Segment.open(optionsAt(base), isTail ? UNSYNCED : undefined))
-  }
-  let segments = await recoverSegments(deps, opened, epochs, hints)
+  const checkpoint = { ...hints, layout: hints.layout && decodeLayout(hints.layout) }
+  const epochRecovery = await EpochRecovery.begin(deps, checkpoint)
+  const scan = new LogScan(deps, {
+    ...checkpoint,
+    names,
+    opened,
+    optionsAt,
+    epochs: epochRecovery,
+    compacts: config.compaction !== undefined
+  })
+  let segments = await scan.run()
   const end = segments.at(-1)?.nextOffset ?? 0
+  const epochs = epochRecovery.result(end)
   // Snapshots after the log end describe batches that never reached the disk.
   let snapshots = await removeSnapshots(deps, (offset) => offset > end, names)
   const hasRemovedFiles = segments.length < opened.length || snapshots.length < names.filter(isSnapshot).length
@@ -212,12 +222,8 @@ async function load(
   }
   const logEndOffset = segments.at(-1)!.nextOffset
   const logStartOffset = Math.max(hints.logStartOffset, segments[0]!.baseOffset)
-  epochs.truncateFromEnd(logEndOffset)
   epochs.truncateFromStart(logStartOffset)
-  const epochText = encodeEpochs(epochs.entries)
-  if (onDisk === undefined ? epochs.entries.length > 0 : onDisk !== epochText) {
-    await writeSmallFile(deps.disk, `${deps.dir}/${EPOCH_FILE}`, epochText)
-  }
+  await epochRecovery.save(epochs)
   let { purgedOffset } = hints
   if (purgedOffset === UNKNOWN_PURGED_OFFSET)
     purgedOffset = config.compaction === undefined ? -1 : segments.at(-1)!.baseOffset
@@ -241,10 +247,12 @@ async function load(
     logStartOffset,
     highWatermark: hints.highWatermark,
     cleanedOffset,
-    damage: worseOf(hints.damage, loss),
+    damage: worseOf(
+      hints.damage,
+      loss ?? (scan.hasLostSector ? uncertain('the end of the log is unreadable') : undefined)
+    ),
     wasClosedCleanly: hints.clean,
-    purgedOffset,
-    repairedOffset: hints.repairedOffset
+    purgedOffset
   }
 }
 
@@ -252,147 +260,19 @@ function isSnapshot(name: string): boolean {
   return name.endsWith(SNAPSHOT_SUFFIX)
 }
 
-/** Deletes the incomplete files and orphaned indexes left by a crash. Resolves with the segments' base offsets. */
-async function removeLeftoverFiles(deps: LoadDependencies, names: readonly string[]): Promise<readonly number[]> {
+/** Deletes the incomplete files and orphaned indexes left by a crash. */
+async function removeLeftoverFiles(deps: LoadDependencies, names: readonly string[]): Promise<void> {
   const files = names.map(parseOffsetFileName).filter((file) => file !== undefined)
   const bases = new Set(files.filter(({ suffix }) => suffix === LOG_SUFFIX).map(({ offset }) => offset))
   for (const name of names) {
     if (isLeftover(name)) await deps.disk.remove(`${deps.dir}/${name}`)
   }
   for (const { offset, suffix } of files) {
-    if ((suffix === INDEX_SUFFIX || suffix === TIME_INDEX_SUFFIX) && !bases.has(offset)) {
+    if (
+      (suffix === INDEX_SUFFIX || suffix === TIME_INDEX_SUFFIX || suffix === GAP_INDEX_SUFFIX) &&
+      !bases.has(offset)
+    ) {
       await deps.disk.remove(`${deps.dir}/${offsetFileName(offset, suffix)}`)
     }
   }
-  return [...bases].sort((a, b) => a - b)
-}
-
-async function loadEpochs(
-  deps: LoadDependencies
-): Promise<{ readonly epochs: LeaderEpochs; readonly onDisk: string | undefined }> {
-  const onDisk = await readSmallFile(deps.disk, `${deps.dir}/${EPOCH_FILE}`)
-  if (onDisk === undefined) return { epochs: new LeaderEpochs(), onDisk }
-  const entries = decodeEpochs(onDisk)
-  if (entries.ok) return { epochs: new LeaderEpochs(entries.value), onDisk }
-  deps.logger.error('corrupt leader epoch checkpoint, rebuilding it from the log', {
-    topic: deps.topic,
-    partition: deps.partition,
-    reason: entries.fault.message
-  })
-  return { epochs: new LeaderEpochs(), onDisk }
-}
-
-interface TailTruncation {
-  readonly truncatedBytes: number
-  readonly reason: string
-}
-
-/** Scans the segments that need recovery, and truncates the log at the first torn batch or gap between segments. */
-async function recoverSegments(
-  deps: LoadDependencies,
-  segments: readonly Segment[],
-  epochs: LeaderEpochs,
-  hints: LoadHints
-): Promise<Segment[]> {
-  const valid: Segment[] = []
-  // The epoch file may have been trimmed to a log start offset that was never checkpointed.
-  const start = Math.max(hints.logStartOffset, segments[0]?.baseOffset ?? 0)
-  const epochsStart = epochs.entries[0]?.startOffset ?? Infinity
-  // A replica that has copied a compacted log may have no batches before its first epoch.
-  const readsEpochs = epochsStart > start && epochsStart !== segments[0]?.readFirstBatchOffset()
-  // Epochs at or after this offset are rebuilt from the batches.
-  const epochsEnd = readsEpochs ? 0 : hints.clean ? Infinity : hints.recoveryPoint
-  const stored = [...epochs.entries]
-  epochs.truncateFromEnd(epochsEnd)
-  const assign = (bytes: Uint8Array, at: number) => {
-    if (lastOffset(bytes, at) >= epochsEnd) epochs.assign(partitionLeaderEpoch(bytes, at), baseOffset(bytes, at))
-  }
-  let truncation: TailTruncation | undefined
-  for (const [index, segment] of segments.entries()) {
-    const previousEnd = valid.at(-1)?.nextOffset ?? segment.baseOffset
-    if (segment.baseOffset !== previousEnd) {
-      truncation = {
-        truncatedBytes: 0,
-        reason:
-          segment.baseOffset > previousEnd
-            ? `offsets ${previousEnd} to ${segment.baseOffset - 1} are missing`
-            : `segment ${segment.baseOffset} overlaps the previous segment, which ends at offset ${previousEnd}`
-      }
-      break
-    }
-    valid.push(segment)
-    const nextSegment = segments[index + 1]?.baseOffset
-    if (segment.needsRecovery === undefined && segment.nextOffset === (nextSegment ?? hints.recoveryPoint)) {
-      if (readsEpochs) await replay(segment, segment.baseOffset, assign)
-      continue
-    }
-    const { truncatedBytes, reason } = await segment.recover({
-      recoveryPoint: hints.recoveryPoint,
-      nextSegment,
-      onBatch: assign,
-      epochs: readsEpochs ? undefined : epochs,
-      logStartOffset: start,
-      skipsDurable: segment.needsRecovery === UNSYNCED && !readsEpochs
-    })
-    if (reason === undefined) continue
-    truncation = { truncatedBytes, reason }
-    // If no offset is missing, the later segments are still valid. A power loss can bring back the end of a sealed
-    // segment whose truncation was followed by a failed fsync.
-    if (segment.nextOffset !== nextSegment) break
-  }
-  if (readsEpochs) restoreEpochsOfCorruptRanges(epochs, stored, valid)
-  const dropped = segments.slice(valid.length)
-  // Delete the last segment first, so that a crash leaves a prefix of the log.
-  for (const later of dropped.toReversed()) await later.remove()
-  report(deps, hints, { end: valid.at(-1)?.nextOffset, truncation, dropped: dropped.length })
-  return valid
-}
-
-/**
- * Adds the `stored` epochs that start in a corrupt range to the `epochs` that were rebuilt from the valid batches. No
- * replica provides a copy of a range whose epoch differs from its own.
- */
-function restoreEpochsOfCorruptRanges(
-  epochs: LeaderEpochs,
-  stored: readonly EpochStart[],
-  segments: readonly Segment[]
-): void {
-  const ranges = segments.flatMap(({ corruptRanges }) => corruptRanges)
-  const skipped = stored.filter(({ startOffset }) =>
-    ranges.some(({ from, to }) => from.offset <= startOffset && startOffset < to.offset)
-  )
-  const merged = [...epochs.entries, ...skipped].sort((a, b) => a.startOffset - b.startOffset)
-  epochs.clear()
-  for (const { epoch, startOffset } of merged) epochs.assign(epoch, startOffset)
-}
-
-function report(
-  deps: LoadDependencies,
-  hints: LoadHints,
-  found: {
-    readonly end: number | undefined
-    readonly truncation: TailTruncation | undefined
-    readonly dropped: number
-  }
-): void {
-  // Records before the log start offset have been deleted, so their absence does not count as data loss.
-  const end = Math.max(found.end ?? 0, hints.logStartOffset)
-  const isLoss = end < hints.recoveryPoint
-  if (found.truncation === undefined && !isLoss) return
-  const fields = {
-    topic: deps.topic,
-    partition: deps.partition,
-    logEndOffset: end,
-    recoveryPoint: hints.recoveryPoint,
-    reason: found.truncation?.reason ?? 'the log ends before the recovery point',
-    truncatedBytes: found.truncation?.truncatedBytes ?? 0,
-    segmentsDropped: found.dropped
-  }
-  if (!isLoss) {
-    deps.logger.warn('truncated torn log tail during recovery', fields)
-    return
-  }
-  // The missing records had been synced, so the disk lost them. A crash alone cannot cause this.
-  deps.metrics.count('weir_log_lost_durable_total')
-  deps.logger.error('data loss detected: flushed records are missing from this disk', fields)
 }

@@ -145,12 +145,8 @@ export function checkPosition(
  */
 export function mustRebuild(partition: Partition, follower: FollowerStream, request: FollowRequest): Result<boolean> {
   const { replicaId } = follower
-  const { purgedOffset, repairedOffset } = partition.log.compaction
+  const { purgedOffset } = partition.log.compaction
   const leader = partition.leader!
-  // The follower could copy a record just before a repair removes both the record and its tombstone.
-  if (partition.log.corruptRanges.some(({ to }) => request.fetchOffset < to.offset && to.offset <= repairedOffset)) {
-    return errFrom(subscriptionFault(ErrorCode.UNKNOWN_LEADER_EPOCH))
-  }
   if (request.purgedOffset === undefined) return ok(false)
   // ISR members are exempt. Their logs never diverge below the high watermark, so they cannot diverge below the log
   // start offset, which is at most the high watermark.

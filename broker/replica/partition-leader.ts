@@ -393,18 +393,6 @@ export class PartitionLeader {
     })
   }
 
-  /**
-   * Resets the progress of the out-of-sync followers that have not reached `endOffset`, which lifts `purgeLimit`. All
-   * followers must then subscribe again, so that `mustRebuild` checks their positions.
-   */
-  releaseFollowers(endOffset: number): void {
-    const behind = [...this.#followers.values()].filter(
-      ({ ackOffset, id }) => ackOffset >= 0 && ackOffset < endOffset && !this.otherMembers.includes(id)
-    )
-    for (const { id } of behind) this.forgetProgress(id)
-    if (behind.length > 0) this.#partition.watchers.followersReleased()
-  }
-
   /** Resets the progress of a follower that is about to clear its log. The follower must not be in the ISR. */
   forgetProgress(replicaId: number): void {
     if (this.#followers.has(replicaId)) this.#followers.set(replicaId, newFollower(replicaId, 0))

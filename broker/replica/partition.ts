@@ -82,7 +82,6 @@ export class Partition {
       else this.#leader.advanceHighWatermark()
     }
     this.log.compaction.purgeLimit = () => this.#leader?.purgeLimit ?? Infinity
-    this.log.compaction.releaseFollowers = (endOffset) => this.#leader?.releaseFollowers(endOffset)
     this.log.onStartMoved = () => {
       this.watchers.logStartMoved()
     }

@@ -27,7 +27,6 @@ const BUSY_SUBSCRIPTIONS = 32
 interface SubscriptionEvents<Subscription extends PushSubscription> {
   appended(entry: SubscriptionState<Subscription>): void
   offsetsMoved(entry: SubscriptionState<Subscription>, isUrgent: boolean): void
-  followersReleased(entry: SubscriptionState<Subscription>): void
   lost(entry: SubscriptionState<Subscription>, code: number): void
 }
 
@@ -50,9 +49,6 @@ class SubscriptionState<Subscription extends PushSubscription> implements Watche
   }
   logStartMoved(): void {
     this.#events.offsetsMoved(this, true)
-  }
-  followersReleased(): void {
-    this.#events.followersReleased(this)
   }
   lost(code: number): void {
     this.#events.lost(this, code)
@@ -100,9 +96,6 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
       }),
       offsetsMoved: boundary.guard((entry, isUrgent) => {
         this.#offsetsMoved(entry, isUrgent)
-      }),
-      followersReleased: boundary.guard((entry) => {
-        if (policy.followsAppends) this.#end(entry, ErrorCode.UNKNOWN_LEADER_EPOCH)
       }),
       lost: boundary.guard((entry, code) => {
         this.#end(entry, code)

@@ -18,7 +18,8 @@ export async function readCopy(log: PartitionLog | undefined, request: CopyReque
   if (Math.min(log.compaction.appliedOffset, log.logEndOffset) < request.minCleanedOffset) return NO_COPY
   try {
     const { endOffset, offset } = request
-    const read = () => log.read({ offset, endOffset, maxBytes: COPY_BYTES, atLeastOneBatch: true })
+    // The caller may give up its own copy, so this one must be intact on disk.
+    const read = () => log.read({ offset, endOffset, maxBytes: COPY_BYTES, atLeastOneBatch: true, skipsCache: true })
     const first = await read()
     // Confirm an empty result, because a read also returns nothing if compaction deletes its file in the meantime.
     const { bytes } = first.bytes.length > 0 ? first : await read()

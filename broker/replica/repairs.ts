@@ -1,6 +1,8 @@
 // Repairs corrupt records by fetching them from other replicas, one range at a time. This module also tracks the ranges
 // that are still corrupt. Readers and metrics use that information, and the controller uses it to move leadership to an
 // intact replica.
+//
+// If no replica has a copy that fits, as when the logs were compacted differently, a follower replaces its whole log.
 
 import { WeirError } from '../../src/base/error-code.ts'
 import { DiskError, type Clock, type Logger, type Metrics, type Timer, type Timers } from '../../src/ports.ts'
@@ -8,6 +10,7 @@ import type { DamagedRange, ReadCopyRequest, ReadCopyResponse } from '../../src/
 import { CorruptRangeError, type CorruptRange } from '../log/segment/corruption.ts'
 import type { HostedLog } from '../log/hosted-log.ts'
 import type { CopyRequest } from '../log/repair/segment-repair.ts'
+import { batchBytes, lastOffset } from '../../src/records/batch.ts'
 
 const RETRY_MS = 1_000
 /** How long to keep retrying an unresponsive replica before readers are told that there is no intact copy. */
@@ -25,6 +28,8 @@ export interface RepairsDependencies {
   readonly metrics: Metrics
   /** Returns the other brokers that host a replica of the partition. */
   peersOf(topicId: string, partition: number): readonly number[]
+  /** Returns the leader of the partition, or undefined if it has none or this broker leads it. */
+  otherLeaderOf(topicId: string, partition: number): number | undefined
   /** Reads a range from another broker. Rejects with a WeirError if that broker or its replica is unavailable. */
   readCopy(brokerId: number, request: ReadCopyRequest): Promise<ReadCopyResponse>
 }
@@ -33,6 +38,8 @@ export class Repairs {
   readonly #deps: RepairsDependencies
   /** The corrupt ranges of each log, and the monotonic time at which each was found. */
   readonly #corruptRanges = new Map<HostedLog, Map<CorruptRange, number>>()
+  /** The offset at which the leader's log was last found to be unreadable. */
+  readonly #leaderFaults = new WeakMap<HostedLog, number>()
   /** Set while a repair round is scheduled or running. */
   #timer: Timer | undefined
   #closed = false
@@ -121,6 +128,9 @@ export class Repairs {
         })
       }
       if (!(error instanceof CorruptRangeError)) throw error
+      // A rewrite can run into more corruption, which the next round includes.
+      if (this.#corruptRanges.get(hosted)?.has(error.range) !== true) return
+      if (await this.#replaceLog(hosted, corrupt, unresponsive)) return
       const isRetryPending = unresponsive.size > 0 && clock.monotonicMs() - foundMs < UNRESPONSIVE_TIMEOUT_MS
       if (error.range !== corrupt || corrupt.hasNoCopy === true || isRetryPending) return
       corrupt.hasNoCopy = true
@@ -131,9 +141,43 @@ export class Repairs {
     }
   }
 
+  /**
+   * Discards the log if the leader can replace it, and resolves with true in that case. All of the leader's copy is read
+   * first, because this log may hold the last intact copy of some other range.
+   */
+  async #replaceLog(hosted: HostedLog, corrupt: CorruptRange, unresponsive: Set<number>): Promise<boolean> {
+    const { log, partition, topicId } = hosted
+    const leader = this.#deps.otherLeaderOf(topicId, partition)
+    if (leader === undefined) return false
+    // The high watermark may be stale, so the leader must have the whole log. A diverging tail is soon truncated.
+    const endOffset = log.logEndOffset
+    const request = { endOffset, leaderEpoch: log.epochs.epochAt(endOffset - 1), minCleanedOffset: 0 }
+    const read = (offset: number) =>
+      this.#fetch(hosted, { ...request, offset: Math.max(offset, log.logStartOffset) }, unresponsive, [leader])
+    // Start where a failure is most likely, so that a retry does not read the whole log again.
+    if ((await read(this.#leaderFaults.get(hosted) ?? corrupt.from.offset)) === undefined) return false
+    for (let offset = log.logStartOffset; offset < endOffset; ) {
+      const bytes = await read(offset)
+      if (bytes === undefined) {
+        this.#leaderFaults.set(hosted, offset)
+        return false
+      }
+      offset = endOffset
+      for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) offset = lastOffset(bytes, at) + 1
+    }
+    if (this.#deps.otherLeaderOf(topicId, partition) !== leader || !log.corruptRanges.includes(corrupt)) return false
+    log.repairer.discard(`no replica has a copy that fits, so the log is copied from broker ${leader}`)
+    return true
+  }
+
   /** See `FetchCopy`. Brokers that fail to respond are added to `unresponsive` and skipped on later calls. */
-  async #fetch({ partition, topicId }: HostedLog, request: CopyRequest, unresponsive: Set<number>) {
-    for (const brokerId of this.#deps.peersOf(topicId, partition)) {
+  async #fetch(
+    { partition, topicId }: HostedLog,
+    request: CopyRequest,
+    unresponsive: Set<number>,
+    peers = this.#deps.peersOf(topicId, partition)
+  ) {
+    for (const brokerId of peers) {
       if (unresponsive.has(brokerId) || this.#closed) continue
       try {
         const copy = await this.#deps.readCopy(brokerId, { topicId, partition, ...request })

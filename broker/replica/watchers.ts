@@ -9,8 +9,6 @@ export interface Watcher {
   markerAppended?(producerId: number, isCommitted: boolean): void
   /** Called when old records are deleted. */
   logStartMoved?(): void
-  /** Called when the followers must subscribe again. See `PartitionLeader.releaseFollowers`. */
-  followersReleased?(): void
   /** Called when the replica changes role, goes offline or is removed. No callback follows it. */
   lost?(code: number): void
 }
@@ -36,9 +34,6 @@ export class Watchers {
   }
   logStartMoved(): void {
     for (const watcher of this.#all) watcher.logStartMoved?.()
-  }
-  followersReleased(): void {
-    for (const watcher of this.#all) watcher.followersReleased?.()
   }
 
   /** Notifies all watchers and removes them. */

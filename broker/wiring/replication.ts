@@ -102,6 +102,10 @@ function createRepairs(
     logger,
     metrics,
     peersOf: (topicId, index) => partitionOf(image(), topicId, index)?.replicas.filter((id) => id !== brokerId) ?? [],
+    otherLeaderOf: (topicId, index) => {
+      const leader = partitionOf(image(), topicId, index)?.leader ?? -1
+      return leader < 0 || leader === brokerId ? undefined : leader
+    },
     readCopy: (id, request) =>
       brokerCalls.call(id, methods.replica.readCopy, request, { principal: NODE, timeoutMs: COPY_TIMEOUT_MS })
   })

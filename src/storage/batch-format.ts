@@ -2,8 +2,8 @@
 //
 // Compaction removes records, so a log can have offset gaps. These rules distinguish a gap from corruption:
 //   - Within a segment, offsets must increase but may have gaps. Such a gap cannot hide lost data, because losing bytes
-//     in the middle of a file would corrupt a batch. The checksum does not cover the base offset, so a corrupt base
-//     offset is detected by comparing it with the start of the next batch or segment.
+//     in the middle of a file would corrupt a batch. The checksum does not cover the base offset, so the gaps are
+//     listed in a checksummed file (see log-layout.ts).
 //   - Between two segments there must be no gap, because a gap there could also be a file that was truncated at a batch
 //     boundary. The last batch of a sealed segment therefore ends where the next segment starts. If compaction removes
 //     all records of that batch, an empty batch is kept (see `SegmentList.replace` in broker/log).

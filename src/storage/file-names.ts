@@ -13,7 +13,7 @@ export const CLEANED_OFFSETS_FILE = 'cleaner-offset-checkpoint'
  * markers may have been removed.
  */
 export const PURGED_OFFSETS_FILE = 'purged-offset-checkpoint'
-/** Like `PURGED_OFFSETS_FILE`, but for the tombstones and markers that a repair may have removed. */
+/** A second `PURGED_OFFSETS_FILE`, in which release 0.3 stores what its repairs purged. The higher offset applies. */
 export const REPAIRED_OFFSETS_FILE = 'repaired-offset-checkpoint'
 /** Written during a clean shutdown and deleted at the next startup. */
 export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
@@ -35,6 +35,7 @@ export const PROBE_FILE = '.probe'
 export const LOG_SUFFIX = '.log'
 export const INDEX_SUFFIX = '.index'
 export const TIME_INDEX_SUFFIX = '.timeindex'
+export const GAP_INDEX_SUFFIX = '.gapindex'
 export const TXN_INDEX_SUFFIX = '.txnindex'
 export const SNAPSHOT_SUFFIX = '.snapshot'
 /** Appended to the name of a file that is waiting to be deleted. */
@@ -46,7 +47,14 @@ export const TEMPORARY_SUFFIX = '.tmp'
 /** An empty file that exists in a partition directory while a truncation may not be durable. */
 export const TRUNCATION_MARKER_FILE = `truncation${TEMPORARY_SUFFIX}`
 
-const KINDS = [LOG_SUFFIX, INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX, SNAPSHOT_SUFFIX] as const
+const KINDS = [
+  LOG_SUFFIX,
+  INDEX_SUFFIX,
+  TIME_INDEX_SUFFIX,
+  GAP_INDEX_SUFFIX,
+  TXN_INDEX_SUFFIX,
+  SNAPSHOT_SUFFIX
+] as const
 export type OffsetFileSuffix = (typeof KINDS)[number]
 
 const OFFSET_DIGITS = 20
@@ -117,6 +125,18 @@ export function unfinishedReplacements(names: readonly string[]): readonly Repla
     })
     return [{ file, target: offsetFileName(range.from, LOG_SUFFIX), replaced }]
   })
+}
+
+const EPOCH_JOURNAL_FILE = /^epoch-journal\.(0|[1-9]\d{0,14})$/
+
+export function epochJournalName(number: number): string {
+  return `epoch-journal.${number}`
+}
+
+/** Returns the number in a name built by `epochJournalName`, or undefined for any other name. */
+export function parseEpochJournalName(name: string): number | undefined {
+  const match = EPOCH_JOURNAL_FILE.exec(name)
+  return match === null ? undefined : Number(match[1])
 }
 
 const CLEAR_MARKER = /^(\d{20})\.clear\.tmp$/

@@ -30,8 +30,6 @@ export interface LogOffsets {
   readonly cleanedOffset: number
   /** See `LogCompaction.purgedOffset`. */
   readonly purgedOffset: number
-  /** See `LogCompaction.repairedOffset`. */
-  readonly repairedOffset: number
   /** The encoded leader epochs and segment sizes before the recovery point. It is the same object while unchanged. */
   readonly layout?: Uint8Array | undefined
 }
@@ -60,7 +58,6 @@ export const RECORD_NUMBERS = [
   'highWatermark',
   'cleanedOffset',
   'purgedOffset',
-  'repairedOffset',
   'clearOffset',
   'snapshotOffset',
   'snapshotChecksum',
@@ -78,7 +75,6 @@ export const EMPTY_RECORD: ReplicaRecord = {
   highWatermark: 0,
   cleanedOffset: -1,
   purgedOffset: -1,
-  repairedOffset: -1,
   clearOffset: -1,
   snapshotOffset: 0,
   snapshotChecksum: -1,

@@ -82,13 +82,14 @@ async function measureCompaction(shape: LogShape): Promise<CompactionResult> {
     const memory = watchMemory()
     const endOthers = otherLoad([process.pid])
     const beganMs = performance.now()
+    const source = { dir, epochs: [], logStartOffset: 0, listsGaps: true }
     let passes = 0
     for (let firstOffset = 0; firstOffset < endOffset; passes++) {
       const segments = bases.filter((_base, index) => (bases[index + 1] ?? endOffset) > firstOffset)
       firstOffset = await cleaning.readKeys(
         {
           aborted: [],
-          dir,
+          ...source,
           segments,
           firstOffset,
           endOffset,
@@ -101,7 +102,7 @@ async function measureCompaction(shape: LogShape): Promise<CompactionResult> {
         if (base >= firstOffset) break
         await cleaning.rewrite(
           {
-            dir,
+            ...source,
             segments: [base],
             endOffset: bases[index + 1] ?? endOffset,
             producerEnds: [],

@@ -7,7 +7,7 @@ import { CorruptRangeError } from '../../broker/log/segment/corruption.ts'
 import { failureOf } from '../support/failures.ts'
 import { flip, repair } from './bit-rot.ts'
 import { createLogFixture, outline, readAll } from './log-fixture.ts'
-import { batch, concat, DIR } from './samples.ts'
+import { batch, DIR } from './samples.ts'
 
 const RECORDS = 3
 const DENSE = [0, 3, 6, 9, 12, 15]
@@ -28,13 +28,16 @@ interface Layout {
   /** The base offset of the first segment. */
   readonly startAt?: number
   readonly trimTo?: number
+  /** True for a log below feature level 3. */
+  readonly isUnprotected?: boolean
   /** If set, the broker crashed with this recovery point. Otherwise it shut down cleanly. */
   readonly recoveryPoint?: number | undefined
 }
 
 type Flip = readonly [batch: number, byte: number, mask: number]
 
-const batchAt = (offset: number) => batch(offset, { records: RECORDS, leaderEpoch: 1, timestamp: 1000 + offset })
+const batchAt = (offset: number) =>
+  batch(offset, { records: RECORDS, leaderEpoch: 1 + Math.floor(offset / 13), timestamp: 1000 + offset })
 
 /** Writes a log, flips bits in its files, and reopens it. */
 async function reopened(layout: Layout, ...flips: readonly Flip[]): Promise<PartitionLog> {
@@ -43,10 +46,15 @@ async function reopened(layout: Layout, ...flips: readonly Flip[]): Promise<Part
   const hasGaps = offsets.some((offset, index) => index > 0 && offset > offsets[index - 1]! + RECORDS)
   const config = { segmentBytes: batchesPerSegment * size, compaction: hasGaps ? COMPACTION : undefined }
   const fixture = await createLogFixture()
+  fixture.deps.epochJournal.isEnabled = layout.isUnprotected !== true
   const log = await fixture.open({ logStartOffset: startAt }, config)
-  expect(log.appendReplicated(concat(...offsets.map(batchAt))).ok).to.equal(true)
-  await log.flusher.flushNow()
-  await log.checkpoint.prepare()
+  let stored = log.checkpoint.offsets.layout
+  for (const offset of offsets) {
+    expect(log.appendReplicated(batchAt(offset)).ok).to.equal(true)
+    await log.flusher.flushNow()
+    await log.checkpoint.prepare()
+    if (offset < (recoveryPoint ?? Infinity)) stored = log.checkpoint.offsets.layout
+  }
   await log.close()
   const files = (await fixture.disk.list(DIR)).filter((name) => name.endsWith('.log')).sort()
   for (const [index, byte, mask] of flips) {
@@ -54,35 +62,47 @@ async function reopened(layout: Layout, ...flips: readonly Flip[]): Promise<Part
     flip(fixture, `${DIR}/${file}`, (index % batchesPerSegment) * size + byte, mask)
   }
   const clean = recoveryPoint === undefined
-  return fixture.open({ clean, recoveryPoint: recoveryPoint ?? log.logEndOffset, logStartOffset: trimTo }, config)
+  return fixture.open(
+    { clean, layout: stored, recoveryPoint: recoveryPoint ?? log.logEndOffset, logStartOffset: trimTo },
+    config
+  )
 }
 
 async function readAt(log: PartitionLog, offset: number) {
   return log.read({ offset, endOffset: log.logEndOffset, maxBytes: 1e6, atLeastOneBatch: true })
 }
 
+const peers = new WeakMap<Layout, PartitionLog>()
+
 /** Asserts that a corrupt replica equals an intact one after it has been read, repaired, and has caught up. */
 async function expectRestored(layout: Layout, ...flips: readonly Flip[]): Promise<void> {
   const why = JSON.stringify({ ...layout, flips })
-  const [peer, log] = [await reopened(layout), await reopened(layout, ...flips)]
+  const [peer, log] = [peers.get(layout) ?? (await reopened(layout)), await reopened(layout, ...flips)]
+  peers.set(layout, peer)
   expect(log.logEndOffset, why).to.be.at.least(layout.recoveryPoint ?? peer.logEndOffset)
   for (let offset = log.logStartOffset; offset < log.logEndOffset; offset++) {
-    await readAt(log, offset).catch((error: unknown) => expect(error, why).to.be.instanceOf(CorruptRangeError))
+    const intact = Buffer.from((await readAt(peer, offset)).bytes)
+    await readAt(log, offset).then(
+      ({ bytes }) => expect(bytes.length > 0 && intact.indexOf(bytes), why).to.equal(0),
+      (error: unknown) => expect(error, why).to.be.instanceOf(CorruptRangeError)
+    )
   }
+  const epochs = peer.epochs.entries.filter(({ startOffset }) => startOffset < log.logEndOffset)
+  expect(log.epochs.entries, why).to.deep.equal(epochs)
   await repair(log, peer)
   expect(log.appendReplicated(await readAll(peer, log.logEndOffset)), why).to.not.have.property('fault')
   expect(outline(await readAll(log)), why).to.equal(outline(await readAll(peer)))
-  expect(await readAll(log), why).to.deep.equal(await readAll(peer))
+  expect(Buffer.compare(await readAll(log), await readAll(peer)), why).to.equal(0)
 }
 
 function layoutsOf(offsets: readonly number[]): readonly Layout[] {
-  const recoveryPoints = [undefined, ...offsets.map((offset) => offset + RECORDS)]
+  const recoveryPoints = [undefined, 0, ...offsets.map((offset) => offset + RECORDS)]
   return [1, 2, 3, 6].flatMap((batchesPerSegment) =>
     recoveryPoints.map((recoveryPoint) => ({ offsets, batchesPerSegment, recoveryPoint }))
   )
 }
 
-/** Returns false for the cases that docs/troubleshooting.md lists as limitations. */
+/** Returns true for the flips that must be detected even without a gap index. */
 function isDetectable({ offsets, batchesPerSegment, recoveryPoint }: Layout, index: number, mask: number): boolean {
   const moved = offsets[index]! ^ mask
   const overlapsPrevious = moved < (offsets[index - 1] ?? -RECORDS) + RECORDS
@@ -93,8 +113,22 @@ function isDetectable({ offsets, batchesPerSegment, recoveryPoint }: Layout, ind
 
 describe('a log with flipped bits', () => {
   for (const offsets of [DENSE, ...COMPACTED]) {
-    it(`loses no record with batches at ${offsets.join(', ')}`, async () => {
+    const tag = offsets === DENSE || offsets === COMPACTED[1] ? '' : ' @slow'
+
+    it(`loses no record with batches at ${offsets.join(', ')}${tag}`, async () => {
       for (const layout of layoutsOf(offsets)) {
+        for (const index of offsets.keys()) {
+          await expectRestored(layout, [index, RECORD_BYTE, 1])
+          for (const mask of [1, 2, 4]) await expectRestored(layout, [index, EPOCH_BYTE, mask])
+          for (const mask of [1, 2, 4, 8, 16, 32]) {
+            await expectRestored(layout, [index, BASE_OFFSET_BYTE, mask])
+          }
+        }
+      }
+    })
+
+    it(`detects overlaps below feature level 3 with batches at ${offsets.join(', ')}${tag}`, async () => {
+      for (const layout of layoutsOf(offsets).map((one) => ({ ...one, isUnprotected: true }))) {
         for (const index of offsets.keys()) {
           await expectRestored(layout, [index, RECORD_BYTE, 1])
           for (const mask of [1, 2, 4, 8, 16, 32].filter((bit) => isDetectable(layout, index, bit))) {
@@ -104,6 +138,16 @@ describe('a log with flipped bits', () => {
       }
     })
   }
+
+  it('repairs the first batch of a log that starts at or within that batch', async () => {
+    for (const offsets of [[7], [7, 10], [7, 14]]) {
+      for (const startAt of [7, 8, 9]) {
+        for (const mask of [1, 2, 4, 8, 15]) {
+          await expectRestored({ offsets, batchesPerSegment: 2, startAt }, [0, BASE_OFFSET_BYTE, mask])
+        }
+      }
+    }
+  })
 
   it('repairs the base offsets of two adjacent batches', () =>
     expectRestored({ offsets: DENSE, batchesPerSegment: 6 }, [1, BASE_OFFSET_BYTE, 1], [2, BASE_OFFSET_BYTE, 2]))

@@ -53,25 +53,25 @@ describe('log with offset gaps', () => {
 
   it('is corrupt when the last batches of a segment are missing', async () => {
     const corrupted = [
-      ['truncated between two batches', { 0: [two(0), two(2)], 10: [two(10)] }, 4, 'offsets 4 to 9 are missing'],
-      ['a segment is missing', { 0: [two(0), emptyBatch(2, 9)], 20: [two(20)] }, 10, 'offsets 10 to 19 are missing']
+      ['truncated between two batches', { 0: [two(0), two(2)], 10: [two(10)] }, 12, [4, 10]],
+      ['a segment is missing', { 0: [two(0), emptyBatch(2, 9)], 20: [two(20)] }, 22, [10, 20]]
     ] as const
-    for (const [what, segments, end, reason] of corrupted) {
+    for (const [what, segments, end, range] of corrupted) {
       const fixture = await withSegments(segments)
-      const log = await fixture.open({ recoveryPoint: 22 })
+      const log = await fixture.open({ recoveryPoint: end })
       expect(log.logEndOffset, what).to.equal(end)
-      expect(fixture.metrics.lost, what).to.equal(1)
       expect(
-        fixture.logger.lines.map(({ fields }) => fields?.['reason']),
+        log.corruptRanges.map(({ from, to }) => [from.offset, to.offset]),
         what
-      ).to.deep.equal([reason])
+      ).to.deep.equal([range])
     }
   })
 
   it('marks a batch that overlaps the next batch or segment as corrupt, and keeps the rest', async () => {
     for (const [segments, end, corrupted] of [
       [{ 0: [two(0), two(14)], 10: [two(10)] }, 12, [2, 10]],
-      [{ 0: [two(4), two(2), two(6)] }, 8, [0, 2]]
+      // Without a gap index, either of the first two batches may have moved.
+      [{ 0: [two(4), two(2), two(6)] }, 8, [0, 6]]
     ] as const) {
       const log = await (await withSegments(segments)).open({ recoveryPoint: end })
       expect([log.logEndOffset, log.corruptRanges.map(({ from, to }) => [from.offset, to.offset])]).to.deep.equal([

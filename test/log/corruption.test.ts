@@ -28,9 +28,14 @@ const STARTS = {
   'a crash': ['.kafka_cleanshutdown']
 }
 
-async function stopped(batches: readonly Uint8Array[] = BATCHES, of = LOG): Promise<DataDirFixture> {
+async function stopped(
+  batches: readonly Uint8Array[] = BATCHES,
+  of = LOG,
+  isProtected = true
+): Promise<DataDirFixture> {
   const fixture = createDataDirFixture()
   const manager = await fixture.open()
+  if (isProtected) manager.enableReplicaState()
   expect((await manager.open(of)).appendReplicated(concat(...batches)).ok).to.equal(true)
   await manager.close(1)
   return fixture
@@ -189,6 +194,7 @@ describe('a flipped bit in a log', () => {
       timers: time,
       logger,
       metrics,
+      otherLeaderOf: () => undefined,
       peersOf: () => [2],
       readCopy: (_, request) =>
         isPeerUp ? readCopy(peer, request) : Promise.reject(weirError('NETWORK_EXCEPTION', 'broker 2 is down'))
@@ -215,8 +221,8 @@ describe('a flipped bit in a log', () => {
     expect(await served(log)).to.deep.equal(allBut())
   })
 
-  it('in leader-epoch-checkpoint is reported as the cause, and is resolved by deleting that file', async () => {
-    const fixture = copyOf(await stopped(), ['log-summaries'])
+  it('in leader-epoch-checkpoint is reported as the cause, and is resolved by deleting that file below level 3', async () => {
+    const fixture = copyOf(await stopped(BATCHES, LOG, false), ['log-summaries'])
     fixture.disk.put(`${DIR}/leader-epoch-checkpoint`, Buffer.from('0\n3\n1 0\n3 4\n4 8\n'))
     const manager = await fixture.open()
     const log = await manager.open(LOG)
@@ -239,13 +245,14 @@ describe('a flipped bit in a log', () => {
     expect(await served(await started(fixture))).to.deep.equal(allBut())
   })
 
-  it('goes undetected when it moves a batch within the surrounding compaction gaps', async () => {
+  it('is detected when it moves a batch within the surrounding compaction gaps', async () => {
     const compacted = orders({ compaction: { minDirtyRatio: 0, minLagMs: 0, maxLagMs: 0, deleteRetentionMs: 1 } })
     const batches = [0, 4, 10].map((offset) => batch(offset, { leaderEpoch: 1 }))
     const fixture = await stopped(batches, compacted)
     flip(fixture, `${FILES[0]}.log`, batches[0]!.length + 7)
     const log = await (await fixture.open()).open(compacted)
-    expect([outline(await readAll(log)), log.corruptRanges]).to.deep.equal(['0-0@1 5-5@1 10-10@1', []])
+    expect(await failureOf(readAll(log))).to.be.instanceOf(CorruptRangeError)
+    expect(log.corruptRanges.map(({ from, to }) => [from.offset, to.offset])).to.deep.equal([[1, 10]])
   })
 
   it('does not cause a record value to be mistaken for a batch', async () => {
@@ -264,8 +271,7 @@ describe('a flipped bit in a base offset next to another corrupt batch', () => {
   const { length: size } = batches[0]!
   const ONE_SEGMENT = orders()
   const cases = [...batches.keys()].flatMap((corrupt) =>
-    // The last batch has no successor that could contradict its base offset.
-    [...batches.keys()].slice(0, -1).flatMap((moved) => [1, 2, 4].map((mask) => ({ corrupt, moved, mask })))
+    [...batches.keys()].flatMap((moved) => [1, 2, 4].map((mask) => ({ corrupt, moved, mask })))
   )
 
   for (const [start, without] of Object.entries(STARTS)) {

@@ -78,7 +78,7 @@ describe('segments and snapshots that recovery drops after a gap', () => {
     expect(await failureOf(fixture.open({ recoveryPoint: 1 }))).to.be.instanceOf(DiskError)
     expect(await fixture.open({ recoveryPoint: 1 })).to.include({ logEndOffset: 1 })
     disk.losePower()
-    expect(segmentsOf(disk)).to.deep.equal([first])
+    expect(segmentsOf(disk).filter((path) => path.startsWith(DIR))).to.deep.equal([first])
     expect((await disk.list(DIR)).join()).not.to.contain('.snapshot')
   })
 })

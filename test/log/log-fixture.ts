@@ -19,6 +19,7 @@ import { FakeLogger, FakeMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 import { withoutPreallocation } from '../support/log-bytes.ts'
 import { DIR } from './samples.ts'
+import { EpochJournal } from '../../broker/log/epoch-journal.ts'
 
 export const CONFIG: LogConfig = {
   segmentBytes: 2 ** 20,
@@ -95,6 +96,7 @@ export async function createLogFixture(
     metrics,
     flusher: new Flusher(1),
     journal: { isActive: false, release: () => Promise.resolve() },
+    epochJournal: new EpochJournal({ disk, dir: '/data' }),
     tailBudget: new TailBudget(2 ** 20),
     space: UNLIMITED_SPACE,
     quarantine: new Quarantine(

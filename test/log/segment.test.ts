@@ -488,9 +488,9 @@ describe('segment, read', () => {
     const disk = await diskWithDir()
     const { segment } = await segmentOf(disk, chain({ valueBytes: 50_000 }, { valueBytes: 50_000 }, {}))
     for (const maxBytes of [1000, 1e6]) {
-      disk.failNext('read', /log$/, 'EIO')
+      disk.failNext('read', /log$/, 'ENXIO')
       const error = await faultOf(Promise.resolve(segment.read({ ...ALL, maxBytes, offset: 100 })))
-      expect(error).to.be.instanceOf(DiskError).with.property('code', 'EIO')
+      expect(error).to.be.instanceOf(DiskError).with.property('code', 'ENXIO')
     }
     const file = await disk.open(LOG, { create: false })
     file.writeNow([new Uint8Array(20).fill(255)], segment.positionOf(101))

@@ -110,49 +110,6 @@ describe('corruption scenarios', () => {
       expect([leader().id, replicaOn(target).log.logEndOffset]).to.deep.equal([target.id, 142])
     }))
 
-  it('does not let a new replica start copying while a repair may remove tombstones', () =>
-    scenario(1, 1, async (context) => {
-      const { weir, world } = context
-      const { followers, node } = await missPurgedTombstones(context)
-      const target = followers[0]!
-      corruptSecondSegment(node)
-      target.start()
-      await world.sleep(5_000)
-      const { log } = replicaOn(node)
-      const corruptEndOffset = log.corruptRanges[0]!.to.offset
-      await log.compaction.raiseRepairedOffset(corruptEndOffset)
-      for (const replicas of [[node.id], [node.id, target.id]]) {
-        await weir.admin.movePartitions([{ topic, partition: 0, replicas }])
-        await world.sleep(5_000)
-      }
-      expect(replicaOn(target).log.logEndOffset).to.equal(0)
-
-      await weir.admin.trimPartition({ topic, partition: 0 }, corruptEndOffset)
-      await world.sleep(10_000)
-      expect(replicaOn(target).log.logEndOffset).to.equal(142)
-    }))
-
-  it('stops keeping tombstones for a new replica that is stuck at the records under repair', () =>
-    scenario(1, 1, async (context) => {
-      const { weir, world } = context
-      const { followers, node } = await missPurgedTombstones(context)
-      const target = followers[0]!
-      corruptSecondSegment(node)
-      target.start()
-      await world.sleep(5_000)
-      for (const replicas of [[node.id], [node.id, target.id]]) {
-        await weir.admin.movePartitions([{ topic, partition: 0, replicas }])
-        await world.sleep(5_000)
-      }
-      const { compaction, corruptRanges } = replicaOn(node).log
-      const { from, to } = corruptRanges[0]!
-      expect(compaction.purgeLimit()).to.equal(from.offset)
-      compaction.releaseFollowers!(to.offset)
-      await compaction.raiseRepairedOffset(to.offset)
-      await world.sleep(5_000)
-      expect(compaction.purgeLimit()).to.equal(Infinity)
-    }))
-
   it('verifies the log again for a follower that returns later in the same leader epoch', () =>
     scenario(1, 1, async (context) => {
       const { world } = context

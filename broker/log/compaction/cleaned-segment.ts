@@ -4,6 +4,7 @@ import { assert } from '../../../src/base/assert.ts'
 import { DiskError, type Disk } from '../../../src/ports.ts'
 import {
   CLEANED_SUFFIX,
+  GAP_INDEX_SUFFIX,
   INDEX_SUFFIX,
   LOG_SUFFIX,
   offsetFileName,
@@ -24,6 +25,8 @@ export interface CleanedSegmentOptions {
   /** The base offset of the first segment after the replaced ones. */
   readonly endOffset: number
   readonly indexIntervalBytes: number
+  /** Whether to write a gap index. */
+  readonly listsGaps: boolean
   /** Writing fails with ENOSPC if the volume has less free space than this. */
   readonly minFreeBytes: number
 }
@@ -48,6 +51,7 @@ export class CleanedSegment {
       baseOffset: options.segments[0]!,
       suffix: CLEANED_SUFFIX,
       indexIntervalBytes: options.indexIntervalBytes,
+      protection: { isEnabled: options.listsGaps },
       preallocates: false
     })
   }
@@ -117,7 +121,7 @@ export class CleanedSegment {
 }
 
 async function removeFiles(disk: Disk, { dir, segments }: CleanedSegmentOptions): Promise<void> {
-  for (const suffix of [LOG_SUFFIX, INDEX_SUFFIX, TIME_INDEX_SUFFIX] as const) {
+  for (const suffix of [LOG_SUFFIX, INDEX_SUFFIX, TIME_INDEX_SUFFIX, GAP_INDEX_SUFFIX] as const) {
     await disk.remove(`${dir}/${offsetFileName(segments[0]!, suffix)}${CLEANED_SUFFIX}`)
   }
 }

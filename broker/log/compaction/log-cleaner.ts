@@ -8,6 +8,7 @@ import type { PassLimits, PassResult } from './log-compaction.ts'
 import type { PartitionLog } from '../partition-log.ts'
 import { PeriodicTask } from '../periodic-task.ts'
 import type { SegmentCleaning } from './segment-cleaner.ts'
+import { STALE } from '../segment/file-pool.ts'
 
 const BACKOFF_MAX_MS = 600_000
 const FAILING = 'weir_log_cleaner_failing'
@@ -129,7 +130,7 @@ export class LogCleaner {
     metrics.gauge(FAILING, 1, { topic, partition: String(partition) })
     const fields = { topic, partition, attempts, retryInMs: Math.round(pauseMs) }
     if (error instanceof DiskError) {
-      if (error.code === 'EBADMSG') this.#deps.scrub(hosted)
+      if (['EBADMSG', 'EIO', STALE].includes(error.code)) this.#deps.scrub(hosted)
       logger.warn('log compaction failed, retrying later', {
         ...fields,
         code: error.code,

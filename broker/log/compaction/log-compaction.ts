@@ -1,7 +1,7 @@
 // Tracks how far one partition log has been compacted and runs its compaction passes. The file I/O is delegated to a
 // `SegmentCleaning`. Appends, reads, flushes and retention continue during a pass, but a truncation aborts it.
 
-import type { Clock, Logger } from '../../../src/ports.ts'
+import { DiskError, type Clock, type Logger } from '../../../src/ports.ts'
 import { CLEANED_SUFFIX } from '../../../src/storage/file-names.ts'
 import type { LogOffsets } from '../../../src/storage/replica-state.ts'
 import { cleanableRange, groupSegments, type CleanableRange } from './cleanable.ts'
@@ -9,27 +9,31 @@ import type { FilePool } from '../segment/file-pool.ts'
 import type { LogConfig } from '../log-config.ts'
 import { removeOldSnapshots } from '../producer/producer-snapshots.ts'
 import type { ProducerState } from '../producer/producer-state.ts'
-import type { SegmentCleaning } from './segment-cleaner.ts'
+import type { SegmentCleaning, SourceLog } from './segment-cleaner.ts'
 import type { SegmentList, SegmentListDependencies } from '../segment/segment-list.ts'
 import { Segment } from '../segment/segment.ts'
+import type { EpochJournal } from '../epoch-journal.ts'
+import type { DurabilityDependencies } from '../durability.ts'
 
-export interface LogCompactionDependencies extends SegmentListDependencies {
+export interface LogCompactionDependencies
+  extends SegmentListDependencies,
+    Pick<DurabilityDependencies, 'saveReplicaState'> {
   readonly topic: string
   readonly partition: number
   readonly clock: Clock
   readonly logger: Logger
   readonly files: FilePool
+  readonly epochJournal: EpochJournal
   /** Called when the offsets, segments or configuration of the log have changed. */
   onChange(): void
   /** Writes the offsets reported through `onChange` to the checkpoint files. Rejects with DiskError. */
   saveCheckpoints(): Promise<void>
-  /** Like `saveCheckpoints`, but does nothing below feature level 3. */
-  saveReplicaState(): Promise<void>
 }
 
 /** The operations that compaction needs from the partition log. */
 interface CompactedLog {
   config(): LogConfig
+  source(): SourceLog
   /** Returns the first offset whose record could still be removed by a truncation or lost in a crash. */
   stableEnd(): number
   /** Evicts the batches before `offset` from the tail cache. */
@@ -84,7 +88,6 @@ export class LogCompaction {
   readonly #producers: ProducerState
   #cleanedOffset: number
   #purgedOffset: number
-  #repairedOffset: number
   #pass: AbortController | undefined
   #failure = ''
   /**
@@ -92,15 +95,13 @@ export class LogCompaction {
    * sets this function.
    */
   purgeLimit: () => number = noLimit
-  /** Stops keeping tombstones for the out-of-sync followers before an offset. The `Partition` sets this function. */
-  releaseFollowers: ((endOffset: number) => void) | undefined
 
   constructor(
     deps: LogCompactionDependencies,
     log: CompactedLog,
     segments: SegmentList,
     producers: ProducerState,
-    offsets: Pick<LogOffsets, 'cleanedOffset' | 'purgedOffset' | 'repairedOffset'>
+    offsets: Pick<LogOffsets, 'cleanedOffset' | 'purgedOffset'>
   ) {
     this.#deps = deps
     this.#log = log
@@ -108,7 +109,6 @@ export class LogCompaction {
     this.#producers = producers
     this.#cleanedOffset = offsets.cleanedOffset
     this.#purgedOffset = offsets.purgedOffset
-    this.#repairedOffset = offsets.repairedOffset
     this.configChanged()
   }
 
@@ -117,23 +117,12 @@ export class LogCompaction {
     return this.#cleanedOffset
   }
   /**
-   * Tombstones and transaction markers before this offset may have been purged by compaction or a repair. A follower
+   * Tombstones and transaction markers before this offset may have been purged by compaction. A follower
    * inherits the value when it copies the leader's log. A replica whose log ends before this offset cannot resume
    * replicating from this log. The value is -1 if compaction was never enabled for the topic.
    */
   get purgedOffset(): number {
-    return Math.max(this.#purgedOffset, this.#repairedOffset)
-  }
-  /**
-   * A repair may have removed tombstones and markers before this offset. The value is -1 if none has. It is saved before
-   * the repair starts, so it does not prove that the records they apply to are gone.
-   */
-  get repairedOffset(): number {
-    return this.#repairedOffset
-  }
-  /** The two parts of `purgedOffset`, which are checkpointed separately. */
-  get purgeCheckpoint(): Pick<LogOffsets, 'purgedOffset' | 'repairedOffset'> {
-    return { purgedOffset: this.#purgedOffset, repairedOffset: this.#repairedOffset }
+    return this.#purgedOffset
   }
   /** The records that the tombstones and abort markers before this offset apply to are no longer in the log. */
   get appliedOffset(): number {
@@ -223,15 +212,7 @@ export class LogCompaction {
 
   /** Adopts the leader's `purgedOffset` for an empty log, and resolves once it is durable. Rejects with DiskError. */
   inheritPurgedOffset(offset: number): Promise<void> {
-    this.#repairedOffset = -1
     return this.#savePurgedOffset(offset)
-  }
-
-  /** Raises `repairedOffset` synchronously and resolves once the new value is durable. Rejects with DiskError. */
-  raiseRepairedOffset(offset: number): Promise<void> {
-    this.#repairedOffset = Math.max(this.#repairedOffset, offset)
-    this.#deps.onChange()
-    return this.#deps.saveCheckpoints()
   }
 
   /** Sets the purged offset synchronously and resolves once the new value is durable. Rejects with DiskError. */
@@ -259,7 +240,6 @@ export class LogCompaction {
    */
   capPurgedOffset(logEndOffset: number): void {
     this.#purgedOffset = Math.min(this.#purgedOffset, logEndOffset)
-    this.#repairedOffset = Math.min(this.#repairedOffset, logEndOffset)
   }
 
   /** Aborts the running pass, if any. The promise returned by `run` resolves shortly afterwards. */
@@ -302,12 +282,11 @@ export class LogCompaction {
     limits: PassLimits,
     signal: AbortSignal
   ): Promise<PassResult> {
-    const { dir } = this.#deps
     const { firstOffset } = range
     const sealed = this.#segments.all.filter(({ baseOffset }) => baseOffset < range.endOffset)
     const endOffset = await cleaning.readKeys(
       {
-        dir,
+        ...this.#log.source(),
         firstOffset,
         endOffset: range.endOffset,
         ...limits,
@@ -320,6 +299,7 @@ export class LogCompaction {
     this.#deps.onChange()
     await this.#deps.saveReplicaState()
     const before = sealed.filter(({ baseOffset }) => baseOffset < endOffset)
+    await this.allowReplacement(before)
     let bytesAfter = 0
     for (const group of groupSegments(before, this.#log.config())) {
       bytesAfter += await this.#rewrite(group, cleaning, limits, signal)
@@ -343,13 +323,13 @@ export class LogCompaction {
     limits: PassLimits,
     signal: AbortSignal
   ): Promise<number> {
-    const { clock, dir } = this.#deps
+    const { clock } = this.#deps
     const { compaction, indexIntervalBytes } = this.#log.config()
     const endOffset = group.at(-1)!.nextOffset
     const { aborted, lastOffsets, markerEpochs } = this.#producers
     const { abortMarkers, purgedOffset } = await cleaning.rewrite(
       {
-        dir,
+        ...this.#log.source(),
         segments: group.map((segment) => segment.baseOffset),
         endOffset,
         indexIntervalBytes,
@@ -399,6 +379,13 @@ export class LogCompaction {
     }
   }
 
+  /** Must resolve before `replace`, so that recovery no longer expects the current files. Rejects with DiskError. */
+  allowReplacement(segments: readonly Segment[]): Promise<void> {
+    for (const segment of segments) segment.mayBeReplaced = true
+    this.#deps.onChange()
+    return this.#deps.saveReplicaState()
+  }
+
   /**
    * Replaces `group` with the files written by a `CleanedSegment`, or deletes those files if `isStillValid` returns
    * false. Resolves with the size of the cleaned segment.
@@ -416,8 +403,13 @@ export class LogCompaction {
       baseOffset: group[0]!.baseOffset,
       suffix: CLEANED_SUFFIX,
       indexIntervalBytes,
+      protection: this.#deps.epochJournal,
       preallocates: false
     })
+    if (cleaned.needsRecovery !== undefined) {
+      await cleaned.remove()
+      throw new DiskError('EBADMSG', dir, `the rewritten segment is invalid: ${cleaned.needsRecovery}`)
+    }
     let isReplaced = false
     await this.#log.runExclusive(async () => {
       await this.#log.flushSealed()
@@ -429,6 +421,7 @@ export class LogCompaction {
       this.#log.evictBefore(cleaned.nextOffset)
       await this.#segments.replace(group, cleaned, fileDeleteDelayMs)
       await onReplaced?.()
+      this.#deps.onChange()
     })
     if (!isReplaced) await cleaned.remove()
     return cleaned.sizeBytes

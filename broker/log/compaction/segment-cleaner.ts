@@ -16,10 +16,23 @@ import { BatchRetention, type CompactionPass, type RetentionRules } from './batc
 import { CleanedSegment } from './cleaned-segment.ts'
 import { IoThrottle } from './io-throttle.ts'
 import { OffsetMap } from './offset-map.ts'
+import type { EpochStart } from '../../../src/storage/checkpoint-format.ts'
+import { LeaderEpochs } from '../leader-epochs.ts'
+import { baseOffsetOrEpochFault } from '../segment/corruption.ts'
+import { FilePool } from '../segment/file-pool.ts'
+import { GapIndex } from '../segment/gap-index.ts'
 
-export interface KeysRequest {
+/** What the batches are verified against, so that compaction never gives a corrupt header a valid checksum. */
+export interface SourceLog {
   /** The directory of the log. */
   readonly dir: string
+  readonly epochs: readonly EpochStart[]
+  readonly logStartOffset: number
+  /** Whether segments get gap indexes. */
+  readonly listsGaps: boolean
+}
+
+export interface KeysRequest extends SourceLog {
   /** The base offsets of the sealed segments with records in [`firstOffset`, `endOffset`). */
   readonly segments: readonly number[]
   readonly firstOffset: number
@@ -32,8 +45,7 @@ export interface KeysRequest {
   readonly ioBytesPerSecond: number
 }
 
-export interface RewriteRequest extends RetentionRules {
-  readonly dir: string
+export interface RewriteRequest extends RetentionRules, SourceLog {
   /** The base offsets of the consecutive sealed segments to merge. */
   readonly segments: readonly number[]
   readonly indexIntervalBytes: number
@@ -84,7 +96,7 @@ export class SegmentCleaner implements SegmentCleaning {
     const aborted = new AbortedBatches(request.aborted)
     let end: number | undefined
     for (const segment of request.segments) {
-      await this.#scan(request.dir, segment, {
+      await this.#scan(request, segment, {
         batch: (bytes, at) => {
           if (!isControl(bytes, at) && !aborted.has(bytes, at)) end ??= addKeys(map, bytes, at, request.firstOffset)
         },
@@ -106,7 +118,7 @@ export class SegmentCleaner implements SegmentCleaning {
     const cleaned = await CleanedSegment.create(this.#ports.disk, request)
     try {
       for (const segment of request.segments) {
-        await this.#scan(request.dir, segment, {
+        await this.#scan(request, segment, {
           batch: (bytes, at) => {
             const retained = retention.apply(bytes, at)
             if (retained !== undefined) cleaned.add(retained)
@@ -130,16 +142,29 @@ export class SegmentCleaner implements SegmentCleaning {
   }
 
   /** Scans the batches of a segment. Rejects with EBADMSG if a batch is corrupt or its records cannot be decoded. */
-  async #scan(dir: string, segmentBase: number, on: ScanRequest): Promise<void> {
+  async #scan(request: KeysRequest | RewriteRequest, segmentBase: number, on: ScanRequest): Promise<void> {
+    const { dir, endOffset, listsGaps, logStartOffset, segments } = request
     const path = `${dir}/${offsetFileName(segmentBase, LOG_SUFFIX)}`
     const file = await this.#ports.disk.open(path, { create: false })
+    const files = new FilePool(this.#ports.disk)
+    const gaps = new GapIndex({ files, dir, baseOffset: segmentBase, protection: { isEnabled: listsGaps } })
+    const end = { position: file.size(), offset: segments.find((base) => base > segmentBase) ?? endOffset }
+    const expected = { file, gaps, end, logStartOffset, epochs: new LeaderEpochs(request.epochs) }
+    let isComplete = true
     try {
-      const { reason } = await scanBatches(file, segmentBase, on)
+      const scan = await scanBatches(file, segmentBase, {
+        ...on,
+        fault: (bytes, at, before) => baseOffsetOrEpochFault(bytes, at, before, expected),
+        chunkDone: async (bytes) => (isComplete = (await on.chunkDone?.(bytes)) ?? true)
+      })
+      const isShort = isComplete && scan.end.offset < end.offset
+      const reason = scan.reason ?? (isShort ? `at offset ${scan.end.offset}: the batches are missing` : undefined)
       if (reason !== undefined) throw new DiskError('EBADMSG', path, `${path} is corrupt ${reason}`)
     } catch (error) {
       if (!(error instanceof WeirError)) throw error
       throw new DiskError('EBADMSG', path, `${path} is corrupt: ${error.message}`, error)
     } finally {
+      await gaps.close()
       await file.close()
     }
   }

@@ -103,7 +103,7 @@ export class Checkpoints {
   distrustPurgedOffsets(): void {
     for (const [name, offsets] of this.#records) {
       const { cleanedOffset, purgedOffset } = offsets
-      if (cleanedOffset < 0) this.set(name, { ...offsets, purgedOffset: -1, repairedOffset: -1 })
+      if (cleanedOffset < 0) this.set(name, { ...offsets, purgedOffset: -1 })
       else this.set(name, { ...offsets, purgedOffset: Math.max(purgedOffset, cleanedOffset) })
     }
   }

@@ -20,6 +20,7 @@ import { Ownership } from './ownership.ts'
 import { isLogDir, PartitionDirs } from './partition-dirs.ts'
 import { readStoredTopics, type StoredTopics } from './stored-topics.ts'
 import { readSummaries } from './summary-file.ts'
+import { EpochJournal } from '../epoch-journal.ts'
 
 export interface DataDirectoryOptions extends FreeSpaceDependencies {
   readonly nodeId: number
@@ -38,6 +39,7 @@ export interface DataDirectory {
   /** The content of `quorum-voters` according to the replica state, if there is one. */
   readonly voters: string | undefined
   readonly checkpoints: Checkpoints
+  readonly epochJournal: EpochJournal
   readonly dirs: PartitionDirs
   readonly space: FreeSpace
   /** The summaries of the logs that have not been opened yet, keyed by directory name. */
@@ -75,7 +77,11 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
       state?.records ?? (usesStateFile ? replaceLostRecords(options, names) : await readOffsetFiles(disk, dir, logger))
     const header = { sequence: 0, identity, cleanEpoch: -1, voters: '' }
     const checkpoints = new Checkpoints(options, state ?? { ...header, records }, usesStateFile)
+    const epochJournal = new EpochJournal(options)
+    epochJournal.isEnabled = usesStateFile
+    await epochJournal.load(names)
     return {
+      epochJournal,
       ownership: await Ownership.create(options, lock, identity, checkpoints),
       directoryId: identity.directoryId,
       previousBrokerEpoch,

@@ -22,7 +22,7 @@ export const OFFSET_FILES = [
   ['recoveryPoint', RECOVERY_POINTS_FILE],
   ['highWatermark', HIGH_WATERMARKS_FILE],
   ['purgedOffset', PURGED_OFFSETS_FILE],
-  ['repairedOffset', REPAIRED_OFFSETS_FILE],
+  ['purgedOffset', REPAIRED_OFFSETS_FILE],
   ['cleanedOffset', CLEANED_OFFSETS_FILE]
 ] as const
 
@@ -33,7 +33,7 @@ export async function readOffsetFiles(disk: Disk, dir: string, logger: Logger): 
     for (const { topic, partition, offset } of await readOffsets(disk, dir, file, logger)) {
       const name = partitionDirName(topic, partition)
       const record = records.get(name) ?? { ...EMPTY_RECORD }
-      record[key] = offset
+      record[key] = Math.max(record[key], offset)
       records.set(name, record)
     }
   }

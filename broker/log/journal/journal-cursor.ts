@@ -37,7 +37,9 @@ export class JournalCursor {
   get unflushedBytes(): number {
     const { segments, state } = this.#deps
     if (!state.isOpen) return 0
-    return this.#segment === segments.active ? this.#segment.sizeBytes - this.#position : Infinity
+    return this.#segment === segments.active && !this.#segment.gaps.isDirty
+      ? this.#segment.sizeBytes - this.#position
+      : Infinity
   }
 
   /** Adds the unflushed bytes to the next frame. Returns false if a read error took the log offline. */

@@ -1,10 +1,11 @@
 // Group commit through the journal. All logs that request a flush while one frame is being written share the next
 // frame. A log with much unflushed data syncs its own segment instead, which is cheaper than writing the data twice.
 
-import type { Timers } from '../../../src/ports.ts'
+import { DiskError, type Timers } from '../../../src/ports.ts'
 import type { Flushable, Flusher } from '../flusher.ts'
 import type { JournalCursor } from './journal-cursor.ts'
 import type { Journal } from './journal.ts'
+import type { EpochJournal } from '../epoch-journal.ts'
 
 /** While at most this many logs are waiting, their syncs run nearly in parallel, so a smaller flush justifies one. */
 const FEW_LOGS = 8
@@ -18,6 +19,7 @@ export interface JournalFlushable extends Flushable {
 
 export class JournalFlusher {
   readonly #journal: Journal
+  readonly #epochs: EpochJournal
   readonly #fallback: Flusher
   readonly #timers: Timers
   readonly #waiting = new Set<JournalFlushable>()
@@ -25,8 +27,9 @@ export class JournalFlusher {
   #isBusy = false
 
   /** `fallback` syncs the segment files of the logs that do not use the journal. */
-  constructor(journal: Journal, fallback: Flusher, timers: Timers) {
+  constructor(journal: Journal, epochs: EpochJournal, fallback: Flusher, timers: Timers) {
     this.#journal = journal
+    this.#epochs = epochs
     this.#fallback = fallback
     this.#timers = timers
   }
@@ -53,13 +56,27 @@ export class JournalFlusher {
 
   async #round(): Promise<void> {
     const logs = this.#fillFrame()
-    const isDurable = logs.length === 0 || (await this.#journal.commit())
+    const isDurable = logs.length === 0 || (await this.#commit())
     this.#isBusy = false
     this.#schedule()
     for (const log of logs) {
       if (isDurable) log.journalCursor.committed()
       else this.#fallback.request(log)
     }
+  }
+
+  /** Writes the frame, and in parallel syncs the leader epochs that start in it. Resolves with false on an error. */
+  #commit(): Promise<boolean> {
+    const committed = this.#journal.commit()
+    if (this.#epochs.isDurable(this.#epochs.changes)) return committed
+    return this.#epochs.sync().then(
+      () => committed,
+      async (error: unknown) => {
+        if (!(error instanceof DiskError)) throw error
+        await committed
+        return false
+      }
+    )
   }
 
   /** Adds the waiting logs to the next frame in FIFO order, and returns them. */

@@ -5,7 +5,7 @@ import { DiskError } from '../../../src/ports.ts'
 import { CorruptRangeError, type CorruptRange, type KnownEpochs } from '../segment/corruption.ts'
 import { STALE, type FilePool } from '../segment/file-pool.ts'
 import type { LogReader } from '../log-reader.ts'
-import type { LogState } from '../log-state.ts'
+import { DISCARDED, type LogState } from '../log-state.ts'
 import type { ProducerState } from '../producer/producer-state.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
 import type { SegmentRead, SegmentReadRequest } from '../segment/segment-reader.ts'
@@ -38,18 +38,29 @@ export class LogRepairer {
   }
 
   /**
-   * Reads from the segment files, bypassing the tail cache. A read at the start of a segment also validates its
-   * indexes. An invalid index takes the log offline, so that recovery rebuilds the index.
+   * Reads from the segment files, bypassing the tail cache, and compares the indexes with the batches. An invalid index
+   * takes the log offline, so that recovery rebuilds the index.
    */
   async scrub(request: SegmentReadRequest): Promise<SegmentRead> {
-    const { logStartOffset, segmentOptions, reader, segments } = this.#log
-    await this.#log.runExclusive(async () => {
-      const segment = segments.find(request.offset)
-      const isAtStart = request.offset === Math.max(segment.baseOffset, logStartOffset)
-      const fault = isAtStart ? await segment.indexFault() : undefined
-      if (fault !== undefined) throw new DiskError(STALE, segmentOptions.dir, fault)
-    })
-    return reader.read(request, false)
+    const { logStartOffset, reader, segments } = this.#log
+    const segment = segments.find(request.offset)
+    const { generation } = segment
+    const check = (findFault: () => Promise<string | undefined>) =>
+      this.#log.runExclusive(async () => {
+        if (segment.generation !== generation || !segments.all.includes(segment)) return
+        const fault = await findFault()
+        if (fault !== undefined) await this.#rescan(segment, fault)
+      })
+    if (request.offset === Math.max(segment.baseOffset, logStartOffset)) await check(() => segment.indexFault())
+    const read = await reader.read(request, false)
+    if (read.bytes.length > 0) await check(() => segment.checkIndexes(request.offset, read.bytes))
+    return read
+  }
+
+  /** Makes recovery scan `segment` again. Call it within `runExclusive`, which takes the log offline. */
+  async #rescan(segment: Segment, reason: string): Promise<never> {
+    await segment.removeIndexes()
+    throw new DiskError(STALE, this.#log.segmentOptions.dir, reason)
   }
 
   /** See `SegmentRepair.run`. */
@@ -60,66 +71,21 @@ export class LogRepairer {
     try {
       await this.#repairOf(segment, range, fetch).run(range)
     } catch (error) {
-      const hasNoCopy = error instanceof CorruptRangeError && error.range === range
-      if (!hasNoCopy || !(await this.#hasCompactedCopy(range, fetch))) throw error
-      await this.#repairFromCompactedCopy(segment, range, fetch)
+      if (!(error instanceof CorruptRangeError) || !segment.hasReadErrors) throw error
+      // A read error can be temporary, in which case this replica has the copy itself.
+      for (const known of segment.corruptRanges) if (!(await segment.isReadable(known))) throw error
+      await log.runExclusive(() => this.#rescan(segment, 'a segment that had read errors is readable again'))
     }
   }
 
-  /** Repairs a range with a copy that may lack tombstones and markers that this log has not purged. */
-  async #repairFromCompactedCopy(segment: Segment, range: CorruptRange, fetch: FetchCopy): Promise<void> {
-    const { compaction } = this.#log
-    // Rewriting a segment repairs all of its ranges, so cover the later ones that both replicas have compacted.
-    let endOffset = range.to.offset
-    for (const later of segment.corruptRanges.filter(({ to }) => to.offset > range.to.offset)) {
-      if (later.to.offset > compaction.appliedOffset || !(await this.#hasCompactedCopy(later, fetch))) break
-      endOffset = later.to.offset
-    }
-    if (!this.#isCorrupt(range)) return
-    // A follower that still needs the tombstones cannot get past the corruption, so it is rebuilt after the repair.
-    compaction.releaseFollowers?.(endOffset)
-    if (compaction.purgeLimit() < endOffset) return
-    await compaction.raiseRepairedOffset(endOffset)
-    if (compaction.appliedOffset >= endOffset) await this.#repairOf(segment, range, fetch).run(range)
-    else await compaction.runInsteadOfPass(() => this.#replaceThrough(range, fetch))
+  /** Takes the log offline, to be quarantined and copied from the leader, which must have all committed records. */
+  discard(reason: string): void {
+    const { segmentOptions, state } = this.#log
+    if (state.isOpen) state.fail(new DiskError(DISCARDED, segmentOptions.dir, reason))
   }
 
-  #isCorrupt(range: CorruptRange): boolean {
-    return this.#log.segments.all.some(({ corruptRanges }) => corruptRanges.includes(range))
-  }
-
-  /** Resolves with true if another replica has compacted the range, and everything that this log has purged. */
-  async #hasCompactedCopy({ from, to }: CorruptRange, fetch: FetchCopy): Promise<boolean> {
-    const { compaction, epochs, logStartOffset } = this.#log
-    const copy = await fetch({
-      offset: Math.max(from.offset, logStartOffset),
-      endOffset: to.offset,
-      leaderEpoch: epochs.epochAt(to.offset - 1),
-      minCleanedOffset: Math.max(to.offset, compaction.purgedOffset)
-    })
-    return copy !== undefined
-  }
-
-  /**
-   * Repairs a range whose tombstones the other replicas may have purged. The records that those tombstones deleted can
-   * be anywhere before the range, so all earlier batches are replaced too. The oldest segment goes first, so that an
-   * interruption never leaves a record without its tombstone.
-   */
-  async #replaceThrough(range: CorruptRange, fetch: FetchCopy): Promise<void> {
-    const { logStartOffset, segments } = this.#log
-    const startOffset = Math.max(range.replacedOffset ?? 0, logStartOffset)
-    for (const segment of segments.all.filter(({ nextOffset }) => nextOffset > startOffset)) {
-      if (!this.#isCorrupt(range) || !segments.all.includes(segment)) return
-      try {
-        await this.#repairOf(segment, range, fetch).replaceThrough(range)
-      } catch (error) {
-        throw error instanceof CorruptRangeError && error.range.to.offset <= range.to.offset
-          ? new CorruptRangeError(range)
-          : error
-      }
-      if (segments.all.includes(segment)) return
-      range.replacedOffset = Math.min(segment.nextOffset, range.to.offset)
-    }
+  get isDiscarded(): boolean {
+    return this.#log.state.isDiscarded
   }
 
   #repairOf(segment: Segment, range: CorruptRange, fetch: FetchCopy): SegmentRepair {

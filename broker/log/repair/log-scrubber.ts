@@ -70,6 +70,12 @@ export class LogScrubber {
     if (!this.#isBusy) this.#stepAfter(0, true)
   }
 
+  /** Scrubs a log again from its start. */
+  restart(hosted: HostedLog): void {
+    this.#unfinished.delete(hosted)
+    this.add(hosted)
+  }
+
   remove(hosted: HostedLog): void {
     this.#logs.delete(hosted)
     this.#unfinished.delete(hosted)
@@ -104,8 +110,9 @@ export class LogScrubber {
     if (cursor.offset >= cursor.endOffset) await cursor.hosted.log.checkpoint.scrubFiles(cursor.hosted.topicId)
     this.#isReading = false
     metrics.count('weir_log_scrubbed_bytes_total', bytes)
-    if (this.#unfinished.delete(cursor.hosted) && cursor.offset < cursor.endOffset) {
-      this.#unfinished.set(cursor.hosted, cursor)
+    if (this.#unfinished.get(cursor.hosted) === cursor) {
+      this.#unfinished.delete(cursor.hosted)
+      if (cursor.offset < cursor.endOffset) this.#unfinished.set(cursor.hosted, cursor)
     }
     this.#stepAfter((Math.max(bytes, READ_BYTES_MIN) / scrub.bytesPerSecond) * 1000, true)
   }

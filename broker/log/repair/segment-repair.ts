@@ -1,18 +1,35 @@
 // Replaces the corrupt batches of a segment with copies from another replica while the log stays online.
 //
 // Replicas are usually identical byte for byte, so the copy is written over the corrupt range in place. If the broker
-// crashes during the write, the remaining corruption is detected again. If the sizes differ, because of compaction or
-// missing bytes, the whole segment is rewritten.
+// crashes during the write, the remaining corruption is detected again. The segment is rewritten to new files if
+// bytes are missing, a sector is unreadable, or the copy does not match the indexes.
 
-import { BATCH_HEADER_BYTES, batchBytes, checkBatch, lastOffset, writeBatchHeader } from '../../../src/records/batch.ts'
+import {
+  BATCH_HEADER_BYTES,
+  baseOffset as batchBaseOffset,
+  batchBytes,
+  checkBatch,
+  lastOffset,
+  maxTimestamp,
+  recordCount,
+  writeBatchHeader
+} from '../../../src/records/batch.ts'
 import { offsetFault } from '../../../src/storage/batch-format.ts'
 import { CleanedSegment, type CleanedSegmentOptions } from '../compaction/cleaned-segment.ts'
-import { CorruptRangeError, epochMismatch, type CorruptRange, type KnownEpochs } from '../segment/corruption.ts'
+import {
+  baseOffsetAfter,
+  CorruptRangeError,
+  epochMismatch,
+  type CorruptRange,
+  type KnownEpochs
+} from '../segment/corruption.ts'
 import type { FilePool } from '../segment/file-pool.ts'
 import type { LogCompaction } from '../compaction/log-compaction.ts'
 import type { Segment } from '../segment/segment.ts'
 
 const COPY_BYTES = 1024 * 1024
+/** Positions in the offset index are signed 32-bit integers for Kafka's tools. */
+const SEGMENT_BYTES_MAX = 2 ** 31 - 1
 
 export interface CopyRequest {
   readonly offset: number
@@ -56,15 +73,22 @@ export interface SegmentRepairDependencies {
   readonly compaction: LogCompaction
 }
 
+/** What a first pass over the copy of a range has found. */
+interface CopySurvey {
+  readonly sizeBytes: number
+  readonly isSameSize: boolean
+  readonly matchesIndexes: boolean
+}
+
 export class SegmentRepair {
   readonly #segment: Segment
   readonly #log: SegmentRepairDependencies
   readonly #fetch: FetchCopy
-  /** A copy may lack the tombstones and markers before this offset. It is read before the repair lowers it. */
+  /** This log lacks the tombstones and markers before this offset, so an identical copy may lack them too. */
   readonly #maxPurgedOffset: number
 
   constructor(segment: Segment, log: SegmentRepairDependencies, fetch: FetchCopy) {
-    this.#maxPurgedOffset = Math.min(log.compaction.appliedOffset, log.compaction.purgedOffset)
+    this.#maxPurgedOffset = log.compaction.purgedOffset
     this.#segment = segment
     this.#log = log
     this.#fetch = fetch
@@ -75,27 +99,52 @@ export class SegmentRepair {
    * CorruptRangeError if no replica has a valid copy, and with DiskError on an I/O failure.
    */
   async run(range: CorruptRange): Promise<void> {
-    let sizeBytes = 0
-    for await (const bytes of this.#fetchCopy(range)) sizeBytes += bytes.length
-    await this.#log.compaction.markDirtyFrom(range.from.offset)
-    if (sizeBytes === range.to.position - range.from.position) await this.#overwrite(range)
-    else await this.#log.compaction.runInsteadOfPass(() => this.#rewrite())
+    const segment = this.#segment
+    const { compaction } = this.#log
+    const survey = await this.#survey(range)
+    if (survey.isSameSize && survey.matchesIndexes && !segment.hasReadErrors) {
+      await compaction.markDirtyFrom(range.from.offset)
+      return this.#overwrite(range)
+    }
+    const surveys = new Map<CorruptRange, CopySurvey>()
+    let { sizeBytes } = segment
+    for (const one of segment.corruptRanges) {
+      surveys.set(one, one === range ? survey : await this.#survey(one))
+      sizeBytes += surveys.get(one)!.sizeBytes - (one.to.position - one.from.position)
+    }
+    // A range can span several missing segments.
+    if (sizeBytes > SEGMENT_BYTES_MAX) throw new CorruptRangeError(range)
+    await compaction.markDirtyFrom((segment.corruptRanges[0] ?? range).from.offset)
+    await compaction.runInsteadOfPass(() => this.#rewrite(surveys))
   }
 
-  /**
-   * Replaces all batches up to the end of `range`, which lies in this segment or a later one, with a copy that may lack
-   * tombstones. Call it within `runInsteadOfPass`, and only after the earlier segments have been replaced.
-   */
-  async replaceThrough(range: CorruptRange): Promise<void> {
-    const { baseOffset, nextOffset, sizeBytes } = this.#segment
-    const to = range.to.offset < nextOffset ? range.to : { offset: nextOffset, position: sizeBytes }
-    await this.#rewrite({ ...range, from: { offset: baseOffset, position: 0 }, to })
+  /** Rejects with CorruptRangeError unless there is a copy that has the same size, or all tombstones and markers. */
+  async #survey(range: CorruptRange, mayBePurged = true): Promise<CopySurvey> {
+    const segment = this.#segment
+    const { gaps } = segment
+    let { offset } = range.from
+    let sizeBytes = 0
+    let timestamp = -1
+    let matchesGaps = true
+    for await (const bytes of this.#fetchCopy(range, mayBePurged)) {
+      sizeBytes += bytes.length
+      for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
+        matchesGaps &&= batchBaseOffset(bytes, at) === baseOffsetAfter(offset, gaps)
+        if (recordCount(bytes, at) > 0) timestamp = Math.max(timestamp, maxTimestamp(bytes, at))
+        offset = lastOffset(bytes, at) + 1
+      }
+    }
+    matchesGaps &&= offset === range.to.offset || baseOffsetAfter(offset, gaps) === range.to.offset
+    const isSameSize = sizeBytes > 0 && sizeBytes === range.to.position - range.from.position
+    if (!isSameSize && mayBePurged && range.from.offset < this.#maxPurgedOffset) return this.#survey(range, false)
+    const matchesIndexes = (matchesGaps || !gaps.isEnabled) && segment.coversTimestamp(timestamp, range.to.offset)
+    return { sizeBytes, isSameSize, matchesIndexes }
   }
 
   async #overwrite(range: CorruptRange): Promise<void> {
     const segment = this.#segment
     let { position } = range.from
-    for await (const bytes of this.#fetchCopy(range)) {
+    for await (const bytes of this.#fetchCopy(range, true)) {
       if (position + bytes.length > range.to.position) return
       await this.#log.runExclusive(() => {
         if (segment.corruptRanges.includes(range)) segment.overwrite(range, position, bytes)
@@ -109,7 +158,7 @@ export class SegmentRepair {
     })
   }
 
-  async #rewrite(prefix?: CorruptRange): Promise<void> {
+  async #rewrite(surveys: ReadonlyMap<CorruptRange, CopySurvey>): Promise<void> {
     await this.#log.seal()
     const segment = this.#segment
     const { baseOffset, generation, nextOffset: endOffset } = segment
@@ -122,19 +171,20 @@ export class SegmentRepair {
     }
     try {
       for (let offset = baseOffset; offset < endOffset && isUnchanged(); ) {
-        const range = [prefix, ...segment.corruptRanges].find((one) => one?.from.offset === offset)
+        const range = segment.corruptRanges.find(({ from }) => from.offset === offset)
         if (range === undefined) {
           const read = await segment.read({ offset, endOffset, maxBytes: COPY_BYTES, atLeastOneBatch: true }, epochs)
           if (read.bytes.length === 0) return await fresh.remove()
           await add(read.bytes)
           offset = read.nextOffset
         } else {
-          for await (const bytes of this.#fetchCopy(range, range === prefix)) await add(bytes)
+          for await (const bytes of this.#fetchCopy(range, surveys.get(range)?.isSameSize === true)) await add(bytes)
           offset = range.to.offset
         }
       }
       if (!isUnchanged()) return await fresh.remove()
       await fresh.finish()
+      await this.#log.compaction.allowReplacement([segment])
     } catch (error) {
       await fresh.remove()
       throw error
@@ -143,16 +193,16 @@ export class SegmentRepair {
   }
 
   /** Fetches and validates the batches that replace a corrupt range. */
-  async *#fetchCopy(range: CorruptRange, isPrefix = false): AsyncIterable<Uint8Array> {
+  async *#fetchCopy(range: CorruptRange, mayBePurged: boolean): AsyncIterable<Uint8Array> {
     const { compaction, epochs, logStartOffset } = this.#log
     const endOffset = range.to.offset
     const leaderEpoch = epochs.epochAt(endOffset - 1)
-    const needsTombstones = !isPrefix && this.#maxPurgedOffset < endOffset
+    const purgedOffset = mayBePurged ? this.#maxPurgedOffset : 0
     let nextOffset = range.from.offset
     while (Math.max(nextOffset, logStartOffset) < endOffset) {
       const offset = Math.max(nextOffset, logStartOffset)
       const minCleanedOffset = offset < compaction.purgedOffset ? compaction.purgedOffset : 0
-      const maxPurgedOffset = needsTombstones ? Math.max(offset, this.#maxPurgedOffset) : undefined
+      const maxPurgedOffset = purgedOffset < endOffset ? Math.max(offset, purgedOffset) : undefined
       const bytes = await this.#fetch({ offset, endOffset, leaderEpoch, minCleanedOffset, maxPurgedOffset })
       if (bytes === undefined) throw new CorruptRangeError(range)
       if (bytes.length === 0) break

@@ -1,7 +1,6 @@
 // Provides two ways to iterate over the batches of a .log file. `HeaderWindow` reads only the batch headers, through a
 // small buffer. `scanBatches` reads whole batches and validates them.
 
-import type { DiskFile } from '../../../src/ports.ts'
 import {
   BATCH_HEADER_BYTES,
   batchBytes,
@@ -11,6 +10,7 @@ import {
 } from '../../../src/records/batch.ts'
 import { isPreallocation, PREALLOCATION_BYTES_MAX } from '../../../src/records/preallocation.ts'
 import { epochFault, frameFault, offsetFault } from '../../../src/storage/batch-format.ts'
+import type { ReadableFile } from './salvaging-reader.ts'
 
 const CHUNK_BYTES = 1024 * 1024
 /** Positions in the offset index are unsigned 32-bit integers. */
@@ -18,15 +18,20 @@ const FILE_BYTES_MAX = 2 ** 32
 
 /** Buffers part of a file in memory. The buffered range moves forward as batch headers are requested. */
 export class HeaderWindow {
-  readonly #file: DiskFile
+  readonly #file: ReadableFile
   readonly bytes: Uint8Array
   #from = 0
   #length = 0
 
   /** `buffer` must be large enough for one batch header. The caller must not use it while this object is in use. */
-  constructor(file: DiskFile, buffer: Uint8Array) {
+  constructor(file: ReadableFile, buffer: Uint8Array) {
     this.#file = file
     this.bytes = buffer
+  }
+
+  /** The part of `bytes` that holds data of the file. */
+  get filled(): Uint8Array {
+    return this.#length === this.bytes.length ? this.bytes : this.bytes.subarray(0, this.#length)
   }
 
   #find(position: number): number {
@@ -85,13 +90,18 @@ export interface BatchScanResult {
  * have a valid length and checksum. Offsets must increase from `segmentBase`, and leader epochs must never decrease.
  * Rejects with DiskError.
  */
-export async function scanBatches(file: DiskFile, segmentBase: number, request: ScanRequest): Promise<BatchScanResult> {
+export async function scanBatches(
+  file: ReadableFile,
+  segmentBase: number,
+  request: ScanRequest
+): Promise<BatchScanResult> {
   const fileBytes = request.endPosition ?? file.size()
   let end = request.from ?? { position: 0, offset: segmentBase }
   let buffer = new Uint8Array(Math.min(CHUNK_BYTES, fileBytes - end.position))
   let epoch = -1
   while (end.position < fileBytes) {
     const got = Math.min(await file.read(buffer, end.position), fileBytes - end.position)
+    const filled = buffer.subarray(0, got)
     let at = 0
     while (at < got) {
       const left = fileBytes - end.position
@@ -105,7 +115,7 @@ export async function scanBatches(file: DiskFile, segmentBase: number, request: 
           : (checkBatch(buffer, at, got) ??
             offsetFault(buffer, at, { nextOffset: end.offset, segmentBase }) ??
             epochFault(partitionLeaderEpoch(buffer, at), epoch) ??
-            request.fault?.(buffer, at, end) ??
+            request.fault?.(filled, at, end) ??
             (end.position + batchBytes(buffer, at) > FILE_BYTES_MAX
               ? 'the batch extends past the 4 GiB segment limit'
               : undefined))
@@ -127,7 +137,7 @@ export async function scanBatches(file: DiskFile, segmentBase: number, request: 
   return { end, reason: undefined }
 }
 
-function isPreallocationAt(file: DiskFile, position: number): boolean {
+function isPreallocationAt(file: ReadableFile, position: number): boolean {
   const rest = Buffer.allocUnsafe(Math.min(file.size() - position, PREALLOCATION_BYTES_MAX + 1))
   return file.readNow(rest, position) === rest.length && isPreallocation(rest, file.size())
 }

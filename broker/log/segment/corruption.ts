@@ -1,7 +1,6 @@
 // Detects corruption in a .log file. It validates the two batch fields that the checksum does not cover (base offset
 // and leader epoch), and finds where a corrupt range ends.
 
-import type { DiskFile } from '../../../src/ports.ts'
 import {
   BATCH_HEADER_BYTES,
   BATCH_MAGIC,
@@ -17,10 +16,12 @@ import {
 import { headerFault } from '../../../src/storage/batch-format.ts'
 import type { BatchBoundary } from './batch-scan.ts'
 import type { LeaderEpochs } from '../leader-epochs.ts'
+import type { GapIndex } from './gap-index.ts'
+import type { ReadableFile } from './salvaging-reader.ts'
 
 const SEARCH_BYTES = 256 * 1024
 
-/** A range of consecutive corrupt batches. Its offsets remain part of the log but cannot be read. */
+/** A range of corrupt, unreadable or missing batches. Its offsets remain part of the log but cannot be read. */
 export interface CorruptRange {
   readonly from: BatchBoundary
   /** The exclusive end of the range. */
@@ -28,8 +29,6 @@ export interface CorruptRange {
   readonly reason: string
   /** True if a repair attempt found that no other replica has a valid copy. */
   hasNoCopy?: boolean
-  /** The progress of a repair that also replaces the earlier batches, so that a retry can resume. */
-  replacedOffset?: number
 }
 
 /** Thrown when a read starts within a corrupt range. */
@@ -50,12 +49,17 @@ export interface LogExpectations extends KnownEpochs {
   readonly logStartOffset?: number
 }
 
-/** A segment file with its expected end position and leader epochs, which are used to validate its batches. */
+/** A segment file, and what is known about its batches from other sources. */
 export interface SegmentExpectations {
-  readonly file: DiskFile
+  readonly file: ReadableFile
+  readonly gaps: GapIndex
   readonly end: BatchBoundary
+  /** True during recovery if `end.offset` is only the recovery point, so that more batches may follow it. */
+  readonly hasTail?: boolean
+  /** True if all gaps after the recovery point were listed before their batches were flushed. */
+  readonly isProtected?: boolean
   readonly epochs: KnownEpochs | undefined
-  /** See `earlyStartFault`. Infinity if it is unknown. */
+  /** Only the batch that contains this offset may start before its segment. Infinity if it is unknown. */
   readonly logStartOffset: number
 }
 
@@ -71,125 +75,86 @@ export function epochMismatch(bytes: Uint8Array, at: number, epochs: KnownEpochs
     : `the batch has leader epoch ${epoch}, but leader-epoch-checkpoint has ${known}`
 }
 
-/**
- * Returns an error message if a batch starts before `offset`. Only the first batch of a log may start early, because
- * records can be deleted up to the middle of a batch.
- */
-export function earlyStartFault(
-  bytes: Uint8Array,
-  at: number,
-  offset: number,
-  logStartOffset: number
-): string | undefined {
-  return baseOffset(bytes, at) < offset && offset > logStartOffset
-    ? `base offset ${baseOffset(bytes, at)} is below the next expected offset ${offset}`
-    : undefined
+/** Returns the base offset of the batch that follows a batch with the end offset `offset`. Throws DiskError. */
+export function baseOffsetAfter(offset: number, gaps: Pick<GapIndex, 'find'>): number {
+  const gap = gaps.find(offset)
+  return gap?.[0] === offset ? gap[1] : offset
 }
 
 /**
- * Validates the base offset and leader epoch of the batch that starts at the boundary `before`. Returns an error
- * message if either is invalid. The batch must have passed all other checks. A base offset that is higher than expected
- * is normally accepted, because compaction leaves gaps. It is rejected if the batch's offsets then overlap those of the
- * next batch. Throws DiskError.
+ * Returns an error message if the batch at the boundary `before` has the wrong base offset. `bytes` must hold its valid
+ * header, and nothing but data of the file after it. Throws DiskError.
  */
+export function baseOffsetFault(
+  bytes: Uint8Array,
+  at: number,
+  before: BatchBoundary,
+  expected: SegmentExpectations
+): string | undefined {
+  const base = baseOffsetAfter(before.offset, expected.gaps)
+  if (baseOffset(bytes, at) !== base && (base !== before.offset || !isUnlistedGap(bytes, at, before, expected))) {
+    return `the batch has base offset ${baseOffset(bytes, at)}, expected ${base}`
+  }
+  return expected.hasTail === true || lastOffset(bytes, at) < expected.end.offset
+    ? undefined
+    : `the batch overlaps the next one, which starts at offset ${expected.end.offset}`
+}
+
+/** Combines `baseOffsetFault` and `epochMismatch`. */
 export function baseOffsetOrEpochFault(
   bytes: Uint8Array,
   at: number,
   before: BatchBoundary,
   expected: SegmentExpectations
 ): string | undefined {
-  if (baseOffset(bytes, at) > before.offset) {
-    const limit = nextBaseOffset(bytes, at, before.position, expected)
-    if (lastOffset(bytes, at) >= limit)
-      return `base offset ${baseOffset(bytes, at)} makes the batch overlap the next batch at offset ${limit}`
-  }
-  return earlyStartFault(bytes, at, before.offset, expected.logStartOffset) ?? epochMismatch(bytes, at, expected.epochs)
+  return baseOffsetFault(bytes, at, before, expected) ?? epochMismatch(bytes, at, expected.epochs)
 }
 
 /**
- * Returns an error message if one flipped bit in the base offset explains why the last batch of a sealed segment ends
- * before the next segment. Any other shortfall is more likely a truncated or missing file.
+ * Returns true if there is room for an unlisted gap before a batch. There never is if the gap index is complete, because
+ * the batches and the listed gaps then account for every offset.
  */
-export function earlyEndFault(
-  bytes: Uint8Array,
-  at: number,
-  position: number,
-  { end }: SegmentExpectations
-): string | undefined {
-  if (position + batchBytes(bytes, at) < end.position || lastOffset(bytes, at) + 1 >= end.offset) return undefined
-  const shortfall = end.offset - lastOffset(bytes, at) - 1
-  // Offsets can exceed 32 bits, which rules out bitwise operators.
-  const isPowerOfTwo = 2 ** Math.round(Math.log2(shortfall)) === shortfall
-  return isPowerOfTwo && Math.floor(baseOffset(bytes, at) / shortfall) % 2 === 0
-    ? `base offset ${baseOffset(bytes, at)} makes the batch end before the next segment at offset ${end.offset}`
-    : undefined
+function isUnlistedGap(bytes: Uint8Array, at: number, before: BatchBoundary, expected: SegmentExpectations): boolean {
+  const { end, gaps, hasTail = false, isProtected = false, logStartOffset } = expected
+  const isInTail = hasTail && before.offset >= end.offset
+  const startsEarly = baseOffset(bytes, at) < before.offset
+  if ((isInTail && isProtected) || (startsEarly && before.offset > logStartOffset)) return false
+  const limit = endLimit(bytes, at, before, expected)
+  const fitsWithoutGap = before.offset + lastOffsetDelta(bytes, at) + 1 === limit
+  if (fitsWithoutGap && (!startsEarly || gaps.isEnabled)) return false
+  const isAtEnd = lastOffset(bytes, at) + 1 === end.offset
+  // A header after the recovery point may be torn, so it sets no limit.
+  if (isInTail || (hasTail && isAtEnd)) return true
+  return limit === Infinity ? isAtEnd : lastOffset(bytes, at) < limit
 }
 
-/** Returns true if no batch follows the one at file position `position`. Throws DiskError. */
-export function isLastBatch(bytes: Uint8Array, at: number, position: number, { file }: SegmentExpectations): boolean {
-  return nextHeader(bytes, at, position, file).every((byte) => byte === 0)
-}
-
-function nextHeader(bytes: Uint8Array, at: number, position: number, file: DiskFile): Uint8Array {
+/** Returns the offset at which the next listed gap or the next batch starts, or Infinity if neither is known. */
+function endLimit(bytes: Uint8Array, at: number, before: BatchBoundary, expected: SegmentExpectations): number {
   const size = batchBytes(bytes, at)
-  const header = bytes.subarray(at + size, at + size + BATCH_HEADER_BYTES)
-  return header.length === BATCH_HEADER_BYTES ? header : headerAt(file, position + size)
-}
-
-/**
- * Returns the base offset of the batch after the one at file position `position`, or the expected end offset if no
- * batch follows. Throws DiskError.
- */
-function nextBaseOffset(bytes: Uint8Array, at: number, position: number, { end, file }: SegmentExpectations): number {
-  const next = nextHeader(bytes, at, position, file)
-  return headerFault(next, 0, end.position - position - batchBytes(bytes, at)) === undefined
-    ? baseOffset(next)
-    : end.offset
-}
-
-/**
- * Returns true if the neighbors of a batch contradict its base offset. Either the corrupt batches that start at `from`
- * and the next batch leave exactly enough offsets for it, but not the ones that it claims. Or it overlaps the batch at
- * `from` although there is room after that batch, so that either of the two may have moved. An offset gap alone proves
- * nothing, because compaction leaves gaps. Throws DiskError.
- */
-function isMisplaced(batch: Uint8Array, position: number, from: BatchBoundary, expected: SegmentExpectations): boolean {
-  const impliedOffset = nextBaseOffset(batch, 0, position, expected) - lastOffsetDelta(batch) - 1
-  if (impliedOffset === baseOffset(batch)) return false
-  const isAtEnd = (bytes: Uint8Array) => lastOffset(bytes) + 1 === expected.end.offset
-  let { offset, position: at } = from
-  while (at < position) {
-    const header = headerAt(expected.file, at)
-    if (headerFault(header, 0, position - at) !== undefined) return false
-    // During recovery, `end.offset` can be the recovery point, which does not limit the offsets of later batches.
-    // A batch that ends exactly there has not moved, unless the other one claims that end too.
-    const hasRoom = isAtEnd(header) || (lastOffset(header) < impliedOffset && !isAtEnd(batch))
-    if (hasRoom && baseOffset(batch) <= lastOffset(header)) return true
-    // The count is reliable only if none of the records precedes the segment, and compaction has removed none.
-    if (at === 0 && baseOffset(header) < offset && offset <= expected.logStartOffset) return false
-    if (lastOffsetDelta(header) + 1 !== recordCount(header)) return false
-    offset += recordCount(header)
-    at += batchBytes(header)
-  }
-  return offset === impliedOffset
+  const buffered = bytes.subarray(at + size, at + size + BATCH_HEADER_BYTES)
+  const next = buffered.length === BATCH_HEADER_BYTES ? buffered : headerAt(expected.file, before.position + size)
+  const isValid = headerFault(next, 0, expected.end.position - before.position - size) === undefined
+  return Math.min(expected.gaps.find(before.offset)?.[0] ?? Infinity, isValid ? baseOffset(next) : Infinity)
 }
 
 /** Reads the batch header at `position`, padded with zeros past the end of the file. Throws DiskError. */
-export function headerAt(file: DiskFile, position: number): Uint8Array {
+export function headerAt(file: ReadableFile, position: number): Uint8Array {
   const header = new Uint8Array(BATCH_HEADER_BYTES)
   file.readNow(header, position)
   return header
 }
 
-/** Finds the first valid batch after the corrupt batch at `from`, if there is one. Rejects with DiskError. */
-export async function findNextValidBatch(
-  from: BatchBoundary,
-  expected: SegmentExpectations
-): Promise<BatchBoundary | undefined> {
-  const { end, file } = expected
+/**
+ * Returns the end of the corrupt range that starts at `from`. The predecessor of the next valid batch cannot confirm its
+ * base offset, so that batch must end exactly where a batch, a listed gap or the next segment starts. The range never
+ * extends past the recovery point, because other replicas may not have the later batches. Rejects with DiskError.
+ */
+export async function findEndOfCorruption(from: BatchBoundary, expected: SegmentExpectations): Promise<BatchBoundary> {
+  const { end, epochs, file, gaps, hasTail = false } = expected
   const chunk = new Uint8Array(SEARCH_BYTES + BATCH_HEADER_BYTES)
   const claimedEnd = from.position + batchBytes(headerAt(file, from.position))
-  for (let start = from.position + BATCH_HEADER_BYTES; start < end.position; start += SEARCH_BYTES) {
+  let tailPosition: number | undefined
+  for (let start = from.position + 1; start < end.position; start += SEARCH_BYTES) {
     const got = await file.read(chunk, start)
     for (let at = 0; at < SEARCH_BYTES && at + BATCH_HEADER_BYTES <= got; at++) {
       const position = start + at
@@ -200,18 +165,32 @@ export async function findNextValidBatch(
       // batch or the end of the data follows.
       if (offset <= from.offset || (position !== claimedEnd && !isBatchEnd(position + size, expected))) continue
       const batch = new Uint8Array(size)
-      await file.read(batch, position)
-      // A batch that starts at `end.offset` is the one at the recovery point. Its base offset and leader epoch cannot
-      // be checked against `expected`.
-      const fault =
-        checkBatch(batch, 0, size) ??
-        (offset === end.offset
-          ? undefined
-          : baseOffsetOrEpochFault(batch, 0, { position, offset: from.offset }, expected))
-      if (fault === undefined && !isMisplaced(batch, position, from, expected)) return { position, offset }
+      if (checkBatch(batch, 0, await file.read(batch, position)) !== undefined) continue
+      if (hasTail && offset === baseOffsetAfter(end.offset, gaps)) tailPosition ??= position
+      const limit = Math.min(endLimit(batch, 0, { position, offset }, expected), end.offset)
+      if (lastOffset(batch) + 1 === limit && epochMismatch(batch, 0, epochs) === undefined) return { position, offset }
     }
   }
-  return undefined
+  if (!hasTail) return end
+  // The file may end in preallocated space or a torn write. If this position is wrong, the repair rewrites the segment.
+  const position =
+    countToEnd(from, expected) ?? tailPosition ?? Math.max(claimedEnd, from.position + BATCH_HEADER_BYTES)
+  return { position: Math.min(position, end.position), offset: end.offset }
+}
+
+/** Returns the position at which the record counts of the batches from `from` onward add up to `end.offset`, if any. */
+function countToEnd(from: BatchBoundary, { end, file, gaps }: SegmentExpectations): number | undefined {
+  let { offset, position } = from
+  while (offset < end.offset) {
+    const header = headerAt(file, position)
+    if (headerFault(header, 0, end.position - position) !== undefined) return undefined
+    if (recordCount(header) !== lastOffsetDelta(header) + 1) return undefined
+    offset = baseOffsetAfter(offset, gaps) + recordCount(header)
+    position += batchBytes(header)
+    // The count is wrong if it starts at an unlisted gap.
+    if (position === from.position + batchBytes(header) && lastOffset(header) + 1 !== offset) return undefined
+  }
+  return offset === end.offset ? position : undefined
 }
 
 /** Returns true if `position` is the start of a batch or of preallocated space, or is the end of the file. */

@@ -1,9 +1,10 @@
-// The file format of a segment's offset index and time index. Each entry is a pair of numbers, and both numbers
+// The file format of a segment's offset, time and gap indexes. Each entry is a pair of numbers, and both numbers
 // increase from one entry to the next. Lookups search the file on disk, so memory use does not grow with the log. New
 // entries are buffered and written in groups.
 
 import { assert } from '../../../src/base/assert.ts'
-import type { PooledFile } from './file-pool.ts'
+import { DiskError } from '../../../src/ports.ts'
+import { STALE, type PooledFile } from './file-pool.ts'
 
 const PENDING_MAX = 64
 const CHECK_ENTRIES = 16 * 1024
@@ -66,7 +67,16 @@ export class EntryFile {
 
   #readBlock(first: number, count: number): void {
     const { entryBytes } = this.#format
-    this.file.readNow(block.subarray(0, count * entryBytes), first * entryBytes)
+    if (this.file.readNow(block.subarray(0, count * entryBytes), first * entryBytes) === count * entryBytes) return
+    throw new DiskError(STALE, this.file.path, `${this.file.path} has fewer than ${first + count} entries`)
+  }
+
+  /** Returns at least one and at most `countMax` entries, starting with the existing entry `first`. */
+  slice(first: number, countMax: number): readonly IndexEntry[] {
+    const length = Math.min(countMax, BLOCK_ENTRIES, this.#written - first)
+    if (length <= 0) return [this.at(first)!]
+    this.#readBlock(first, length)
+    return Array.from({ length }, (_unset, entry) => this.#format.read(block, entry))
   }
 
   /**
@@ -99,10 +109,10 @@ export class EntryFile {
     this.#appended = entry
     this.#last = entry
     this.#pending ??= []
-    if (this.#pending.push(entry) >= PENDING_MAX) this.#writePending()
+    if (this.#pending.push(entry) >= PENDING_MAX) this.writePending()
   }
 
-  #writePending(): void {
+  writePending(): void {
     const pending = this.#pending ?? []
     if (pending.length === 0) return
     const { entryBytes } = this.#format
@@ -139,12 +149,17 @@ export class EntryFile {
     let before = BEFORE_ALL
     for (let first = 0; first < count; first += CHECK_ENTRIES) {
       const bytes = Buffer.allocUnsafe(Math.min(CHECK_ENTRIES, count - first) * entryBytes)
-      const got = await this.file.read(bytes, first * entryBytes)
+      const got = await this.file.read(bytes, first * entryBytes).catch((error: unknown) => {
+        if (!(error instanceof DiskError) || error.code !== 'EIO') throw error
+      })
+      if (got === undefined) return { rising: first, fault: `${path} is unreadable` }
       if (got < bytes.length) return { rising: first, fault: `${path} is shorter than the expected ${size} bytes` }
       for (let index = 0; index * entryBytes < got; index++) {
         const entry = this.#format.read(bytes, index)
         if (!isIncreasing(before, entry)) {
-          const problem = entry.some(Number.isNaN) ? 'exceeds 2^53' : 'is not greater than the previous entry'
+          const problem = entry.some(Number.isNaN)
+            ? 'fails its checksum or exceeds 2^53'
+            : 'is not greater than the previous entry'
           return { rising: first + index, fault: `entry ${first + index} of ${path} ${problem}` }
         }
         before = entry
@@ -159,7 +174,7 @@ export class EntryFile {
 
   /** Makes all entries durable. */
   async sync(): Promise<void> {
-    this.#writePending()
+    this.writePending()
     if (this.#written > 0) await this.file.sync()
   }
 }

@@ -6,6 +6,8 @@ import type { BatchBoundary } from './batch-scan.ts'
 import type { CorruptRange } from './corruption.ts'
 import type { PooledFile } from './file-pool.ts'
 import { OffsetIndex, TimeIndex } from './index-file.ts'
+import { GapIndex, type GapIndexOptions } from './gap-index.ts'
+import { SalvagingReader } from './salvaging-reader.ts'
 
 export type SegmentFiles = readonly [log: PooledFile, index: PooledFile, timeIndex: PooledFile]
 
@@ -13,6 +15,9 @@ const NO_CORRUPT_RANGES: readonly CorruptRange[] = []
 
 export class SegmentContent {
   readonly file: PooledFile
+  /** Batches are read through this view of `file`. */
+  readonly readable: SalvagingReader
+  readonly gaps: GapIndex
   readonly offsetIndex: OffsetIndex
   readonly timeIndex: TimeIndex
   readonly baseOffset: number
@@ -34,11 +39,16 @@ export class SegmentContent {
    */
   generation = 0
   isClosed = false
+  /** True if recovery skipped a corrupt range, whose records may be newer than `largestTimestamp`. */
+  hasUnknownTimestamps = false
   /** The known corrupt ranges, ordered by offset. */
   corruptRanges = NO_CORRUPT_RANGES
 
-  constructor([log, index, timeIndex]: SegmentFiles, baseOffset: number, indexIntervalBytes: number) {
+  constructor([log, index, timeIndex]: SegmentFiles, options: GapIndexOptions, indexIntervalBytes: number) {
+    const { baseOffset } = options
     this.file = log
+    this.readable = new SalvagingReader(log)
+    this.gaps = new GapIndex(options)
     this.offsetIndex = new OffsetIndex(index, baseOffset)
     this.timeIndex = new TimeIndex(timeIndex, baseOffset)
     this.baseOffset = baseOffset
@@ -91,12 +101,13 @@ export class SegmentContent {
   }
 
   addCorruptRange(range: CorruptRange): void {
-    this.corruptRanges = [...this.corruptRanges, range].sort((a, b) => a.from.position - b.from.position)
+    this.corruptRanges = [...this.corruptRanges, range].sort((a, b) => a.from.offset - b.from.offset)
     this.generation++
   }
 
   removeCorruptRanges(shouldRemove: (range: CorruptRange) => boolean): void {
     if (this.corruptRanges.length > 0) this.corruptRanges = this.corruptRanges.filter((range) => !shouldRemove(range))
+    this.hasUnknownTimestamps &&= this.corruptRanges.length > 0
     this.generation++
   }
 }

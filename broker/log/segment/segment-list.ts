@@ -151,8 +151,8 @@ export class SegmentList {
   }
 
   /**
-   * Verifies that the segment files still exist. Rejects with DiskError, whose code is ENOENT if the directory or a
-   * .log file was deleted, or `STALE` if the files changed while the broker was stopped.
+   * Verifies that the segment files still exist. Rejects with DiskError, whose code is ENOENT if the directory was
+   * deleted, or `STALE` if the files have changed.
    */
   async checkFiles(): Promise<void> {
     const { dir, disk } = this.#deps
@@ -160,7 +160,7 @@ export class SegmentList {
     const names = new Set(await disk.list(dir))
     if (this.#isUnconfirmed) this.#confirm(names)
     const missing = paths.find((path) => !names.has(path.slice(dir.length + 1)))
-    if (missing !== undefined) throw new DiskError('ENOENT', missing, `${missing} was deleted while the log was in use`)
+    if (missing !== undefined) throw new DiskError(STALE, missing, `${missing} was deleted while the log was in use`)
   }
 
   #confirm(names: ReadonlySet<string>): void {

@@ -19,8 +19,8 @@ import { headerFault, offsetFault } from '../../../src/storage/batch-format.ts'
 import { HeaderWindow, scanBatches, type BatchBoundary } from './batch-scan.ts'
 import {
   CorruptRangeError,
-  earlyStartFault,
-  findNextValidBatch,
+  baseOffsetFault,
+  findEndOfCorruption,
   baseOffsetOrEpochFault,
   type SegmentExpectations,
   type KnownEpochs,
@@ -39,6 +39,8 @@ export interface SegmentReadRequest {
   readonly atLeastOneBatch: boolean
   /** If true, the result may use a pooled buffer, which the caller should release (see buffer-pool.ts). */
   readonly borrows?: boolean
+  /** If true, the batches are read from the file even if they are in the tail cache. */
+  readonly skipsCache?: boolean
   /** If true, a read that is too large to be served synchronously returns no batches. */
   readonly onlyIfImmediate?: boolean
 }
@@ -107,20 +109,25 @@ export class SegmentReader {
    * InconsistentSegmentError.
    */
   find(offset: number): BatchLocation {
+    return this.#walk(offset, this.#expectedAt(offset))
+  }
+
+  /** Without `expected`, the base offsets of the batches on the way are not verified. */
+  #walk(offset: number, expected?: SegmentExpectations): BatchLocation {
     const content = this.#content
     const corruptRange = content.corruptRangeAt(offset)
     if (corruptRange !== undefined) return { ...corruptRange.from, bytes: 0, lastOffset: -1 }
-    const window = new HeaderWindow(content.file, walkBuffer)
+    const window = new HeaderWindow(content.readable, walkBuffer)
     let { position, offset: nextOffset } = this.boundaryBefore(offset, window)
     let previous = position
     while (position < content.sizeBytes) {
       const at = window.loadHeader(position)
+      const before = { position, offset: nextOffset }
       this.#check(
         position,
-        at < 0
-          ? 'the file ends within a batch header'
-          : this.#headerFault(window.bytes, at, { position, offset: nextOffset })
+        at < 0 ? 'the file ends within a batch header' : this.#headerFault(window.bytes, at, before)
       )
+      if (expected !== undefined) this.#check(position, baseOffsetFault(window.filled, at, before, expected))
       const last = lastOffset(window.bytes, at)
       const bytes = batchBytes(window.bytes, at)
       if (last >= offset) {
@@ -142,15 +149,14 @@ export class SegmentReader {
   #checkSkipped(from: number, to: number): void {
     if (from === to) return
     const batch = Buffer.allocUnsafe(to - from)
-    this.#check(from, checkBatch(batch, 0, this.#content.file.readNow(batch, from)))
-    if (from === 0) this.#check(from, earlyStartFault(batch, 0, this.#content.baseOffset, this.#logStartOffset))
+    this.#check(from, checkBatch(batch, 0, this.#content.readable.readNow(batch, from)))
   }
 
   /**
    * Returns a batch boundary from which a forward scan reaches `offset` without crossing known corruption. Throws
    * DiskError on an I/O failure.
    */
-  boundaryBefore(offset: number, window = new HeaderWindow(this.#content.file, walkBuffer)): BatchBoundary {
+  boundaryBefore(offset: number, window = new HeaderWindow(this.#content.readable, walkBuffer)): BatchBoundary {
     const { baseOffset: segmentBase, corruptRanges, offsetIndex, sizeBytes } = this.#content
     const first = corruptRanges.findLast(({ to }) => to.offset <= offset)?.to ?? { position: 0, offset: segmentBase }
     // If an index entry and its batch disagree, either may be corrupt. Falling back to an earlier entry handles both
@@ -178,9 +184,11 @@ export class SegmentReader {
     if (fault !== undefined) throw new InconsistentSegmentError(this.#content.file.path, position, fault)
   }
 
-  get #expected(): SegmentExpectations {
-    const { end, file } = this.#content
-    return { file, end, epochs: this.#epochs, logStartOffset: this.#logStartOffset }
+  /** Returns the expectations for the batches from `offset` to the next corrupt range. */
+  #expectedAt(offset: number): SegmentExpectations {
+    const { corruptRanges, gaps, readable: file } = this.#content
+    const end = corruptRanges.find(({ from }) => from.offset > offset)?.from ?? this.#content.end
+    return { file, gaps, end, epochs: this.#epochs, logStartOffset: this.#logStartOffset }
   }
 
   /**
@@ -195,7 +203,7 @@ export class SegmentReader {
         return { bytes: NO_BYTES, nextOffset: request.offset }
       if (range.length > READ_NOW_BYTES) return this.#readAsync(request, range)
       const bytes = Buffer.allocUnsafe(range.length)
-      this.#checkComplete(range, this.#content.file.readNow(bytes, range.from.position))
+      this.#checkComplete(range, this.#content.readable.readNow(bytes, range.from.position))
       return resultOf(request, range, bytes, this.#validate(request, range.from, bytes, Infinity))
     } catch (error) {
       return this.#retryRead(request, error)
@@ -221,7 +229,7 @@ export class SegmentReader {
 
   async #readAsync(request: SegmentReadRequest, range: ReadRange): Promise<SegmentRead> {
     const { from, length } = range
-    const { file, generation } = this.#content
+    const { readable: file, generation } = this.#content
     const bytes = request.borrows === true ? borrowBuffer(length) : Buffer.allocUnsafe(length)
     const got = await file.read(bytes, from.position)
     try {
@@ -244,7 +252,7 @@ export class SegmentReader {
 
   /** Validates up to `batchesMax` complete batches in `bytes`, which starts at `from`. */
   #validate(request: SegmentReadRequest, from: BatchBoundary, bytes: Uint8Array, batchesMax: number): ValidatedEnd {
-    const expected = this.#expected
+    const expected = this.#expectedAt(request.offset)
     const { length } = bytes
     let { offset } = from
     let at = 0
@@ -274,19 +282,17 @@ export class SegmentReader {
     if (!(error instanceof InconsistentSegmentError)) throw error
     const content = this.#content
     const { generation } = content
-    const expected = {
-      ...this.#expected,
-      end: content.corruptRanges.find(({ from }) => from.offset > offset)?.from ?? content.end
-    }
+    const expected = this.#expectedAt(offset)
     const start = this.boundaryBefore(offset)
     let left = error.position - start.position
-    const { end: from, reason } = await scanBatches(content.file, content.baseOffset, {
+    const { end: from, reason: fault } = await scanBatches(content.readable, content.baseOffset, {
       from: start,
       endPosition: expected.end.position,
       fault: (bytes, at, before) => baseOffsetOrEpochFault(bytes, at, before, expected),
       chunkDone: (bytes) => Promise.resolve((left -= bytes) >= 0)
     })
-    const to = reason === undefined ? undefined : ((await findNextValidBatch(from, expected)) ?? expected.end)
+    const reason = fault ?? (from.position === expected.end.position ? 'the batches are missing' : undefined)
+    const to = reason === undefined ? undefined : await findEndOfCorruption(from, expected)
     if (generation !== content.generation) return
     if (reason === undefined || to === undefined || to.offset <= from.offset) throw error
     // The range must include the compaction gap before the batch, which a scan from an index entry has not seen.
@@ -301,9 +307,9 @@ export class SegmentReader {
    */
   agreesWith({ offset, timestamp }: TimestampOffset): boolean {
     try {
-      const found = this.find(offset)
+      const found = this.#walk(offset)
       if (found.lastOffset !== offset) return false
-      const window = new HeaderWindow(this.#content.file, walkBuffer)
+      const window = new HeaderWindow(this.#content.readable, walkBuffer)
       return maxTimestamp(window.bytes, window.loadHeader(found.position)) === timestamp
     } catch (error) {
       if (error instanceof InconsistentSegmentError) return false
@@ -320,7 +326,8 @@ export class SegmentReader {
     if (isClosed) return undefined
     // All batches before the indexed batch have smaller timestamps, so they can be skipped.
     const entry = timeIndex.lookup(timestamp)
-    for (let offset = Math.max(this.agreesWith(entry) ? entry.offset : segmentBase, fromOffset); ; ) {
+    const indexed = this.agreesWith(entry) && !this.#content.hasUnknownTimestamps ? entry.offset : segmentBase
+    for (let offset = Math.max(indexed, fromOffset); ; ) {
       const { bytes, nextOffset } = await this.read({
         offset,
         endOffset,

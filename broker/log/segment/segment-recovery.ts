@@ -3,23 +3,30 @@
 // DiskError.
 
 import { assert } from '../../../src/base/assert.ts'
-import { BATCH_HEADER_BYTES, batchBytes, lastOffset, maxTimestamp } from '../../../src/records/batch.ts'
+import { batchBytes, lastOffset, maxTimestamp } from '../../../src/records/batch.ts'
 import { headerFault } from '../../../src/storage/batch-format.ts'
 import { scanBatches, type BatchBoundary } from './batch-scan.ts'
 import {
-  earlyEndFault,
-  earlyStartFault,
   headerAt,
-  isLastBatch,
-  findNextValidBatch,
+  findEndOfCorruption,
   baseOffsetOrEpochFault,
   type SegmentExpectations,
   type KnownEpochs
 } from './corruption.ts'
 import type { SegmentContent } from './segment-content.ts'
 import { InconsistentSegmentError, SegmentReader } from './segment-reader.ts'
+import type { SealedSegment } from '../../../src/storage/log-layout.ts'
+import type { ReadableFile } from './salvaging-reader.ts'
 
 const REWRITE_BYTES = 1024 * 1024
+
+export interface InvalidTail {
+  readonly file: ReadableFile
+  readonly from: BatchBoundary
+  readonly reason: string
+  /** True if the tail has a sector that cannot be read, which a torn write does not explain. */
+  readonly isUnreadable: boolean
+}
 
 export interface RecoveryRequest {
   /**
@@ -37,6 +44,14 @@ export interface RecoveryRequest {
    * If true, the scan starts at an index entry shortly before the recovery point instead of at the start of the file.
    */
   readonly skipsDurable?: boolean
+  /** See `SegmentExpectations.isProtected`. */
+  readonly isProtected?: boolean
+  /** True for a compacted log that is not protected. */
+  readonly hasUnlistedGaps?: boolean
+  /** Returns an error message if the leader epoch of a batch that `epochs` does not cover is wrong. */
+  epochFault?(bytes: Uint8Array, at: number): string | undefined
+  /** Awaited before the tail of the file is removed. */
+  beforeTruncation?(tail: InvalidTail): Promise<void>
   /** Called for every valid batch that is scanned. `bytes` is valid only during the call. */
   onBatch?(bytes: Uint8Array, at: number): void
 }
@@ -47,9 +62,9 @@ export interface SegmentRecoveryResult {
   readonly reason: string | undefined
 }
 
-/** Validates the order and size of both index files without reading the .log file. Returns the first problem found. */
-export async function indexFault({ offsetIndex, timeIndex }: SegmentContent): Promise<string | undefined> {
-  return (await offsetIndex.entries.check()).fault ?? (await timeIndex.entries.check()).fault
+/** Validates the order and size of the index files without reading the .log file. Returns the first problem found. */
+export async function indexFault({ gaps, offsetIndex, timeIndex }: SegmentContent): Promise<string | undefined> {
+  return (await offsetIndex.entries.check()).fault ?? (await timeIndex.entries.check()).fault ?? gaps.fault()
 }
 
 /**
@@ -57,7 +72,7 @@ export async function indexFault({ offsetIndex, timeIndex }: SegmentContent): Pr
  * problem found, if any.
  */
 export async function readTail(content: SegmentContent): Promise<string | undefined> {
-  const { baseOffset, file, offsetIndex, sizeBytes, timeIndex } = content
+  const { baseOffset, file, offsetIndex, readable, sizeBytes, timeIndex } = content
   const beyond = offsetIndex.endFault(sizeBytes)
   if (beyond !== undefined) return beyond
   const entry = offsetIndex.last
@@ -67,7 +82,7 @@ export async function readTail(content: SegmentContent): Promise<string | undefi
   }
   readTimestamps(content)
   content.bytesSinceIndexEntry = sizeBytes - entry.position
-  const { end, reason } = await scanBatches(file, baseOffset, {
+  const { end, reason } = await scanBatches(readable, baseOffset, {
     from,
     endPosition: sizeBytes,
     batch: (bytes, at) => {
@@ -76,7 +91,28 @@ export async function readTail(content: SegmentContent): Promise<string | undefi
   })
   if (reason !== undefined) return `${file.path} ${reason}`
   content.nextOffset = end.offset
-  return timeIndex.endFault(end.offset)
+  const agrees = timeIndex.entries.count === 0 || new SegmentReader(content).agreesWith(timeIndex.last)
+  const mismatch = `${timeIndex.entries.file.path}: the last entry does not match its batch`
+  return timeIndex.endFault(end.offset) ?? (agrees ? undefined : mismatch)
+}
+
+/**
+ * Returns an error message if an index has lost its last entries. Unless the checkpoint confirms the largest timestamp,
+ * this reads all batches after the one that has it. Call it after `readTail`.
+ */
+export async function shortIndexFault(content: SegmentContent, known?: SealedSegment): Promise<string | undefined> {
+  const { baseOffset, file, largestTimestamp, offsetIndex, readable, sizeBytes, timeIndex } = content
+  const fault = `an index of ${file.path} is incomplete`
+  if (timeIndex.last.timestamp < largestTimestamp) return fault
+  if (known?.sizeBytes === sizeBytes) {
+    const isSame = known.largestTimestamp === largestTimestamp && known.indexBytes === offsetIndex.entries.sizeBytes
+    return isSame ? undefined : fault
+  }
+  const { reason } = await scanBatches(readable, baseOffset, {
+    from: new SegmentReader(content).boundaryBefore(timeIndex.last.offset + 1),
+    batch: (bytes, at) => content.trackTimestamp(bytes, at)
+  })
+  return content.largestTimestamp === largestTimestamp ? reason : fault
 }
 
 /** Loads the largest timestamp from the time index, and the first timestamp from the first batch. */
@@ -86,7 +122,7 @@ function readTimestamps(content: SegmentContent): void {
   content.offsetOfLargestTimestamp = offset
   content.firstTimestamp = -1
   if (content.sizeBytes === 0) return
-  const header = headerAt(content.file, 0)
+  const header = headerAt(content.readable, 0)
   if (headerFault(header, 0, content.sizeBytes) === undefined) content.firstTimestamp = maxTimestamp(header)
 }
 
@@ -103,34 +139,32 @@ export async function recoverContent(
   request: RecoveryRequest
 ): Promise<SegmentRecoveryResult> {
   const { epochs, logStartOffset = Infinity, nextSegment, recoveryPoint = 0, skipsDurable = false } = request
-  const { file } = content
+  const { file, gaps, readable } = content
   const fileBytes = file.size()
   const durableEnd = Math.min(recoveryPoint, nextSegment ?? Infinity)
+  const isSealed = durableEnd === nextSegment
   const expected: SegmentExpectations = {
-    file,
+    file: readable,
+    gaps,
     epochs,
     logStartOffset,
-    end: { position: fileBytes, offset: nextSegment ?? recoveryPoint }
+    end: { position: fileBytes, offset: durableEnd },
+    hasTail: !isSealed,
+    isProtected: request.isProtected === true
   }
-  const isSealed = durableEnd === nextSegment
   const fault = (bytes: Uint8Array, at: number, before: BatchBoundary) => {
-    if (before.offset >= durableEnd) {
-      // A batch that starts early would end the log in the middle of the leader's batch. If it has a successor, it is
-      // kept, because a read then finds it and it is repaired.
-      const earlyStart = earlyStartFault(bytes, at, before.offset, logStartOffset)
-      return earlyStart !== undefined && isLastBatch(bytes, at, before.position, expected) ? earlyStart : undefined
-    }
-    const known = lastOffset(bytes, at) < durableEnd ? expected : { ...expected, epochs: undefined }
-    return (
-      baseOffsetOrEpochFault(bytes, at, before, known) ??
-      (isSealed ? earlyEndFault(bytes, at, before.position, expected) : undefined)
-    )
+    const endsEarly =
+      isSealed && before.position + batchBytes(bytes, at) === fileBytes && lastOffset(bytes, at) + 1 < durableEnd
+    // Either later batches are missing, or this one has moved into an unlisted gap.
+    if (endsEarly && request.hasUnlistedGaps === true) return `the batch ends before the next segment, ${durableEnd}`
+    return baseOffsetOrEpochFault(bytes, at, before, expected) ?? request.epochFault?.(bytes, at)
   }
+  await gaps.dropInvalid()
   await rewind(content, skipsDurable ? recoveryPoint : 0)
   let unsyncedFrom: number | undefined
   for (;;) {
     const start = content.end
-    const { end: from, reason } = await scanBatches(file, content.baseOffset, {
+    const { end: from, reason } = await scanBatches(readable, content.baseOffset, {
       from: start,
       fault,
       batch: (bytes, at, position) => {
@@ -143,18 +177,24 @@ export async function recoverContent(
       from.position === content.sizeBytes,
       () => `the scan ended at position ${from.position}, but the segment size is ${content.sizeBytes}`
     )
-    if (reason !== undefined && from.offset < durableEnd) {
+    if ((reason !== undefined || isSealed) && from.offset < durableEnd) {
       // The range must include the compaction gap before the batch, which a scan from an index entry has not seen.
       if (from.position === start.position && start.position > 0 && content.corruptRanges.length === 0) {
         await rewind(content, start.offset)
         continue
       }
-      const to = await findEndOfCorruption(from, { durableEnd, isSealed }, expected)
-      content.addCorruptRange({ from, to, reason })
+      const to = await findEndOfCorruption(from, expected)
+      content.addCorruptRange({ from, to, reason: reason ?? 'the batches are missing' })
+      content.hasUnknownTimestamps = true
       content.end = to
       continue
     }
-    if (reason !== undefined) await file.truncate(from.position)
+    if (reason !== undefined) {
+      const isUnreadable = readable.unreadableEnd > from.position
+      await request.beforeTruncation?.({ file: readable, from, reason, isUnreadable })
+      await file.truncate(from.position)
+    }
+    await gaps.truncateTo(from.offset)
     if (unsyncedFrom !== undefined) await rewriteFrom(content, unsyncedFrom)
     return { truncatedBytes: fileBytes - file.size(), reason }
   }
@@ -181,33 +221,6 @@ async function rewind(content: SegmentContent, offset: number): Promise<void> {
   content.bytesSinceIndexEntry = 0
   content.emptiedTimestamp = -1
   readTimestamps(content)
-}
-
-/**
- * Returns the end of the corrupt range that starts at `from`. The range never extends past `durableEnd`, because other
- * replicas may not have the later batches.
- */
-async function findEndOfCorruption(
-  from: BatchBoundary,
-  {
-    durableEnd,
-    isSealed
-  }: {
-    readonly durableEnd: number
-    readonly isSealed: boolean
-  },
-  expected: SegmentExpectations
-): Promise<BatchBoundary> {
-  const next = await findNextValidBatch(from, expected)
-  if (next !== undefined && next.offset <= durableEnd) return next
-  const { end, file } = expected
-  if (isSealed) return end
-  // The file may end in preallocated space or a torn write, so use the batch's length field to find the end of the
-  // range. If that field is corrupt too, the repair rewrites the whole segment.
-  const claimedEnd = from.position + Math.max(batchBytes(headerAt(file, from.position)), BATCH_HEADER_BYTES)
-  // End the range at least one byte before the next valid batch. If the range ended exactly at that batch, the scan
-  // would accept the batch and mistake the missing offsets for a compaction gap.
-  return { position: Math.min(claimedEnd, next === undefined ? end.position : next.position - 1), offset: durableEnd }
 }
 
 async function rewriteFrom({ file, sizeBytes: end }: SegmentContent, from: number): Promise<void> {

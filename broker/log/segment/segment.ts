@@ -1,4 +1,4 @@
-// A log segment, consisting of one .log file and its two indexes. This module creates, opens, appends to, truncates and
+// A log segment, consisting of one .log file and its indexes. This module creates, opens, appends to, truncates and
 // closes segments. See segment-reader.ts for reads and segment-recovery.ts for recovery.
 //
 // Appends write synchronously to the page cache or to a write-behind buffer, and `sync` makes them durable. After a
@@ -28,24 +28,32 @@ import {
 } from '../../../src/storage/file-names.ts'
 import type { SegmentSummary } from '../../../src/storage/log-summaries.ts'
 import { headerAt, type CorruptRange, type LogExpectations } from './corruption.ts'
-import type { FilePool, PooledFile } from './file-pool.ts'
+import type { PooledFile } from './file-pool.ts'
 import type { TimestampOffset } from './index-file.ts'
 import { SegmentContent } from './segment-content.ts'
-import { InconsistentSegmentError, SegmentReader, type SegmentRead, type SegmentReadRequest } from './segment-reader.ts'
+import {
+  InconsistentSegmentError,
+  SEARCH_BYTES,
+  SegmentReader,
+  type SegmentRead,
+  type SegmentReadRequest
+} from './segment-reader.ts'
 import {
   indexFault,
   readTail,
   recoverContent,
+  shortIndexFault,
   type SegmentRecoveryResult,
   type RecoveryRequest
 } from './segment-recovery.ts'
+import type { SealedSegment } from '../../../src/storage/log-layout.ts'
+import type { GapIndex, GapIndexOptions } from './gap-index.ts'
+import { checkIndexes } from './index-check.ts'
+import { SalvagingReader } from './salvaging-reader.ts'
 
-export interface SegmentOptions {
-  readonly files: FilePool
-  readonly dir: string
-  readonly baseOffset: number
+export interface SegmentOptions extends GapIndexOptions {
   /**
-   * A suffix for the names of the segment's three files. The suffix shows that the segment is not yet part of the log.
+   * A suffix for the names of the segment's files. The suffix shows that the segment is not yet part of the log.
    * `renameToFinalNames` removes the suffix.
    */
   readonly suffix?: typeof CLEANED_SUFFIX
@@ -76,6 +84,13 @@ function filePaths({ dir, baseOffset }: SegmentOptions, suffix: string): readonl
   return KINDS.map((kind) => [dir, '/', offsetFileName(baseOffset, kind), suffix].join(''))
 }
 
+/** Returns false if the first sector of a file is unreadable. Such an index is rebuilt in a new file. */
+function isReadable(file: PooledFile): boolean {
+  const reader = new SalvagingReader(file)
+  if (file.size() > 0) reader.readNow(new Uint8Array(1), 0)
+  return reader.unreadableEnd === 0
+}
+
 export class Segment {
   readonly #options: SegmentOptions
   readonly #content: SegmentContent
@@ -90,6 +105,10 @@ export class Segment {
    */
   #firstWriteMs = -1
   #lastWriteMs = -1
+  /** See `markOutdated`. */
+  #expected: SealedSegment | undefined
+  /** Set before compaction or a repair replaces the segment. */
+  mayBeReplaced = false
 
   /** Calls `fileOf` for each file in the order of `KINDS`. If a call throws, the files opened so far are closed. */
   private constructor(options: SegmentOptions, fileOf: (path: string, kind: number) => PooledFile) {
@@ -101,11 +120,7 @@ export class Segment {
       throw error
     }
     this.#options = options
-    this.#content = new SegmentContent(
-      [files[0]!, files[1]!, files[2]!],
-      options.baseOffset,
-      options.indexIntervalBytes
-    )
+    this.#content = new SegmentContent([files[0]!, files[1]!, files[2]!], options, options.indexIntervalBytes)
   }
 
   /**
@@ -155,6 +170,11 @@ export class Segment {
       }
     })
     try {
+      if (!segment.#content.files.slice(1).every(isReadable)) {
+        await segment.close()
+        await segment.removeIndexes()
+        return await Segment.open(options, recoveryReason)
+      }
       segment.#needsRecovery =
         recoveryReason ?? missing ?? (await segment.indexFault()) ?? (await readTail(segment.#content))
       return segment
@@ -173,6 +193,17 @@ export class Segment {
   /** The .log file. */
   get file(): Pick<PooledFile, 'isSynced' | 'readNow' | 'writeOut'> {
     return this.#content.file
+  }
+  get gaps(): Pick<GapIndex, 'find' | 'isDirty' | 'isEnabled'> {
+    return this.#content.gaps
+  }
+  /** True if a sector of the .log file could not be read. */
+  get hasReadErrors(): boolean {
+    return this.#content.readable.unreadableEnd > 0
+  }
+  /** See `SegmentContent.hasUnknownTimestamps`. */
+  get hasUnknownTimestamps(): boolean {
+    return this.#content.hasUnknownTimestamps
   }
   /** The size of the .log file, including the preallocated space after the last batch. */
   get fileBytes(): number {
@@ -257,6 +288,11 @@ export class Segment {
     }
   }
 
+  /** What recovery may expect of this segment once it is sealed, or undefined if the files may change. */
+  get expectation(): SealedSegment | undefined {
+    return this.mayBeReplaced ? undefined : (this.#expected ?? (this.hasUnknownTimestamps ? undefined : this.summary))
+  }
+
   /** Returns the current paths of the three files. */
   files(): readonly string[] {
     return this.#content.files.map(({ path }) => path)
@@ -268,6 +304,30 @@ export class Segment {
   /** Validates both indexes and resolves with the first problem found. Must not run concurrently with a truncation. */
   indexFault(): Promise<string | undefined> {
     return indexFault(this.#content)
+  }
+
+  /** See `shortIndexFault`. */
+  shortIndexFault(known: SealedSegment | undefined): Promise<string | undefined> {
+    return shortIndexFault(this.#content, known)
+  }
+
+  /** See `checkIndexes`. `bytes` is the result of a read at `offset`. Must not run concurrently with a truncation. */
+  async checkIndexes(offset: number, bytes: Uint8Array): Promise<string | undefined> {
+    const content = this.#content
+    const fault = checkIndexes(content, new SegmentReader(content).find(offset), bytes)
+    if (content.gaps.isDirty) await content.gaps.sync()
+    return fault
+  }
+
+  /** Returns true if the time index is correct for a batch before `endOffset` whose largest timestamp is `timestamp`. */
+  coversTimestamp(timestamp: number, endOffset: number): boolean {
+    const { largestTimestamp, timeIndex } = this.#content
+    return timestamp <= largestTimestamp && timeIndex.lookup(timestamp).offset < endOffset
+  }
+
+  /** Deletes the offset and time indexes, so that the next recovery rebuilds them. */
+  async removeIndexes(): Promise<void> {
+    for (const path of this.files().slice(1)) await this.#options.files.disk.remove(path)
   }
 
   /** Returns true if indexing one more batch could grow an index beyond `maxBytes` (segment.index.bytes). */
@@ -284,6 +344,7 @@ export class Segment {
   }
   /** The largest record timestamp or, if there is none, the time of the last write. It is -1 if neither is known. */
   get newestMs(): number {
+    if (this.hasUnknownTimestamps) return Math.max(this.largestTimestamp, this.#lastWriteMs)
     return this.largestTimestamp < 0 ? this.#lastWriteMs : this.largestTimestamp
   }
 
@@ -324,6 +385,7 @@ export class Segment {
    */
   append(bytes: Uint8Array, at: number, length: number, mode: WriteMode = 'synced'): void {
     this.#checkAppend(bytes, at, length, this.nextOffset)
+    this.#content.gaps.add(this.nextOffset, batchBaseOffset(bytes, at))
     this.#write(at === 0 && length === bytes.length ? bytes : bytes.subarray(at, at + length), mode)
     this.#content.appended(bytes, at)
   }
@@ -333,6 +395,7 @@ export class Segment {
     let next = this.nextOffset
     for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
       this.#checkAppend(bytes, at, batchBytes(bytes, at), next)
+      this.#content.gaps.add(next, batchBaseOffset(bytes, at))
       next = lastOffset(bytes, at) + 1
     }
     this.#write(bytes, 'synced')
@@ -343,6 +406,7 @@ export class Segment {
     const { file, sizeBytes } = this.#content
     if (sizeBytes === 0) for (const index of this.#content.files.slice(1)) index.ensureExists()
     this.#isAsSummarized = false
+    this.#content.gaps.writeOut()
     if (mode === 'write-behind') return file.writeBehind(bytes, sizeBytes)
     const preallocates = this.#options.preallocates && mode === 'synced'
     const zeros = preallocates ? preallocation(sizeBytes, bytes.length, file.size()) : undefined
@@ -374,6 +438,7 @@ export class Segment {
   async recover(request: RecoveryRequest = {}): Promise<SegmentRecoveryResult> {
     this.#begin()
     const recovered = await recoverContent(this.#content, request)
+    await this.#content.gaps.sync()
     if (request.nextSegment !== undefined) await this.seal()
     else if (this.nextOffset !== request.recoveryPoint || recovered.truncatedBytes > 0) await this.sync()
     this.#needsRecovery = undefined
@@ -387,8 +452,29 @@ export class Segment {
       'the segment must be open, with no other truncation or recovery in progress'
     )
     this.#changing = true
+    this.#expected = undefined
     this.#isAsSummarized = false
     this.#content.generation++
+  }
+
+  /** Marks all batches as corrupt, because the file is an earlier version of the segment that `expected` describes. */
+  markOutdated(expected: SealedSegment): void {
+    const content = this.#content
+    const reason = `the file has ${this.sizeBytes} bytes, but had ${expected.sizeBytes} after its compaction`
+    content.removeCorruptRanges(() => true)
+    content.addCorruptRange({ from: { position: 0, offset: this.baseOffset }, to: content.end, reason })
+    content.hasUnknownTimestamps = true
+    this.#expected = expected
+  }
+
+  /** Resolves with true if the disk now returns the bytes of `range` without an error. */
+  async isReadable({ from, to }: CorruptRange): Promise<boolean> {
+    const reader = new SalvagingReader(this.#content.file)
+    const chunk = new Uint8Array(SEARCH_BYTES)
+    for (let { position } = from; position < to.position && reader.unreadableEnd === 0; position += chunk.length) {
+      await reader.read(chunk.subarray(0, to.position - position), position)
+    }
+    return reader.unreadableEnd === 0
   }
 
   /** Overwrites part of a corrupt range with valid batches. Throws DiskError. */
@@ -405,6 +491,7 @@ export class Segment {
   /** Makes a corrupt range readable again. It must have been completely overwritten and synced. */
   markRepaired(range: CorruptRange): void {
     this.#content.removeCorruptRanges((known) => known === range)
+    this.#expected = undefined
   }
 
   // ---- look up and read -----------------------------------------------------------------------------------
@@ -412,7 +499,7 @@ export class Segment {
   /** Returns the base offset of the first batch, or undefined if there is no valid header. Throws DiskError. */
   readFirstBatchOffset(): number | undefined {
     if (this.fileBytes === 0) return undefined
-    const header = headerAt(this.#content.file, 0)
+    const header = headerAt(this.#content.readable, 0)
     return headerFault(header, 0, this.fileBytes) === undefined ? batchBaseOffset(header) : undefined
   }
 
@@ -439,7 +526,7 @@ export class Segment {
     fromOffset: number,
     log?: LogExpectations
   ): Promise<TimestampOffset | undefined> {
-    if (timestamp > this.#content.largestTimestamp) return undefined
+    if (timestamp > this.#content.largestTimestamp && !this.hasUnknownTimestamps) return undefined
     return new SegmentReader(this.#content, log).offsetForTimestamp(timestamp, fromOffset)
   }
 
@@ -454,13 +541,14 @@ export class Segment {
     assert(this.#needsRecovery === undefined, () => `${content.file.path} must be recovered before it is truncated`)
     const end = new SegmentReader(content).find(offset)
     const removed = content.sizeBytes - end.position
-    if (removed === 0) return 0
+    if (removed === 0 && end.offset === content.nextOffset) return 0
     this.#begin()
     content.end = end
     content.removeCorruptRanges(({ from }) => from.position >= end.position)
     // Truncate the indexes first, so that a crash cannot leave them pointing past the end of the log.
     await content.offsetIndex.truncateTo(end.offset)
     await content.timeIndex.truncateTo(end.offset)
+    await content.gaps.truncateTo(end.offset)
     await content.file.truncate(end.position)
     const fault = await readTail(content)
     if (fault !== undefined) throw new InconsistentSegmentError(content.file.path, end.position, fault)
@@ -481,7 +569,8 @@ export class Segment {
 
   /** Flushes to disk all batches that were appended before the call. */
   sync(): Promise<void> {
-    return this.#content.file.sync()
+    const { file, gaps } = this.#content
+    return gaps.isDirty ? gaps.sync().then(() => file.sync()) : file.sync()
   }
 
   async syncIndexes(): Promise<void> {
@@ -501,6 +590,7 @@ export class Segment {
 
   async #rename(suffix: string): Promise<void> {
     for (const [kind, path] of filePaths(this.#options, suffix).entries()) await this.#content.files[kind]!.rename(path)
+    await this.#content.gaps.rename(suffix)
   }
 
   /** Renames only the .log file, within its directory. */
@@ -514,11 +604,13 @@ export class Segment {
     this.#content.isClosed = true
     this.#content.generation++
     for (const file of this.#content.files) await file.close()
+    await this.#content.gaps.close()
   }
 
   /** Closes and deletes the files. The .log file is deleted first, because startup cleans up orphaned indexes. */
   async remove(): Promise<void> {
     await this.close()
     for (const path of this.files()) await this.#options.files.disk.remove(path)
+    await this.#content.gaps.remove()
   }
 }

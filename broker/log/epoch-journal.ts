@@ -1,0 +1,185 @@
+// Records the leader epochs that have started since the last checkpoint, so that recovery can verify the epoch of every
+// batch. All logs of a broker share one file, so a failover of any number of partitions costs one fsync, which runs in
+// parallel with the flush of their batches.
+//
+// An entry is written before its batch, and is durable before that batch counts as flushed. It supersedes the log's
+// entries at the same and later offsets, so a truncation needs no entry of its own. After a restart, an error, or enough
+// growth, the live entries move to a file with the next number.
+
+import { noop, SerialQueue } from '../../src/base/async.ts'
+import type { Disk, DiskFile } from '../../src/ports.ts'
+import type { EpochStart } from '../../src/storage/checkpoint-format.ts'
+import { epochJournalName, parseEpochJournalName } from '../../src/storage/file-names.ts'
+import { decodeEpochEntries, encodeEpochEntry, type EpochEntry } from '../../src/storage/log-layout.ts'
+import { FilePool } from './segment/file-pool.ts'
+import { SalvagingReader } from './segment/salvaging-reader.ts'
+
+/** The number of entries, on top of twice the live ones, from which obsolete entries are dropped. */
+const PRUNE_ENTRIES = 1024
+const NO_ENTRIES: readonly EpochEntry[] = []
+
+export class EpochJournal {
+  readonly #disk: Disk
+  readonly #dir: string
+  /** The entries that a recovery could find, keyed by directory name. Start offsets are increasing. */
+  readonly #entries = new Map<string, readonly EpochEntry[]>()
+  readonly #syncing = new SerialQueue()
+  /** The files on disk, keyed by number. The value is defined while the file is open. */
+  readonly #files = new Map<number, DiskFile | undefined>()
+  #number = -1
+  #sequence = 0
+  /** The file that takes entries. */
+  #current: DiskFile | undefined
+  /** The number of the latest file whose directory entry is durable. */
+  #durableNumber = -1
+  #changes = 0
+  #syncedChanges = 0
+  #pruneAtChanges = PRUNE_ENTRIES
+  /** Set this once feature level 3 is finalized. */
+  isEnabled = false
+
+  constructor({ dir, disk }: { readonly disk: Disk; readonly dir: string }) {
+    this.#disk = disk
+    this.#dir = dir
+  }
+
+  /** Reads the files of the previous process. `names` lists the data directory. Rejects with DiskError. */
+  async load(names: Iterable<string>): Promise<void> {
+    const numbers = [...names].map(parseEpochJournalName).filter((number) => number !== undefined)
+    const entries: EpochEntry[] = []
+    for (const number of numbers.sort((a, b) => a - b)) {
+      const file = new FilePool(this.#disk).open(this.#pathOf(number))
+      const bytes = new Uint8Array(file.size())
+      await new SalvagingReader(file).read(bytes, 0).finally(() => file.close())
+      for (const entry of decodeEpochEntries(bytes)) entries.push(entry)
+      this.#files.set(number, undefined)
+      this.#number = number
+      this.isEnabled = true
+    }
+    for (const entry of entries.sort((a, b) => a.sequence - b.sequence)) this.#remember(entry)
+  }
+
+  #pathOf(number: number): string {
+    return `${this.#dir}/${epochJournalName(number)}`
+  }
+
+  entriesOf(name: string): readonly EpochEntry[] {
+    return this.#entries.get(name) ?? NO_ENTRIES
+  }
+
+  #remember(entry: EpochEntry): void {
+    const earlier = this.entriesOf(entry.name).filter(({ startOffset }) => startOffset < entry.startOffset)
+    this.#entries.set(entry.name, [...earlier, entry])
+    this.#sequence = entry.sequence
+    this.#changes++
+  }
+
+  get #all(): readonly EpochEntry[] {
+    return [...this.#entries.values()].flat()
+  }
+
+  /** Records the epoch of the batches that are appended from `start.startOffset` onward. Throws DiskError. */
+  add(name: string, start: EpochStart): void {
+    const file = this.#current ?? this.#startFile(this.#all)
+    const entry = { ...start, name, sequence: this.#sequence + 1 }
+    this.#remember(entry)
+    this.#write(file, encodeEpochEntry(entry))
+  }
+
+  #write(file: DiskFile, bytes: Uint8Array): void {
+    // A file takes no entries after a failed write.
+    this.#current = undefined
+    if (bytes.length > 0) file.writeNow([bytes], file.size())
+    this.#current = file
+  }
+
+  #startFile(entries: readonly EpochEntry[]): DiskFile {
+    const file = this.#disk.createNow(this.#pathOf(this.#number + 1))
+    this.#files.set(++this.#number, file)
+    this.#changes++
+    try {
+      this.#write(file, Buffer.concat(entries.map(encodeEpochEntry)))
+    } catch (error) {
+      this.#remove(this.#number).catch(noop)
+      throw error
+    }
+    return file
+  }
+
+  async #remove(number: number): Promise<void> {
+    await this.#close(number)
+    await this.#disk.remove(this.#pathOf(number))
+    this.#files.delete(number)
+  }
+
+  async #close(number: number): Promise<void> {
+    const file = this.#files.get(number)
+    if (file === undefined) return
+    if (file === this.#current) this.#current = undefined
+    this.#files.set(number, undefined)
+    await file.close().catch(noop)
+  }
+
+  /** A counter of the changes so far, for `isDurable`. */
+  get changes(): number {
+    return this.#changes
+  }
+
+  isDurable(changes: number): boolean {
+    return changes <= this.#syncedChanges
+  }
+
+  /** Resolves once all earlier entries are durable. Concurrent callers share an fsync. Rejects with DiskError. */
+  sync(): Promise<void> {
+    const changes = this.#changes
+    return this.#syncing.run(async () => {
+      if (!this.isDurable(changes)) await this.#sync()
+    })
+  }
+
+  async #sync(): Promise<void> {
+    const file = this.#current ?? this.#startFile(this.#all)
+    const [changes, number] = [this.#changes, this.#number]
+    try {
+      await file.sync()
+      if (number > this.#durableNumber) await this.#disk.syncDir(this.#dir)
+    } catch (error) {
+      // A second fsync would report success for the pages that this one failed to write.
+      await this.#close(number)
+      throw error
+    }
+    this.#durableNumber = number
+    this.#syncedChanges = changes
+  }
+
+  /**
+   * Drops the obsolete entries and files if that is due. `recoveryPointOf` returns a log's recovery point on disk, or
+   * Infinity if the log does not exist. Rejects with DiskError.
+   */
+  async prune(recoveryPointOf: (name: string) => number): Promise<void> {
+    if (this.#changes < this.#pruneAtChanges && this.#files.size <= 1) return
+    await this.#syncing.run(async () => {
+      const obsolete = new Set(this.#all.filter(({ name, startOffset }) => startOffset < recoveryPointOf(name)))
+      const live = this.#all.filter((entry) => !obsolete.has(entry))
+      const old = [...this.#files.keys()]
+      this.#startFile(live)
+      await this.#sync()
+      for (const number of old) await this.#remove(number)
+      await this.#disk.syncDir(this.#dir)
+      for (const [name, entries] of this.#entries) {
+        const kept = entries.filter((entry) => !obsolete.has(entry))
+        if (kept.length > 0) this.#entries.set(name, kept)
+        else this.#entries.delete(name)
+      }
+      this.#pruneAtChanges = this.#changes + live.length + PRUNE_ENTRIES
+    })
+  }
+
+  /** Closes the files, and deletes them if all logs have been shut down cleanly. Never rejects. */
+  close(isClean: boolean): Promise<void> {
+    return this.#syncing.run(async () => {
+      for (const number of [...this.#files.keys()])
+        await (isClean ? this.#remove(number).catch(noop) : this.#close(number))
+    })
+  }
+}

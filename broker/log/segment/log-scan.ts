@@ -1,0 +1,192 @@
+// Opens the segments of a log, and recovers those that need it. Batches that are invalid or missing although they were
+// flushed become corrupt ranges, and everything after them is kept. An invalid batch that may not have been flushed is
+// a torn write, and the log is truncated there. Whatever is removed goes to the quarantine first.
+
+import { DiskError, type Clock, type Disk, type Logger, type Metrics } from '../../../src/ports.ts'
+import { INDEX_SUFFIX, LOG_SUFFIX, parseOffsetFileName, SNAPSHOT_SUFFIX } from '../../../src/storage/file-names.ts'
+import type { LogLayout } from '../../../src/storage/log-layout.ts'
+import type { EpochRecovery } from '../epoch-recovery.ts'
+import { replay } from '../producer/producer-recovery.ts'
+import type { Quarantine } from '../quarantine/quarantine.ts'
+import type { InvalidTail } from './segment-recovery.ts'
+import { Segment, type SegmentOptions } from './segment.ts'
+
+const UNSYNCED = 'the segment may contain a torn write after an unclean shutdown'
+const ZEROS = new Uint8Array(64 * 1024)
+
+export interface LogScanDependencies {
+  readonly topic: string
+  readonly partition: number
+  readonly dir: string
+  readonly disk: Disk
+  readonly quarantine: Pick<Quarantine, 'keep'>
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly metrics: Metrics
+}
+
+/** See `LoadHints` for the fields without a comment. */
+export interface LogScanRequest {
+  readonly clean: boolean
+  readonly isVerified?: boolean
+  readonly isRetry?: boolean
+  readonly logStartOffset: number
+  readonly recoveryPoint: number
+  readonly cleanedOffset: number
+  readonly purgedOffset: number
+  readonly layout: LogLayout | undefined
+  /** True if the topic is compacted. */
+  readonly compacts: boolean
+  /** The listing of the log's directory, including orphaned indexes. */
+  readonly names: readonly string[]
+  readonly epochs: EpochRecovery
+  /** Receives each segment that is opened, so that the caller can close it after an error. */
+  readonly opened: Segment[]
+  optionsAt(baseOffset: number): SegmentOptions
+}
+
+export class LogScan {
+  readonly #deps: LogScanDependencies
+  readonly #request: LogScanRequest
+  /** The batches before this offset are known to have been flushed. */
+  #flushedEnd: number
+  #truncation: { readonly truncatedBytes: number; readonly reason: string } | undefined
+  /** True if the log was truncated at a sector that could not be read. */
+  hasLostSector = false
+
+  constructor(deps: LogScanDependencies, request: LogScanRequest) {
+    this.#deps = deps
+    this.#request = request
+    this.#flushedEnd = request.recoveryPoint
+  }
+
+  /** Resolves with the remaining segments, which have no offset gaps between them. Rejects with DiskError. */
+  async run(): Promise<Segment[]> {
+    const { epochs, logStartOffset, opened } = this.#request
+    await this.#open()
+    const start = Math.max(logStartOffset, opened[0]?.baseOffset ?? 0)
+    const readsAll = epochs.needsAllBatches(start, opened[0])
+    const valid: Segment[] = []
+    for (const [index, segment] of opened.entries()) {
+      const previousEnd = valid.at(-1)?.nextOffset ?? segment.baseOffset
+      if (segment.baseOffset !== previousEnd) {
+        const reason =
+          segment.baseOffset > previousEnd
+            ? `offsets ${previousEnd} to ${segment.baseOffset - 1} are missing`
+            : `segment ${segment.baseOffset} overlaps the previous segment, which ends at offset ${previousEnd}`
+        this.#truncation ??= { truncatedBytes: 0, reason }
+        break
+      }
+      valid.push(segment)
+      await this.#recover(segment, opened[index + 1]?.baseOffset, start, readsAll)
+    }
+    await this.#drop(opened.slice(valid.length))
+    this.#report(valid.at(-1)?.nextOffset ?? 0, opened.length - valid.length)
+    return valid
+  }
+
+  async #open(): Promise<void> {
+    const request = this.#request
+    const { clean, epochs, isVerified = false, logStartOffset, names, opened, recoveryPoint } = request
+    const files = names.map(parseOffsetFileName).filter((file) => file !== undefined)
+    const offsetsOf = (kind: string) => files.filter(({ suffix }) => suffix === kind).map(({ offset }) => offset)
+    const bases = offsetsOf(LOG_SUFFIX).sort((a, b) => a - b)
+    const present = new Set(bases)
+    const [first = 0] = bases
+    const orphans = offsetsOf(INDEX_SUFFIX).filter((offset) => !present.has(offset))
+    // A producer snapshot is written after the earlier segments are flushed. Retention may have written the last one
+    // early, so that one counts only if a whole file has evidently disappeared.
+    const snapshots = offsetsOf(SNAPSHOT_SUFFIX).filter((offset) => present.has(offset) && offset > logStartOffset)
+    const [last = 0, secondLast = 0] = snapshots.sort((a, b) => b - a)
+    const provenEnd = orphans.some((offset) => offset > first) ? last : epochs.isProtected ? secondLast : 0
+    this.#flushedEnd = Math.max(recoveryPoint, provenEnd)
+    // Without a verified record, retention may have deleted the first segments after the last checkpoint.
+    if (first > logStartOffset && (isVerified || (clean && orphans.some((offset) => offset <= logStartOffset)))) {
+      await Segment.createNow(request.optionsAt(logStartOffset)).close()
+      await this.#deps.disk.syncDir(this.#deps.dir)
+      bases.unshift(logStartOffset)
+      this.#flushedEnd = Math.max(this.#flushedEnd, first)
+    }
+    for (const [index, base] of bases.entries()) {
+      const isTail = !clean && (bases[index + 1] ?? Infinity) >= recoveryPoint
+      opened.push(await Segment.open(request.optionsAt(base), isTail ? UNSYNCED : undefined))
+    }
+  }
+
+  async #recover(segment: Segment, nextSegment: number | undefined, start: number, readsAll: boolean): Promise<void> {
+    const { cleanedOffset, epochs, layout, purgedOffset, recoveryPoint } = this.#request
+    const known = layout?.sealed.find(({ baseOffset }) => baseOffset === segment.baseOffset)
+    const onBatch = (bytes: Uint8Array, at: number) => epochs.scanned(bytes, at)
+    const isComplete = segment.needsRecovery === undefined && segment.nextOffset === (nextSegment ?? recoveryPoint)
+    if (isComplete && (await segment.shortIndexFault(known)) === undefined) {
+      if (readsAll) await replay(segment, segment.baseOffset, onBatch)
+    } else {
+      const { truncatedBytes, reason } = await segment.recover({
+        recoveryPoint: this.#flushedEnd,
+        nextSegment,
+        onBatch,
+        epochs,
+        epochFault: (bytes, at) => epochs.tailFault(bytes, at),
+        isProtected: epochs.isProtected,
+        hasUnlistedGaps: !epochs.isProtected && (this.#request.compacts || cleanedOffset >= 0),
+        logStartOffset: start,
+        skipsDurable: segment.needsRecovery === UNSYNCED && !readsAll && this.#flushedEnd === recoveryPoint,
+        beforeTruncation: (tail) => this.#keepTail(segment, tail)
+      })
+      if (reason !== undefined) this.#truncation = { truncatedBytes, reason }
+    }
+    // A file from before a compaction is consistent, but would bring back deleted keys and aborted records.
+    const isCompacted = segment.baseOffset < Math.max(cleanedOffset, purgedOffset)
+    if (isCompacted && known !== undefined && segment.sizeBytes > known.sizeBytes) segment.markOutdated(known)
+    // The unreadable records may be as new as this, so retention must not delete them any earlier.
+    if (segment.hasUnknownTimestamps) segment.recordWriteTime(this.#deps.clock.wallMs())
+  }
+
+  async #keepTail(segment: Segment, tail: InvalidTail): Promise<void> {
+    const { partition, quarantine, topic } = this.#deps
+    const { from, isUnreadable, reason } = tail
+    const path = segment.files()[0]!
+    // The quarantine cannot keep an unreadable sector, so give a temporary error time to pass.
+    if (isUnreadable && this.#request.isRetry !== true) {
+      throw new DiskError('EIO', path, `${path} is unreadable after position ${from.position}`)
+    }
+    this.hasLostSector ||= isUnreadable
+    if (await isAllZeros(tail)) return
+    const ranges = [{ path, position: from.position }]
+    await quarantine.keep({ kind: 'tail', reason, topic, partition, fromOffset: from.offset, ranges })
+  }
+
+  async #drop(segments: readonly Segment[]): Promise<void> {
+    if (segments.length === 0) return
+    const { partition, quarantine, topic } = this.#deps
+    const { reason } = this.#truncation!
+    const files = segments.map((segment) => segment.files()[0]!)
+    await quarantine.keep({ kind: 'tail', reason, topic, partition, fromOffset: segments[0]!.baseOffset, files })
+    // Delete the last segment first, so that a crash leaves a prefix of the log.
+    for (const segment of segments.toReversed()) await segment.remove()
+  }
+
+  #report(batchesEnd: number, segmentsDropped: number): void {
+    const { logger, metrics, partition, topic } = this.#deps
+    const { logStartOffset, recoveryPoint } = this.#request
+    // Records before the log start offset have been deleted, so their absence does not count as data loss.
+    const logEndOffset = Math.max(batchesEnd, logStartOffset)
+    const isLoss = logEndOffset < recoveryPoint
+    if (this.#truncation === undefined && !isLoss) return
+    const { reason = 'the log ends before the recovery point', truncatedBytes = 0 } = this.#truncation ?? {}
+    const fields = { topic, partition, logEndOffset, recoveryPoint, reason, truncatedBytes, segmentsDropped }
+    if (!isLoss) return logger.warn('truncated torn log tail during recovery', fields)
+    // The missing records had been synced, so the disk lost them. A crash alone cannot cause this.
+    metrics.count('weir_log_lost_durable_total')
+    logger.error('data loss detected: flushed records are missing from this disk', fields)
+  }
+}
+
+async function isAllZeros({ file, from }: InvalidTail): Promise<boolean> {
+  const chunk = Buffer.allocUnsafe(ZEROS.length)
+  for (let { position } = from; position < file.size(); position += chunk.length) {
+    const got = await file.read(chunk, position)
+    if (!chunk.subarray(0, got).equals(ZEROS.subarray(0, got))) return false
+  }
+  return true
+}
