@@ -40,8 +40,8 @@ export const JOURNAL_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/log/log-truncation.ts',
-        find: 'await core.durability.releaseJournal(core.logEndOffset) // Read the batch',
-        replace: '// Read the batch'
+        find: 'await core.durability.releaseJournal(core.logEndOffset) const probe',
+        replace: 'const probe'
       }
     ]
   },
