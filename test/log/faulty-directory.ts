@@ -152,6 +152,7 @@ export async function createHistory(options: BootOptions = {}): Promise<{ broker
   const [trimmed, truncated, compacted] = broker.logs
   for (let sequence = 4; sequence < 10; sequence++) await broker.append(0, 1, ...abortedTransaction(sequence))
   await broker.append(1, 1, batch(0), batch(0), batch(0))
+  for (const log of broker.logs) await broker.wait(log.flusher.flushNow())
   await broker.wait(broker.manager.checkpoint())
   earlier.push(broker.files)
   await broker.wait(truncated!.truncation.truncateTo(2))

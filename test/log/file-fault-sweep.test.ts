@@ -39,14 +39,20 @@ function* faultsOf(path: string, bytes: Uint8Array | undefined, earlier: readonl
 
 type Observed = Awaited<ReturnType<typeof observe>>
 
+/** Resolves with undefined if the log reports a corrupt range, which a peer would repair. */
+async function read(broker: Broker, partition: number): Promise<Observed | undefined> {
+  const attempt = () =>
+    broker.wait(observe(broker.logs[partition]!)).catch((error: unknown) => {
+      if (error instanceof CorruptRangeError) return undefined
+      throw error
+    })
+  const found = await attempt()
+  return broker.logs[partition]!.offline ? broker.open(partition).then(attempt) : found
+}
+
 async function check(broker: Broker, expected: readonly Observed[], path: string): Promise<void> {
   for (const [partition, before] of expected.entries()) {
-    const read = () =>
-      broker.wait(observe(broker.logs[partition]!)).catch((error: unknown) => {
-        if (!(error instanceof CorruptRangeError)) throw error
-      })
-    let found = await read()
-    if (broker.logs[partition]!.offline) found = await broker.open(partition).then(read)
+    const found = await read(broker, partition)
     const { condition, lostEnd } = broker.logs[partition]!.integrity
     expect(broker.logs[partition]!.logStartOffset, 'log start offset').to.equal(before.logStartOffset)
     if (!HOLDS_RECORDS.test(path)) expect([condition, found !== undefined]).to.deep.equal(['intact', true])
@@ -89,6 +95,30 @@ describe('one faulty file in a data directory', () => {
       }
       expect(failures).to.deep.equal([])
       expect(cases).to.be.above(300)
+    })
+  }
+})
+
+describe('a partition directory that reverts to an earlier state', () => {
+  for (const stop of ['clean stop', 'power loss'] as const) {
+    it(`is detected after a ${stop}, and none of its truncated records counts as committed`, async () => {
+      const { broker, earlier } = await createHistory()
+      const expected = await broker.wait(Promise.all(broker.logs.map(observe)))
+      const files = await broker.stop(stop)
+      for (const [version, old] of earlier.entries()) {
+        for (const [partition, before] of expected.entries()) {
+          const isInside = ([path]: [string, Uint8Array]) => path.startsWith(`/data/orders-${partition}/`)
+          const reverted = new Map([...[...files].filter((file) => !isInside(file)), ...[...old].filter(isInside)])
+          const restarted = await Broker.boot(reverted)
+          const log = restarted.logs[partition]!
+          const why = `version ${version} of partition ${partition}`
+          const found = await read(restarted, partition)
+          expect(log.logStartOffset, why).to.equal(before.logStartOffset)
+          if (found === undefined) continue
+          if (log.integrity.condition !== 'incomplete') expect(found, why).to.deep.equal(before)
+          else expect(before.batches.startsWith(found.batches), why).to.equal(true)
+        }
+      }
     })
   }
 })
