@@ -71,6 +71,15 @@ describe('weir log with a journal', () => {
     })
   }
 
+  it('reads the journal through journal.mirror if journal.state is corrupt', async () => {
+    const rig = await flushed(3)
+    rig.disk.put('/data/journal.mirror', rig.disk.copyOf('/data/journal.state'))
+    rig.damage('journal.state', (bytes) => bytes.fill(0xff, 10, 12))
+    expect(await verify(rig)).to.deep.include({ code: 0, endOffset: 3 })
+    const dump = await run([addLog], ['log', 'dump', join(copyOut(rig), '../journal.mirror')])
+    expect(dump.out).to.match(/^journal .*firstSequence=/)
+  })
+
   it('dumps the batches in the journal, and finds their leader epoch for the inventory', async () => {
     const dir = copyOut(await flushed(3))
     const dump = await run([addLog], ['log', 'dump', join(dir, FIRST_SEGMENT)])

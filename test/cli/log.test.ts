@@ -12,12 +12,13 @@ import { createLogger } from '../../src/observe/logger.ts'
 import { createMetrics } from '../../src/observe/metrics.ts'
 import { nodeDisk } from '../../src/os/node-disk.ts'
 import { systemClock, systemRandom, systemTimers } from '../../src/os/system.ts'
-import { buildBatch } from '../../src/records/builder.ts'
+import { buildBatch, buildControlBatch } from '../../src/records/builder.ts'
 import { codecByName } from '../../src/records/compression.ts'
 import { emptiedBatch } from '../../src/records/filter-batch.ts'
 import { batchesIn } from '../../src/records/record.ts'
 import type { NewRecord } from '../../src/records/record-writer.ts'
 import { replacementFileName } from '../../src/storage/file-names.ts'
+import { encodeEpochEntry } from '../../src/storage/log-layout.ts'
 import { scratch } from '../support/scratch.ts'
 import { NO_SCRUB, cleanerOf } from '../log/log-fixture.ts'
 import { run } from './fake-process.ts'
@@ -37,7 +38,10 @@ interface Verdict {
 }
 type DumpLine = Readonly<Record<string, unknown>>
 
-async function openLog(dir: string): Promise<{ readonly logs: LogManager; readonly log: PartitionLog }> {
+async function openLog(
+  dir: string,
+  hasReplicaState = false
+): Promise<{ readonly logs: LogManager; readonly log: PartitionLog }> {
   const ports = { disk: nodeDisk(), clock: systemClock(), timers: systemTimers() }
   const logs = await LogManager.open({
     scrub: NO_SCRUB,
@@ -57,6 +61,7 @@ async function openLog(dir: string): Promise<{ readonly logs: LogManager; readon
     retentionCheckIntervalMs: 60_000,
     minFreeBytes: 0
   })
+  if (hasReplicaState) logs.enableReplicaState()
   const log = await logs.open({
     topic: 'a-b',
     partition: 2,
@@ -146,6 +151,82 @@ describe('weir log', () => {
     bytes[at]! ^= 1
     writeFileSync(path, bytes)
   }
+
+  describe('at feature level 3', () => {
+    const FIRST = 'a-b-2/00000000000000000000'
+    let intact: string
+    let broker: string
+    const size = buildBatch([record(0)]).length
+
+    before(async () => {
+      intact = dir()
+      const { log, logs } = await openLog(intact, true)
+      const producer = { producerId: 7, producerEpoch: 0, leaderEpoch: 4 }
+      for (const bytes of [
+        ...[0, 4].map((baseOffset) => buildBatch([record(0)], { baseOffset, leaderEpoch: 2 })),
+        buildBatch([record(8)], { ...producer, baseOffset: 8, baseSequence: 0, transactional: true }),
+        buildControlBatch({ ...producer, baseOffset: 9, type: 'ABORT', coordinatorEpoch: 0, timestamp: NOW })
+      ]) {
+        expect(log.appendReplicated(bytes).ok).to.equal(true)
+      }
+      log.setHighWatermark(10)
+      await logs.close(9)
+    })
+    beforeEach(() => {
+      broker = dir()
+      cpSync(intact, broker, { recursive: true })
+    })
+
+    it('believes the replica state instead of the files without a checksum', async () => {
+      const inventory = async () => (await run([addLog], ['log', 'inventory', broker])).out
+      const before = await inventory()
+      writeFileSync(join(broker, 'recovery-point-offset-checkpoint'), '0\n1\na-b 2 90\n')
+      expect((await verify(broker)).verdict.partitions[0]).to.deep.include({
+        endOffset: 10,
+        problems: [],
+        warnings: []
+      })
+      for (const name of ['meta.properties', 'a-b-2/partition.metadata']) rmSync(join(broker, name))
+      expect(await inventory())
+        .to.equal(before)
+        .and.include('"lastEpoch":4')
+    })
+
+    for (const [file, at, problem] of [
+      [`${FIRST}.log`, size + 7, 'base offset is 5, expected 4'],
+      [`${FIRST}.log`, size + 15, 'leader epoch is 3, but the replica state has 2'],
+      [`${FIRST}.gapindex`, 7, 'gapindex: entry 0: checksum mismatch'],
+      [`${FIRST}.txnindex`, 9, 'the transaction indexes do not match'],
+      ['replica-state.1', 20, 'replica-state.1: checksum mismatch']
+    ] as const) {
+      it(`reports "${problem}" for one flipped bit`, async () => {
+        flip(join(broker, file), at)
+        await expectCorrupt(broker, problem)
+      })
+    }
+
+    it('reports a missing partition directory and a missing copy of the state', async () => {
+      for (const name of ['a-b-2', 'replica-state.0']) rmSync(join(broker, name), { recursive: true })
+      await expectCorrupt(broker, 'all segments are missing', 'replica-state.0 is missing')
+    })
+
+    it('dumps the replica state, gaps, aborted transactions and the epoch journal', async () => {
+      const dumped = (name: string) => dump(join(broker, name))
+      expect((await dumped('replica-state.0'))[1]).to.nested.include({
+        name: 'a-b-2',
+        recoveryPoint: 10,
+        condition: 'intact',
+        'layout.epochs[1].epoch': 4
+      })
+      expect((await dumped(`${FIRST}.gapindex`))[1]).to.include({ kind: 'gap', from: 5, to: 8 })
+      expect((await dumped(`${FIRST}.txnindex`))[0]).to.include({ kind: 'aborted', producerId: 7, lastOffset: 9 })
+      const entry = { name: 'a-b-2', sequence: 1, epoch: 4, startOffset: 8 }
+      writeFileSync(join(broker, 'epoch-journal.7'), Buffer.concat([Buffer.from('bad'), encodeEpochEntry(entry)]))
+      const [valid, damage] = await dumped('epoch-journal.7')
+      expect(valid).to.include(entry)
+      expect(damage).to.include({ problem: '3 bytes belong to no valid entry' })
+    })
+  })
 
   async function dump(...args: readonly string[]): Promise<DumpLine[]> {
     const ran = await run([addLog], ['log', 'dump', ...args, '--format', 'json'])

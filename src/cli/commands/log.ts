@@ -9,6 +9,7 @@ import { printable } from '../../base/printable.ts'
 import type { DumpEntry } from '../log/log-dump.ts'
 import type { JournalView } from '../log/log-journal.ts'
 import type { QuarantineEntry } from '../log/log-quarantine.ts'
+import type { StoredState } from '../log/log-stored-state.ts'
 import type { PartitionVerdict } from '../log/log-verify.ts'
 import { fileError, UsageError } from '../parse.ts'
 import { bytesText } from '../output/progress-bar.ts'
@@ -68,7 +69,8 @@ async function dump(run: CommandRun, files: readonly string[], options: { readon
     if (kind !== undefined) return [file, kind] as const
     throw new UsageError(
       `cannot determine the file type of ${file} from its name`,
-      'expected *.log, *.index, *.timeindex, *.snapshot, *-checkpoint, partition.metadata or meta.properties'
+      'expected *.log, *.index, *.timeindex, *.gapindex, *.txnindex, *.snapshot, *-checkpoint, replica-state.N, ' +
+        'epoch-journal.N, journal.state, journal.mirror, partition.metadata or meta.properties'
     )
   })
   for (const [file, kind] of kinds) {
@@ -102,13 +104,17 @@ function textOf({ kind, ...fields }: DumpEntry): string {
 
 async function verify(run: CommandRun, dir: string): Promise<ExitCode> {
   const { partitionDirs, verifyPartition } = await import('../log/log-verify.ts')
+  const { readStoredState } = await import('../log/log-stored-state.ts')
   const journalOf = journalReader()
+  const states = new Map<string, StoredState>()
   const partitions: PartitionVerdict[] = []
   try {
     if (!statSync(dir).isDirectory())
       throw new UsageError(`${dir} is not a directory`, 'use `weir log dump` to inspect a single file')
     for (const partition of partitionDirs(dir)) {
-      partitions.push(verifyPartition(partition, await journalOf(resolve(partition, '..'))))
+      const dataDir = resolve(partition, '..')
+      if (!states.has(dataDir)) states.set(dataDir, readStoredState(dataDir))
+      partitions.push(verifyPartition(partition, await journalOf(dataDir), states.get(dataDir)))
     }
   } catch (error) {
     throw fileError(dir, error)

@@ -9,11 +9,16 @@ import * as batch from '../../records/batch.ts'
 import { codecById } from '../../records/compression.ts'
 import { recordsOf } from '../../records/record.ts'
 import { WeirError } from '../../base/error-code.ts'
+import { decodeAborted } from '../../storage/aborted-index.ts'
+import { decodeJournalState } from '../../storage/journal-format.ts'
+import { decodeEpochEntries, decodeLayout, encodeEpochEntry } from '../../storage/log-layout.ts'
 import { decodeSnapshot } from '../../storage/metadata-snapshot.ts'
 import { parseProperties } from '../../storage/properties.ts'
+import { decodeReplicaState } from '../../storage/replica-state.ts'
 import {
   batchesOfFile,
   readEpochs,
+  readGapIndex,
   readOffsetIndex,
   readOffsets,
   readProducers,
@@ -45,6 +50,16 @@ export function* dumpFile(
       return yield* dumpEntries(kind, readOffsetIndex(path), (entry) => ({ ...entry }))
     case 'timeindex':
       return yield* dumpEntries(kind, readTimeIndex(path), (entry) => ({ ...entry }))
+    case 'gapindex':
+      return yield* dumpEntries('gap', readGapIndex(path), (entry) => ({ ...entry }))
+    case 'txnindex':
+      return yield* dumpEntries('aborted', decodeAborted(readFileSync(path)), (entry) => ({ ...entry }))
+    case 'replica-state':
+      return yield* dumpReplicaState(readFileSync(path))
+    case 'journal-state':
+      return yield journalStateEntry(readFileSync(path))
+    case 'epoch-journal':
+      return yield* dumpEpochJournal(readFileSync(path))
     case 'producers':
       return yield* dumpEntries('producer', readProducers(path), (entry) => ({ ...entry }))
     case 'offsets':
@@ -66,6 +81,38 @@ function* dumpEntries<T>(
 ): Generator<DumpEntry, void, undefined> {
   for (const entry of entries) yield { kind, ...show(entry) }
   if (problem !== undefined) yield { kind: 'damage', problem }
+}
+
+function* dumpReplicaState(bytes: Uint8Array): Generator<DumpEntry, void, undefined> {
+  const state = decodeReplicaState(bytes)
+  if (typeof state === 'string') return yield { kind: 'damage', problem: state }
+  const { identity, records, ...header } = state
+  yield { kind: 'state', ...identity, ...header }
+  for (const [name, { damage, layout, ...fields }] of records) {
+    yield {
+      kind: 'replica',
+      name,
+      ...fields,
+      condition: 'intact',
+      ...damage,
+      ...(layout && { layout: decodeLayout(layout) })
+    }
+  }
+}
+
+function journalStateEntry(bytes: Uint8Array): DumpEntry {
+  const state = decodeJournalState(bytes)
+  if (typeof state === 'string') return { kind: 'damage', problem: state }
+  return { kind: 'journal', ...state, fences: Object.fromEntries(state.fences) }
+}
+
+function* dumpEpochJournal(bytes: Uint8Array): Generator<DumpEntry, void, undefined> {
+  let invalidBytes = bytes.length
+  for (const entry of decodeEpochEntries(bytes)) {
+    invalidBytes -= encodeEpochEntry(entry).length
+    yield { kind: 'epoch', ...entry }
+  }
+  if (invalidBytes > 0) yield { kind: 'damage', problem: `${invalidBytes} bytes belong to no valid entry` }
 }
 
 function* dumpLog(

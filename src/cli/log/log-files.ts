@@ -9,12 +9,26 @@ import { isPreallocation, PREALLOCATION_BYTES_MAX } from '../../records/prealloc
 import { frameFault, headerFault, type FrameFault } from '../../storage/batch-format.ts'
 import { decodeEpochs, decodeOffsets, type EpochStart, type CheckpointEntry } from '../../storage/checkpoint-format.ts'
 import { OFFSET_ENTRY_BYTES, readOffsetEntry, readTimeEntry, TIME_ENTRY_BYTES } from '../../storage/index-format.ts'
+import { GAP_ENTRY_BYTES, readGapEntry } from '../../storage/log-layout.ts'
 import { decodeProducers, type ProducerEntry } from '../../storage/producer-snapshot.ts'
 
 const CHUNK_BYTES = 1024 * 1024
 const BLOCK_BYTES = 4096
 
-export type FileKind = 'log' | 'index' | 'timeindex' | 'producers' | 'metadata' | 'offsets' | 'epochs' | 'properties'
+export type FileKind =
+  | 'log'
+  | 'index'
+  | 'timeindex'
+  | 'producers'
+  | 'metadata'
+  | 'offsets'
+  | 'epochs'
+  | 'properties'
+  | 'gapindex'
+  | 'txnindex'
+  | 'replica-state'
+  | 'journal-state'
+  | 'epoch-journal'
 
 const KIND_BY_PATTERN: readonly (readonly [RegExp, FileKind])[] = [
   [/^\d{20}\.log(\.deleted|\.cleaned)?$/, 'log'],
@@ -23,8 +37,13 @@ const KIND_BY_PATTERN: readonly (readonly [RegExp, FileKind])[] = [
   [/^\d{20}\.timeindex(\.deleted|\.cleaned)?$/, 'timeindex'],
   [/^\d{20}\.snapshot(\.deleted)?$/, 'producers'],
   [/^\d{1,16}-\d{1,16}\.snapshot$/, 'metadata'],
+  [/^\d{20}\.gapindex(\.deleted|\.cleaned)?$/, 'gapindex'],
+  [/^\d{20}\.txnindex$/, 'txnindex'],
+  [/^replica-state\.[01]$/, 'replica-state'],
+  [/^journal\.(state|mirror)$/, 'journal-state'],
+  [/^epoch-journal\.\d+$/, 'epoch-journal'],
   [/^leader-epoch-checkpoint$/, 'epochs'],
-  [/^(recovery-point|log-start|replication|cleaner)-offset-checkpoint$/, 'offsets'],
+  [/^(recovery-point|log-start|replication|cleaner|purged|repaired)-offset-checkpoint$/, 'offsets'],
   [/^(partition\.metadata|meta\.properties)$/, 'properties']
 ]
 
@@ -222,6 +241,14 @@ export function readTimeIndex(path: string): DecodedEntries<IndexedTimestamp> {
     timestamp,
     offset: base + relativeOffset
   }))
+}
+
+/** Reads a .gapindex file. Each entry is the end offset of one batch and the base offset of the next. */
+export function readGapIndex(path: string): DecodedEntries<{ readonly from: number; readonly to: number }> {
+  return readIndex(path, GAP_ENTRY_BYTES, readGapEntry, (base, gap) => {
+    if (gap === undefined) throw new RangeError('checksum mismatch')
+    return { from: base + gap[0], to: base + gap[1] }
+  })
 }
 
 function readIndex<E, T>(

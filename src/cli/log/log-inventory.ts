@@ -8,15 +8,18 @@ import { weirError } from '../../base/error-code.ts'
 import { topicNameFault } from '../../metadata/topic-name.ts'
 import { partitionLeaderEpoch } from '../../records/batch.ts'
 import { LOG_SUFFIX, parseOffsetFileName, parsePartitionDir } from '../../storage/file-names.ts'
+import { decodeLayout } from '../../storage/log-layout.ts'
 import {
   decodePartitionMetadata,
   IDENTITY_FILE,
   parseProperties,
   PARTITION_METADATA_FILE
 } from '../../storage/properties.ts'
+import type { DataDirIdentity } from '../../storage/replica-state.ts'
 import { parseUuidText } from '../../storage/uuid-text.ts'
 import { batchesOfFile, readEpochs } from './log-files.ts'
 import { NO_JOURNAL, type JournalView } from './log-journal.ts'
+import { readStoredState } from './log-stored-state.ts'
 
 const VERSION = 1
 const EPOCHS_FILE = 'leader-epoch-checkpoint'
@@ -28,28 +31,36 @@ export function takeInventory(
   journal = NO_JOURNAL
 ): BrokerInventory & { version: number } {
   const names = readdirSync(dir).sort()
-  const identity = new Map(parseProperties(textOf(join(dir, IDENTITY_FILE))))
-  const clusterId = identity.get('cluster.id')
-  const brokerId = Number(identity.get('node.id'))
-  const directoryId = parseUuidText(identity.get('directory.id') ?? '')
-  if (clusterId === undefined || directoryId === undefined || !isInt32(brokerId, 0) || identity.has('role')) {
-    throw weirError('INVALID_REQUEST', `${dir} is not the data directory of a broker`, "specify the broker's data.dir")
-  }
+  const { identity, records } = readStoredState(dir)
+  const { clusterId, directoryId, nodeId: brokerId } = identity ?? readIdentity(dir)
   const replicas: StoredReplica[] = []
   for (const name of names) {
     const found = parsePartitionDir(name)
     if (found === undefined || found.suffix !== undefined) continue
-    const topicId = decodePartitionMetadata(textOf(join(dir, name, PARTITION_METADATA_FILE)))
+    const { layout, topicId: storedId = '' } = records.get(name) ?? {}
+    const topicId =
+      storedId !== '' ? storedId : decodePartitionMetadata(textOf(join(dir, name, PARTITION_METADATA_FILE)))
     if (topicId === undefined) warn(`skipping ${name}, because its ${PARTITION_METADATA_FILE} is missing or corrupt`)
     else
       replicas.push({
         topic: found.topic,
         topicId,
         partition: found.partition,
-        lastEpoch: lastEpochIn(join(dir, name), journal)
+        lastEpoch: (layout && decodeLayout(layout))?.epochs.at(-1)?.epoch ?? lastEpochIn(join(dir, name), journal)
       })
   }
   return { version: VERSION, clusterId, brokerId, directoryId, replicas }
+}
+
+function readIdentity(dir: string): DataDirIdentity {
+  const identity = new Map(parseProperties(textOf(join(dir, IDENTITY_FILE))))
+  const clusterId = identity.get('cluster.id')
+  const nodeId = Number(identity.get('node.id'))
+  const directoryId = parseUuidText(identity.get('directory.id') ?? '')
+  if (clusterId === undefined || directoryId === undefined || !isInt32(nodeId, 0) || identity.has('role')) {
+    throw weirError('INVALID_REQUEST', `${dir} is not the data directory of a broker`, "specify the broker's data.dir")
+  }
+  return { clusterId, nodeId, directoryId }
 }
 
 function textOf(path: string): string {

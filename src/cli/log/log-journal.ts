@@ -1,13 +1,19 @@
 // Reads the journal of a crashed or running broker without modifying it, so that the offline tools can show each segment
 // as it will be after a replay.
 
-import { closeSync, existsSync, openSync, readFileSync, readSync, fstatSync } from 'node:fs'
+import { closeSync, openSync, readSync, fstatSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 
-import { JOURNAL_FILES, JOURNAL_STATE_FILE, LOG_SUFFIX, offsetFileName } from '../../storage/file-names.ts'
-import { decodeJournalState, type JournalState } from '../../storage/journal-format.ts'
+import { JOURNAL_FILES, JOURNAL_STATE_FILES, LOG_SUFFIX, offsetFileName } from '../../storage/file-names.ts'
+import {
+  decodeJournalState,
+  FRAME_HEADER_BYTES,
+  newestJournalState,
+  type JournalState
+} from '../../storage/journal-format.ts'
 import { scanFrames, type FrameHandler } from '../../storage/journal-scan.ts'
 import type { SegmentPatch } from './log-files.ts'
+import { readCopies } from './log-stored-state.ts'
 
 export interface JournalView {
   readonly exists: boolean
@@ -34,11 +40,12 @@ export async function readJournal(dataDir: string): Promise<JournalView> {
 }
 
 async function readOnce(dataDir: string): Promise<JournalView> {
-  const statePath = join(dataDir, JOURNAL_STATE_FILE)
-  if (!existsSync(statePath)) return NO_JOURNAL
-  const state = decodeJournalState(readFileSync(statePath))
-  if (typeof state === 'string')
-    return { ...NO_JOURNAL, exists: true, problem: lossText(`${JOURNAL_STATE_FILE}: ${state}`) }
+  const { problems, valid } = readCopies(dataDir, JOURNAL_STATE_FILES, decodeJournalState)
+  const heads = JOURNAL_FILES.map((name) => readHead(join(dataDir, name)))
+  const state = newestJournalState(valid, heads)
+  if (state === undefined) {
+    return problems[0] === undefined ? NO_JOURNAL : { ...NO_JOURNAL, exists: true, problem: lossText(problems[0]) }
+  }
   const patches = new Map<string, SegmentPatch[]>()
   let nextSequence = state.firstSequence
   let problem: string | undefined
@@ -60,6 +67,18 @@ async function readOnce(dataDir: string): Promise<JournalView> {
 
 function lossText(reason: string): string {
   return `the broker's journal is corrupt, so flushed records may be missing (${reason})`
+}
+
+function readHead(path: string): Uint8Array {
+  const head = new Uint8Array(FRAME_HEADER_BYTES)
+  const file = openIfExists(path)
+  if (file === undefined) return head
+  try {
+    readSync(file, head, 0, head.length, 0)
+    return head
+  } finally {
+    closeSync(file)
+  }
 }
 
 async function readFrames(path: string, state: JournalState, each: FrameHandler): Promise<void> {

@@ -1,30 +1,32 @@
 // Implements `weir log verify`, a read-only offline check of the checksums, offsets and indexes of partitions. See
 // src/storage/batch-format.ts for the offset gaps that are allowed.
 
-import { existsSync, readdirSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 
 import * as batch from '../../records/batch.ts'
+import { crc32c } from '../../records/crc32c.ts'
+import { decodeAborted, encodeAborted, type AbortedTransaction } from '../../storage/aborted-index.ts'
 import { epochFault, offsetFault, offsetInSegment } from '../../storage/batch-format.ts'
 import { EPOCH_FILE } from '../../storage/checkpoint-format.ts'
 import {
-  CLEAN_SHUTDOWN_FILE,
-  CLEANED_OFFSETS_FILE,
-  LOG_STARTS_FILE,
+  GAP_INDEX_SUFFIX,
   LOG_SUFFIX,
   parseOffsetFileName,
   parsePartitionDir,
-  partitionDirName,
-  RECOVERY_POINTS_FILE,
+  REPLICA_STATE_FILES,
   SNAPSHOT_SUFFIX,
+  TXN_INDEX_SUFFIX,
   unfinishedReplacements
 } from '../../storage/file-names.ts'
+import { decodeLayout, type LogLayout } from '../../storage/log-layout.ts'
 import { parseEntryName } from '../../storage/quarantine-format.ts'
+import type { ReplicaRecord } from '../../storage/replica-state.ts'
 import {
   batchesOfFile,
   readEpochs,
+  readGapIndex,
   readOffsetIndex,
-  readOffsets,
   readProducers,
   readTimeIndex,
   type DecodedEntries,
@@ -33,6 +35,7 @@ import {
   type IndexedTimestamp
 } from './log-files.ts'
 import { NO_JOURNAL, patchNotice, type JournalView } from './log-journal.ts'
+import { readStoredState, type StoredState } from './log-stored-state.ts'
 
 export interface PartitionVerdict {
   readonly dir: string
@@ -50,19 +53,27 @@ export interface PartitionVerdict {
   readonly warnings: readonly string[]
 }
 
-/** Returns the sorted directories at or below `dir` that contain segments, except deleted and quarantined ones. */
+/**
+ * Returns the sorted directories at or below `dir` that contain segments, or should according to the replica state.
+ * Deleted and quarantined directories are excluded.
+ */
 export function partitionDirs(dir: string): readonly string[] {
   const found: string[] = []
   const walk = (at: string) => {
     const entries = readdirSync(at, { withFileTypes: true })
     if (entries.some((entry) => entry.isFile() && isLog(entry.name))) found.push(at)
+    if (entries.some(({ name }) => REPLICA_STATE_FILES.includes(name))) {
+      for (const [name, { logStartOffset = 0, recoveryPoint = 0 }] of readStoredState(at).records) {
+        if (recoveryPoint > logStartOffset) found.push(join(at, name))
+      }
+    }
     for (const entry of entries) {
       if (!entry.isDirectory() || parseEntryName(entry.name) !== undefined) continue
       if (parsePartitionDir(entry.name)?.suffix !== 'delete') walk(join(at, entry.name))
     }
   }
   walk(dir)
-  return found.sort()
+  return [...new Set(found)].sort()
 }
 
 function isLog(name: string): boolean {
@@ -70,13 +81,20 @@ function isLog(name: string): boolean {
 }
 
 /** Verifies the partition as it will be after a replay of `journal`. */
-export function verifyPartition(dir: string, journal = NO_JOURNAL): PartitionVerdict {
-  return new PartitionVerifier(dir, journal).run()
+export function verifyPartition(
+  dir: string,
+  journal = NO_JOURNAL,
+  state = readStoredState(dirname(dir))
+): PartitionVerdict {
+  return new PartitionVerifier(dir, journal, state).run()
 }
 
 class PartitionVerifier {
   readonly #dir: string
   readonly #journal: JournalView
+  readonly #names: readonly string[]
+  readonly #stored: Partial<ReplicaRecord>
+  readonly #layout: LogLayout | undefined
   readonly #problems: string[] = []
   readonly #warnings: string[] = []
   /** True if the broker shut down cleanly, in which case a crash cannot explain any corruption. */
@@ -94,13 +112,22 @@ class PartitionVerifier {
   /** True if the next batch may start at any offset, as is the case after corrupt data. */
   #gap = true
   #leaderEpoch = -1
+  /** The gap index of the current segment, and the offset up to which it is known to be complete. */
+  #listedGaps = new Map<number, number>()
+  #listedEnd = -1
 
-  constructor(dir: string, journal: JournalView) {
+  constructor(dir: string, journal: JournalView, state: StoredState) {
     this.#dir = dir
     this.#journal = journal
-    this.#clean = existsSync(join(dirname(dir), CLEAN_SHUTDOWN_FILE))
-    this.#isCompacted = readCheckpointedOffset(dir, CLEANED_OFFSETS_FILE) !== undefined
-    this.#recoveryPoint = readCheckpointedOffset(dir, RECOVERY_POINTS_FILE)
+    this.#names = existsSync(dir) ? readdirSync(dir).sort() : []
+    this.#clean = state.isClean
+    this.#stored = state.records.get(basename(dir)) ?? {}
+    const { cleanedOffset = -1, damage, layout, recoveryPoint } = this.#stored
+    this.#isCompacted = cleanedOffset >= 0
+    this.#recoveryPoint = recoveryPoint
+    this.#layout = layout && decodeLayout(layout)
+    this.#problems.push(...state.problems)
+    if (damage !== undefined) this.#warnings.push(`the broker has found this log ${damage.condition}: ${damage.reason}`)
   }
 
   run(): PartitionVerdict {
@@ -110,6 +137,7 @@ class PartitionVerifier {
       this.#verifySegment(name, base, index === segments.length - 1)
     this.#verifyBounds()
     this.#verifyMetadataFiles()
+    this.#verifyTransactionIndexes()
     return {
       dir: this.#dir,
       segments: segments.length,
@@ -125,7 +153,7 @@ class PartitionVerifier {
 
   /** Returns the segments as the broker will see them after it completes any interrupted segment replacement. */
   #listSegments(): readonly { readonly name: string; readonly base: number }[] {
-    const names = readdirSync(this.#dir)
+    const names = this.#names
     const replacements = unfinishedReplacements(names)
     const replaced = new Set(replacements.flatMap((replacement) => replacement.replaced))
     const segments = names
@@ -148,6 +176,7 @@ class PartitionVerifier {
     if (this.#startOffset < 0) this.#startOffset = base
     // A .swap file has no indexes yet. The broker builds them on its next start.
     const indexes = isLog(name) ? new IndexCheck(path) : undefined
+    this.#loadGapIndex(name)
     const patches = this.#journal.patchesOf(path)
     if (patches.length > 0) this.#warnings.push(`${name}: ${patchNotice(patches)}`)
     const batches = batchesOfFile(path, patches)
@@ -171,6 +200,34 @@ class PartitionVerifier {
     }
   }
 
+  #loadGapIndex(segment: string): void {
+    const name = basename(segment, LOG_SUFFIX) + GAP_INDEX_SUFFIX
+    const found = this.#names.includes(name) ? readGapIndex(join(this.#dir, name)) : undefined
+    if (found?.problem !== undefined) this.#reportMismatch(`${name}: ${found.problem}`)
+    this.#listedGaps = new Map(found?.entries.map(({ from, to }) => [from, to]))
+    this.#listedEnd = found?.entries.at(-1)?.from ?? -1
+  }
+
+  /** Reports a finding that a crash or a running broker can also cause. */
+  #reportMismatch(what: string): void {
+    ;(this.#clean ? this.#problems : this.#warnings).push(what)
+  }
+
+  /** Returns the offset at which the next batch must start, or undefined if it may follow an unlisted gap. */
+  #requiredOffset(): number | undefined {
+    const next = this.#nextOffset
+    if (next <= this.#listedEnd) return Math.max(this.#listedGaps.get(next) ?? next, next)
+    return this.#isCompacted ? undefined : next
+  }
+
+  #storedEpochFault(epoch: number, lastOffset: number): string | undefined {
+    const layout = this.#layout
+    if (layout === undefined || lastOffset < layout.startOffset || lastOffset >= (this.#recoveryPoint ?? 0))
+      return undefined
+    const stored = layout.epochs.findLast(({ startOffset }) => startOffset <= lastOffset)?.epoch ?? epoch
+    return stored === epoch ? undefined : `leader epoch is ${epoch}, but the replica state has ${stored}`
+  }
+
   #verifyBatch(
     name: string,
     segmentBase: number,
@@ -189,18 +246,18 @@ class PartitionVerifier {
     const where = `${name} at byte ${position}`
     const expected = { nextOffset: this.#nextOffset, segmentBase }
     const first = offsetInSegment(bytes, at, expected)
-    const isGap = !this.#isCompacted && first > this.#nextOffset
+    const required = this.#requiredOffset() ?? first
     const epoch = batch.partitionLeaderEpoch(bytes, at)
+    const storedFault = this.#storedEpochFault(epoch, batch.lastOffset(bytes, at))
     const faults = [
       this.#gap
         ? undefined
-        : isGap
-          ? `base offset is ${first}, expected ${this.#nextOffset}`
-          : offsetFault(bytes, at, expected),
-      epochFault(epoch, this.#leaderEpoch)
+        : (offsetFault(bytes, at, expected) ??
+          (first === required ? undefined : `base offset is ${first}, expected ${required}`)),
+      storedFault ?? epochFault(epoch, this.#leaderEpoch)
     ]
     this.#problems.push(...faults.filter((fault) => fault !== undefined).map((fault) => `${where}: ${fault}`))
-    this.#leaderEpoch = Math.max(epoch, this.#leaderEpoch)
+    if (storedFault === undefined) this.#leaderEpoch = Math.max(epoch, this.#leaderEpoch)
     this.#gap = false
     this.#batches++
     this.#records += batch.recordCount(bytes, at)
@@ -224,19 +281,35 @@ class PartitionVerifier {
    * checkpoints may be out of date, so a mismatch is then only a warning.
    */
   #verifyBounds(): void {
-    const logStart = readCheckpointedOffset(this.#dir, LOG_STARTS_FILE)
+    const logStart = this.#stored.logStartOffset
     const found: string[] = []
+    if (this.#startOffset < 0) found.push('all segments are missing')
     if (!this.#gap && this.#recoveryPoint !== undefined && this.#nextOffset < this.#recoveryPoint) {
       found.push(`log ends at offset ${this.#nextOffset}, before the recovery point ${this.#recoveryPoint}`)
     }
     if (logStart !== undefined && this.#startOffset > logStart) {
       found.push(`first segment starts at offset ${this.#startOffset}, after the log start offset ${logStart}`)
     }
-    ;(this.#clean ? this.#problems : this.#warnings).push(...found)
+    for (const what of found) this.#reportMismatch(what)
+  }
+
+  #verifyTransactionIndexes(): void {
+    const { abortedChecksum = -1, logStartOffset = 0, snapshotOffset = 0 } = this.#stored
+    const covered: AbortedTransaction[] = []
+    for (const name of this.#names.filter((one) => one.endsWith(TXN_INDEX_SUFFIX))) {
+      const { entries, problem } = decodeAborted(readFileSync(join(this.#dir, name)))
+      if (problem !== undefined) this.#reportMismatch(`${name}: ${problem}`)
+      for (const entry of entries) {
+        if (entry.lastOffset >= logStartOffset && entry.lastOffset < snapshotOffset) covered.push(entry)
+      }
+    }
+    if (abortedChecksum >= 0 && crc32c(encodeAborted(covered)) !== abortedChecksum) {
+      this.#reportMismatch('the transaction indexes do not match the replica state')
+    }
   }
 
   #verifyMetadataFiles(): void {
-    for (const name of readdirSync(this.#dir)) {
+    for (const name of this.#names) {
       const path = join(this.#dir, name)
       const problem =
         name === EPOCH_FILE
@@ -247,14 +320,6 @@ class PartitionVerifier {
       if (problem !== undefined) this.#problems.push(`${name}: ${problem}`)
     }
   }
-}
-
-/** Returns the partition's offset from the checkpoint file `name` in the parent directory, if there is one. */
-function readCheckpointedOffset(dir: string, name: string): number | undefined {
-  const path = join(dirname(dir), name)
-  if (!existsSync(path)) return undefined
-  const { entries } = readOffsets(path)
-  return entries.find(({ topic, partition }) => partitionDirName(topic, partition) === basename(dir))?.offset
 }
 
 /** Compares both indexes of a segment with its batches, in one pass. */

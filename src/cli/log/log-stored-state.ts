@@ -1,0 +1,71 @@
+// Reads what a broker has recorded about its logs: the replica state, or below feature level 3, the offset checkpoints.
+
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+import {
+  CLEAN_SHUTDOWN_FILE,
+  CLEANED_OFFSETS_FILE,
+  LOG_STARTS_FILE,
+  partitionDirName,
+  RECOVERY_POINTS_FILE,
+  REPLICA_STATE_FILES
+} from '../../storage/file-names.ts'
+import { decodeReplicaState, type DataDirIdentity, type ReplicaRecord } from '../../storage/replica-state.ts'
+import { readOffsets } from './log-files.ts'
+
+export interface StoredState {
+  /** True if the broker shut down cleanly, in which case a crash cannot explain any corruption. */
+  readonly isClean: boolean
+  readonly identity: DataDirIdentity | undefined
+  /** The known fields of each log, keyed by partition directory name. */
+  readonly records: ReadonlyMap<string, Partial<ReplicaRecord>>
+  readonly problems: readonly string[]
+}
+
+const OFFSET_FILES = [
+  ['recoveryPoint', RECOVERY_POINTS_FILE],
+  ['logStartOffset', LOG_STARTS_FILE],
+  ['cleanedOffset', CLEANED_OFFSETS_FILE]
+] as const
+
+/** Errors from node:fs are propagated. */
+export function readStoredState(dataDir: string): StoredState {
+  const isMarkedClean = existsSync(join(dataDir, CLEAN_SHUTDOWN_FILE))
+  const { problems, valid } = readCopies(dataDir, REPLICA_STATE_FILES, decodeReplicaState)
+  const [state] = valid.toSorted((a, b) => b.sequence - a.sequence)
+  if (state === undefined) {
+    return { isClean: isMarkedClean, identity: undefined, records: readOffsetFiles(dataDir), problems }
+  }
+  const isClean = isMarkedClean && state.cleanEpoch >= 0
+  const missing = REPLICA_STATE_FILES.filter((name) => isClean && !existsSync(join(dataDir, name)))
+  return { ...state, isClean, problems: [...problems, ...missing.map((name) => `${name} is missing`)] }
+}
+
+/** Decodes the copies of a mirrored file that exist. `decode` returns an error message for an invalid copy. */
+export function readCopies<T extends object>(
+  dataDir: string,
+  names: readonly string[],
+  decode: (bytes: Uint8Array) => T | string
+): { readonly valid: readonly T[]; readonly problems: readonly string[] } {
+  const valid: T[] = []
+  const problems: string[] = []
+  for (const name of names.filter((one) => existsSync(join(dataDir, one)))) {
+    const copy = decode(readFileSync(join(dataDir, name)))
+    if (typeof copy === 'string') problems.push(`${name}: ${copy}`)
+    else valid.push(copy)
+  }
+  return { valid, problems }
+}
+
+function readOffsetFiles(dataDir: string): StoredState['records'] {
+  const records = new Map<string, Partial<ReplicaRecord>>()
+  for (const [field, file] of OFFSET_FILES) {
+    const path = join(dataDir, file)
+    for (const { offset, partition, topic } of existsSync(path) ? readOffsets(path).entries : []) {
+      const name = partitionDirName(topic, partition)
+      records.set(name, { ...records.get(name), [field]: offset })
+    }
+  }
+  return records
+}
