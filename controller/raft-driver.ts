@@ -7,16 +7,18 @@ import { weirError } from '../src/base/error-code.ts'
 import type { Logger, Metrics, Random, Timers } from '../src/ports.ts'
 import type { CommittedEntry, LeaderAndTerm } from './active-controller.ts'
 import { HEARTBEAT_TICKS, RaftTicker } from './raft-ticker.ts'
-import { isFromLeader, RaftNode } from './raft/node.ts'
+import { LostCommitError } from './raft/follower.ts'
+import { RaftNode } from './raft/node.ts'
 import { isVoter, votersOf } from './raft/state.ts'
-import type {
-  ChangeResult,
-  Membership,
-  MembershipChange,
-  Message,
-  Ready,
-  Snapshot,
-  SnapshotMeta
+import {
+  isFromLeader,
+  type ChangeResult,
+  type Membership,
+  type MembershipChange,
+  type Message,
+  type Ready,
+  type Snapshot,
+  type SnapshotMeta
 } from './raft/types.ts'
 import type { RaftStore } from './store/raft-store.ts'
 
@@ -30,6 +32,11 @@ const READ_TIMEOUT_MS = 2_000
 const PENDING_READS_MAX = 10_000
 /** The interval, in ticks, at which a non-voting node logs what it is waiting for. */
 const REMINDER_TICKS = 500
+const PROCESS_IDS = 2 ** 31
+const LOST_COMMIT =
+  'the quorum has lost committed metadata that this controller has, probably because the disk of another controller ' +
+  'was rolled back. Keep this data.dir, stop all nodes, and run `weir quorum recover` on the controller whose metadata ' +
+  'you want to keep'
 
 export interface RaftDriverDependencies {
   readonly nodeId: number
@@ -44,6 +51,8 @@ export interface RaftDriverDependencies {
   readonly store: RaftStore
   readonly heartbeatIntervalMs: number
   readonly electionTimeoutMs: number
+  /** How long a restarted controller waits for the other voters. See raft/survey.ts. */
+  readonly recoveryTimeoutMs: number
   readonly snapshotBytes: number
   readonly snapshotEntries: number
   /** Overrides the Raft tuning constants. Used only by tests. */
@@ -69,6 +78,7 @@ export class RaftDriver {
   readonly #reads = new Map<number, Deferred<void>>()
   #lastRead = 0
   #nonVotingTicks = 0
+  #loggedMissedVoters = 0
   #leadership: LeaderAndTerm = { leaderId: -1, term: 0 }
   #reportedMembership: Membership | undefined
   #applied: SnapshotMeta = { index: 0, term: 0 }
@@ -104,6 +114,9 @@ export class RaftDriver {
       random: (bound) => deps.random.below(bound),
       hardState,
       voterState,
+      survey: deps.store.isNew
+        ? undefined
+        : { processId: 1 + deps.random.below(PROCESS_IDS), timeoutTicks: Math.ceil(deps.recoveryTimeoutMs / tickMs) },
       entries,
       snapshot,
       applied: this.#applied.index
@@ -126,7 +139,10 @@ export class RaftDriver {
     return this.#node.status()
   }
   /** The subset of `status` that is cheap to read. */
-  get raft(): Pick<RaftNode, 'term' | 'role' | 'commit' | 'membership' | 'committedMembership' | 'origin'> {
+  get raft(): Pick<
+    RaftNode,
+    'term' | 'role' | 'commit' | 'membership' | 'committedMembership' | 'origin' | 'missedVoters' | 'termAt'
+  > {
     return this.#node
   }
 
@@ -184,9 +200,13 @@ export class RaftDriver {
     if (this.#closed) return
     const node = this.#node
     const isNew = !node.canVote
-    this.#orDie(() => {
+    try {
       for (const message of messages) node.step(message)
-    })
+    } catch (error) {
+      this.#die(error)
+      if (error instanceof LostCommitError) return
+      throw error
+    }
     // A new cluster has no leader yet, so the first voter campaigns without waiting for the election timeout.
     if (isNew && node.canVote && node.term === 0 && this.#deps.nodeId === this.#deps.voters[0]) {
       this.#orDie(() => {
@@ -198,6 +218,11 @@ export class RaftDriver {
     // write is blocked, only a tick can update the reported leadership.
     this.#ticker.changed(fromLeader && this.#leadership.leaderId !== this.#deps.nodeId)
     this.#schedule()
+  }
+
+  /** See `RaftNode.skipSurvey`. */
+  skipSurvey(): void {
+    this.#node.skipSurvey()
   }
 
   /** Called when the connection from `nodeId` to this node is lost. */
@@ -250,7 +275,7 @@ export class RaftDriver {
   #die(error: unknown): void {
     if (this.#closed) return
     this.#stop()
-    this.#deps.die('failed to persist or apply Raft state', error)
+    this.#deps.die(error instanceof LostCommitError ? LOST_COMMIT : 'failed to persist or apply Raft state', error)
   }
 
   /**
@@ -272,7 +297,18 @@ export class RaftDriver {
     this.#node.tick()
     this.#stepDownWhileWriting()
     this.#logWhyNonVoting()
+    this.#logMissedVoters()
     this.#schedule()
+  }
+
+  #logMissedVoters(): void {
+    const { missedVoters } = this.#node
+    if (missedVoters.length === this.#loggedMissedVoters) return
+    this.#loggedMissedVoters = missedVoters.length
+    this.#deps.logger.warn('timed out waiting for other controllers, trusting the local Raft log', {
+      controllers: missedVoters.join(),
+      timeoutMs: this.#deps.recoveryTimeoutMs
+    })
   }
 
   /** Periodically logs why this node is not yet a voter. */

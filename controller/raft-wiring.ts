@@ -1,6 +1,7 @@
 // Creates the Raft components of a controller and connects them to each other.
 
 import type { ControllerConfig, NodeAddress } from '../src/config/keys.ts'
+import { DISK_FAULT_LEVEL } from '../src/metadata/feature-level.ts'
 import type { Ports } from '../src/ports.ts'
 import { initialVoters, membersOf } from './quorum-members.ts'
 import { RaftDriver, type StateMachine } from './raft-driver.ts'
@@ -45,6 +46,8 @@ export function connectRaft(
     addressOf: (id) => members().find((member) => member.id === id)?.address ?? '',
     isNearlyFull,
     receive: (messages) => {
+      const isOlderRelease = (transport.releaseOf(messages[0]!.from)?.featureLevel ?? 0) < DISK_FAULT_LEVEL
+      if (isOlderRelease) driver.skipSurvey()
       driver.step(messages)
     },
     unreachable: (id) => {
@@ -81,6 +84,7 @@ export function connectRaft(
       heartbeatIntervalMs,
       die,
       electionTimeoutMs: config['raft.election.timeout.ms'],
+      recoveryTimeoutMs: config['raft.recovery.timeout.ms'],
       get snapshotBytes() {
         return config['raft.snapshot.bytes']
       },

@@ -283,7 +283,11 @@ export class BrokerLifecycle {
           resolve(interrupted || hint !== undefined ? 'now' : 'later')
         }
       })
-      this.#heartbeat({ ...OWN_RELEASE, previousStreamUnanswered: this.#unresponsive.has(peer) })
+      this.#heartbeat({
+        ...OWN_RELEASE,
+        previousStreamUnanswered: this.#unresponsive.has(peer),
+        controllerEpoch: metadata.controllerEpoch
+      })
       this.#scheduleHeartbeat()
     })
   }
@@ -349,7 +353,9 @@ export class BrokerLifecycle {
    * so that the feed resumes there, and the fields in `opening`. Later heartbeats carry the last offset that it has fully
    * applied.
    */
-  #heartbeat(opening?: Pick<WatchRequest, 'version' | 'featureLevel' | 'previousStreamUnanswered'>): void {
+  #heartbeat(
+    opening?: Pick<WatchRequest, 'version' | 'featureLevel' | 'previousStreamUnanswered' | 'controllerEpoch'>
+  ): void {
     if (this.#stream === undefined) return
     const unreachable = [...this.#unreachable]
     const { receivedOffset, publishedOffset } = this.#deps.metadata

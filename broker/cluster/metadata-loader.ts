@@ -46,6 +46,9 @@ export class MetadataLoader {
   get publishingMs(): number {
     return this.#image.offset > this.#publishedOffset ? this.#clock.monotonicMs() - this.#publishStartMs : 0
   }
+  get controllerEpoch(): number {
+    return this.#controllerEpoch
+  }
   get controllerId(): number {
     return this.#controllerId
   }

@@ -55,8 +55,7 @@
 // Limitations
 // - A majority of voting stores must remain. In a cluster of two voters, neither store can be replaced. In a cluster of
 //   three, only one store can be replaced at a time.
-// - A directory restored from a backup keeps its old id and may vote, and this cannot be detected. Never restore one,
-//   and never return to a directory after another one has served under the same node id.
+// - A directory restored from a backup keeps its old id and may vote. survey.ts covers that case.
 // - Once the membership has changed, the cluster can outlive the stores of all its initial voters. If those nodes all
 //   restart empty and are not told to join, they bootstrap a second cluster. Its ORIGIN, the first store id of its voter
 //   set, differs from the one recorded in the membership, which lets the transport keep the two clusters apart.

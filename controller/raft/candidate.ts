@@ -8,10 +8,12 @@ import {
   becomePreCandidate,
   isVoter,
   membershipOf,
+  otherVoters,
   send,
   votersOf,
   type RaftState
 } from './state.ts'
+import { canSupport, lastEntry } from './survey.ts'
 import type { Message } from './types.ts'
 
 /**
@@ -42,7 +44,7 @@ export function handleVoteRequest(state: RaftState, message: Message): void {
   const preVote = message.kind === 'pre-vote'
   const reply = preVote ? 'pre-vote-reply' : 'vote-reply'
   const canGrant = state.vote === from || (state.vote === 0 && state.leaderId === 0) || (preVote && term > state.term)
-  if (!canGrant || !state.log.isUpToDate(index, logTerm)) {
+  if (!canGrant || !state.log.isUpToDate(index, logTerm) || !canSupport(state, term, { index, term: logTerm })) {
     send(state, reply, from, { reject: true })
     return
   }
@@ -86,13 +88,10 @@ function requestVotes(state: RaftState, transfer: boolean): void {
 function canCampaign(state: RaftState): boolean {
   const { log, settings, voterState } = state
   if (!voterState.canVote || log.pendingSnapshot !== undefined) return false
+  if (!canSupport(state, state.term + 1, lastEntry(state))) return false
   const latest = membershipOf(state)
   if (isVoter(latest, settings.id)) return true
   return latest.index > log.committed && isVoter(membershipOf(state, latest.index - 1), settings.id)
-}
-
-function otherVoters(state: RaftState): number[] {
-  return votersOf(membershipOf(state)).filter((id) => id !== state.settings.id)
 }
 
 export function isTransferVote(message: Message): boolean {

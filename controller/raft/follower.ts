@@ -2,8 +2,11 @@
 // is durable.
 
 import { assert } from '../../src/base/assert.ts'
-import { replyToLeader, becomeFollower, becomeVoter, type RaftState } from './state.ts'
-import type { Message, SnapshotMessage } from './types.ts'
+import { replyToLeader, reportedStoreId, becomeFollower, becomeVoter, type RaftState } from './state.ts'
+import type { Message, SnapshotMessage, SnapshotMeta } from './types.ts'
+
+/** Thrown if the leader lacks an entry that this node knows to be committed. Only a rolled-back store causes this. */
+export class LostCommitError extends Error {}
 
 /** Makes this node a follower of `from`, the leader of the current term, regardless of its previous role. */
 export function followLeader(state: RaftState, from: number): void {
@@ -19,7 +22,8 @@ export function followLeader(state: RaftState, from: number): void {
 export function handleAppend(state: RaftState, message: Message): void {
   const { log } = state
   const { from, index, logTerm, entries, commit, storeId } = message
-  if (!state.voterState.canVote && storeId !== 0 && storeId === state.voterState.storeId) acceptPromotion(state, from)
+  if (!state.voterState.canVote && storeId !== 0 && storeId === reportedStoreId(state)) acceptPromotion(state, from)
+  checkCommitted(state, from, entries.findLast((entry) => entry.index <= log.committed) ?? { index, term: logTerm })
   if (index < log.committed) {
     // The message is stale. Reply with the local commit index, since the leader has all committed entries.
     replyToLeader(state, 'append-reply', from, { index: log.committed })
@@ -36,6 +40,15 @@ export function handleAppend(state: RaftState, message: Message): void {
   replyToLeader(state, 'append-reply', from, { index: matched })
 }
 
+/** Throws LostCommitError if the leader's entry with this index and term contradicts the committed log. */
+function checkCommitted({ log }: RaftState, leader: number, { index, term }: SnapshotMeta): void {
+  if (index > log.committed) return
+  if (index < log.compacted ? term <= log.termAt(log.compacted)! : log.matches(index, term)) return
+  throw new LostCommitError(
+    `leader ${leader} has entry ${index} of term ${term}, which contradicts the entries committed up to ${log.committed}`
+  )
+}
+
 /**
  * Makes this node a voter after the leader has confirmed that the node has caught up. The node records that it voted
  * for this leader in the current term.
@@ -46,12 +59,12 @@ function acceptPromotion(state: RaftState, leader: number): void {
 }
 
 /**
- * Handles a heartbeat and replies to it. A voter adopts the leader's commit index, which is safe because the leader
- * never sends an index above the one that this node acknowledged. A non-voting node ignores the commit index, because
- * its acknowledgment may date from before its data directory was emptied.
+ * Handles a heartbeat and replies to it. The leader never sends a commit index above the one that this node
+ * acknowledged, but the data directory may have been emptied or rolled back since. The index is therefore adopted only
+ * if the local entry comes from this leader, which proves that the logs match up to it.
  */
 export function handleHeartbeat(state: RaftState, message: Message): void {
-  if (state.voterState.canVote) state.log.commitTo(message.commit)
+  if (state.log.matches(message.commit, state.term)) state.log.commitTo(message.commit)
   replyToLeader(state, 'heartbeat-reply', message.from, { context: message.context })
 }
 
@@ -59,6 +72,7 @@ export function handleHeartbeat(state: RaftState, message: Message): void {
 export function handleSnapshot(state: RaftState, message: SnapshotMessage): void {
   const { log } = state
   const { from, snapshot } = message
+  checkCommitted(state, from, snapshot)
   if (snapshot.index > log.committed) {
     if (log.matches(snapshot.index, snapshot.term)) log.commitTo(snapshot.index)
     else log.install(snapshot)

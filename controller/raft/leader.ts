@@ -132,8 +132,7 @@ function sendSnapshot(state: RaftState, follower: Progress): boolean {
 export function handleAppendReply(state: RaftState, message: Message): void {
   const follower = followerOf(state, message.from)
   if (recordReply(state, follower, message) && message.reject) {
-    // The follower's data directory was emptied, so the rejected append was based on a log that no longer exists. Probe
-    // the follower's new log.
+    // The follower has restarted, so the rejected append was based on a log that may no longer exist. Probe again.
     sendAppend(state, follower, true)
     return
   }

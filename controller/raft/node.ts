@@ -22,19 +22,20 @@ import {
 import { RaftLog } from './log.ts'
 import { changeMembership, followerStatus, handOverIfRemoved } from './membership.ts'
 import { becomeFollower, inLease, initialState, membershipOf, send, votersOf, type RaftState } from './state.ts'
-import type {
-  ChangeResult,
-  Membership,
-  MembershipChange,
-  LogEntry,
-  HardState,
-  Message,
-  MessageKind,
-  RaftStatus,
-  Ready,
-  RaftRole,
-  Snapshot,
-  VoterState
+import { beginSurvey, handleSurveyMessage, tickSurvey, type SurveyOptions } from './survey.ts'
+import {
+  isFromLeader,
+  type ChangeResult,
+  type Membership,
+  type MembershipChange,
+  type LogEntry,
+  type HardState,
+  type Message,
+  type RaftStatus,
+  type Ready,
+  type RaftRole,
+  type Snapshot,
+  type VoterState
 } from './types.ts'
 
 /** The number of entries kept in memory after compaction, so that a slow follower can catch up without a snapshot. */
@@ -72,6 +73,8 @@ export interface RaftOptions {
   readonly hardState: HardState
   /** Defaults to a voter with store id 0. */
   readonly voterState?: VoterState
+  /** Must be set if an earlier process has used the store. See survey.ts. */
+  readonly survey?: SurveyOptions | undefined
   /** The latest snapshot on disk. It includes the data, because followers may need it. */
   readonly snapshot: Snapshot | undefined
   /** All entries on disk. Entries that the snapshot covers are ignored. */
@@ -126,6 +129,7 @@ export class RaftNode {
     this.#state = initialState(settings, log, hardState.term, hardState.vote, voterState)
     this.#savedVoterState = voterState
     beginBootstrap(this.#state)
+    if (options.survey !== undefined) beginSurvey(this.#state, options.survey)
     this.#tailEntries = options.tailEntries ?? TAIL_ENTRIES
     this.#saved = { term: hardState.term, vote: hardState.vote, commit: log.committed }
     this.#reported = { role: 'follower', leaderId: 0, term: hardState.term }
@@ -138,6 +142,7 @@ export class RaftNode {
       return
     }
     tickBootstrap(state)
+    tickSurvey(state)
     state.electionElapsed++
     if (state.electionElapsed < state.electionTimeout) return
     // A node that cannot campaign must forget the leader too, or restarting the timer would renew the leader's lease.
@@ -158,6 +163,7 @@ export class RaftNode {
       handleBootstrapProbe(this.#state, message)
       return
     }
+    if (handleSurveyMessage(this.#state, message)) return
     // A non-voting node does not take part in elections. It only processes messages from a leader.
     if (!this.#state.voterState.canVote && !isFromLeader(message.kind)) return
     if (checkTerm(this.#state, message)) dispatch(this.#state, message)
@@ -221,6 +227,21 @@ export class RaftNode {
   /** Starts an election immediately, as if the election timer had expired. */
   campaign(): void {
     campaign(this.#state, false)
+  }
+
+  /** Stops waiting for replies to the survey. Call this if a peer's release does not send any. */
+  skipSurvey(): void {
+    this.#state.survey?.unheard.clear()
+  }
+
+  /** See `SurveyState.missed`. */
+  get missedVoters(): readonly number[] {
+    return this.#state.survey?.missed ?? []
+  }
+
+  /** Returns the term of the entry at `index`, or undefined if the entry is compacted or does not exist yet. */
+  termAt(index: number): number | undefined {
+    return this.#state.log.termAt(index)
   }
 
   hasReady(): boolean {
@@ -432,10 +453,6 @@ function campaignOrder(id: number, state: RaftState): number {
   return votersOf(membershipOf(state)).filter(before).length
 }
 
-export function isFromLeader(kind: MessageKind): boolean {
-  return kind === 'append' || kind === 'heartbeat' || kind === 'snapshot'
-}
-
 function dispatch(state: RaftState, message: Message): void {
   if (isFromLeader(message.kind)) followLeader(state, message.from)
   switch (message.kind) {
@@ -450,6 +467,8 @@ function dispatch(state: RaftState, message: Message): void {
     case 'heartbeat':
       return handleHeartbeat(state, message)
     case 'bootstrap-probe':
+    case 'survey':
+    case 'survey-reply':
       return
     case 'snapshot':
       return handleSnapshot(state, message)

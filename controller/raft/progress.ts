@@ -95,8 +95,8 @@ export class Progress {
   }
 
   /**
-   * Updates the follower's store id and voter status from its reply. A different store id means that the follower has
-   * lost all the entries that it acknowledged, so probing restarts at `next`. Returns true if the id changed.
+   * Updates the follower's store id and voter status from its reply. A different store id means that the follower may
+   * have lost entries that it acknowledged, so probing restarts at `next`. Returns true if the id changed.
    */
   identifyStore(storeId: number, canVote: boolean, next: number): boolean {
     const changed = this.#storeId !== storeId && this.#storeId !== 0

@@ -12,6 +12,7 @@ import {
   type RaftMessageFields,
   type PlainMessage,
   type RaftRole,
+  type SnapshotMeta,
   type VoterState
 } from './types.ts'
 
@@ -73,6 +74,25 @@ export interface BootstrapState {
   elapsed: number
 }
 
+/** What a restarted node has learned from the other voters. It is not persisted. See survey.ts. */
+export interface SurveyState {
+  readonly processId: number
+  readonly timeoutTicks: number
+  /** The voters whose replies this node is waiting for. */
+  readonly unheard: Set<number>
+  /** Whether a leader, or else any other node, has sent a message during the survey. */
+  contact: 'none' | 'peer' | 'leader'
+  /** The highest term in which an earlier process may have voted. */
+  term: number
+  /** The last entry of the most recent reported log, for as long as the local log is older. */
+  newest: (SnapshotMeta & { readonly from: number }) | undefined
+  ticks: number
+  /** The ticks that count toward the timeouts. */
+  waitedTicks: number
+  /** The voters that this node has stopped waiting for, because of a timeout. */
+  missed: readonly number[]
+}
+
 export interface RaftState {
   readonly settings: RaftSettings
   readonly log: RaftLog
@@ -81,6 +101,8 @@ export interface RaftState {
   vote: number
   voterState: VoterState
   readonly bootstrap: BootstrapState
+  /** Undefined if this process created the store. */
+  survey: SurveyState | undefined
   role: RaftRole
   /** The id of the current leader, or 0 if it is unknown. */
   leaderId: number
@@ -112,6 +134,7 @@ export function initialState(
     vote,
     voterState,
     bootstrap: { storeIds: new Map(), agreed: new Set(), elapsed: settings.heartbeatTicks },
+    survey: undefined,
     role: 'follower',
     leaderId: 0,
     electionElapsed: 0,
@@ -138,6 +161,10 @@ export function votersOf({ members }: Membership): number[] {
   return members.filter(({ voter }) => voter).map(({ id }) => id)
 }
 
+export function otherVoters(state: RaftState): number[] {
+  return votersOf(membershipOf(state)).filter((id) => id !== state.settings.id)
+}
+
 export function isVoter({ members }: Membership, id: number): boolean {
   return members.some((member) => member.id === id && member.voter)
 }
@@ -161,8 +188,12 @@ export function replyToLeader(
   to: number,
   fields: Partial<RaftMessageFields>
 ): void {
-  const { storeId, canVote } = state.voterState
-  send(state, kind, to, { storeId, nonVoting: !canVote, ...fields })
+  send(state, kind, to, { storeId: reportedStoreId(state), nonVoting: !state.voterState.canVote, ...fields })
+}
+
+/** Returns the id by which a leader knows this node's store. It changes with each restart (see survey.ts). */
+export function reportedStoreId({ survey, voterState }: RaftState): number {
+  return survey?.processId ?? voterState.storeId
 }
 
 /** Allows this node to vote and campaign, and resets its election timer. */

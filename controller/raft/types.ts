@@ -115,7 +115,9 @@ export const MESSAGE_KINDS = [
   'snapshot',
   'snapshot-reply',
   'timeout-now',
-  'bootstrap-probe'
+  'bootstrap-probe',
+  'survey',
+  'survey-reply'
 ] as const
 
 export type MessageKind = (typeof MESSAGE_KINDS)[number]
@@ -131,10 +133,10 @@ export interface RaftMessageFields {
    * - append: the entry that precedes `entries` (prevLogIndex).
    * - append-reply: the last entry known to match, or the prevLogIndex of the rejected append.
    * - snapshot-reply: the last entry known to match.
-   * - vote, pre-vote: the sender's last entry (lastLogIndex).
+   * - vote, pre-vote, survey, survey-reply: the sender's last entry (lastLogIndex).
    */
   readonly index: number
-  /** In an append, the term of the entry at `index`. In a vote or pre-vote, the term of the sender's last entry. */
+  /** In an append, vote, pre-vote, survey or survey-reply, the term of the entry at `index`. */
   readonly logTerm: number
   /** In an append or heartbeat, the index up to which the receiver may commit. */
   readonly commit: number
@@ -148,7 +150,8 @@ export interface RaftMessageFields {
   readonly hintTerm: number
   /**
    * For a heartbeat and its reply, this is the ReadIndex round (0 if there is none). For a vote request, the value 1
-   * marks a leadership transfer, which overrides the leader lease.
+   * marks a leadership transfer, which overrides the leader lease. For a survey and its reply, it is the id of the
+   * process that asks.
    */
   readonly context: number
   /**
@@ -158,7 +161,8 @@ export interface RaftMessageFields {
   readonly entries: readonly LogEntry[]
   /**
    * In a bootstrap-probe message or a reply to the leader, this is the sender's store id. In an append message, it is
-   * the recipient's store id if the recipient is being promoted to voter, and 0 otherwise.
+   * the recipient's store id if the recipient is being promoted to voter, and 0 otherwise. Toward a leader, a restarted
+   * node uses its process id instead (see survey.ts).
    */
   readonly storeId: number
   /** True if the sender is not a voter. This field is used in bootstrap-probe messages and in replies to the leader. */
@@ -270,6 +274,10 @@ export function isMessageKind(kind: string): kind is MessageKind {
   return (MESSAGE_KINDS as readonly string[]).includes(kind)
 }
 
+export function isFromLeader(kind: MessageKind): boolean {
+  return kind === 'append' || kind === 'heartbeat' || kind === 'snapshot'
+}
+
 const NO_ENTRIES: readonly LogEntry[] = []
 
 /** Creates a message. Fields that are missing from `fields` default to 0, false or empty. */
@@ -333,6 +341,9 @@ function detail(message: Message): string {
       return ` ${message.snapshot.index}/${message.snapshot.term}${describeMembership(message.snapshot.membership)}`
     case 'snapshot-reply':
       return ` match ${message.index}${store(message)}`
+    case 'survey':
+    case 'survey-reply':
+      return ` last ${message.index}/${message.logTerm}`
     case 'timeout-now':
       return ''
     case 'bootstrap-probe': {

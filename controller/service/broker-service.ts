@@ -209,6 +209,16 @@ export class BrokerStream {
         )
       )
     }
+    if (this.#hasLostMetadataOf(message)) {
+      this.#deps.logger.error('broker has metadata that the quorum has lost', { broker: brokerId, metadataOffset })
+      return this.#reject(
+        fault(
+          'INCONSISTENT_CLUSTER_ID',
+          `the quorum has lost metadata that this broker has (offset ${metadataOffset}), probably because the disk of ` +
+            'a controller was rolled back; stop all nodes and run `weir quorum recover`'
+        )
+      )
+    }
     const registered = controller.image.brokers.get(brokerId)
     // Brokers of earlier releases send no incarnation id.
     const isOtherProcess = message.incarnationId !== undefined && message.incarnationId !== registered?.incarnationId
@@ -231,6 +241,13 @@ export class BrokerStream {
     this.#reader = feed.open(metadataOffset, (part) => this.#send(part), message.acceptsParts ? PART_BYTES : Infinity)
     this.#recordReports(message)
     if (!this.#reader.pump()) this.#sendHeartbeat()
+  }
+
+  /** True if this controller's log cannot contain the entry that an earlier controller sent to the broker. */
+  #hasLostMetadataOf({ controllerEpoch = -1, metadataOffset }: WatchRequest): boolean {
+    const { controller, driver, feed } = this.#deps
+    if (controllerEpoch <= 0 || controllerEpoch >= controller.leadership.term) return false
+    return metadataOffset > feed.endOffset || (driver.raft.termAt(metadataOffset) ?? 0) > controllerEpoch
   }
 
   #heartbeat(message: WatchRequest): void {

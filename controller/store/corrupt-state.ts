@@ -12,6 +12,7 @@ export function corruptStateError(dir: string, reason: string): WeirError {
     `Raft state in ${dir} cannot be trusted: ${reason}`,
     `the controller cannot start with this state. Check the disk, move ${dir} aside, and restart with an empty ` +
       'data.dir. The controller votes again once it has caught up with the leader. Until then the other controllers ' +
-      'must form a majority without it, so do not empty the data.dir of a second controller'
+      'must form a majority without it, so do not empty the data.dir of a second controller. If a controller has ' +
+      'ever been added or removed, also set quorum.join=true'
   )
 }

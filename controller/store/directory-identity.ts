@@ -22,6 +22,8 @@ export type ExpectedIdentity = Omit<ControllerIdentity, 'directoryId' | 'recover
 
 const VERSION = '1'
 const ROLE = 'controller'
+/** The checksum of the rest of the file. It is the first line, so that a truncated file cannot pass for one without it. */
+const FILE_CHECK = 'file.check'
 
 /** Locks the data directory. Rejects with KAFKA_STORAGE_ERROR if another process holds the lock. */
 export async function lockDirectory(disk: Disk, dir: string): Promise<DiskLock> {
@@ -47,7 +49,7 @@ export async function readIdentity(
   disk: Disk,
   dir: string,
   configured: ExpectedIdentity
-): Promise<ControllerIdentity | undefined> {
+): Promise<(ControllerIdentity & { readonly hasFileCheck: boolean }) | undefined> {
   const path = identityPathIn(dir)
   const text = await readSmallFile(disk, path)
   if (text === undefined) return undefined
@@ -55,10 +57,11 @@ export async function readIdentity(
   const directoryId = found.get('directory.id')
   const votersHash = found.get('voters.hash')
   const recoveryEpoch = Number(found.get('recovery.epoch') ?? 0)
-  // `directory.check` is optional because older releases did not write it. The remaining properties are validated
-  // against the configuration below.
+  // Both checksums are optional, because older releases did not write them.
+  const hasFileCheck = found.has(FILE_CHECK)
   const isValid =
     text.endsWith('\n') &&
+    (!hasFileCheck || text === withFileCheck(text.slice(text.indexOf('\n') + 1))) &&
     directoryId !== undefined &&
     (found.get('directory.check') ?? checksumOf(directoryId, 0)) === checksumOf(directoryId, recoveryEpoch)
   if (found.get('version') !== VERSION || !isValid) {
@@ -78,7 +81,14 @@ export async function readIdentity(
     if (found.get(name) !== value) throw mismatch(path, name, found.get(name), value)
   }
   if (votersHash === undefined) throw votersMismatch(dir, votersHash, configured.votersHash)
-  return { clusterId: configured.clusterId, nodeId: configured.nodeId, votersHash, directoryId, recoveryEpoch }
+  return {
+    clusterId: configured.clusterId,
+    nodeId: configured.nodeId,
+    votersHash,
+    directoryId,
+    recoveryEpoch,
+    hasFileCheck
+  }
 }
 
 export function votersMismatch(dir: string, found: string | undefined, configured: string): WeirError {
@@ -87,24 +97,28 @@ export function votersMismatch(dir: string, found: string | undefined, configure
 
 /** Writes the identity file and resolves when it is durable. */
 export function writeIdentity(disk: Disk, dir: string, identity: ControllerIdentity): Promise<void> {
-  return writeSmallFile(
-    disk,
-    identityPathIn(dir),
-    encodeProperties({
-      version: VERSION,
-      'cluster.id': identity.clusterId,
-      'node.id': identity.nodeId,
-      role: ROLE,
-      'voters.hash': identity.votersHash,
-      'directory.id': identity.directoryId,
-      ...(identity.recoveryEpoch === 0 ? {} : { 'recovery.epoch': identity.recoveryEpoch }),
-      'directory.check': checksumOf(identity.directoryId, identity.recoveryEpoch)
-    })
-  )
+  const text = encodeProperties({
+    version: VERSION,
+    'cluster.id': identity.clusterId,
+    'node.id': identity.nodeId,
+    role: ROLE,
+    'voters.hash': identity.votersHash,
+    'directory.id': identity.directoryId,
+    ...(identity.recoveryEpoch === 0 ? {} : { 'recovery.epoch': identity.recoveryEpoch }),
+    'directory.check': checksumOf(identity.directoryId, identity.recoveryEpoch)
+  })
+  return writeSmallFile(disk, identityPathIn(dir), withFileCheck(text))
+}
+
+function withFileCheck(text: string): string {
+  return encodeProperties({ [FILE_CHECK]: crcOf(text) }) + text
 }
 
 function checksumOf(directoryId: string, recoveryEpoch: number): string {
-  const text = recoveryEpoch === 0 ? directoryId : `${directoryId} ${recoveryEpoch}`
+  return crcOf(recoveryEpoch === 0 ? directoryId : `${directoryId} ${recoveryEpoch}`)
+}
+
+function crcOf(text: string): string {
   return crc32c(new TextEncoder().encode(text)).toString(16)
 }
 

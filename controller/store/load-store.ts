@@ -38,14 +38,14 @@ export const EMPTY_STATE: StoreState = {
 }
 
 /** Returns the record that the rollback guard stores for `state`. */
-export function guardRecordOf(state: StoreState): GuardRecord {
+export function guardRecordOf(state: StoreState, recoveryEpoch: number): GuardRecord {
   const {
     sequence,
     hardState: { term, vote },
     lastIndex,
     lastTerm
   } = state
-  return { sequence, term, vote, lastIndex, lastTerm }
+  return { sequence, term, vote, lastIndex, lastTerm, recoveryEpoch }
 }
 
 /** Loads the state record, or EMPTY_STATE for a new store. Returns an error if it is corrupt or older than `guard`. */
@@ -53,7 +53,7 @@ export async function loadState(kv: KeyValueStore, guard: GuardRecord): Promise<
   const value = await kv.get(STATE_KEY)
   const decoded = value === undefined ? ok(EMPTY_STATE) : decodeState(value)
   if (!decoded.ok) return decoded
-  const problem = guardFault(guardRecordOf(decoded.value), guard)
+  const problem = guardFault(guardRecordOf(decoded.value, guard.recoveryEpoch), guard)
   return problem === undefined ? decoded : err('KAFKA_STORAGE_ERROR', problem)
 }
 

@@ -68,6 +68,7 @@ export interface StoreComponents {
 
 export interface OpenedStore {
   readonly parts: StoreComponents
+  readonly isNew: boolean
   readonly directoryId: string
   readonly recoveryEpoch: number
   readonly votersHash: string
@@ -125,11 +126,21 @@ export async function openStore(options: RaftStoreOptions): Promise<OpenedStore>
       )
     }
     const directoryId = identity?.directoryId ?? (await claimDirectory(options, state))
+    if (recoveryEpoch < guard.current.recoveryEpoch) {
+      throw corruptStateError(
+        dir,
+        `meta.properties has recovery epoch ${recoveryEpoch}, but the witness file has ${guard.current.recoveryEpoch}`
+      )
+    }
+    if (identity?.hasFileCheck === false && options.forRecovery !== true) {
+      await volume.retry(() => writeIdentity(disk, dir, identity))
+    }
     // Sync even an existing directory, because the process that created it may have been killed before syncing it.
     await disk.syncDir(dir)
     const voterState = { storeId: storeIdOf(directoryId), ...state.voterState }
     const parts = { kv, guard, snapshots, lock, volume, openFiles: await identities(disk, dir) }
-    return { parts, directoryId, recoveryEpoch, votersHash, state, loaded: { ...loaded, voterState } }
+    const isNew = identity === undefined
+    return { parts, isNew, directoryId, recoveryEpoch, votersHash, state, loaded: { ...loaded, voterState } }
   } catch (error) {
     for (const step of undo.toReversed()) await step()
     // LevelDB reports inconsistent files as EBADMSG, which means that the state is corrupt.
@@ -163,7 +174,7 @@ async function openGuard({ disk, dir }: RaftStoreOptions, isNew: boolean): Promi
   const found = await RollbackGuard.open(disk, dir)
   if (found !== undefined) return found
   if (!isNew) throw corruptStateError(dir, 'the file named "witness" is missing, so lost writes cannot be detected')
-  return RollbackGuard.create(disk, dir, guardRecordOf(EMPTY_STATE))
+  return RollbackGuard.create(disk, dir, guardRecordOf(EMPTY_STATE, 0))
 }
 
 /**
@@ -200,7 +211,7 @@ async function checkStore(
   // this state, so sync the state to disk and then update the rollback guard.
   if (state.sequence > guard.current.sequence) {
     await kv.write([{ kind: 'put', key: STATE_KEY, value: encodeState(state) }], 'sync')
-    await guard.write(guardRecordOf(state))
+    await guard.write(guardRecordOf(state, guard.current.recoveryEpoch))
   }
   return { state, loaded: { hardState: state.hardState, snapshot, entries } }
 }

@@ -35,6 +35,8 @@ export class RaftStore {
   readonly loaded: LoadedStore
   /** The id of the data directory, generated when the directory was created. */
   readonly directoryId: string
+  /** True if this process initialized the data directory. */
+  readonly isNew: boolean
   readonly #disk: Disk
   readonly #dir: string
   readonly #parts: StoreComponents
@@ -44,14 +46,17 @@ export class RaftStore {
   readonly #compactions = new SerialQueue()
   #state: StoreState
   #identity: ControllerIdentity
+  #savedRecoveryEpoch: number
   #failure: unknown
   #closed = false
 
   private constructor({ disk, dir, clusterId, nodeId }: RaftStoreOptions, opened: OpenedStore) {
     this.loaded = opened.loaded
+    this.isNew = opened.isNew
     const { directoryId, recoveryEpoch, votersHash } = opened
     this.directoryId = directoryId
     this.#identity = { clusterId, nodeId, votersHash, directoryId, recoveryEpoch }
+    this.#savedRecoveryEpoch = recoveryEpoch
     this.#disk = disk
     this.#dir = dir
     this.#parts = opened.parts
@@ -103,7 +108,10 @@ export class RaftStore {
   /** Updates `recoveryEpoch` immediately and persists it before any later `save`. Rejects as `save` does. */
   joinRecovery(recoveryEpoch: number): Promise<void> {
     this.#identity = { ...this.#identity, recoveryEpoch }
-    return this.#writes.run(() => this.#guarded(() => writeIdentity(this.#disk, this.#dir, this.#identity)))
+    return this.#writes.run(async () => {
+      await this.#guarded(() => writeIdentity(this.#disk, this.#dir, this.#identity))
+      this.#savedRecoveryEpoch = recoveryEpoch
+    })
   }
 
   /**
@@ -229,7 +237,7 @@ export class RaftStore {
     }
     // Update the rollback guard file only after the LevelDB write has finished. Otherwise, a crash could leave the
     // guard file ahead of LevelDB, and the next start would fail.
-    await this.#parts.guard.write(guardRecordOf(this.#state))
+    await this.#parts.guard.write(guardRecordOf(this.#state, this.#savedRecoveryEpoch))
     if (snapshot === undefined) return
     await this.#deleteCompacted(from, Math.min(this.#log.firstIndex, lastBefore + 1), (task) => task())
     await this.#pruneSnapshots()
@@ -247,7 +255,7 @@ export class RaftStore {
     )
     this.#log.dropBefore(keepFrom)
     await this.#write([], this.#state.hardState, this.#state.voterState, snapshot)
-    await this.#parts.guard.write(guardRecordOf(this.#state))
+    await this.#parts.guard.write(guardRecordOf(this.#state, this.#savedRecoveryEpoch))
   }
 
   /**

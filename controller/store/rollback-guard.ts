@@ -26,6 +26,8 @@ export interface GuardRecord {
   readonly vote: number
   readonly lastIndex: number
   readonly lastTerm: number
+  /** The recovery epoch that `meta.properties` had at the time of the write. Releases before 0.4 always write 0. */
+  readonly recoveryEpoch: number
 }
 
 export class RollbackGuard {
@@ -127,6 +129,7 @@ function encodeSlot(into: Uint8Array, record: GuardRecord): void {
   writeInt64(into, record.vote, 24)
   writeInt64(into, record.lastIndex, 32)
   writeInt64(into, record.lastTerm, 40)
+  writeInt64(into, record.recoveryEpoch, 48)
   writeInt32(into, crc32c(into.subarray(0, CRC_AT)), CRC_AT)
 }
 
@@ -144,6 +147,7 @@ async function readSlot(file: DiskFile, at: 0 | 1): Promise<GuardRecord | undefi
     term: readInt64(slot, 16),
     vote: readInt64(slot, 24),
     lastIndex: readInt64(slot, 32),
-    lastTerm: readInt64(slot, 40)
+    lastTerm: readInt64(slot, 40),
+    recoveryEpoch: readInt64(slot, 48)
   }
 }

@@ -62,6 +62,16 @@ export const CONTROLLER_KEYS = {
       'A controller starts an election if it has not heard from the Raft leader for at least this long. Each ' +
       'controller picks a random timeout between this value and twice this value'
   },
+  'raft.recovery.timeout.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 100,
+    max: 3_600_000,
+    default: 2_000,
+    doc:
+      'How long a restarted controller waits for absent voters, whose logs would reveal that its disk was rolled ' +
+      'back. It neither votes nor replicates in the meantime'
+  },
   'raft.snapshot.bytes': {
     type: 'int',
     unit: 'bytes',

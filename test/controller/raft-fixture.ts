@@ -168,6 +168,7 @@ export class Voter {
         metrics,
         store: this.store,
         heartbeatIntervalMs: 45,
+        recoveryTimeoutMs: 2_000,
         electionTimeoutMs: 150,
         snapshotBytes: this.#options.snapshotBytes ?? 1e6,
         snapshotEntries: this.#options.snapshotEntries ?? 1e6,

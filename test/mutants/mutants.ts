@@ -5,6 +5,7 @@ import { DIFFERENTIAL_MUTANTS } from './differential-mutants.ts'
 import { FUZZ_MUTANTS } from './fuzz-mutants.ts'
 import { JOURNAL_MUTANTS } from './journal-mutants.ts'
 import { MEMBERSHIP_MUTANTS } from './membership-mutants.ts'
+import { ROLLBACK_MUTANTS } from './rollback-mutants.ts'
 import type { Mutant } from './mutant.ts'
 import { SWARM_MUTANTS } from './swarm-mutants.ts'
 
@@ -521,6 +522,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
 export const MUTANTS: readonly Mutant[] = [
   ...SIMULATOR_MUTANTS,
   ...MEMBERSHIP_MUTANTS,
+  ...ROLLBACK_MUTANTS,
   ...JOURNAL_MUTANTS,
   ...SWARM_MUTANTS,
   ...FUZZ_MUTANTS,

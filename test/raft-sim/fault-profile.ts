@@ -25,10 +25,13 @@ export interface FaultProfile {
   readonly delays: number
   /** The chance, in percent, that a node's store is wiped right after the node sends a vote or an acknowledgment. */
   readonly wipesAfterPromise: number
-  /** This field and the next six fields are rates, given as occurrences per 1,000 steps. */
+  /** The chance, in percent, that a node's whole disk is rolled back right after a vote or an acknowledgment. */
+  readonly rollbacksAfterPromise: number
+  /** This field and the next seven fields are rates, given as occurrences per 1,000 steps. */
   readonly crashes: number
   readonly partitions: number
   readonly wipes: number
+  readonly rollbacks: number
   readonly diskFaults: number
   readonly transfers: number
   readonly linkReports: number
@@ -65,6 +68,8 @@ export function drawFaultProfile(random: SeededRandom): FaultProfile {
     leaderIsolations: one(0, 60, 150),
     io: one(30, 70, 100),
     ticks: one(15, 25, 40),
-    proposals: one(5, 15, 40)
+    proposals: one(5, 15, 40),
+    rollbacks: one(0, 0, 0, 30),
+    rollbacksAfterPromise: one(0, 0, 0, 15)
   }
 }

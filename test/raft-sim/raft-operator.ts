@@ -27,8 +27,16 @@ export class RaftOperator {
 
   /** True if the other nodes' stores form a majority of every membership that is, or may still be, committed. */
   canLoseStore(node: SimVoter): boolean {
+    // A rolled-back store relies on all the others.
+    if ((this.#deps.oracle.rolledBack ?? node) !== node) return false
     const isLeft = (id: number) => id !== node.id && this.#isTrusted(id)
     return this.#deps.oracle.possibleMemberships.every((membership) => isMajority(membership, isLeft))
+  }
+
+  /** True if the store of `node` may be lost, and no other voter has a faulty one. */
+  canRollBack(node: SimVoter): boolean {
+    const voters = this.#deps.oracle.possibleMemberships.flatMap(votersIn)
+    return this.canLoseStore(node) && voters.every((id) => id === node.id || this.#isTrusted(id))
   }
 
   /** Asks `leader` for a random change. Promotions are favored, because they are refused most of the time. */

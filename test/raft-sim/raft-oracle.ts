@@ -31,7 +31,7 @@ export interface ObservedVoter {
   readonly id: number
   readonly persisted: PersistedState
   /**
-   * The state of this node's store before each wipe. An acknowledgment that was sent before a wipe can arrive after it,
+   * The state of this node's store before each wipe or rollback. An earlier acknowledgment can arrive afterward,
    * and then still counts toward a quorum.
    */
   readonly wipedStores: readonly PersistedState[]
@@ -48,6 +48,7 @@ export interface ObservedVoter {
   seen: { commit: number; applied: number }
   /** True if a write of Raft state has failed since the process started. */
   readonly failed: boolean
+  readonly hasSurveyTimedOut?: boolean
   /** Returns the state record that would survive a power loss at this moment. */
   durableState(): Uint8Array | undefined
 }
@@ -57,7 +58,7 @@ export interface AppliedState {
   readonly hash: number
 }
 
-const TERMS = 2 ** 16
+const TERMS = 2 ** 24
 
 export class RaftOracle {
   readonly #nodes: readonly ObservedVoter[]
@@ -77,6 +78,10 @@ export class RaftOracle {
   readonly #slots = new Map<number, { readonly value: number; readonly previous: number }>()
   /** The candidate that received the vote, keyed by store and term. */
   readonly #votes = new Map<string, number>()
+  /** The node whose disk was rolled back, until it has applied a proposal that is later than `lastValue`. */
+  #rollback: { readonly node: ObservedVoter; readonly lastValue: number } | undefined
+  /** Set once the run has left the fault model (see "Controllers" in docs/fault-model.md), which voids the invariants. */
+  exemption: 'rollbackTimedOut' | 'rollbackOfMembership' | undefined
 
   constructor(nodes: readonly ObservedVoter[], voters: readonly number[]) {
     this.#nodes = nodes
@@ -98,6 +103,18 @@ export class RaftOracle {
     return [this.membership, ...this.#proposed.map(({ value }) => value)]
   }
 
+  get rolledBack(): ObservedVoter | undefined {
+    return this.#rollback?.node
+  }
+
+  /** Called after the disk of `node` was rolled back. `lastValue` is the value of the latest proposal. */
+  afterRollback(node: ObservedVoter, lastValue: number): void {
+    this.#rollback = { node, lastValue }
+    const known = votersIn(this.#membershipOf(node.persisted))
+    const voters = this.possibleMemberships.flatMap(votersIn)
+    if (voters.some((id) => id !== node.id && !known.includes(id))) this.exemption ??= 'rollbackOfMembership'
+  }
+
   /** Called when a leader has accepted a membership change. Checks that the change is in effect at once (R16). */
   changed({ id, status }: ObservedVoter, change: MembershipChange, at: { index: number; term: number }): void {
     const leader = this.#leaders.get(at.term)!
@@ -115,6 +132,11 @@ export class RaftOracle {
     const { status, seen, persisted, id } = node
     if (status === undefined) return
     const { commit, applied, term, role } = status
+    if (this.#rollback?.node === node) {
+      const { lastValue } = this.#rollback
+      if (node.hasSurveyTimedOut === true) this.exemption ??= 'rollbackTimedOut'
+      if (this.#values.slice(0, applied).some((value) => value > lastValue)) this.#rollback = undefined
+    }
     assert(
       commit >= seen.commit && applied >= seen.applied && applied <= commit,
       () => `R7: node ${id} regressed from commit ${seen.commit}, applied ${seen.applied} to ${commit}, ${applied}`
@@ -205,7 +227,8 @@ export class RaftOracle {
     const position = ({ terms }: PersistedState) => (terms.at(-1) ?? 0) * 2 ** 32 + terms.length
     const wouldGrant = (voter: number) => {
       const other = this.#nodes[voter - 1]!.persisted
-      return other.voterState.canVote && position(other) <= position(persisted)
+      // A rolled-back node does not vote by its own log alone.
+      return voter !== this.rolledBack?.id && other.voterState.canVote && position(other) <= position(persisted)
     }
     const membership = this.#membershipOf(persisted)
     assert(
@@ -345,7 +368,7 @@ export class RaftOracle {
     const { kind, from, to, term, index, reject, nonVoting } = message
     const { persisted } = node
     assert(!node.failed, () => `R13: ${rendered(message)} was sent after a failed write`)
-    if (kind === 'bootstrap-probe') return
+    if (kind === 'bootstrap-probe' || kind === 'survey' || kind === 'survey-reply') return
     const isReply = kind === 'append-reply' || kind === 'heartbeat-reply' || kind === 'snapshot-reply'
     const follows = isReply && (nonVoting || reject || index === 0)
     assert(persisted.voterState.canVote || follows, () => `R14: ${rendered(message)} was sent by a non-voting store`)
@@ -383,7 +406,7 @@ export class RaftOracle {
   }
 
   #checkVote(id: number, { storeId }: VoterState, term: number, vote: number): void {
-    const key = `${id} ${storeId} ${term}`
+    const key = `${id} ${storeId} ${this.#nodes[id - 1]!.wipedStores.length} ${term}`
     const given = this.#votes.get(key)
     assert(given === undefined || given === vote, () => `R9: node ${id} voted for ${given} and ${vote} in term ${term}`)
     this.#votes.set(key, vote)

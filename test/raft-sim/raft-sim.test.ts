@@ -23,6 +23,7 @@ const EXPECTED: Readonly<Record<string, number>> = {
   failedWrites: 50,
   wipes: 20,
   wipesAfterPromise: 50,
+  rollbacks: 4,
   levelDbCopies: 500,
   'add-learner': 12,
   promote: 30,
@@ -49,6 +50,8 @@ describe('simulated Raft', () => {
     for (const [event, seeds] of Object.entries(EXPECTED)) {
       expect(coverage.get(event) ?? 0, event).to.be.above(SEEDS / seeds)
     }
+    const exempted = (coverage.get('rollbackTimedOut') ?? 0) + (coverage.get('rollbackOfMembership') ?? 0)
+    expect(exempted, 'exempted runs').to.be.below(SEEDS / 100)
   })
 
   it('is deterministic for a given seed', async () => {

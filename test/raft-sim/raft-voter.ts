@@ -18,6 +18,7 @@ export interface VoterSettings {
   /** The initial voters. */
   readonly voters: readonly number[]
   readonly electionMs: number
+  readonly recoveryMs: number
   readonly snapshotEntries: number
   readonly tuning: RaftDriverDependencies['tuning']
 }
@@ -89,13 +90,16 @@ export class SimVoter implements ObservedVoter {
 
   /** True if the node may vote and its store was not restored from an older copy. */
   get trusted(): boolean {
-    return this.persisted.voterState.canVote && !this.#restored
+    return this.persisted.voterState.canVote && !this.#restored && this.#deps.oracle().rolledBack !== this
   }
   get driver(): RaftDriver | undefined {
     return this.#driver
   }
   get status() {
     return this.#driver?.status()
+  }
+  get hasSurveyTimedOut(): boolean {
+    return (this.#driver?.raft.missedVoters.length ?? 0) > 0
   }
   get pendingIo(): number {
     return this.#diskIo.length + this.#kvIo.length
@@ -197,6 +201,7 @@ export class SimVoter implements ObservedVoter {
         store,
         heartbeatIntervalMs: 3 * TICK_MS,
         electionTimeoutMs: settings.electionMs,
+        recoveryTimeoutMs: settings.recoveryMs,
         snapshotBytes: 1e9,
         snapshotEntries: settings.snapshotEntries,
         tuning: settings.tuning ?? {},
@@ -289,6 +294,25 @@ export class SimVoter implements ObservedVoter {
       back()
       this.#restored = true
       this.#outdated = then < this.#acknowledged
+    }
+  }
+
+  /** Copies the whole disk. Returns a function that restores the copy, which may be called while the node is down. */
+  copyDisk(): () => void {
+    const files = this.#disk.view().map(({ path }) => [path, this.#disk.copyOf(path)] as const)
+    const [stores, restoreStore] = [this.#stores, this.#stores.copy(META)]
+    const [persisted, pending, acknowledged] = [structuredClone(this.persisted), this.#pending, this.#acknowledged]
+    const [restored, outdated] = [this.#restored, this.#outdated]
+    return () => {
+      this.wipe()
+      for (const [path, bytes] of files) this.#disk.put(path, bytes)
+      this.#stores = stores
+      restoreStore()
+      this.persisted = structuredClone(persisted)
+      this.#pending = pending
+      this.#acknowledged = acknowledged
+      this.#restored = restored
+      this.#outdated = outdated
     }
   }
 

@@ -40,12 +40,15 @@ export class RaftWorld {
   readonly #delayed: Message[] = []
   /** The node to wipe at the end of this step, right after it has sent a vote or an acknowledgment. */
   #toWipe: SimVoter | undefined
+  #toRollBack: SimVoter | undefined
   /** While true, no message is lost or delayed and no store is wiped. */
   #noFaults = true
   /** The one-way links that drop all messages, each encoded as `from * 8 + to`. */
   readonly #cut = new Set<number>()
   /** The functions that restore an older copy of LevelDB, keyed by node id. */
   readonly #levelDbCopies = new Map<number, () => void>()
+  /** The functions that restore an older copy of a whole disk, oldest first. */
+  readonly #diskCopies: { readonly node: SimVoter; readonly restore: () => void }[] = []
   #values = 0
   #failure: Error | undefined
 
@@ -59,6 +62,7 @@ export class RaftWorld {
     const settings: VoterSettings = {
       voters,
       electionMs: 4 + below(5),
+      recoveryMs: [3, 12, 200][below(3)]!,
       snapshotEntries: [3, 8, 1e6][below(3)]!,
       tuning: { maxInflightMessages: 1 + below(4), maxAppendBytes: 1 + below(3) * 60, tailEntries: below(6) }
     }
@@ -98,6 +102,7 @@ export class RaftWorld {
   async run(): Promise<Pick<RaftRun, 'coverage' | 'failure' | 'trace'>> {
     try {
       for (const node of this.#nodes) await this.#startQuickly(node)
+      this.#copyDisks()
       // One run in six injects faults during the bootstrap. The other runs wait until it has finished.
       if (this.#random.below(6) > 0) await this.#rounds(() => this.#members().every(({ trusted }) => trusted))
       this.#noFaults = false
@@ -105,6 +110,10 @@ export class RaftWorld {
       await this.#recover()
     } catch (error) {
       this.#failure ??= error as Error
+    }
+    if (this.#failure !== undefined && this.#oracle.exemption !== undefined) {
+      this.#cover(this.#oracle.exemption)
+      this.#failure = undefined
     }
     this.#coverage.set('leaders', this.#oracle.leaders)
     this.#coverage.set('committed', this.#oracle.committed)
@@ -115,6 +124,7 @@ export class RaftWorld {
 
   async #step(): Promise<void> {
     const { profile, random } = { profile: this.#profile, random: this.#random }
+    if (this.#chance(10)) this.#copyDisks()
     const elections = this.#oracle.leaders
     for (let left = random.below(9); left > 0; left--) this.#deliver()
     if (this.#oracle.leaders > elections && this.#chance(profile.splitsAfterElection)) this.#splitAroundLeader()
@@ -146,6 +156,7 @@ export class RaftWorld {
     if (busy.size > 0) await this.#flush()
     for (const node of busy) this.#oracle.check(node)
     if (this.#toWipe !== undefined) await this.#wipeAfterAck(this.#toWipe)
+    if (this.#toRollBack !== undefined) await this.#rollBack(this.#toRollBack)
   }
 
   async #injectFault(drawn: number): Promise<void> {
@@ -169,6 +180,7 @@ export class RaftWorld {
     else if (within(transfers)) this.#transfer()
     else if (within(linkReports)) this.#reportLink()
     else if (within(leaderIsolations)) this.#isolateLeader()
+    else if (within(this.#profile.rollbacks)) this.#toRollBack = this.#nodes[this.#random.below(this.#nodes.length)]
   }
 
   #chance(percent: number): boolean {
@@ -308,6 +320,27 @@ export class RaftWorld {
     await this.#startQuickly(node)
   }
 
+  #copyDisks(): void {
+    if (this.#profile.rollbacks + this.#profile.rollbacksAfterPromise === 0) return
+    for (const node of this.#nodes) this.#diskCopies.push({ node, restore: node.copyDisk() })
+  }
+
+  /** Restores any earlier copy of a node's disk, sometimes during an outage of all nodes. */
+  async #rollBack(node: SimVoter): Promise<void> {
+    this.#toRollBack = undefined
+    if (!this.#operator.canRollBack(node)) return
+    await this.#flush()
+    const stopped = this.#chance(25) ? this.#nodes : [node]
+    for (const one of stopped) if (one.state !== 'down') this.#crash(one)
+    const copies = this.#diskCopies.filter((copy) => copy.node === node)
+    copies[this.#random.below(copies.length)]!.restore()
+    this.#levelDbCopies.delete(node.id)
+    this.#oracle.afterRollback(node, this.#values)
+    this.#note(() => `${node.id} is rolled back to term ${node.persisted.term}, index ${node.persisted.terms.length}`)
+    this.#cover('rollbacks')
+    for (const one of stopped) await this.#startQuickly(one)
+  }
+
   /** Wipes the data directory of a random node, or restores an older copy of its LevelDB store. */
   #loseStore(): void {
     const node = this.#nodes[this.#random.below(this.#nodes.length)]!
@@ -331,6 +364,9 @@ export class RaftWorld {
     const promises = (kind === 'vote-reply' || kind === 'append-reply') && !reject
     if (promises && !this.#noFaults && this.#chance(this.#profile.wipesAfterPromise)) {
       this.#toWipe = this.#nodes[message.from - 1]
+    }
+    if (promises && !this.#noFaults && this.#chance(this.#profile.rollbacksAfterPromise)) {
+      this.#toRollBack = this.#nodes[message.from - 1]
     }
     if (!this.#noFaults && this.#chance(this.#profile.delays)) this.#delayed.push(message)
     else this.#post(message)
@@ -432,6 +468,8 @@ export class RaftWorld {
     await this.#rounds((round) => {
       const { committed, membership } = this.#oracle
       if (learnersIn(membership).length > 0) {
+        // A rolled-back learner is not trusted until it has applied a new proposal.
+        if (this.#oracle.rolledBack !== undefined && round % 40 === 0) this.#propose(this.#someLeader())
         for (const leader of this.#leaders()) this.#operator.promoteLearner(leader)
         return false
       }

@@ -228,7 +228,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     for (const [index, logTerm] of [
       [4, 2],
       [9, 1],
-      [2, 2],
+      [2, 1],
       [0, 0]
     ] as const) {
       node.step(plainMessage('append', 2, 1, 2, { index, logTerm, commit: 0 }))

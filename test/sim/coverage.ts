@@ -38,6 +38,8 @@ const OBSERVED = [
   'two controllers act as leader at the same time',
   'a term ends without an elected leader',
   'a wiped controller becomes a voter again',
+  'a controller rejects its damaged data directory',
+  "a controller's whole disk is rolled back",
   'a controller installs a snapshot from the leader',
   'a completed request is retried',
   'a process is killed during startup',

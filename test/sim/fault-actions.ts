@@ -5,6 +5,7 @@
 import type { Weir } from '../../src/client/types.ts'
 import type { Random } from '../../src/ports.ts'
 import type { SimCluster } from './cluster.ts'
+import { CONTROLLER_DISK_FAULTS, ControllerDisk } from './controller-disk-faults.ts'
 import type { RareState } from './coverage.ts'
 import { power, unit } from './links.ts'
 import type { FaultName } from './plan.ts'
@@ -142,8 +143,8 @@ export class FaultActions {
         return void this.#leaderChurn()
       case 'processPause':
         return this.#pick(nodes).pause(this.#duration())
-      case 'emptyController':
-        return this.#emptyController()
+      case 'controllerDiskFault':
+        return this.#damageController(this.#pick(controllers))
       case 'lostWrites':
         return this.#loseWrites(this.#pick(brokers))
       case 'bitRot':
@@ -379,16 +380,23 @@ export class FaultActions {
   }
 
   /**
-   * Wipes the disks of one controller. This happens at most once per run and only while there are at least three voters
-   * and all of them are serving, so that the others still have the Raft entries that were wiped.
+   * Takes a snapshot of a controller's disk, and damages the disk a little later, possibly during a full outage. A run
+   * has at most one such fault, and only if the other voters are a majority.
    */
-  #emptyController(): void {
+  #damageController(node: SimNode): void {
     const cluster = this.#cluster
-    const { controllers, machines, voterSets } = cluster
-    if ([...machines.values()].some(({ wasWiped }) => wasWiped)) return
-    if (voterSets.some((names) => names.length < 3 || names.some((name) => !cluster.node(name).isServing))) return
-    this.#takeDown([this.#pick(controllers)], (node) => {
-      cluster.wipeController(node)
+    const disk = new ControllerDisk(cluster, node)
+    cluster.world.after(this.#duration() / 2, undefined, 'controller disk fault', () => {
+      const { controllers, machines, nodes, voterSets } = cluster
+      if (this.#phase.hasEnded || node.isRetired) return
+      if ([...machines.values()].some(({ kind, wasWiped }) => kind === 'controller' && wasWiped)) return
+      if (voterSets.some((names) => names.length < 3 || names.some((name) => cluster.node(name).isRetired))) return
+      this.#takeDown(this.#pick([[], [node], controllers, nodes]), this.#pick([kill, losePower]))
+      const anyFault = this.#pick(CONTROLLER_DISK_FAULTS)
+      disk.damage(this.#pick(['wipeDisk', 'rollBackDisk', anyFault, anyFault] as const), this.#random)
+      this.#later(() => {
+        repair(node)
+      })
     })
   }
 

@@ -30,7 +30,7 @@ export const FAULTS = [
   'lostMetadata',
   'leaderChurn',
   'processPause',
-  'emptyController'
+  'controllerDiskFault'
 ] as const
 /** The faults that can lose acknowledged records. Brokers must report any such loss. */
 export const BEYOND_GUARANTEES = ['lostWrites'] as const

@@ -7,6 +7,17 @@ import type { ProcessLifetime } from './process-lifetime.ts'
 import { copyOf } from './slab.ts'
 import type { World } from './world.ts'
 
+/** The ways in which a damaged LevelDB file shows, if LevelDB does not detect the damage itself. */
+export const STORE_FAULTS = [
+  'flipValue',
+  'truncateValue',
+  'deleteKey',
+  'rollBackKey',
+  'deleteStore',
+  'rollBackStore'
+] as const
+export type StoreSnapshot = ReadonlyMap<string, Uint8Array>
+
 interface UndoRecord {
   readonly key: string
   readonly old: Uint8Array | undefined
@@ -100,6 +111,35 @@ export class SimStores {
         content.handle = { lifetime, path, content }
         return this.#store(content.handle)
       })
+  }
+
+  snapshot(path: string): StoreSnapshot {
+    return new Map(this.#contents.get(path)?.values)
+  }
+
+  /** Durably damages a store, or a random key in it. The machine must be powered off. */
+  damage(path: string, fault: (typeof STORE_FAULTS)[number], snapshot: StoreSnapshot, random: Random): void {
+    const content = this.#contents.get(path)
+    if (content === undefined) return
+    const keys = [...content.keys()]
+    if (fault === 'deleteStore' || fault === 'rollBackStore') {
+      for (const key of keys) content.set(key, undefined)
+      if (fault === 'rollBackStore') for (const [key, value] of snapshot) content.set(key, value)
+      return
+    }
+    if (keys.length === 0) return
+    // Favor the first and the last key, which hold the state record and the latest entry.
+    const key = keys.at([0, -1, random.below(keys.length)][random.below(3)]!)!
+    const value = Uint8Array.from(content.values.get(key)!)
+    const at = random.below(value.length)
+    value[at]! ^= 1 << random.below(8)
+    const damaged = {
+      flipValue: value,
+      truncateValue: value.subarray(0, at),
+      deleteKey: undefined,
+      rollBackKey: snapshot.get(key)
+    }
+    content.set(key, damaged[fault])
   }
 
   /** Deletes all stores. No process may be using them. */

@@ -76,10 +76,12 @@ export class SimNode {
   /** The number of times that the node, as the active controller, has started to balance the cluster by itself. */
   automaticPlans = 0
   /**
-   * True if the node's disks were ever wiped. Acknowledgments that the node sent before the wipe may still count toward
+   * True if the node's disks were ever wiped or damaged. Acknowledgments that it sent before that may still count toward
    * a quorum.
    */
   wasWiped = false
+  /** True if the whole disk of this controller was ever rolled back. */
+  wasRolledBack = false
   /** True if the node is out of service; see `SimCluster.retire`. */
   isRetired = false
   /** The virtual time at which the node was last taken out of service while it was running. */

@@ -67,6 +67,7 @@ async function live(fixture: StoreFixture, checkpoint: () => void): Promise<void
     },
     async () => {
       const store = await fixture.open()
+      await store.joinRecovery(4)
       await store.save(change({ entries: entries(12, 15, 4) }))
       await store.save(change({ hardState: hard(5, 3, 11) }))
       await store.close()
@@ -85,10 +86,21 @@ function positions(bytes: Uint8Array): readonly number[] {
   return [...new Set(all)].filter((at) => at >= 0)
 }
 
-function* corruptionsOf(files: Files, name: string): Iterable<readonly [kind: string, corruption: Corruption]> {
+function* corruptionsOf(
+  files: Files,
+  name: string,
+  earlier: readonly Files[]
+): Iterable<readonly [kind: string, corruption: Corruption]> {
   const bytes = files.get(name)!
   const having = (other: Uint8Array) => new Map(files).set(name, other)
-  for (const at of positions(bytes)) {
+  // A file that did not exist in an earlier run is rolled back to the predecessor that had another number.
+  const kindOf = (path: string) => path.replaceAll(/\d+/g, '')
+  for (const [path, older] of earlier.flatMap((run) => [...run])) {
+    if (kindOf(path) === kindOf(name))
+      yield ['rolled back', { name: `${name} rolled back to ${path}`, files: having(older) }]
+  }
+  // Each line of a text file has its own meaning, so try every position.
+  for (const at of name === 'meta.properties' ? bytes.keys() : positions(bytes)) {
     yield ['cut', { name: `${name} cut at ${at}`, files: having(bytes.subarray(0, at)) }]
     const flipped = bytes.slice()
     flipped[at]! ^= 1 << (at % 8)
@@ -105,8 +117,10 @@ describe("corruption of any file in a controller's data directory", function () 
   const states: Files[] = []
   let expected: unknown
   const found = async () => {
-    const store = await fixture.open()
-    const content = { ...contentOf(store), voterState: store.loaded.voterState }
+    // With `join`, the store does not compare the voters with the configuration, and relies on its checksums alone.
+    const store = await fixture.open({ join: true })
+    const { directoryId, recoveryEpoch, votersHash } = store
+    const content = { ...contentOf(store), directoryId, recoveryEpoch, votersHash, voterState: store.loaded.voterState }
     await store.close()
     return content
   }
@@ -131,7 +145,7 @@ describe("corruption of any file in a controller's data directory", function () 
       expect(error, name).to.be.instanceOf(WeirError)
       const { message, hint } = error as WeirError
       expect(message, name).to.contain(fixture.dir)
-      expect(hint, name).to.match(/move .* aside|restore|correct/)
+      expect(hint, name).to.match(/move .* aside|restore/)
       return 'rejected'
     }
     if (!content.voterState.canVote) return 'non-voting'
@@ -142,13 +156,14 @@ describe("corruption of any file in a controller's data directory", function () 
 
   it('is harmless, or fails the start with an error that says what to do', async () => {
     const files = states.at(-1)!
-    const kinds = ['cut', 'bit flipped', 'missing']
+    const kinds = ['cut', 'bit flipped', 'missing', 'rolled back']
     const rows: string[][] = []
     for (const name of files.keys()) {
       const outcomes = new Map(kinds.map((kind) => [kind, new Map<Outcome, number>()]))
-      for (const [kind, corruption] of corruptionsOf(files, name)) {
+      for (const [kind, corruption] of corruptionsOf(files, name, states.slice(0, -1))) {
         const counts = outcomes.get(kind)!
         const outcome = await startOn(corruption)
+        expect(outcome, corruption.name).not.to.equal('non-voting')
         counts.set(outcome, (counts.get(outcome) ?? 0) + 1)
       }
       rows.push([

@@ -60,13 +60,20 @@ for (const [backend, make] of STORE_FIXTURES) {
     }
 
     it('rejects the directory of a different role', async () => {
-      const text = new TextDecoder().decode(fixture.readFile('meta.properties'))
+      const text = new TextDecoder().decode(fixture.readFile('meta.properties')).replace(/^file\.check=.*\n/, '')
       fixture.writeFile('meta.properties', new TextEncoder().encode(text.replace('role=controller', 'role=broker')))
       expect((await rejectionOf(fixture.open())).message)
         .to.contain('contains role=broker, ')
         .and.to.contain('role=controller')
       fixture.writeFile('meta.properties', new TextEncoder().encode(text.replace('role=controller\n', '')))
       expect((await rejectionOf(fixture.open())).message).to.contain('contains role=(nothing), ')
+    })
+
+    it('adds the checksum to the identity file of an older release', async () => {
+      const good = fixture.readFile('meta.properties')
+      fixture.writeFile('meta.properties', good.subarray(good.indexOf(0x0a) + 1))
+      await (await fixture.open()).close()
+      expect(fixture.readFile('meta.properties')).to.deep.equal(good)
     })
 
     it('rejects a corrupt identity file', async () => {

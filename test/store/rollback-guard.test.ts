@@ -11,10 +11,17 @@ import { rejectionOf } from './store-fixture.ts'
 const DIR = '/data'
 const PATH = '/data/witness'
 const SLOTS = [0, 4096] as const
-const NONE: GuardRecord = { sequence: 0, term: 0, vote: 0, lastIndex: 0, lastTerm: 0 }
+const NONE: GuardRecord = { sequence: 0, term: 0, vote: 0, lastIndex: 0, lastTerm: 0, recoveryEpoch: 0 }
 
 function record(sequence: number): GuardRecord {
-  return { sequence, term: sequence * 3, vote: sequence % 4, lastIndex: 2 ** 52 + sequence, lastTerm: sequence * 2 }
+  return {
+    sequence,
+    term: sequence * 3,
+    vote: sequence % 4,
+    lastIndex: 2 ** 52 + sequence,
+    lastTerm: sequence * 2,
+    recoveryEpoch: sequence
+  }
 }
 
 describe('RollbackGuard', () => {

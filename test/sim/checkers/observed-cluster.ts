@@ -32,6 +32,7 @@ interface ObservedNode {
 export interface ControllerNode extends ObservedNode {
   /** True if the node's disks were ever wiped. Its earlier acknowledgments may still count toward a quorum. */
   readonly wasWiped: boolean
+  readonly wasRolledBack?: boolean
   /** Undefined while the node is down. */
   readonly controller:
     | {
@@ -42,6 +43,7 @@ export interface ControllerNode extends ObservedNode {
             readonly term: number
             readonly commit: number
             readonly membership: Membership
+            readonly missedVoters?: readonly number[]
           }
         }
       }

@@ -17,9 +17,16 @@ interface LastRaftState {
 interface DurableRaftState {
   readonly hardState: HardState
   readonly lastIndex: number
+  readonly lastTerm: number
 }
 
-const NOTHING: DurableRaftState = { hardState: { term: 0, vote: 0, commit: 0 }, lastIndex: 0 }
+const NOTHING: DurableRaftState = { hardState: { term: 0, vote: 0, commit: 0 }, lastIndex: 0, lastTerm: 0 }
+
+/**
+ * The name under which a violation is reported if a rolled-back controller has timed out waiting for the others. That is
+ * outside the fault model (see "Controllers" in docs/fault-model.md), so it ends a seed without failing it.
+ */
+export const TRUSTED_ROLLBACK = 'trusted-rollback'
 
 export class RaftSafety {
   /** A cache of decoded state records, because the same bytes are read after every event. */
@@ -33,6 +40,10 @@ export class RaftSafety {
   readonly #volatileTerms = new Set<number>()
   readonly #committed = new Map<number, { readonly value: Uint8Array; readonly by: string }>()
   readonly #seen = new Map<string, LastRaftState>()
+  #lastCommit = { index: 0, term: 0 }
+  /** The commit index at the first start of a rolled-back controller, or -1 once that controller has passed it. */
+  #rolledBackAt: number | undefined
+  #isRollbackTrusted = false
 
   constructor(cluster: ObservedCluster) {
     this.#cluster = cluster
@@ -43,6 +54,7 @@ export class RaftSafety {
     const inside = node.controller
     if (inside === undefined) return
     const { role, term, commit, membership } = inside.driver.raft
+    if (node.wasRolledBack === true) this.#trackRollback(inside)
     const seen = this.#seenOf(node)
     const hasRestarted = seen.startCount !== node.startCount
     if (this.#volatileTerms.size > 0) this.#updateVolatileTerms(node, hasRestarted)
@@ -61,13 +73,31 @@ export class RaftSafety {
     }
     if (commit < seen.commit) this.#fail(`the commit index of ${node.name} decreased from ${seen.commit} to ${commit}`)
     // Within one event, a leader can commit an entry and then change the membership, or do so in the opposite order.
-    if (role === 'leader' && commit > seen.commit) this.#checkCommit(node, commit, [membership, seen.membership])
+    if (role === 'leader' && commit > seen.commit) {
+      this.#checkCommit(node, commit, [membership, seen.membership])
+      if (commit > this.#lastCommit.index) this.#lastCommit = { index: commit, term }
+    }
     seen.membership = membership
     seen.term = term
     seen.commit = commit
     // Every applied entry is either in this node's log or covered by its snapshot.
     const applied = inside.controller.image.offset
     if (seen.checkedTo < applied) this.#compareLog(node, seen, applied)
+  }
+
+  #trackRollback({ controller, driver }: NonNullable<ControllerNode['controller']>): void {
+    this.#rolledBackAt ??= this.#lastCommit.index
+    if (controller.image.offset > this.#rolledBackAt) this.#rolledBackAt = -1
+    const hasTimedOut = this.#isRollbackTrusted || (driver.raft.missedVoters?.length ?? 0) > 0
+    this.#isRollbackTrusted = hasTimedOut && this.#rolledBackAt >= 0
+  }
+
+  /** Checks that the log of a new leader is at least as recent as the last entry committed in an earlier term (R4). */
+  #checkCompleteness(node: ControllerNode, leaderTerm: number): void {
+    const { index, term } = this.#lastCommit
+    const { lastIndex, lastTerm } = this.#durable(node)
+    if (leaderTerm <= term || (lastTerm >= term && lastIndex >= index)) return
+    this.#fail(`R4: ${node.name} leads with last entry ${lastIndex}/${lastTerm}, but ${index}/${term} is committed`)
   }
 
   #recordLeader(node: ControllerNode, term: number, { members }: Membership): void {
@@ -78,6 +108,7 @@ export class RaftSafety {
       coverage.reached('two controllers act as leader at the same time')
     }
     this.#leaders.set(term, node.name)
+    this.#checkCompleteness(node, term)
     const isSoleVoter = members.every(({ id, voter }) => voter === (id === node.id))
     if (isSoleVoter && this.#durable(node).hardState.term < term) this.#volatileTerms.add(term)
   }
@@ -168,7 +199,7 @@ export class RaftSafety {
   }
 
   #fail(what: string): void {
-    this.#cluster.world.fail('raft-safety', what)
+    this.#cluster.world.fail(this.#isRollbackTrusted ? TRUSTED_ROLLBACK : 'raft-safety', what)
   }
 }
 

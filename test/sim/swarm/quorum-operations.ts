@@ -81,7 +81,7 @@ export class QuorumOperations implements OperationGroup {
     const { random } = step
     const { cluster, plan, world } = this.#swarm
     // A quorum of fewer than three voters does not survive the loss of a disk.
-    const votersMin = plan.weights.some(([fault]) => fault === 'emptyController') ? 3 : 1
+    const votersMin = plan.weights.some(([fault]) => fault === 'controllerDiskFault') ? 3 : 1
     if (this.#voters.size <= votersMin) await this.#add(step)
     const node = this.#pickVoter([...this.#voters], random)
     // A voter that is down prevents the finalization that its removal needs.

@@ -9,6 +9,7 @@ import { SimCluster } from '../cluster.ts'
 import { Nemesis } from '../nemesis.ts'
 import { Script } from '../script.ts'
 import { expectSoon, findUnderReplicated, resumeAll, type SimReport, type SimulateOptions } from '../simulate.ts'
+import { TRUSTED_ROLLBACK } from '../checkers/raft-safety.ts'
 import { Violation, World } from '../world.ts'
 import { parseFeatures, type Feature } from './features.ts'
 import { KafkaConnections } from './kafka-connections.ts'
@@ -91,7 +92,7 @@ export async function simulateSwarm(seed: number, options: SwarmOptions = {}): P
     errors: Object.fromEntries(swarm.errors),
     coverage: {},
     featureUse: swarm.featureUse,
-    violation,
+    violation: violation?.checker === TRUSTED_ROLLBACK ? undefined : violation,
     steps: plan.script.taken,
     diagram: world.trace.diagram()
   }

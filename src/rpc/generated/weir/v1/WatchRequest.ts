@@ -26,6 +26,7 @@ export interface WatchRequest {
   'moves'?: (_weir_v1_MoveReport | null);
   'lacksSpaceForMoves'?: (boolean);
   'previousStreamUnanswered'?: (boolean);
+  'controllerEpoch'?: (number | string | Long);
   'diskState'?: (number);
   '_incarnationId'?: "incarnationId";
   '_version'?: "version";
@@ -35,6 +36,7 @@ export interface WatchRequest {
   '_lacksSpaceForMoves'?: "lacksSpaceForMoves";
   '_previousStreamUnanswered'?: "previousStreamUnanswered";
   '_diskState'?: "diskState";
+  '_controllerEpoch'?: "controllerEpoch";
 }
 
 export interface WatchRequest__Output {
@@ -58,6 +60,7 @@ export interface WatchRequest__Output {
   'moves'?: (_weir_v1_MoveReport__Output | null);
   'lacksSpaceForMoves'?: (boolean);
   'previousStreamUnanswered'?: (boolean);
+  'controllerEpoch'?: (number);
   'diskState'?: (number);
   '_incarnationId'?: "incarnationId";
   '_version'?: "version";
@@ -67,4 +70,5 @@ export interface WatchRequest__Output {
   '_lacksSpaceForMoves'?: "lacksSpaceForMoves";
   '_previousStreamUnanswered'?: "previousStreamUnanswered";
   '_diskState'?: "diskState";
+  '_controllerEpoch'?: "controllerEpoch";
 }
