@@ -84,7 +84,7 @@ describe('log integrity', () => {
     files.get('/data/journal.0')![60]! ^= 1
     broker = await Broker.boot(await (await Broker.boot(files)).stop('power loss'))
     expect(broker.conditions).to.deep.equal(UNCERTAIN)
-    const [kept] = [...broker.files].filter(([path]) => /quarantine.*journal\.0$/.test(path))
+    const kept = [...broker.files].find(([path]) => /quarantine.*journal\.0$/.test(path))
     expect(Buffer.compare(kept![1], files.get('/data/journal.0')!)).to.equal(0)
   })
 })
@@ -176,6 +176,18 @@ describe('replica state', () => {
     expect(paths.filter((path) => broker.files.get(path)?.length === 1)).to.deep.equal([])
     const next = await Broker.boot(broker.files)
     expect(await observeAll(next)).to.deep.equal(await observeAll(broker))
+  })
+
+  it('re-creates a deleted journal file and a deleted reserve file', async () => {
+    const { broker } = await createHistory({ minFreeBytes: 4096 })
+    const paths = ['/data/journal.0', '/data/.reserve']
+    broker.disk.setCapacity(2 ** 30)
+    await broker.fixture.time.advance(3_000)
+    expect([...broker.files.keys()]).to.include.members(paths)
+    for (const path of paths) await broker.disk.remove(path)
+    await broker.fixture.time.advance(65_000)
+    await broker.append(1, 2, batch(0))
+    expect([...broker.files.keys()]).to.include.members(paths)
   })
 
   it('tells a lost lock or identity file from a lost directory', async () => {

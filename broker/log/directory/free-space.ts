@@ -159,7 +159,9 @@ export class FreeSpace {
       logger.warn('disk is full; deleted the file that reserves emergency disk space', { bytes })
     } else if (this.#isReserved === undefined) {
       this.#isReserved = false
-    } else if (!this.#isReserved && !this.isFull) {
+    } else if (this.#isReserved) {
+      this.#isReserved = await disk.exists(path)
+    } else if (!this.isFull) {
       const file = await disk.open(path, { create: true })
       try {
         if (file.size() !== bytes) {

@@ -39,7 +39,11 @@ async function readHead(disk: Disk, path: string): Promise<Uint8Array> {
   if (!(await disk.exists(path))) return head
   const result = await tryRead(async () => {
     const file = disk.openNow(path)
-    await file.read(head, 0).finally(() => file.close())
+    try {
+      await file.read(head, 0)
+    } finally {
+      await file.close()
+    }
   })
   return result instanceof DiskError ? head.fill(0) : head
 }
