@@ -8,6 +8,8 @@ import type { CompilerError } from './compile.ts'
 const ENTRIES = { weir: 'client/index.d.ts', 'weir/testing': 'testing/cluster.d.ts' } as const
 /** Union types that occur only in results, so later releases may add values to them. */
 const GROWING = /: (ErrorName|NodeState);/g
+/** Union types whose documentation announces more values. They may gain values, but must keep the earlier ones. */
+const EXTENSIBLE = ['FindingCode', 'HealthProblemCode', 'HistoryCause', 'HistoryType']
 
 const METHOD = /^( {4})(\w+)(?=[(<])/gm
 
@@ -39,7 +41,10 @@ export function typeChecks(types: string, directory: string): (complaint: Compil
  * parameters bivariantly. Private members are removed, because they make each class a distinct type.
  */
 function comparable(declarations: string): string {
-  let text = declarations.replaceAll(/^ +#private;\n/gm, '').replace(GROWING, ': string;')
+  let text = declarations
+    .replaceAll(/^ +#private;\n/gm, '')
+    .replace(GROWING, ': string;')
+    .replace(new RegExp(`^export type (${EXTENSIBLE.join('|')}) = `, 'gm'), "$&import('weir').$1 | ")
   for (const { index, 0: head, 1: indent, 2: name } of [...text.matchAll(METHOD)].toReversed()) {
     if (name === 'constructor') continue
     const from = index + head.length
@@ -74,6 +79,9 @@ function* checksOf(types: string, entry: string, index: number): Generator<reado
       `a member of ${plain}`,
       `export type Keys${plain} = All<Exclude<keyof ${then}.${name}, keyof ${now}.${name}>>`
     ]
+    if (EXTENSIBLE.includes(name)) {
+      yield [`a value of ${name}`, `export type Values${name} = All<Exclude<${then}.${name}, ${now}.${name}>>`]
+    }
     yield [`type ${plain}`, `export type Fits${plain} = All<Fits<${then}.${name}, ${now}.${name}>>`]
   }
 }

@@ -91,7 +91,9 @@ describe('a log conflict', () => {
     )
     for (const id of [3, 2]) await cluster.broker(id).stop()
     const { directory, disk } = cluster.broker(2)
-    await disk.remove(`${directory}/t-0`)
+    // Like an old snapshot, the disk keeps no trace of the records.
+    for (const name of await disk.list(directory))
+      if (name !== 'meta.properties') await disk.remove(`${directory}/${name}`)
     for (const id of [2, 3]) await cluster.broker(id).start()
 
     await until(async () =>

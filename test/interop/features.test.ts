@@ -18,7 +18,7 @@ describe('interop: kafka-features', () => {
     const found = await findKafka()
     if ('missing' in found) return skip(this, found.missing)
     tools = new KafkaTools(found.classpath)
-    cluster = await startCluster({ controllers: 1, brokers: 1, controllerConfig: { 'initial.feature.level': '1' } })
+    cluster = await startCluster({ controllers: 1, brokers: 2, controllerConfig: { 'initial.feature.level': '1' } })
   })
   after(async () => {
     await tools?.close()
@@ -40,5 +40,14 @@ describe('interop: kafka-features', () => {
     expect(await features(0, 'upgrade', '--feature', newest)).to.include('was upgraded')
     expect(await finalizedLevel()).to.equal(NEWEST_FEATURE_LEVEL)
     expect(await features(1, 'downgrade', '--feature', 'weir.version=1')).to.include('a finalized level is permanent')
+  })
+
+  it('shows eligible leader replicas after that upgrade', async () => {
+    expect(await features(0, 'describe')).to.match(/eligible\.leader\.replicas\.version\s.*FinalizedVersionLevel: 1/)
+    const { admin } = await cluster.connect()
+    await admin.createTopic({ name: 't', assignment: [[1, 2]], configs: { 'min.insync.replicas': '2' } })
+    await cluster.broker(2).stop()
+    const args = ['--bootstrap-server', cluster.broker(1).kafkaAddress, '--describe', '--topic', 't']
+    expect((await tools!.run('TopicCommand', args)).out).to.match(/Isr: 1\s+Elr: 2\s+LastKnownElr: *$/m)
   })
 })
