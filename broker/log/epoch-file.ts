@@ -8,10 +8,10 @@
 import type { Disk } from '../../src/ports.ts'
 import { encodeEpochs, EPOCH_FILE } from '../../src/storage/checkpoint-format.ts'
 import { writeSmallFile } from '../../src/storage/small-file.ts'
-import type { LeaderEpochs } from './leader-epochs.ts'
 import { partitionDirName } from '../../src/storage/file-names.ts'
-import type { EpochJournal } from './epoch-journal.ts'
 import { baseOffset, offsetWithin, partitionLeaderEpoch } from '../../src/records/batch.ts'
+import type { LeaderEpochs } from './leader-epochs.ts'
+import type { EpochJournal } from './epoch-journal.ts'
 
 export interface EpochFileDependencies {
   readonly topic: string

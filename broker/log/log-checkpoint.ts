@@ -3,10 +3,10 @@
 import { encodeAborted } from '../../src/storage/aborted-index.ts'
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
 import type { LogDamage, LogOffsets, ReplicaRecord } from '../../src/storage/replica-state.ts'
+import { encodeLayout } from '../../src/storage/log-layout.ts'
 import { restoreOwner } from './directory/partition-dirs.ts'
 import type { LogCore } from './log-core.ts'
 import { scrubProducerFiles } from './producer/producer-file-scrub.ts'
-import { encodeLayout } from '../../src/storage/log-layout.ts'
 
 /**
  * After this many appended bytes, a checkpoint also writes a producer snapshot. This bounds recovery time, because

@@ -24,6 +24,7 @@ import {
   type LogDamage,
   type ReplicaRecord
 } from '../../src/storage/replica-state.ts'
+import { decodeLayout } from '../../src/storage/log-layout.ts'
 import { findClearMarker, finishClear } from './clear-marker.ts'
 import { incomplete, uncertain, worseOf } from './log-integrity.ts'
 import type { FilePool } from './segment/file-pool.ts'
@@ -36,7 +37,6 @@ import type { Quarantine } from './quarantine/quarantine.ts'
 import { finishReplacements } from './segment/segment-replacement.ts'
 import { Segment, type SegmentOptions } from './segment/segment.ts'
 import { syncInterruptedTruncation } from './truncation-marker.ts'
-import { decodeLayout } from '../../src/storage/log-layout.ts'
 import type { EpochJournal } from './epoch-journal.ts'
 import { EpochRecovery } from './epoch-recovery.ts'
 import { LogScan } from './segment/log-scan.ts'

@@ -7,10 +7,10 @@
 import { WeirError } from '../../src/base/error-code.ts'
 import { DiskError, type Clock, type Logger, type Metrics, type Timer, type Timers } from '../../src/ports.ts'
 import type { DamagedRange, ReadCopyRequest, ReadCopyResponse } from '../../src/rpc/messages.ts'
+import { batchBytes, lastOffset } from '../../src/records/batch.ts'
 import { CorruptRangeError, type CorruptRange } from '../log/segment/corruption.ts'
 import type { HostedLog } from '../log/hosted-log.ts'
 import type { CopyRequest } from '../log/repair/segment-repair.ts'
-import { batchBytes, lastOffset } from '../../src/records/batch.ts'
 
 const RETRY_MS = 1_000
 /** How long to keep retrying an unresponsive replica before readers are told that there is no intact copy. */

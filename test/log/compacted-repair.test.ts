@@ -194,7 +194,7 @@ describe('repairing a compacted log', () => {
       let calls = 0
       await repair(log, peer.log, () => (calls++ === 0 ? 2 : undefined))
       expect(log.isOpen).to.equal(true)
-      corruptBatches(peer.fixture, [0])
+      peer.fixture.disk.openNow(`${DIR}/${offsetFileName(0, LOG_SUFFIX)}`).writeNow([Uint8Array.of(0xff)], 65)
       await repair(log, peer.log)
       expect([log.isOpen, log.corruptRanges[0]!.hasNoCopy]).to.deep.equal([true, true])
     })

@@ -174,7 +174,7 @@ describe('log manager, clean shutdown', () => {
     }
     const unopened = await prepared()
     const manager = await unopened.open()
-    unopened.disk.failNext('read', /timeindex$/, 'EIO')
+    unopened.disk.failNext('open', /timeindex$/, 'EIO')
     expect(await failureOf(manager.open(orders()))).to.be.instanceOf(DiskError)
     await manager.close(2)
     expect(await unopened.disk.exists(MARK)).to.equal(false)
@@ -189,7 +189,7 @@ describe('log manager, clean shutdown', () => {
 
     const retried = await prepared()
     const third = await retried.open()
-    retried.disk.failNext('read', /timeindex$/, 'EIO')
+    retried.disk.failNext('open', /timeindex$/, 'EIO')
     await failureOf(third.open(orders()))
     expect((await third.open({ ...orders() })).logEndOffset, 'tried again').to.equal(3)
     await third.close(2)
@@ -221,7 +221,7 @@ describe('log manager, partitions', () => {
     expect(logs.map(({ isLost }) => isLost)).to.deep.equal([true, false, false])
     await fixture.disk.remove(`/data/orders-1/${file}`)
     await fixture.time.advance(11_000)
-    expect(logs.map(({ isLost }) => isLost)).to.deep.equal([true, true, false])
+    expect(logs.map(({ offline }) => offline)).to.deep.equal([true, true, false])
     const again = await Promise.all([0, 1, 2].map((partition) => manager.open(orders({}, undefined, partition))))
     expect(again.map(({ logEndOffset }) => logEndOffset)).to.deep.equal([0, 0, 3])
     for (const log of again) append(log, 2)

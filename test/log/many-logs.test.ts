@@ -103,7 +103,11 @@ describe('startup after a clean shutdown', () => {
       const log = await manager.open(orders())
       await fixture.time.advance(1_000)
       expect([log.offline, log.isLost]).to.deep.equal([true, false])
-      expect(outline(await readAll(await manager.open(orders())))).to.equal(left)
+      const again = await manager.open(orders())
+      expect([again.logStartOffset, outline(await readAll(again, again.corruptRanges[0]?.to.offset))]).to.deep.equal([
+        0,
+        left
+      ])
     }
   })
 

@@ -92,6 +92,6 @@ describe('preallocation', () => {
     const bytes = fixture.disk.copyOf(FIRST)
     fixture.disk.put(FIRST, concat(bytes.subarray(0, bytes.length - 1), new Uint8Array([1])))
     expect((await fixture.open({}, SYNC)).logEndOffset).to.equal(1)
-    expect(warnings(fixture)).to.deep.equal(['truncated torn log tail during recovery'])
+    expect(warnings(fixture)).to.deep.equal(['quarantined log data', 'truncated torn log tail during recovery'])
   })
 })

@@ -157,7 +157,9 @@ describe('log recovery, torn tails', () => {
           { recoveryPoint: 12 }
         )
         if (unchanged >= 0)
-          expect(lines(fixture), `${kind} from ${size}`).to.deep.equal(truncationLines(corrupted.subarray(unchanged - (unchanged % BATCH_BYTES))))
+          expect(lines(fixture), `${kind} from ${size}`).to.deep.equal(
+            truncationLines(corrupted.subarray(unchanged - (unchanged % BATCH_BYTES)))
+          )
       }
     }
   })
@@ -195,7 +197,10 @@ describe('log recovery, torn tails', () => {
         new Map([...files, [`${DIR}/00000000000000000006.log`, log.subarray(0, batches * BATCH_BYTES)]])
       )
       await expectRecovered(fixture, whole, 3 + batches, `${batches} batches`, { recoveryPoint: 6 })
-      expect(lines(fixture)).to.deep.equal(['warn: quarantined log data', 'warn: truncated torn log tail during recovery'])
+      expect(lines(fixture)).to.deep.equal([
+        'warn: quarantined log data',
+        'warn: truncated torn log tail during recovery'
+      ])
     }
   })
 })

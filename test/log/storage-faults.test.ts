@@ -52,7 +52,7 @@ async function offlineFixture(more: { readonly cacheBytes?: number } = {}) {
 async function expectOffline(
   { fixture, log, seen }: Awaited<ReturnType<typeof offlineFixture>>,
   why: string,
-  code = 'EIO'
+  code = expectedCode
 ): Promise<void> {
   expect([log.offline, seen.offline, fixture.metrics.offline], why).to.deep.equal([true, 1, 1])
   const reported = fixture.logger.lines.filter(({ text }) => text === LOGGED)
@@ -216,13 +216,13 @@ describe('partition log, storage faults', () => {
     expect(outline(await readAll(again))).to.equal('0-0@0 1-1@0 2-2@0')
   })
 
-  it('goes offline when a synchronous or asynchronous file read fails', async () => {
+  it('goes offline when a synchronous or asynchronous file read fails for another reason than a bad sector', async () => {
     const all = { offset: 0, endOffset: 100, maxBytes: 200_000, atLeastOneBatch: true }
     const nothing = { bytes: new Uint8Array(0), nextOffset: 0 }
     const now = await offlineFixture({ cacheBytes: 0 })
-    now.fixture.disk.failNext('read', /00\.log$/, 'EIO')
+    now.fixture.disk.failNext('read', /00\.log$/, 'ENXIO')
     expect(await now.log.read(all)).to.deep.equal(nothing)
-    await expectOffline(now, 'synchronous read')
+    await expectOffline(now, 'synchronous read', 'ENXIO')
 
     const later = await offlineFixture({ cacheBytes: 0 })
     later.log.setConfig({ ...orders().config, segmentBytes: 2 ** 20 })
@@ -231,14 +231,14 @@ describe('partition log, storage faults', () => {
     expect(reading).to.be.instanceOf(Promise)
     expect((await reading).bytes.length).to.be.above(70_000)
     // The header is readable, but the rest of the batch is not.
-    later.fixture.disk.failNext('read', /00\.log$/, 'EIO')
+    later.fixture.disk.failNext('read', /00\.log$/, 'ENXIO')
     expect(await later.log.read({ ...all, offset: 3 })).to.deep.equal({ ...nothing, nextOffset: 3 })
-    await expectOffline(later, 'read later')
+    await expectOffline(later, 'read later', 'ENXIO')
 
     const timestamps = await offlineFixture({ cacheBytes: 0 })
-    timestamps.fixture.disk.failNext('read', /00\.log$/, 'EIO')
+    timestamps.fixture.disk.failNext('read', /00\.log$/, 'ENXIO')
     expect(await failureOf(timestamps.log.timestamps.offsetForTimestamp(1))).to.be.instanceOf(DiskError)
-    await expectOffline(timestamps, 'timestamps')
+    await expectOffline(timestamps, 'timestamps', 'ENXIO')
   })
 
   it('does not affect other logs, and writes no clean-shutdown file', async () => {

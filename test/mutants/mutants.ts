@@ -335,9 +335,9 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     budget: 100,
     edits: [
       {
-        file: 'broker/log/recovery.ts',
-        find: 'const isLoss = end < hints.recoveryPoint',
-        replace: 'const isLoss = end < 0'
+        file: 'broker/log/segment/log-scan.ts',
+        find: 'const isLoss = logEndOffset < recoveryPoint',
+        replace: 'const isLoss = logEndOffset < 0'
       }
     ]
   },

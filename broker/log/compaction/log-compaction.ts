@@ -14,6 +14,7 @@ import type { SegmentList, SegmentListDependencies } from '../segment/segment-li
 import { Segment } from '../segment/segment.ts'
 import type { EpochJournal } from '../epoch-journal.ts'
 import type { DurabilityDependencies } from '../durability.ts'
+import { CorruptRangeError } from '../segment/corruption.ts'
 
 export interface LogCompactionDependencies
   extends SegmentListDependencies,
@@ -284,6 +285,8 @@ export class LogCompaction {
   ): Promise<PassResult> {
     const { firstOffset } = range
     const sealed = this.#segments.all.filter(({ baseOffset }) => baseOffset < range.endOffset)
+    const [corrupt] = sealed.flatMap(({ corruptRanges }) => corruptRanges)
+    if (corrupt !== undefined) throw new DiskError('EBADMSG', this.#deps.dir, new CorruptRangeError(corrupt).message)
     const endOffset = await cleaning.readKeys(
       {
         ...this.#log.source(),

@@ -33,6 +33,8 @@ export async function readOffsetFiles(disk: Disk, dir: string, logger: Logger): 
     for (const { topic, partition, offset } of await readOffsets(disk, dir, file, logger)) {
       const name = partitionDirName(topic, partition)
       const record = records.get(name) ?? { ...EMPTY_RECORD }
+      // The repaired offset only raises a purged offset, and must not hide that it is missing.
+      if (file === REPAIRED_OFFSETS_FILE && record.purgedOffset < 0) continue
       record[key] = Math.max(record[key], offset)
       records.set(name, record)
     }

@@ -114,7 +114,7 @@ export class SegmentRepair {
     }
     // A range can span several missing segments.
     if (sizeBytes > SEGMENT_BYTES_MAX) throw new CorruptRangeError(range)
-    await compaction.markDirtyFrom((segment.corruptRanges[0] ?? range).from.offset)
+    await compaction.markDirtyFrom(segment.baseOffset)
     await compaction.runInsteadOfPass(() => this.#rewrite(surveys))
   }
 

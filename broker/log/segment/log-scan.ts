@@ -4,7 +4,7 @@
 
 import { DiskError, type Clock, type Disk, type Logger, type Metrics } from '../../../src/ports.ts'
 import { INDEX_SUFFIX, LOG_SUFFIX, parseOffsetFileName, SNAPSHOT_SUFFIX } from '../../../src/storage/file-names.ts'
-import type { LogLayout } from '../../../src/storage/log-layout.ts'
+import type { LogLayout, SealedSegment } from '../../../src/storage/log-layout.ts'
 import type { EpochRecovery } from '../epoch-recovery.ts'
 import { replay } from '../producer/producer-recovery.ts'
 import type { Quarantine } from '../quarantine/quarantine.ts'
@@ -48,6 +48,7 @@ export interface LogScanRequest {
 export class LogScan {
   readonly #deps: LogScanDependencies
   readonly #request: LogScanRequest
+  readonly #sealed: ReadonlyMap<number, SealedSegment>
   /** The batches before this offset are known to have been flushed. */
   #flushedEnd: number
   #truncation: { readonly truncatedBytes: number; readonly reason: string } | undefined
@@ -57,6 +58,7 @@ export class LogScan {
   constructor(deps: LogScanDependencies, request: LogScanRequest) {
     this.#deps = deps
     this.#request = request
+    this.#sealed = new Map(request.layout?.sealed.map((segment) => [segment.baseOffset, segment]))
     this.#flushedEnd = request.recoveryPoint
   }
 
@@ -114,8 +116,8 @@ export class LogScan {
   }
 
   async #recover(segment: Segment, nextSegment: number | undefined, start: number, readsAll: boolean): Promise<void> {
-    const { cleanedOffset, epochs, layout, purgedOffset, recoveryPoint } = this.#request
-    const known = layout?.sealed.find(({ baseOffset }) => baseOffset === segment.baseOffset)
+    const { cleanedOffset, epochs, purgedOffset, recoveryPoint } = this.#request
+    const known = nextSegment === undefined ? undefined : this.#sealed.get(segment.baseOffset)
     const onBatch = (bytes: Uint8Array, at: number) => epochs.scanned(bytes, at)
     const isComplete = segment.needsRecovery === undefined && segment.nextOffset === (nextSegment ?? recoveryPoint)
     if (isComplete && (await segment.shortIndexFault(known)) === undefined) {
@@ -136,8 +138,11 @@ export class LogScan {
       if (reason !== undefined) this.#truncation = { truncatedBytes, reason }
     }
     // A file from before a compaction is consistent, but would bring back deleted keys and aborted records.
-    const isCompacted = segment.baseOffset < Math.max(cleanedOffset, purgedOffset)
-    if (isCompacted && known !== undefined && segment.sizeBytes > known.sizeBytes) segment.markOutdated(known)
+    // A smaller one may only be truncated, and compacting it again is safe for as long as no tombstone has been purged.
+    if (known !== undefined && segment.sizeBytes !== known.sizeBytes) {
+      const unsafeEnd = segment.sizeBytes < known.sizeBytes ? purgedOffset : Math.max(cleanedOffset, purgedOffset)
+      if (segment.baseOffset < unsafeEnd) segment.markOutdated(known)
+    }
     // The unreadable records may be as new as this, so retention must not delete them any earlier.
     if (segment.hasUnknownTimestamps) segment.recordWriteTime(this.#deps.clock.wallMs())
   }

@@ -5,6 +5,7 @@
 import { assert } from '../../../src/base/assert.ts'
 import { batchBytes, lastOffset, maxTimestamp } from '../../../src/records/batch.ts'
 import { headerFault } from '../../../src/storage/batch-format.ts'
+import type { SealedSegment } from '../../../src/storage/log-layout.ts'
 import { scanBatches, type BatchBoundary } from './batch-scan.ts'
 import {
   headerAt,
@@ -15,7 +16,6 @@ import {
 } from './corruption.ts'
 import type { SegmentContent } from './segment-content.ts'
 import { InconsistentSegmentError, SegmentReader } from './segment-reader.ts'
-import type { SealedSegment } from '../../../src/storage/log-layout.ts'
 import type { ReadableFile } from './salvaging-reader.ts'
 
 const REWRITE_BYTES = 1024 * 1024

@@ -27,6 +27,7 @@ import {
   type CLEANED_SUFFIX
 } from '../../../src/storage/file-names.ts'
 import type { SegmentSummary } from '../../../src/storage/log-summaries.ts'
+import type { SealedSegment } from '../../../src/storage/log-layout.ts'
 import { headerAt, type CorruptRange, type LogExpectations } from './corruption.ts'
 import type { PooledFile } from './file-pool.ts'
 import type { TimestampOffset } from './index-file.ts'
@@ -46,7 +47,6 @@ import {
   type SegmentRecoveryResult,
   type RecoveryRequest
 } from './segment-recovery.ts'
-import type { SealedSegment } from '../../../src/storage/log-layout.ts'
 import type { GapIndex, GapIndexOptions } from './gap-index.ts'
 import { checkIndexes } from './index-check.ts'
 import { SalvagingReader } from './salvaging-reader.ts'
