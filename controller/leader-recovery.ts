@@ -202,6 +202,6 @@ function logReportOf(brokerId: number, { details, endOffset, lastEpoch }: LogEnd
     endOffset,
     // Release 0.3 and earlier report only the last epoch.
     epochs: details?.epochs.slice(-REPORTED_EPOCHS_MAX) ?? [{ epoch: lastEpoch, startOffset: endOffset - 1 }],
-    hasCorruption: details?.hasCorruption ?? false
+    corruptEnd: details?.corruptEnd ?? 0
   }
 }

@@ -138,66 +138,6 @@ export function checkPosition(
   return ok(undefined)
 }
 
-/**
- * Returns true if a follower must clear its log and copy the leader's log again, even though the follower's fetch
- * offset is valid. This is necessary if compaction purged tombstones or markers before the follower received them. The
- * follower would otherwise keep deleted keys and open transactions forever.
- */
-export function mustRebuild(partition: Partition, follower: FollowerStream, request: FollowRequest): Result<boolean> {
-  const { replicaId } = follower
-  const { purgedOffset } = partition.log.compaction
-  const leader = partition.leader!
-  if (request.purgedOffset === undefined) return ok(false)
-  // ISR members are exempt. Their logs never diverge below the high watermark, so they cannot diverge below the log
-  // start offset, which is at most the high watermark.
-  if (mayDivergeBeforeStart(partition, request) && !leader.otherMembers.includes(replicaId)) {
-    leader.forgetProgress(replicaId)
-    return ok(true)
-  }
-  if (request.fetchOffset >= purgedOffset) return ok(false)
-  const isEmpty = request.lastFetchedEpoch < 0
-  if (isEmpty ? request.purgedOffset >= purgedOffset : leader.hasKeptFor(replicaId, request.fetchOffset)) {
-    return ok(false)
-  }
-  // An ISR member can be elected at any time, so it must keep its log. Reject the subscription with a retriable error
-  // until the follower has been removed from the ISR for lagging.
-  if (leader.otherMembers.includes(replicaId)) return errFrom(subscriptionFault(ErrorCode.UNKNOWN_LEADER_EPOCH))
-  if (!isEmpty && mustKeepCopy(partition, follower, request.fetchOffset)) {
-    return errFrom(subscriptionFault(ErrorCode.UNKNOWN_LEADER_EPOCH))
-  }
-  leader.forgetProgress(replicaId)
-  return ok(true)
-}
-
-/** Returns true while the follower's log, which ends at `endOffset`, may hold the last intact copy of some records. */
-function mustKeepCopy(partition: Partition, { replicaId, verifier }: FollowerStream, endOffset: number): boolean {
-  const leader = partition.leader!
-  // The follower loses nothing by waiting for the repair, because a rebuild would stop at the corrupt records.
-  if (partition.log.corruptRanges.some(({ from }) => from.offset < endOffset)) {
-    leader.reportBlockedRebuild(replicaId)
-    return true
-  }
-  // Another ISR member can repair any corruption that the rebuild finds.
-  if (partition.image.isr.length > 1) return false
-  if ((leader.followers.get(replicaId)?.verifiedOffset ?? 0) >= endOffset) return false
-  verifier.verify(partition, endOffset)
-  return true
-}
-
-/**
- * Returns true if the leader's log no longer contains the leader epoch of the follower's last record. The two logs then
- * cannot be compared, and the follower may have records, producers and open transactions that the leader never had.
- */
-function mayDivergeBeforeStart({ log }: Partition, request: FollowRequest): boolean {
-  const { fetchOffset, lastFetchedEpoch, logStartOffset } = request
-  return (
-    lastFetchedEpoch >= 0 &&
-    logStartOffset < fetchOffset &&
-    log.epochs.epochAt(fetchOffset - 1) < 0 &&
-    log.epochs.epochAt(fetchOffset) !== lastFetchedEpoch
-  )
-}
-
 export class FollowerStream {
   readonly replicaId: number
   readonly verifier: LogVerifier

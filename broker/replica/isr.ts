@@ -3,6 +3,9 @@
 // See KIP-497 (ISR updates by compare-and-set), KIP-841 (fenced brokers cannot join the ISR) and KIP-966 (the high
 // watermark does not advance while the ISR is smaller than min.insync.replicas).
 
+/** What a follower's rebuild waits for: its removal from the ISR, or a repair or check of the leader's log. */
+export type RebuildWait = 'isr' | 'repair' | 'verification'
+
 /** The state that a leader keeps for one follower during its leader epoch. End offsets are exclusive. */
 export interface FollowerSyncState {
   readonly id: number
@@ -33,6 +36,7 @@ export interface FollowerSyncState {
   sentBytes: number
   /** How far the leader has checked its own log for corruption before it rebuilds this follower. */
   verifiedOffset?: number
+  rebuildWait?: RebuildWait | undefined
 }
 
 /**

@@ -13,19 +13,21 @@ export function logEndOf(partition: Partition): LogEnd | undefined {
   const { highWatermark, logEndOffset: endOffset, logStartOffset: startOffset } = log
   if (image.leader !== -1 || role !== 'follower' || partition.ackableEnd < endOffset) return undefined
   const epochs = log.epochs.entries.slice(-REPORTED_EPOCHS_MAX).filter((entry) => entry.startOffset < endOffset)
-  const hasCorruption = log.corruptRanges.length > 0
+  const corruptEnd = log.corruptRanges.at(-1)?.to.offset ?? 0
+  const condition = conditionOf(partition, corruptEnd > highWatermark)
   return {
     topicId,
     partition: index,
     leaderEpoch,
     lastEpoch: log.epochs.latestEpoch,
     endOffset,
-    details: { condition: conditionOf(partition), startOffset, highWatermark, epochs, hasCorruption }
+    details: { condition, startOffset, highWatermark, epochs, corruptEnd }
   }
 }
 
-function conditionOf({ config, hasBeenInSync, log: { integrity } }: Partition): LogCondition {
+function conditionOf({ config, hasBeenInSync, log: { integrity } }: Partition, hasCorruptTail: boolean): LogCondition {
   if (integrity.condition !== 'intact') return integrity.condition
+  if (hasCorruptTail) return 'uncertain'
   if (hasBeenInSync) return 'open'
   return integrity.wasClosedCleanly || config['flush.mode'] === 'sync' ? 'intact' : 'uncertain'
 }

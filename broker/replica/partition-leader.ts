@@ -13,13 +13,15 @@ import {
   newFollower,
   findOutOfSync,
   recordAck,
-  type FollowerSyncState
+  type FollowerSyncState,
+  type RebuildWait
 } from './isr.ts'
 import { Purgatory, type Waiter, type WaiterLimit, type Wake } from './purgatory.ts'
 import type { Watchers } from './watchers.ts'
 
 /** The parts of a `Partition` that its leader uses. */
 export interface LeaderView {
+  readonly topicId: string
   readonly topic: string
   readonly index: number
   readonly log: PartitionLog
@@ -47,6 +49,8 @@ export interface PartitionLeaderDependencies {
   eligibleBrokerEpoch(brokerId: number): number | undefined
   /** Returns true if this broker cannot reach the given broker. */
   isDisconnected(brokerId: number): boolean
+  /** Asks the controller to take this replica out of the ISR. */
+  stepDown(partition: LeaderView): void
   /** Returns the time of the last message from the active controller, on the monotonic clock. */
   lastControllerResponseMs(): number
 }
@@ -88,8 +92,7 @@ export class PartitionLeader {
   #eligibleWait: Timer | undefined
   /** The lagging followers that are kept in the ISR to remain eligible for leader election. See `checkIsr`. */
   #retained = NO_REPLICAS
-  /** The followers whose blocked rebuild has been logged. */
-  #blockedRebuilds = NO_REPLICAS
+  #hasSteppedDown = false
 
   /** The `Partition` must store the new instance and then call `start`. */
   constructor(partition: LeaderView, deps: PartitionLeaderDependencies, proposeIsr: (isr: readonly number[]) => void) {
@@ -381,10 +384,11 @@ export class PartitionLeader {
     if (follower !== undefined) follower.throttledMs = this.#deps.clock.monotonicMs()
   }
 
-  /** Logs, once per follower, that its rebuild is waiting for a repair of this log. */
-  reportBlockedRebuild(replica: number): void {
-    if (this.#blockedRebuilds.includes(replica)) return
-    this.#blockedRebuilds = [...this.#blockedRebuilds, replica]
+  setRebuildWait(replica: number, wait: RebuildWait | undefined): void {
+    const follower = this.#followers.get(replica)
+    if (follower === undefined || follower.rebuildWait === wait) return
+    follower.rebuildWait = wait
+    if (wait !== 'repair') return
     const { index: partition, topic } = this.#partition
     this.#deps.logger.warn('not rebuilding a replica that may have a copy of corrupt records', {
       topic,
@@ -561,7 +565,22 @@ export class PartitionLeader {
   #clearEligible(): void {
     const { eligible, isr } = this.#partition.image
     if (eligible === undefined || this.#proposedIsr !== undefined || this.#hasResigned) return
-    if (this.#eligibleWait === undefined && this.mustClearEligible(isr)) this.#propose([...isr])
+    if (!this.#hasSteppedDown && eligible.some((id) => this.#isBlockedByCorruptTail(id))) {
+      this.#hasSteppedDown = true
+      this.#deps.stepDown(this.#partition)
+    }
+    if (!this.#hasSteppedDown && this.#eligibleWait === undefined && this.mustClearEligible(isr))
+      this.#propose([...isr])
+  }
+
+  /**
+   * True if the follower cannot copy some uncommitted records because they are corrupt. No other replica may have them,
+   * so an eligible follower's log is the better one, and the logs must be compared again.
+   */
+  #isBlockedByCorruptTail(replicaId: number): boolean {
+    const { log } = this.#partition
+    const ackOffset = this.#followers.get(replicaId)?.ackOffset ?? -1
+    return ackOffset >= log.highWatermark && log.corruptRanges.some(({ to }) => to.offset > ackOffset)
   }
 
   #propose(isr: readonly number[]): void {

@@ -122,6 +122,9 @@ export class ReplicaManager {
         metrics.count('weir_isr_changes_total')
         deps.proposeIsr(of, isr)
       },
+      stepDown: ({ index, topic, topicId }) => {
+        deps.onReplicaFailed({ topicId, topic, partition: index })
+      },
       onOffline: ({ index, log, topic, topicId }) => {
         deps.onReplicaFailed({ topicId, topic, partition: index, lost: log.isLost })
       }

@@ -115,7 +115,7 @@ function describeReplica(deps: ReplicaStatusDependencies, partition: Partition, 
 
 function describeFollower(
   { clock, peers }: ReplicaStatusDependencies,
-  { ackOffset, id, lastCaughtUpMs, throttledMs }: FollowerSyncState,
+  { ackOffset, id, lastCaughtUpMs, rebuildWait, throttledMs }: FollowerSyncState,
   logEndOffset: number
 ): FollowerProgress {
   const nowMs = clock.monotonicMs()
@@ -125,6 +125,7 @@ function describeFollower(
     // The follower of an idle partition sends no acknowledgements, so its `lastCaughtUpMs` does not advance.
     sinceCaughtUpMs: ackOffset >= logEndOffset ? 0 : lastCaughtUpMs === 0 ? -1 : Math.round(nowMs - lastCaughtUpMs),
     throttled: nowMs - throttledMs < THROTTLED_MS,
+    rebuildWait,
     disconnected: [...peers.disconnected].includes(id)
   }
 }

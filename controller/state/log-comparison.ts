@@ -16,7 +16,8 @@ export interface LogReport {
   readonly endOffset: number
   /** The log's most recent leader epochs that have batches, oldest first. */
   readonly epochs: readonly { readonly epoch: number; readonly startOffset: number }[]
-  readonly hasCorruption: boolean
+  /** The end offset of the last known corrupt range, or 0 if there is none. */
+  readonly corruptEnd: number
 }
 
 export interface LogComparison {
@@ -32,8 +33,14 @@ export function compareLogs(logs: readonly LogReport[], eligible: readonly numbe
   const witnesses = logs.filter((log) => isEligible(log) || epochBefore(log, log.highWatermark) >= uncleanEpoch)
   const complete = logs.filter((log) => witnesses.every((other) => contains(log, other, other.highWatermark)))
   // If committed records conflict, no log is complete. The followers report that once there is a leader.
-  const candidates = complete.length > 0 ? complete : logs
-  const trusted = candidates.filter((log) => isEligible(log) && log.condition !== 'incomplete')
+  const consistent = complete.length > 0 ? complete : logs
+  const isTrusted = (log: LogReport) => isEligible(log) && log.condition !== 'incomplete'
+  // Corrupt records that no other log has would block every follower. If a trusted log lacks them, they are uncommitted.
+  const repairable = consistent.filter((log) =>
+    logs.some((other) => other !== log && contains(other, log, log.corruptEnd))
+  )
+  const candidates = repairable.some(isTrusted) ? repairable : consistent
+  const trusted = candidates.filter(isTrusted)
   const base = newestOf(trusted.length > 0 ? trusted : candidates)
   const longer = candidates.filter((log) => log.endOffset > base.endOffset && covers(log, base))
   return { newest: longer.length > 0 ? newestOf(longer) : base, trusted }
@@ -84,5 +91,5 @@ export function isIntact({ condition }: LogReport): boolean {
 }
 
 function isSound(log: LogReport): boolean {
-  return isIntact(log) && !log.hasCorruption
+  return isIntact(log) && log.corruptEnd === 0
 }

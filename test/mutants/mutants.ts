@@ -259,8 +259,8 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
       },
       {
         file: `${REPLICA}/replica-follower.ts`,
-        find: '    const { log } = followed.partition\n    const own =',
-        replace: '    followed.cut = true\n    const { log } = followed.partition\n    const own ='
+        find: 'const target = truncationOffset(',
+        replace: 'followed.cut = true\n    const target = truncationOffset('
       }
     ]
   },
@@ -497,7 +497,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     budget: 200,
     edits: [
       {
-        file: 'broker/replica/follower-stream.ts',
+        file: 'broker/replica/follower-rebuild.ts',
         find: 'request.fetchOffset >= purgedOffset',
         replace: 'true'
       }

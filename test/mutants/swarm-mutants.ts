@@ -114,7 +114,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     budget: 200,
     edits: [
       {
-        file: 'broker/replica/follower-stream.ts',
+        file: 'broker/replica/follower-rebuild.ts',
         find: 'request.fetchOffset >= purgedOffset',
         replace: 'true'
       }

@@ -282,6 +282,12 @@ function brokerCause(context: PartitionContext, id: number): ReplicaCause | unde
   return undefined
 }
 
+const REBUILD_WAITS: ReadonlyMap<string | undefined, string> = new Map([
+  ['isr', 'it has left the ISR'],
+  ['repair', "the leader's corrupt records are repaired"],
+  ['verification', 'the leader has verified its own log']
+])
+
 function progressCause({ led, move, observed }: PartitionContext, id: number): ReplicaCause {
   const etaMs = move?.progress?.etaMs
   const wait = etaMs === undefined ? 'Wait for it to catch up' : `Wait about ${durationText(etaMs)} for it to catch up`
@@ -290,6 +296,15 @@ function progressCause({ led, move, observed }: PartitionContext, id: number): R
       code: 'replica-throttled',
       reason: `a replication throttle limits the rate at which broker ${id} receives records`,
       nextStep: `${wait}, or raise move.max.bytes.per.second or the replication.throttled.rate settings of the brokers.`
+    }
+  }
+  const rebuildWait = REBUILD_WAITS.get(led?.followers.find(({ brokerId }) => brokerId === id)?.rebuildWait)
+  if (rebuildWait !== undefined) {
+    const reason = `broker ${id} must copy the compacted log again, but keeps its own until ${rebuildWait}`
+    return {
+      code: 'replica-behind',
+      reason,
+      nextStep: `${wait}, unless \`weir cluster health\` reports corrupt records.`
     }
   }
   const { ackableOffset = 0, logEndOffset = 0 } = observed.reported.get(id) ?? {}

@@ -28,7 +28,7 @@ export const LOG = {
   highWatermark: 0,
   endOffset: 10,
   epochs: [{ epoch: 0, startOffset: 0 }],
-  hasCorruption: false,
+  corruptEnd: 0,
   hasTimedOut: false
 } as const
 

@@ -106,6 +106,12 @@ describe('the election after an outage in which brokers 1 and 2 stayed eligible'
     ['does not bring back trimmed records', { 1: { startOffset: 5, hasTimedOut: true }, 3: { endOffset: 11 } }, [1]],
     ['ignores the higher epoch of an ineligible log', { 1: {}, 2: {}, 3: DIVERGED }, [1, 2]],
     ['prefers committed records to a higher epoch', { 1: DIVERGED, 2: { highWatermark: 6 } }, [2]],
+    [
+      'passes over a longer log whose tail nobody can repair',
+      { 1: { endOffset: 12, corruptEnd: 11, condition: 'uncertain' }, 2: {}, 3: {} },
+      [2]
+    ],
+    ['elects a longer log that can be repaired', { 1: { endOffset: 12, corruptEnd: 10 }, 2: {} }, [1]],
     ['otherwise prefers the higher epoch', { 1: {}, 2: DIVERGED }, [2]],
     [
       'compares a log that retention has emptied by offset',
@@ -126,7 +132,7 @@ describe('the election after an outage in which brokers 1 and 2 stayed eligible'
 
   it('prefers a log without corrupt records', () => {
     const cluster = afterOutage([1, 2])
-    expect(cluster.compare(...reports(cluster, { 1: { hasCorruption: true }, 2: {} }))).to.equal(2)
+    expect(cluster.compare(...reports(cluster, { 1: { corruptEnd: 3 }, 2: {} }))).to.equal(2)
   })
 
   it('compares all running replicas if the topic allows unclean elections', () => {

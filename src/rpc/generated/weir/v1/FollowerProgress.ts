@@ -8,6 +8,8 @@ export interface FollowerProgress {
   'sinceCaughtUpMs'?: (number | string | Long);
   'throttled'?: (boolean);
   'disconnected'?: (boolean);
+  'rebuildWait'?: (string);
+  '_rebuildWait'?: "rebuildWait";
 }
 
 export interface FollowerProgress__Output {
@@ -16,4 +18,6 @@ export interface FollowerProgress__Output {
   'sinceCaughtUpMs': (number);
   'throttled': (boolean);
   'disconnected': (boolean);
+  'rebuildWait'?: (string);
+  '_rebuildWait'?: "rebuildWait";
 }

@@ -8,7 +8,7 @@ export interface LogDetails {
   'startOffset'?: (number | string | Long);
   'highWatermark'?: (number | string | Long);
   'epochs'?: (_weir_v1_LogEpoch)[];
-  'hasCorruption'?: (boolean);
+  'corruptEnd'?: (number | string | Long);
 }
 
 export interface LogDetails__Output {
@@ -16,5 +16,5 @@ export interface LogDetails__Output {
   'startOffset': (number);
   'highWatermark': (number);
   'epochs': (_weir_v1_LogEpoch__Output)[];
-  'hasCorruption': (boolean);
+  'corruptEnd': (number);
 }
