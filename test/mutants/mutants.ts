@@ -2,6 +2,7 @@
 
 import { COORDINATOR_MUTANTS } from './coordinator-mutants.ts'
 import { DIFFERENTIAL_MUTANTS } from './differential-mutants.ts'
+import { DISK_FAULT_MUTANTS } from './disk-fault-mutants.ts'
 import { FUZZ_MUTANTS } from './fuzz-mutants.ts'
 import { JOURNAL_MUTANTS } from './journal-mutants.ts'
 import { MEMBERSHIP_MUTANTS } from './membership-mutants.ts'
@@ -524,6 +525,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MEMBERSHIP_MUTANTS,
   ...ROLLBACK_MUTANTS,
   ...JOURNAL_MUTANTS,
+  ...DISK_FAULT_MUTANTS,
   ...SWARM_MUTANTS,
   ...FUZZ_MUTANTS,
   ...DIFFERENTIAL_MUTANTS,

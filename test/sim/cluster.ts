@@ -6,7 +6,13 @@ import type { Membership } from '../../controller/raft/types.ts'
 import { connect } from '../../src/client/index.ts'
 import type { ClientPorts, Weir } from '../../src/client/types.ts'
 import { loadConfig } from '../../src/config/config.ts'
-import { BROKER_KEYS, CONTROLLER_KEYS, formatValue, type NodeAddress } from '../../src/config/keys.ts'
+import {
+  BROKER_KEYS,
+  CONTROLLER_KEYS,
+  formatValue,
+  type ControllerConfig,
+  type NodeAddress
+} from '../../src/config/keys.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { ObservedCluster } from './checkers/observed-cluster.ts'
 import { SimNetwork } from './sim-network.ts'
@@ -222,6 +228,17 @@ export class SimCluster {
       this.activeController !== undefined &&
       this.brokers.every(({ id }) => image?.brokers.get(id)?.fenced === false)
     )
+  }
+
+  get recoveryTimeoutMs(): number {
+    return (this.#allControllers[0]!.config as ControllerConfig)['leader.recovery.timeout.ms']
+  }
+
+  /** How long an election may wait for absent replicas although all faults have been healed. */
+  get electionDelayMs(): number {
+    return this.observed.brokers.some(({ id, isRetired }) => isRetired && this.image?.brokers.has(id))
+      ? this.recoveryTimeoutMs
+      : 0
   }
 
   get detail(): string {

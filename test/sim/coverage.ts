@@ -58,6 +58,11 @@ const OBSERVED = [
   'leadership moves although the old leader is in sync',
   'a log is truncated twice in one leader epoch',
   'a partition may lose acknowledged records',
+  'the disk of a running broker is damaged',
+  'a disk is damaged during an outage of all brokers',
+  'a damaged disk heals',
+  'an operator elects a leader after a disk fault',
+  'a seed with a damaged disk needs no exemption',
   'a duplicate batch is deduplicated',
   'a record is in the log although its send failed',
   'a record with acks=1 is lost with its leader',
@@ -69,7 +74,15 @@ const OBSERVED = [
   'a late request of a completed transaction is rejected'
 ] as const
 
-const RARE_STATES = [...LOGGED, ...OBSERVED] as const
+/** The cases in which the fault model allows a faulty disk to lose records. Each is counted once per seed. */
+const EXEMPTIONS = [
+  'exempt: only the faulty disk held the records',
+  'exempt: better replicas were absent beyond the timeout',
+  'exempt: the feature level is below 3'
+] as const
+export type Exemption = (typeof EXEMPTIONS)[number]
+
+const RARE_STATES = [...LOGGED, ...OBSERVED, ...EXEMPTIONS] as const
 export type RareState = (typeof RARE_STATES)[number]
 
 export class Coverage {

@@ -1,13 +1,18 @@
-// Injects disk faults into durable batches. Brokers must repair bit rot as long as another replica has the batch. Lost
-// writes cannot be repaired, but must be reported.
+// Injects the disk faults that aim at batches, and finds the damage that is left in the logs of a broker.
 
+import type { Partition } from '../../broker/replica/partition.ts'
+import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Random } from '../../src/ports.ts'
-import { BATCH_HEADER_BYTES, batchBytes, lastOffset } from '../../src/records/batch.ts'
+import { BATCH_HEADER_BYTES, batchBytes, checkBatch, lastOffset } from '../../src/records/batch.ts'
 import { decodeOffsets } from '../../src/storage/checkpoint-format.ts'
+import { parsePartitionDir } from '../../src/storage/file-names.ts'
+import { LogScanner } from './checkers/log-scanner.ts'
+import { isDamaged, logDir } from './checkers/partition-history.ts'
 import type { SimFile } from './sim-file.ts'
 import type { SimNode } from './sim-node.ts'
 
-const BASE_OFFSET_BYTES = 8
+/** The base offset, the length and the leader epoch precede the bytes that the checksum of a batch covers. */
+const UNCHECKED_BYTES = 16
 
 interface ReplicaId {
   readonly topic: string
@@ -20,12 +25,19 @@ interface StoredBatch {
   readonly last: number
 }
 
-function logFiles({ dir, disk }: SimNode, { index, topic }: ReplicaId): readonly SimFile[] {
-  const logDir = `${dir}/${topic}-${index}`
-  return disk
-    .names(logDir)
+export function storedReplicas({ dir, disk }: SimNode): readonly ReplicaId[] {
+  return disk.names(dir).flatMap((name) => {
+    const found = parsePartitionDir(name)
+    return found === undefined || found.suffix !== undefined ? [] : [{ topic: found.topic, index: found.partition }]
+  })
+}
+
+function logFiles(node: SimNode, target: ReplicaId): readonly SimFile[] {
+  const dir = logDir(node, target)
+  return node.disk
+    .names(dir)
     .filter((name) => name.endsWith('.log'))
-    .map((name) => disk.peek(`${logDir}/${name}`)!)
+    .map((name) => node.disk.peek(`${dir}/${name}`)!)
 }
 
 function batchesOf(file: SimFile, endOffset: number): readonly StoredBatch[] {
@@ -52,9 +64,7 @@ function offsetIn(checkpoint: SimFile | undefined, { index, topic }: ReplicaId):
   return entries.find((entry) => entry.topic === topic && entry.partition === index)?.offset ?? 0
 }
 
-/**
- * Truncates the last segment of a stopped broker at a random durable batch. Returns false if there is no such batch.
- */
+/** Truncates the last segment at a random batch before the recovery point. Returns false if there is no such batch. */
 export function loseWrites(node: SimNode, target: ReplicaId, random: Random): boolean {
   const batches = logFiles(node, target)
     .slice(-1)
@@ -63,30 +73,20 @@ export function loseWrites(node: SimNode, target: ReplicaId, random: Random): bo
   const { at, file } = batches[random.below(batches.length)]!
   file.truncate(at)
   file.endSync(file.beginSync())
-  node.disk.hasLostWrites = true
   return true
 }
 
-/**
- * Flips one bit in a batch before `endOffset`, or returns false if there is no such batch. At least half of the flips
- * hit the batch header. In a compacted log the base offset is never changed, because offset gaps would make that
- * corruption undetectable.
- */
+/** Flips one bit in a batch before `endOffset`, mostly in its header. Returns false if there is no such batch. */
 export function flipBit(
   node: SimNode,
   target: ReplicaId,
-  { endOffset, hasGaps }: { endOffset: number; hasGaps: boolean },
+  { endOffset }: { endOffset: number; hasGaps?: boolean },
   random: Random
 ): boolean {
-  const end = Math.min(endOffset, recoveryPoint(node, target))
-  // Exclude the last batch. Recovery could truncate it, and the checkers would then be unable to read the file.
-  const batches = logFiles(node, target)
-    .flatMap((file) => batchesOf(file, end))
-    .slice(0, -1)
+  const batches = logFiles(node, target).flatMap((file) => batchesOf(file, endOffset))
   if (batches.length === 0) return false
   const { at, file, size } = batches[random.below(batches.length)]!
-  const first = hasGaps ? BASE_OFFSET_BYTES : 0
-  const byte = first + random.below((random.below(2) === 0 ? BATCH_HEADER_BYTES : size) - first)
+  const byte = random.below([UNCHECKED_BYTES, size, BATCH_HEADER_BYTES][random.below(3)]!)
   file.rot.set(at + byte, 1 << random.below(8))
   // A log whose recovery skipped a corrupt batch goes offline after the repair, in order to replay that batch.
   node.disk.wasFaulty = true
@@ -101,13 +101,46 @@ export function findUnrepaired(node: SimNode): string | undefined {
   for (const replica of node.broker?.replicas.partitions() ?? []) {
     const { logEndOffset, logStartOffset } = replica.log
     const rotten = logFiles(node, replica)
-      .filter(({ rot }) => rot.size > 0)
+      .filter(({ rot, unreadableSectors }) => rot.size + unreadableSectors.size > 0)
       .flatMap((file) => batchesOf(file, logEndOffset))
       .find(
         ({ at, file, last, size }) =>
-          last >= logStartOffset && [...file.rot.keys()].some((byte) => byte >= at && byte < at + size)
+          last >= logStartOffset &&
+          (!file.isReadable(at, at + size) || [...file.rot.keys()].some((byte) => byte >= at && byte < at + size))
       )
     if (rotten !== undefined) return `${node.name} ${replica.topic}-${replica.index} at offset ${rotten.last}`
   }
   return undefined
+}
+
+/** Describes a damaged replica that is not back in the ISR with complete files. Returns undefined if there is none. */
+export function findUnhealed(node: SimNode, image: MetadataImage): string | undefined {
+  if (!node.isServing) return `${node.name} is not serving`
+  for (const { id, name: topic, partitions } of image.topics.values()) {
+    for (const [index, { isr, leaderEpoch, replicas }] of partitions.entries()) {
+      if (!replicas.includes(node.id) || !isDamaged(node, { topic, index })) continue
+      const replica = node.broker!.replicas.partition(id, index)
+      const isInSync = isr.includes(node.id) && replica?.leaderEpoch === leaderEpoch && !replica.log.offline
+      const problem = isInSync ? findGap(node, replica) : 'is not in sync'
+      if (problem !== undefined) return `${node.name} ${topic}-${index} ${problem}`
+    }
+  }
+  return findUnrepaired(node)
+}
+
+function findGap(node: SimNode, replica: Partition): string | undefined {
+  const { corruptRanges, logEndOffset, logStartOffset } = replica.log
+  if (corruptRanges.length > 0) return `is corrupt at offset ${corruptRanges[0]!.from.offset}`
+  const dir = logDir(node, replica)
+  const first = node.files.names(dir).find((name) => name.endsWith('.log'))
+  if (first === undefined || Number.parseInt(first, 10) > logStartOffset) return 'lacks its first segment'
+  const scanner = new LogScanner(node.files, dir)
+  let invalidOffset = Infinity
+  scanner.advance(logEndOffset, ({ base, bytes }) => {
+    if (checkBatch(bytes, 0, bytes.length) !== undefined) invalidOffset = Math.min(invalidOffset, base)
+  })
+  const validEnd = Math.min(invalidOffset, scanner.next)
+  return validEnd < logEndOffset
+    ? `has valid batches only up to ${validEnd} of ${logStartOffset}-${logEndOffset}`
+    : undefined
 }

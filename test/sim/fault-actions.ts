@@ -1,6 +1,5 @@
-// Implements each kind of fault. The only disk fault that may lose acknowledged data is `lostWrites`. The other disk
-// faults are limited so that they are safe. Bit rot affects only one broker. At any time, at most one broker and one
-// controller have a faulty disk.
+// Implements each kind of fault. At any time, disk operations fail on at most one broker and one controller. Damage to
+// the files of a broker is in `broker-disk-faults.ts`.
 
 import type { Weir } from '../../src/client/types.ts'
 import type { Random } from '../../src/ports.ts'
@@ -9,7 +8,6 @@ import { CONTROLLER_DISK_FAULTS, ControllerDisk } from './controller-disk-faults
 import type { RareState } from './coverage.ts'
 import { power, unit } from './links.ts'
 import type { FaultName } from './plan.ts'
-import { flipBit, loseWrites } from './disk-corruption.ts'
 import type { DiskOperation } from './sim-disk.ts'
 import type { SimNode } from './sim-node.ts'
 
@@ -85,7 +83,7 @@ export class FaultActions {
     this.#phase = phase
   }
 
-  start(name: FaultName): void {
+  start(name: Exclude<FaultName, 'brokerDisk'>): void {
     const { brokers, controllers, nodes } = this.#cluster
     switch (name) {
       case 'kill':
@@ -145,10 +143,6 @@ export class FaultActions {
         return this.#pick(nodes).pause(this.#duration())
       case 'controllerDiskFault':
         return this.#damageController(this.#pick(controllers))
-      case 'lostWrites':
-        return this.#loseWrites(this.#pick(brokers))
-      case 'bitRot':
-        return this.#rot(brokers[0]!)
     }
   }
 
@@ -398,46 +392,6 @@ export class FaultActions {
         repair(node)
       })
     })
-  }
-
-  /** Flips a bit in a batch that all replicas have. Recovery, a fetch or the scrub may be the first to detect it. */
-  #rot(node: SimNode): void {
-    const hosted = [...(node.broker?.replicas.partitions() ?? [])].filter(
-      ({ config, image }) => image.replicas.length > 1 && !config['unclean.leader.election.enable']
-    )
-    if (hosted.length === 0) return
-    const replica = this.#pick(hosted)
-    const { image, index, log, topic, topicId } = replica
-    const logs = this.#cluster.brokers
-      .filter(({ id }) => image.replicas.includes(id))
-      .map(({ broker }) => broker?.replicas.partition(topicId, index)?.log)
-    // A replica that missed purged tombstones cannot provide a copy, because that could bring back deleted keys. If that
-    // applies to all other replicas, no repair is possible. corruption-scenarios.test.ts covers this case.
-    const others = logs.filter((one) => one !== undefined).filter((one) => one !== log)
-    if (others.every((one) => Math.max(one.logEndOffset, one.compaction.purgedOffset) < log.compaction.purgedOffset))
-      return
-    const endOffset = Math.min(
-      ...logs.map((one) => (one === undefined ? 0 : Math.min(one.flushedOffset, one.highWatermark)))
-    )
-    if (!flipBit(node, replica, { endOffset, hasGaps: log.compaction.cleanedOffset >= 0 }, this.#random)) return
-    this.#cluster.world.note(node.name, 'BIT ROT', `${topic}-${index}`)
-    if (this.#random.below(3) === 0)
-      this.#takeDown([node], () => {
-        node.losePower()
-      })
-  }
-
-  #loseWrites(node: SimNode): void {
-    const hosted = [...(node.broker?.replicas.partitions() ?? [])]
-    // Do not let more than one disk lose writes. Also skip a broker that is shutting down, because a clean shutdown
-    // would bypass log recovery.
-    if (hosted.length === 0 || node.isStopping || this.#cluster.brokers.some(({ disk }) => disk.hasLostWrites)) return
-    const { topic, index } = this.#pick(hosted)
-    this.#takeDown([node], () => {
-      node.losePower()
-    })
-    if (!loseWrites(node, { topic, index }, this.#random)) return
-    this.#cluster.world.note(node.name, 'LOST WRITES', `${topic}-${index}`)
   }
 
   /** Runs an admin command in the background through any reachable node. */

@@ -1,10 +1,12 @@
 // Injects the faults of a simulation run at their scheduled times, and heals them.
 
+import { BrokerDiskFaults } from './broker-disk-faults.ts'
 import type { SimCluster } from './cluster.ts'
 import { drawFaults, type Plan } from './plan.ts'
 import { repair, FaultActions, type FaultPhase } from './fault-actions.ts'
 
 export class Nemesis implements FaultPhase {
+  readonly disks: BrokerDiskFaults
   readonly #cluster: SimCluster
   readonly #plan: Plan
   readonly #undo = new Set<() => void>()
@@ -14,6 +16,7 @@ export class Nemesis implements FaultPhase {
   constructor(cluster: SimCluster, plan: Plan) {
     this.#cluster = cluster
     this.#plan = plan
+    this.disks = new BrokerDiskFaults(cluster, this)
   }
 
   /** Runs the fault phase. Some faults may still be active when the returned promise resolves. */
@@ -21,12 +24,14 @@ export class Nemesis implements FaultPhase {
     const { world } = this.#cluster
     const beganMs = world.nowMs
     const until = (atMs: number) => world.sleep(Math.max(0, beganMs + atMs - world.nowMs))
+    if (this.#plan.weights.some(([kind]) => kind === 'brokerDisk')) void this.disks.watch()
     for (const { name, atMs, kind, random } of drawFaults(this.#plan)) {
       await until(atMs)
       if (!this.#plan.script.take(name)) continue
       this.faults++
       world.note('nemesis', name, kind)
-      new FaultActions(this.#cluster, random, this).start(kind)
+      if (kind === 'brokerDisk') void this.disks.inject(random)
+      else new FaultActions(this.#cluster, random, this).start(kind)
     }
     await until(this.#plan.faultsMs)
     this.hasEnded = true

@@ -1,6 +1,5 @@
 // Derives the plan of a run from its seed: cluster configuration, topics, clients, and the kinds and rates of faults.
 
-import { CONTROLLER_KEYS } from '../../src/config/keys.ts'
 import type { Random } from '../../src/ports.ts'
 import { power, unit } from './links.ts'
 import type { Script } from './script.ts'
@@ -32,22 +31,13 @@ export const FAULTS = [
   'processPause',
   'controllerDiskFault'
 ] as const
-/** The faults that can lose acknowledged records. Brokers must report any such loss. */
-export const BEYOND_GUARANTEES = ['lostWrites'] as const
 const JOURNAL_FAULTS = ['crashInJournal', 'failedJournal'] as const
 /**
- * The name of a fault. `movePartitions`, `bitRot` and `cutBrokerFromBrokers` are not in the fault lists, because each
+ * The name of a fault. `movePartitions`, `brokerDisk` and `cutBrokerFromBrokers` are not in the fault lists, because each
  * run decides separately whether to enable them.
  */
 export type FaultName =
-  | (typeof FAULTS)[number]
-  | (typeof BEYOND_GUARANTEES)[number]
-  | (typeof JOURNAL_FAULTS)[number]
-  | 'movePartitions'
-  | 'bitRot'
-  | 'cutBrokerFromBrokers'
-/** A run includes the faults in `BEYOND_GUARANTEES` with a probability of 1 / `BEYOND_ONE_IN`. */
-const BEYOND_ONE_IN = 5
+  (typeof FAULTS)[number] | (typeof JOURNAL_FAULTS)[number] | 'movePartitions' | 'brokerDisk' | 'cutBrokerFromBrokers'
 
 /** The average virtual time that a run spends outside its fault phase, on startup, recovery and the final read. */
 const OVERHEAD_MS = 7_000
@@ -60,6 +50,8 @@ const JOURNAL_BYTES = [0, 8, 32, 32, 256, 256, 256, 512 * 1024, 512 * 1024, 512 
 
 /** The values of initial.feature.level, where 0 selects the newest level. */
 const INITIAL_LEVELS = [1, 2, 0, 0, 0, 0, 0, 0, 0, 0]
+
+export const FAST_SCRUB = { 'log.scrub.interval.ms': '6000', 'log.scrub.bytes.per.second': String(2 ** 28) }
 
 export interface TopicPlan {
   readonly name: string
@@ -80,6 +72,8 @@ export interface Plan {
   readonly isCompacting: boolean
   /** True if the workload includes transactions, which is the case in half of the seeds. */
   readonly hasTransactions: boolean
+  /** True if the faults end with a power loss of all nodes, after which one broker returns late. */
+  readonly hasFinalOutage: boolean
   /** The configuration of the consumer group. In half of all seeds the group has no members. */
   readonly group: { readonly members: number; readonly protocol: 'classic' | 'consumer' }
   readonly weights: readonly (readonly [FaultName, number])[]
@@ -110,15 +104,15 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
     }
   })
   const heartbeatMs = among(60, 200, 400)
-  const weights: (readonly [FaultName, number])[] = [
-    ...FAULTS.filter(() => random.below(2) === 0),
-    ...(random.below(BEYOND_ONE_IN) === 0 ? BEYOND_GUARANTEES : [])
-  ].map((name) => [name, logUniform(0.2, 4)])
+  const weights: (readonly [FaultName, number])[] = FAULTS.filter(() => random.below(2) === 0).map((name) => [
+    name,
+    logUniform(0.2, 4)
+  ])
   const moves = script.randomFor('moves')
   if (moves.below(2) === 0) weights.push(['movePartitions', 0.5 + 4 * unit(moves)])
-  // Do not combine bit rot with reassignments or lost writes, which could remove the intact copies.
-  const rots = moves.below(3) > 0 && !weights.some(([name]) => name === 'movePartitions' || name === 'lostWrites')
-  if (rots) weights.push(['bitRot', 0.5 + 3 * unit(moves)])
+  const disks = script.randomFor('broker disks')
+  const damagesDisks = disks.below(2) === 0
+  if (damagesDisks) weights.push(['brokerDisk', 3 + 12 * unit(disks)])
   const brokerCuts = script.randomFor('broker cuts')
   if (brokerCuts.below(3) === 0) weights.push(['cutBrokerFromBrokers', 0.5 + 3 * unit(brokerCuts)])
   const journal = script.randomFor('journal')
@@ -144,7 +138,7 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
       'replica.fetch.window.bytes': String(among(64 * 1024, 4 * 1024 * 1024)),
       'broker.heartbeat.interval.ms': String(among(100, 200, 300)),
       'drain.timeout.ms': String(among(0, 500, 5_000)),
-      ...(rots ? { 'log.scrub.interval.ms': '6000', 'log.scrub.bytes.per.second': String(2 ** 28) } : {}),
+      ...(damagesDisks && FAST_SCRUB),
       'log.cleaner.backoff.ms': String([100, 500, 2_000][compaction.below(3)]),
       'offsets.topic.num.partitions': '2',
       'transaction.state.log.num.partitions': '2',
@@ -156,15 +150,14 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
     },
     controllerConfig: {
       'initial.feature.level': String(INITIAL_LEVELS[recovery.below(INITIAL_LEVELS.length)]),
-      ...('leader.recovery.timeout.ms' in CONTROLLER_KEYS && {
-        'leader.recovery.timeout.ms': String([1_000, 5_000, 30_000, 30_000][recovery.below(4)])
-      }),
+      'leader.recovery.timeout.ms': String([1_000, 5_000, 30_000, 30_000][recovery.below(4)]),
       'raft.heartbeat.interval.ms': String(heartbeatMs),
       'raft.election.timeout.ms': String(heartbeatMs * 2.5),
       'raft.snapshot.entries': String(among(5, 30, 20_000)),
       'leader.rebalance.delay.ms': String(among(0, 300, 2_000, 60_000)),
       'broker.fence.on.connection.loss': String(among(true, true, false))
     },
+    hasFinalOutage: recovery.below(5) === 0,
     isCompacting: compaction.below(2) === 0,
     hasTransactions: script.randomFor('transactions').below(2) === 0,
     group: {

@@ -15,6 +15,7 @@ export type DiskOperation =
   | 'identityOf'
   | 'makeDir'
   | 'rename'
+  | 'link'
   | 'remove'
   | 'syncDir'
   | 'space'
@@ -66,7 +67,10 @@ export class SimDisk {
   wasFaulty = false
   /** True if the faults affect only the journal's files. They are then no excuse for a log that is not durable. */
   isOnlyJournalFaulty = false
-  /** True if durable bytes were discarded, so the offsets that the broker reports may be wrong. */
+  /** The files and directories that a fault has damaged since the broker's replicas were last known to be intact. */
+  readonly damagedPaths = new Set<string>()
+  wasDamaged = false
+  /** True if the only damage is the loss of batches before a recovery point, which recovery must detect. */
   hasLostWrites = false
   /** Called when an asynchronous operation starts. */
   onBegin: ((op: DiskOperation, path: string) => void) | undefined
@@ -115,6 +119,7 @@ export class SimDisk {
         this.#later(lifetime, 'rename', from, () => {
           this.#rename(from, to)
         }),
+      link: (from, to) => this.#later(lifetime, 'link', from, () => this.#link(from, to)),
       remove: (path) =>
         this.#later(lifetime, 'remove', path, () => {
           if (this.#find(path) === undefined) return
@@ -390,6 +395,14 @@ export class SimDisk {
         return Promise.resolve()
       }
     }
+  }
+
+  #link(from: string, to: string): void {
+    const file = this.peek(from)
+    const { parent, name } = this.#locate(to)
+    if (file === undefined) throw failure('ENOENT', from, `link to ${to}`)
+    if (parent.live.has(name)) throw failure('EEXIST', to, 'link')
+    parent.set(name, file)
   }
 
   #rename(from: string, to: string): void {

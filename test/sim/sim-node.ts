@@ -31,6 +31,8 @@ const STORAGE_ERRORS: ReadonlySet<string> = new Set([
   'journal I/O failed, syncing each log separately until the journal is re-created'
 ])
 
+const SUPERVISOR_DELAY_MS = 500
+
 export interface BrokerInternals {
   readonly logs: LogManager
   readonly replicas: ReplicaManager
@@ -90,6 +92,8 @@ export class SimNode {
   onExit: (() => void) | undefined
   /** Called when the process has failed. Returns true if the manual describes this failure as the intended behavior. */
   excusesFailure: ((reason: string) => boolean) | undefined
+  /** If the reason for a failure matches, the exit is intended, and a supervisor restarts the process. */
+  restartsAfter: RegExp | undefined
   #stopping = false
 
   constructor(world: World, network: SimNetwork, name: string, program: NodeProgram) {
@@ -244,6 +248,9 @@ export class SimNode {
     this.kill()
     this.failure = why
     this.#world.note(this.name, 'DIED', why.split('\n', 1)[0])
+    if (this.restartsAfter?.test(why) === true) {
+      return void this.#world.after(SUPERVISOR_DELAY_MS, undefined, 'restart', () => this.start())
+    }
     if (!excused && this.excusesFailure?.(why) !== true) this.#world.fail(checker, `${this.name} ${why}`)
   }
 

@@ -1,10 +1,13 @@
 // Runs the simulation for one seed: starts the cluster, injects faults, heals them, and runs the final checks.
 
 import type { ConsumedRecord } from '../../src/client/types.ts'
+import { eligibleOf, type PartitionImage } from '../../src/metadata/image.ts'
+import type { Random } from '../../src/ports.ts'
+import type { DataLosses } from './checkers/data-losses.ts'
 import { LogScanner } from './checkers/log-scanner.ts'
 import { ClusterCheckers } from './checkers/cluster-checkers.ts'
 import { SimCluster } from './cluster.ts'
-import { findUnrepaired } from './disk-corruption.ts'
+import { DiskRecovery } from './disk-recovery.ts'
 import { Nemesis } from './nemesis.ts'
 import { drawPlan, type Plan } from './plan.ts'
 import { Script } from './script.ts'
@@ -15,7 +18,6 @@ import { Violation, World } from './world.ts'
 
 /** The time allowed for every node to start serving, and then for every replica to rejoin the ISR. */
 const RECOVERED_WITHIN_MS = 15_000
-const REPAIRED_WITHIN_MS = 15_000
 const SETTLED_WITHIN_MS = 10_000
 /** The time allowed for the group to recover. A rebalance can wait for the session of a crashed member to expire. */
 const GROUP_WORKS_WITHIN_MS = 15_000
@@ -101,16 +103,27 @@ async function runPhases(cluster: SimCluster, plan: Plan, nemesis: Nemesis, work
   const checkers = new ClusterCheckers(cluster)
   workload.history.groundTruth = checkers.replication
   workload.group.groundTruth = checkers.replication
-  checkLogStarts(cluster, workload)
+  const { losses } = checkers.replication
+  nemesis.disks.onDamage = (node) => {
+    losses.observe(node)
+    // Below feature level 3, a broker has no second copy of its identity.
+    node.excusesFailure = (reason) => losses.isUnprotected && reason.startsWith('failed to start')
+  }
+  checkLogStarts(cluster, workload, losses)
   cluster.start()
   await expectSoon(cluster, 'every node is serving', () => cluster.isFullyUp, RECOVERED_WITHIN_MS)
   await workload.start()
   await world.sleep(plan.warmupMs)
   await nemesis.run()
   nemesis.heal()
-  const healedMs = world.nowMs
+  // Without checksums the damage may be permanent, but the healthy replicas must still keep their committed records.
+  if (losses.isUnprotected) return world.sleep(SETTLED_WITHIN_MS)
   await expectSoon(cluster, 'every node is serving after the faults', () => cluster.isFullyUp, RECOVERED_WITHIN_MS)
   await resumeAll(cluster)
+  if (plan.hasFinalOutage && plan.script.take('outage 0'))
+    await restartAllButOne(cluster, plan.script.randomFor('outage'))
+  if (!(await new DiskRecovery(cluster, nemesis.disks, losses).run())) return
+  const healedMs = world.nowMs
   await expectSoon(
     cluster,
     'every replica is in sync',
@@ -136,8 +149,6 @@ async function runPhases(cluster: SimCluster, plan: Plan, nemesis: Nemesis, work
   )
   if (world.nowMs > healedMs + LATE_COMMANDS_MS) checkers.forbidElections()
   await readBack(cluster, plan, workload)
-  const rot = () => findUnrepaired(cluster.brokers[0]!)
-  await expectSoon(cluster, 'all bit rot is repaired', () => rot() === undefined, REPAIRED_WITHIN_MS, rot)
   await expectSoon(
     cluster,
     'all replicas are equal',
@@ -150,12 +161,12 @@ async function runPhases(cluster: SimCluster, plan: Plan, nemesis: Nemesis, work
   checkers.checkAtEnd()
 }
 
-function checkLogStarts({ machines, world }: SimCluster, { logStarts }: Workload): void {
+function checkLogStarts({ machines, world }: SimCluster, { logStarts }: Workload, losses: DataLosses): void {
   const check = world.onSettled
   world.onSettled = (name) => {
     check?.(name)
     const node = machines.get(name)
-    if (node?.broker === undefined) return
+    if (node?.broker === undefined || losses.isUnprotected) return
     for (const replica of node.broker.replicas.partitions()) if (!replica.log.offline) logStarts.check(node, replica)
   }
 }
@@ -173,6 +184,28 @@ export async function expectSoon(
     `timed out after ${limitMs} ms waiting until ${what}: ${why() ?? ''} (${cluster.detail})`
   )
   await cluster.world.sleep(0)
+}
+
+/** Cuts the power of all nodes, and checks that the partitions do not wait forever for one absent broker (L9). */
+async function restartAllButOne(cluster: SimCluster, random: Random): Promise<void> {
+  const { brokers, nodes } = cluster
+  const absent = brokers[random.below(brokers.length)]!
+  for (const node of nodes) node.losePower()
+  const { offset } = cluster.image!
+  for (const node of nodes) if (node !== absent) node.start()
+  const findWaiting = () => {
+    const image = cluster.image!
+    const present = brokers.filter((node) => node !== absent)
+    if (present.some(({ id }) => image.brokers.get(id)!.epoch <= offset)) return 'a broker has not registered'
+    const healthy = present.filter(({ disk }) => disk.damagedPaths.size === 0)
+    const isWaiting = (state: PartitionImage) =>
+      state.leader === absent.id || (state.leader === -1 && healthy.some(({ id }) => eligibleOf(state).includes(id)))
+    return [...image.topics.values()].find(({ partitions }) => partitions.some(isWaiting))?.name
+  }
+  const limitMs = RECOVERED_WITHIN_MS + cluster.recoveryTimeoutMs
+  await expectSoon(cluster, 'L9: the eligible replicas lead', () => findWaiting() === undefined, limitMs, findWaiting)
+  absent.start()
+  await expectSoon(cluster, 'every node is serving after the outage', () => cluster.isFullyUp, RECOVERED_WITHIN_MS)
 }
 
 /** Resumes all brokers. A drain request whose response was lost may have left a broker drained. */

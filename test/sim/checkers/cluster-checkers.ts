@@ -1,6 +1,7 @@
 // Runs all invariant checkers after every event.
 
 import type { ActiveController } from '../../../controller/active-controller.ts'
+import { eligibleOf, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { RaftEnvelope } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import type { SimCluster } from '../cluster.ts'
@@ -22,6 +23,7 @@ export class ClusterCheckers {
   readonly #cluster: SimCluster
   readonly #observedControllers = new WeakSet<ActiveController>()
   #stableTerm: number | undefined
+  #traced: MetadataImage | undefined
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster
@@ -29,7 +31,7 @@ export class ClusterCheckers {
     this.images = new MetadataImages(cluster.observed)
     this.#histories = new MetadataHistories(cluster.world)
     this.metadata = new MetadataSanity(cluster.observed)
-    this.replication = new Replication(cluster.observed)
+    this.replication = new Replication(cluster.observed, cluster.recoveryTimeoutMs)
     this.#producers = new ProducerLogs(cluster.world, this.replication.lossy)
     const levels = new FeatureLevels(cluster.observed)
     cluster.network.onMessage = (host, path, message) => {
@@ -56,8 +58,25 @@ export class ClusterCheckers {
         levels.checkController(node)
         if (node.controller !== undefined) this.images.check(node, node.controller.controller.image)
         if (node.controller !== undefined) this.#histories.check(name, node.controller.controller)
+        this.#tracePartitions()
         this.metadata.check()
         this.replication.checkIsrMembers()
+      }
+    }
+  }
+
+  /** Adds the committed changes of partitions to the diagram, but not to the trace hash. */
+  #tracePartitions(): void {
+    const { image, world } = this.#cluster
+    const before = this.#traced
+    this.#traced = image
+    if (image === undefined || image.topics === before?.topics) return
+    for (const { id, name, partitions } of image.topics.values()) {
+      for (const [index, state] of partitions.entries()) {
+        const { isr, leader, leaderEpoch, partitionEpoch, replicas } = state
+        if (before?.topics.get(id)?.partitions[index]?.partitionEpoch === partitionEpoch) continue
+        const members = `isr=${isr.join()} eligible=${eligibleOf(state).join()} replicas=${replicas.join()}`
+        world.trace.keep(world.nowMs, 'quorum', `${name}-${index}`, `leader=${leader} epoch=${leaderEpoch} ${members}`)
       }
     }
   }
@@ -98,6 +117,7 @@ export class ClusterCheckers {
   /** Runs the final checks. The cluster must be idle. */
   checkAtEnd(): void {
     this.#producers.checkAtEnd()
+    this.replication.losses.checkReports()
     if (this.#stableTerm !== undefined && this.#term !== this.#stableTerm) {
       this.#cluster.world.fail('liveness', `unexpected controller election in term ${this.#term} with no fault active`)
     }

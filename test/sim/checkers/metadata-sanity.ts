@@ -1,11 +1,10 @@
 // Checks the brokers, topics and partitions in the committed metadata, and their changes between images.
 
-import { CONTROLLER_KEYS } from '../../../src/config/keys.ts'
 import { DISK_FAULT_LEVEL } from '../../../src/metadata/feature-level.ts'
-import type { MetadataImage, PartitionImage } from '../../../src/metadata/image.ts'
+import { eligibleOf, type MetadataImage, type PartitionImage } from '../../../src/metadata/image.ts'
 import { awaitsLogEnds } from '../../../src/metadata/recovered-partition.ts'
 import type { RareState } from '../coverage.ts'
-import { eligibleOf, type ObservedCluster } from './observed-cluster.ts'
+import type { ObservedCluster } from './observed-cluster.ts'
 
 export class MetadataSanity {
   readonly #cluster: ObservedCluster
@@ -105,12 +104,14 @@ export class MetadataSanity {
   }
 
   get #comparesLogs(): boolean {
-    return this.#image!.featureLevel >= DISK_FAULT_LEVEL && 'leader.recovery.timeout.ms' in CONTROLLER_KEYS
+    return this.#image!.featureLevel >= DISK_FAULT_LEVEL
   }
 
   #checkEligible(name: string, now: PartitionImage): void {
     const eligible = eligibleOf(now)
-    if (now.isr.length + eligible.length === 0 && !awaitsLogEnds(now))
+    // A broker that returns with an empty disk is not eligible.
+    const mayHaveLostDisk = this.#cluster.brokers.some(({ disk }) => disk.damagedPaths.size > 0)
+    if (now.isr.length + eligible.length === 0 && !mayHaveLostDisk && !awaitsLogEnds(now))
       this.#fail(`${name} has an empty ISR and no eligible replica`)
     if (!this.#comparesLogs && (eligible.length > 0 || 'uncleanEpoch' in now)) {
       this.#fail(`M11: ${name} has fields of feature level ${DISK_FAULT_LEVEL}: ${JSON.stringify(now)}`)

@@ -3,6 +3,7 @@
 // modifying fields directly.
 
 import type { TopicConfig } from '../../../src/config/keys.ts'
+import { DISK_FAULT_LEVEL } from '../../../src/metadata/feature-level.ts'
 import { EMPTY_IMAGE, type MetadataImage, type PartitionImage } from '../../../src/metadata/image.ts'
 import { buildBatch } from '../../../src/records/builder.ts'
 import type { Random } from '../../../src/ports.ts'
@@ -44,6 +45,8 @@ export class ModelBroker implements BrokerNode {
       isFaulty: false,
       isOnlyJournalFaulty: false,
       hasLostWrites: false,
+      wasDamaged: false,
+      damagedPaths: new Set(),
       names: () => [SEGMENT],
       peekDurable: () => undefined,
       isNameDurable: () => true,
@@ -101,7 +104,7 @@ export class ModelBroker implements BrokerNode {
 export class ModelPartition implements ObservedCluster {
   /** The reported violations, formatted as `checker: message`, oldest first. */
   readonly violations: string[] = []
-  readonly world: ObservedCluster['world'] = {
+  readonly world: Writable<ObservedCluster['world']> = {
     coverage: new Coverage(),
     fail: (checker, what) => {
       this.violations.push(`${checker}: ${what}`)
@@ -246,7 +249,12 @@ function replicaOf({ id, end, acked }: ModelBroker, image: PartitionImage, highW
 }
 
 function imageOf(offset: number, partition: PartitionImage): MetadataImage {
-  return { ...EMPTY_IMAGE, offset, topics: new Map([[TOPIC.id, { ...TOPIC, partitions: [partition] }]]) }
+  return {
+    ...EMPTY_IMAGE,
+    offset,
+    featureLevel: DISK_FAULT_LEVEL,
+    topics: new Map([[TOPIC.id, { ...TOPIC, partitions: [partition] }]])
+  }
 }
 
 function batch(baseOffset: number, leaderEpoch: number, number: number): Uint8Array {

@@ -5,14 +5,11 @@ import type { Membership } from '../../../controller/raft/types.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Coverage } from '../coverage.ts'
 
-export function eligibleOf(partition: object): readonly number[] {
-  return (partition as { readonly eligible?: readonly number[] }).eligible ?? []
-}
-
 export interface ObservedCluster {
   readonly world: {
     fail(checker: string, message: string, cause?: unknown): void
     readonly coverage: Pick<Coverage, 'reached'>
+    readonly nowMs?: number
   }
   readonly controllers: readonly ControllerNode[]
   readonly brokers: readonly BrokerNode[]
@@ -55,6 +52,7 @@ export interface ControllerNode extends ObservedNode {
 }
 
 export interface BrokerNode extends ObservedNode {
+  readonly isRetired?: boolean
   readonly broker:
     | {
         readonly replicas: { partitions(): Iterable<ObservedReplica> }
@@ -67,6 +65,8 @@ export interface BrokerNode extends ObservedNode {
     readonly isFaulty: boolean
     readonly isOnlyJournalFaulty: boolean
     readonly hasLostWrites: boolean
+    readonly wasDamaged: boolean
+    readonly damagedPaths: ReadonlySet<string>
   }
   /** The files on `disk`, together with the bytes in the write-behind buffers of the running broker. */
   readonly files: FilesView
@@ -79,7 +79,12 @@ export type ObservedReplica = Pick<
   readonly log: Pick<
     Partition['log'],
     'offline' | 'logStartOffset' | 'highWatermark' | 'flushedOffset' | 'logEndOffset'
-  > & { readonly isOpen?: boolean; readonly compaction?: { readonly cleanedOffset: number } }
+  > & {
+    readonly isOpen?: boolean
+    readonly epochs?: { readonly latestEpoch: number; epochAt(offset: number): number }
+    readonly integrity?: { readonly condition: string }
+    readonly compaction?: { readonly cleanedOffset: number }
+  }
   readonly leader:
     | {
         readonly proposedIsr: readonly number[] | undefined

@@ -1,10 +1,19 @@
 // Tracks the state of each partition across all replicas and restarts, and checks what is durable on the disks.
 
+import { parsePartitionDir } from '../../../src/storage/file-names.ts'
 import { DurableJournal } from './durable-journal.ts'
 import { mayBeCompacted } from './keyed-history.ts'
 import { KnownBatches } from './known-batches.ts'
 import { LogScanner } from './log-scanner.ts'
 import type { BrokerNode, ObservedReplica, ObservedCluster } from './observed-cluster.ts'
+
+export type PartitionName = Pick<ObservedReplica, 'topicId' | 'topic' | 'index'>
+
+/** The end of a prefix of a log, and the leader epoch of the batch before it (-1 if that is unknown). */
+export interface LogPosition {
+  readonly offset: number
+  readonly epoch: number
+}
 
 export interface PartitionHistory {
   /** Maps each leader epoch to its leader and to that leader's log end offset at the start of the epoch. */
@@ -24,13 +33,18 @@ export interface PartitionHistory {
    * The maximum high watermark of any confirmed leader. A leader is confirmed while the committed metadata lists it as
    * the leader.
    */
-  committedHighWatermark: number
+  committed: LogPosition & { readonly leaderEpoch: number }
+  /** The committed records that each replica has held as an ISR member and not given up since, keyed by broker id. */
+  readonly held: Map<number, LogPosition>
+  leaderlessSinceMs: number | undefined
+  /** The latest leader epoch whose election waited for leader.recovery.timeout.ms, or -1. */
+  timedOutEpoch: number
+  hadUncleanElection: boolean
+  /** True if a leader had to assume a loss, whether or not committed records were affected. */
+  mayReportLoss: boolean
   /** The maximum high watermark of any leader, including deposed leaders. Consumers may have read up to it. */
   visibleHighWatermark: number
-  /**
-   * True if an unclean election or lost writes may have dropped acknowledged records. Brokers must report such a loss
-   * in a log message.
-   */
+  /** True if acknowledged records may have been dropped for a reason that `DataLosses` accepts. */
   isLossy: boolean
 }
 
@@ -65,7 +79,12 @@ export class PartitionHistories {
         knownBatches,
         isrSizes: new Map(),
         durable: new Map(),
-        committedHighWatermark: 0,
+        committed: { offset: 0, epoch: -1, leaderEpoch: -1 },
+        held: new Map(),
+        leaderlessSinceMs: undefined,
+        timedOutEpoch: -1,
+        hadUncleanElection: false,
+        mayReportLoss: false,
         visibleHighWatermark: 0,
         isLossy: false
       }
@@ -91,17 +110,13 @@ export class PartitionHistories {
    * Checks that the log is durable up to `offset` in the broker's segment files and journal, ignoring records before
    * the log start.
    */
-  checkDurable(
-    node: BrokerNode,
-    partition: Pick<ObservedReplica, 'topicId' | 'topic' | 'index'>,
-    offset: number,
-    claim: string
-  ): void {
+  checkDurable(node: BrokerNode, partition: PartitionName, offset: number, claim: string): void {
     const { topic, index } = partition
-    const { hasLostWrites, isFaulty, isOnlyJournalFaulty } = node.disk
+    const { isFaulty, isOnlyJournalFaulty } = node.disk
     // Compaction rewrites files and batches, so `KeyedHistory` checks compacted topics for missing records instead.
-    if ((isFaulty && !isOnlyJournalFaulty) || hasLostWrites || mayBeCompacted(topic)) return
+    if ((isFaulty && !isOnlyJournalFaulty) || mayBeCompacted(topic)) return
     const scanners = this.of(partition).durable
+    if (isDamaged(node, partition)) return void scanners.delete(node.id)
     let durable = scanners.get(node.id)
     if (durable === undefined) {
       durable = new LogScanner(node.disk, logDir(node, partition), { disk: node.disk, journal: this.#journalOf(node) })
@@ -113,6 +128,18 @@ export class PartitionHistories {
       `${node.name} ${claim} ${topic}-${index} up to ${offset}, but its log is durable only up to ${durable.next}`
     )
   }
+}
+
+/** True if the replica's own files, or files that all replicas of the broker share, have damage that has not healed. */
+export function isDamaged(
+  { dir, disk }: BrokerNode,
+  { topic, index }: Pick<ObservedReplica, 'topic' | 'index'>
+): boolean {
+  for (const path of disk.damagedPaths) {
+    const [name = ''] = path.slice(dir.length + 1).split('/', 1)
+    if (name === `${topic}-${index}` || parsePartitionDir(name) === undefined) return true
+  }
+  return false
 }
 
 export function logDir(node: BrokerNode, { topic, index }: Pick<ObservedReplica, 'topic' | 'index'>): string {

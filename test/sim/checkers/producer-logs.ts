@@ -8,7 +8,7 @@ import { markerAt, recordsOf } from '../../../src/records/record.ts'
 import { mayBeCompacted } from './keyed-history.ts'
 import { LogScanner, type BatchView } from './log-scanner.ts'
 import type { BrokerNode, ObservedCluster } from './observed-cluster.ts'
-import { logDir } from './partition-history.ts'
+import { isDamaged, logDir } from './partition-history.ts'
 import { ProducerStateModel, type ProducerBatch } from './producer-state-model.ts'
 import { TransactionDecisions } from './transaction-decisions.ts'
 
@@ -37,6 +37,7 @@ export class ProducerLogs {
   check(node: BrokerNode, partitions: Iterable<Partition>): void {
     for (const partition of partitions) {
       const { log, role, topic } = partition
+      if (isDamaged(node, partition)) continue
       // Skip trimmed and compacted logs, because their producer state includes batches that are no longer on disk.
       if (role === 'leader' && !log.offline && log.logStartOffset === 0 && !mayBeCompacted(topic)) {
         this.#read(node, partition)

@@ -5,48 +5,8 @@ import { expect } from 'chai'
 import { seededRandom } from '../../../src/base/seeded-random.ts'
 import type { BrokerImage } from '../../../src/metadata/image.ts'
 import type { Random } from '../../../src/ports.ts'
-import { ModelPartition, type ModelBroker } from './model-partition.ts'
-import { MetadataSanity } from './metadata-sanity.ts'
-import { Replication } from './replication.ts'
-
-interface ReplicationFixture {
-  readonly partition: ModelPartition
-  readonly replication: Replication
-  readonly brokers: readonly [ModelBroker, ModelBroker, ModelBroker]
-  /** Runs the checkers in the same way as the simulator would if an event had just occurred on `brokers`. */
-  readonly check: (...brokers: readonly ModelBroker[]) => void
-}
-
-function begin(): ReplicationFixture {
-  const partition = new ModelPartition()
-  const replication = new Replication(partition)
-  const metadata = new MetadataSanity(partition)
-  const check = (...brokers: readonly ModelBroker[]) => {
-    metadata.check()
-    replication.checkIsrMembers()
-    for (const broker of brokers) replication.check(broker)
-  }
-  check(...partition.brokers)
-  return { partition, replication, check, brokers: partition.brokers }
-}
-
-/** Returns a partition with three batches that are committed on every replica. */
-function settled(): ReplicationFixture {
-  const fixture = begin()
-  const { partition, brokers, check } = fixture
-  for (let count = 0; count < 3; count++) partition.append(brokers[0])
-  for (let turn = 0; turn < 5; turn++) {
-    for (const broker of brokers) {
-      broker.flush()
-      partition.fetch(broker)
-    }
-    partition.advanceHighWatermark(brokers[0])
-    check(...brokers)
-  }
-  expect(brokers.map(({ replica: { log } }) => log.highWatermark)).to.deep.equal([3, 3, 3])
-  expect(partition.violations).to.deep.equal([])
-  return fixture
-}
+import type { ModelBroker } from './model-partition.ts'
+import { begin, settled, type ReplicationFixture } from './replication-fixture.ts'
 
 type BreakRule = (fixture: ReplicationFixture) => void
 
@@ -235,19 +195,31 @@ const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
   'lost writes that are not logged': [
     ({ partition, brokers: [, second] }) => {
       second.disk.hasLostWrites = true
+      second.disk.damagedPaths = new Set([second.dir])
       second.cutTo(2)
       partition.restart(second, seededRandom(1))
     },
     /b2 t-0: restarted with log end offset 2, but had flushed up to 3, and did not log the data loss/
   ],
-  'a truncation after an unclean election that is not logged': [
+  'a truncation after an unclean election that is not reported': [
     ({ partition, brokers: [, second], check }) => {
       partition.elect(3, [3])
       partition.commit({ leaderRecovering: true })
       check()
       second.cutTo(2)
     },
-    /b2 t-0: the log was truncated to 2, below the high watermark 3, and did not log the data loss/
+    /b2 t-0: the log was truncated to 2, below the high watermark 3, without reporting the loss/
+  ],
+  'a high watermark that an eligible replica does not have on disk': [
+    ({ partition, brokers: [leader, second] }) => {
+      partition.commit({ isr: [1, 2], eligible: [3] })
+      partition.learn(leader)
+      partition.append(leader)
+      partition.fetch(second)
+      for (const broker of [leader, second]) broker.flush()
+      leader.replica.log.highWatermark = 4
+    },
+    /b3 is eligible and must have t-0 up to 4/
   ],
   'a restart that keeps a corrupt batch': [
     ({ partition, brokers: [, second] }) => {
@@ -380,6 +352,19 @@ const METADATA: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
     },
     /has an empty ISR/
   ],
+  'eligible replicas below feature level 3': [
+    ({ partition }) => {
+      partition.commit({ isr: [1], eligible: [2] })
+      partition.image = { ...partition.image, featureLevel: 2 }
+    },
+    /M11: t-0 has fields of feature level 3/
+  ],
+  'an eligible replica in the ISR': [
+    ({ partition }) => {
+      partition.commit({ eligible: [2] })
+    },
+    /eligible replicas 2 are not all replicas outside ISR 1,2,3/
+  ],
   'an ISR member that is not a replica': [
     ({ partition }) => {
       partition.commit({ isr: [1, 4] })
@@ -413,27 +398,6 @@ describe('replication and metadata checkers', () => {
       })
     }
   }
-
-  it('accepts logged data loss after lost writes and an unclean election', () => {
-    const fixture = settled()
-    const {
-      partition,
-      check,
-      brokers: [, second, last]
-    } = fixture
-    last.disk.hasLostWrites = true
-    last.cutTo(1)
-    last.loggedProblems.add('data loss detected: flushed records are missing from this disk')
-    partition.restart(last, seededRandom(1))
-    partition.elect(3, [3])
-    partition.learn(last)
-    check(last)
-    second.loggedProblems.add('truncating committed records from this replica')
-    partition.learn(second)
-    check(second)
-    expect(second.end).to.equal(1)
-    expect(partition.violations).to.deep.equal([])
-  })
 
   it('accepts a rebuild that finishes without a leader only if the replica is outside the ISR', () => {
     const violationsWith = (isr: readonly number[]) => {

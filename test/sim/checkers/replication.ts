@@ -5,13 +5,13 @@
 
 import { isDeepStrictEqual } from 'node:util'
 
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { RECOVERY_GAP } from '../../../src/metadata/recovered-partition.ts'
+import { eligibleOf, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { GroundTruth } from '../history.ts'
+import { DataLosses } from './data-losses.ts'
 import { mayBeCompacted } from './keyed-history.ts'
 import { ReplicaLogReader } from './known-batches.ts'
-import { logDir, PartitionHistories, type PartitionHistory } from './partition-history.ts'
-import { eligibleOf, type BrokerNode, type ObservedReplica, type ObservedCluster } from './observed-cluster.ts'
+import { isDamaged, logDir, PartitionHistories, type PartitionHistory } from './partition-history.ts'
+import type { BrokerNode, ObservedReplica, ObservedCluster } from './observed-cluster.ts'
 
 /** The last observed state of one replica. It is reset when the broker restarts. */
 interface LastReplicaState {
@@ -31,21 +31,25 @@ interface LastReplicaState {
 
 const LOST = 'data loss detected: flushed records are missing from this disk'
 const JOURNAL_CORRUPT = 'the journal is corrupt, so flushed records may be missing from this disk'
-const TRUNCATED = 'truncating committed records from this replica'
+const CONFLICT = 'refusing to truncate committed records that the leader lacks'
 const REBUILT = "replica cannot resume from the leader's compacted log; rebuilding the replica"
 
 export class Replication implements GroundTruth {
-  /** The names (`topic-partition`) of the partitions that may have lost acknowledged records. */
-  readonly lossy = new Set<string>()
+  readonly losses: DataLosses
   readonly #cluster: ObservedCluster
   readonly #byName = new Map<string, PartitionHistory>()
   readonly #seen = new WeakMap<ObservedReplica, LastReplicaState>()
   readonly #histories: PartitionHistories
   #image: MetadataImage | undefined
 
-  constructor(cluster: ObservedCluster) {
+  constructor(cluster: ObservedCluster, recoveryTimeoutMs = Infinity) {
     this.#cluster = cluster
     this.#histories = new PartitionHistories(cluster)
+    this.losses = new DataLosses(cluster, this.#histories, recoveryTimeoutMs)
+  }
+
+  get lossy(): ReadonlySet<string> {
+    return this.losses.lossy
   }
 
   highWatermarkOf(log: string): number {
@@ -53,8 +57,12 @@ export class Replication implements GroundTruth {
   }
 
   check(node: BrokerNode): void {
-    // No simulated fault damages a durable frame, and a torn last frame is not a loss.
-    if (node.loggedProblems.has(JOURNAL_CORRUPT)) this.#fail(`${node.name} reports that its intact journal is corrupt`)
+    this.losses.observe(node)
+    // A torn last frame is not a loss.
+    if (node.loggedProblems.has(JOURNAL_CORRUPT) && !node.disk.wasDamaged)
+      this.#fail(`${node.name} reports that its intact journal is corrupt`)
+    if (node.loggedProblems.has(CONFLICT) && this.lossy.size === 0)
+      this.#fail(`D3: ${node.name} reports a conflict, but no record was lost`)
     const inside = node.broker
     if (inside === undefined) return
     for (const partition of inside.replicas.partitions()) this.#checkReplica(node, partition)
@@ -71,7 +79,7 @@ export class Replication implements GroundTruth {
     }
     const { highWatermark, flushedOffset, logEndOffset } = log
     const cleanedOffset = log.compaction?.cleanedOffset ?? 0
-    if (cleanedOffset > highWatermark) {
+    if (cleanedOffset > highWatermark && !this.losses.isUnprotected) {
       this.#fail(
         `${nameOf(node, partition)}: the log is compacted up to ${cleanedOffset}, past the high watermark ` +
           String(highWatermark)
@@ -90,7 +98,8 @@ export class Replication implements GroundTruth {
     const history = this.#histories.of(partition)
     const isMoved = highWatermark > seen.highWatermark || seen.role !== role
     this.#checkOffsets(node, partition, seen, history)
-    if (logEndOffset < history.committedHighWatermark && role !== 'offline') {
+    if (logEndOffset < (history.held.get(node.id)?.offset ?? 0)) history.held.delete(node.id)
+    if (logEndOffset < history.committed.offset && role !== 'offline') {
       this.#checkCandidate(node, partition, history)
     }
     if (role === 'leader') this.#checkLeader(node, partition, seen, history)
@@ -98,11 +107,8 @@ export class Replication implements GroundTruth {
     if (flushedOffset > seen.flushedOffset) {
       this.#histories.checkDurable(node, partition, flushedOffset, 'reports having flushed')
     }
-    if (log.isOpen !== false) this.#histories.checkReplayIsHarmless(node, partition)
     if (isMoved && role === 'leader') this.#checkHighWatermark(node, partition, highWatermark, history)
-    if ((isMoved || logEndOffset > seen.logEndOffset) && !mayBeCompacted(partition.topic)) {
-      seen.reader.advance({ start: partition.log.logStartOffset, end: logEndOffset, highWatermark }, history.isLossy)
-    }
+    if (!isDamaged(node, partition)) this.#checkFiles(node, partition, seen, history)
     this.#note(partition, seen, frozen)
     history.flushedOffsets.set(node.id, { offset: flushedOffset, partitionEpoch: image.partitionEpoch })
     seen.image = image
@@ -113,6 +119,20 @@ export class Replication implements GroundTruth {
     seen.role = role
     seen.logEndOffset = logEndOffset
     seen.frozen = frozen
+  }
+
+  #checkFiles(
+    node: BrokerNode,
+    partition: ObservedReplica,
+    seen: LastReplicaState,
+    { isLossy }: PartitionHistory
+  ): void {
+    const { highWatermark, isOpen, logEndOffset: end, logStartOffset: start } = partition.log
+    if (isOpen !== false) this.#histories.checkReplayIsHarmless(node, partition)
+    if (mayBeCompacted(partition.topic) || (isLossy && this.losses.isUnprotected)) return
+    if (highWatermark > seen.highWatermark || end > seen.logEndOffset || seen.role !== partition.role) {
+      seen.reader.advance({ start, end, highWatermark }, isLossy)
+    }
   }
 
   /** Starts tracking a replica after its broker has started, and checks that previously flushed records survived. */
@@ -138,8 +158,8 @@ export class Replication implements GroundTruth {
     const { offset: promised, partitionEpoch } = flushedOffsets.get(node.id) ?? { offset: 0, partitionEpoch: 0 }
     const wasRemoved = (removalEpochs.get(node.id) ?? -1) >= partitionEpoch
     const { offline, logEndOffset } = partition.log
-    const isReported = node.disk.hasLostWrites && node.loggedProblems.has(LOST)
-    if (!offline && logEndOffset < promised && !wasRemoved && !isReported) {
+    const isExcused = isDamaged(node, partition) && (!node.disk.hasLostWrites || node.loggedProblems.has(LOST))
+    if (!offline && logEndOffset < promised && !wasRemoved && !isExcused) {
       this.#fail(
         `${name}: restarted with log end offset ${logEndOffset}, but had flushed up to ${promised}` +
           (node.disk.hasLostWrites ? ', and did not log the data loss' : '')
@@ -173,10 +193,12 @@ export class Replication implements GroundTruth {
     const mayRebuild = role === 'follower' || (role === 'offline' && !image.isr.includes(node.id))
     const isCleared = mayRebuild && mayBeCompacted(partition.topic) && logEndOffset === logStartOffset
     if (isCleared && node.loggedProblems.has(REBUILT)) return
-    if (logEndOffset < seen.highWatermark && !(isLossy && node.loggedProblems.has(TRUNCATED))) {
+    // A damaged replica may replace its log with the leader's.
+    if (mayRebuild && isDamaged(node, partition)) return
+    const objection = logEndOffset < seen.highWatermark ? this.losses.forbidsTruncation(partition) : undefined
+    if (objection !== undefined) {
       this.#fail(
-        `${name}: the log was truncated to ${logEndOffset}, below the high watermark ${seen.highWatermark}` +
-          (isLossy ? ', and did not log the data loss' : '')
+        `${name}: the log was truncated to ${logEndOffset}, below the high watermark ${seen.highWatermark}, ${objection}`
       )
     }
     if (seen.leaderEpoch !== leaderEpoch) return
@@ -202,20 +224,18 @@ export class Replication implements GroundTruth {
   }
 
   /** Checks that a replica whose log ends below the committed high watermark is neither in the ISR nor eligible (P7). */
-  #checkCandidate(
-    node: BrokerNode,
-    partition: ObservedReplica,
-    { committedHighWatermark, isLossy }: PartitionHistory
-  ): void {
+  #checkCandidate(node: BrokerNode, partition: ObservedReplica, history: PartitionHistory): void {
     const committed = this.#committed(partition)
-    if (committed === undefined || node.disk.isFaulty || node.disk.hasLostWrites || isLossy) return
+    if (committed === undefined || node.disk.isFaulty || isDamaged(node, partition)) return
     const isEligible = eligibleOf(committed).includes(node.id)
     if (!isEligible && !committed.isr.includes(node.id)) return
+    this.losses.checkComplete(node, partition)
+    if (history.isLossy) return
     const place = isEligible ? 'an eligible replica' : `in ISR ${committed.isr.join()}`
     const { topic, index, log } = partition
     this.#fail(
       `${node.name} is ${place} of ${topic}-${index} with log end offset ` +
-        `${log.logEndOffset}, below the committed high watermark ${committedHighWatermark}`
+        `${log.logEndOffset}, below the committed high watermark ${history.committed.offset}`
     )
   }
 
@@ -229,6 +249,7 @@ export class Replication implements GroundTruth {
     if (leader !== node.name)
       this.#fail(`${leader} and ${node.name} are both leader of ${name} in epoch ${leaderEpoch}`)
     const committed = this.#committed(partition)
+    if (committed?.leaderEpoch === leaderEpoch) this.losses.committed(partition, committed.isr)
     if (seen.image !== image && committed !== undefined) {
       // Brokers must act only on committed metadata (M6, M7).
       if (committed.partitionEpoch < image.partitionEpoch) {
@@ -266,7 +287,7 @@ export class Replication implements GroundTruth {
     const { coverage } = this.#cluster.world
     const { topicId, index, leaderEpoch, log } = partition
     history.leaders.set(leaderEpoch, { name: node.name, startOffset: log.logEndOffset })
-    if (node.disk.hasLostWrites && log.logEndOffset < history.committedHighWatermark) this.#markLossy(partition)
+    if (leaderEpoch > history.committed.leaderEpoch) this.losses.checkComplete(node, partition)
     if (log.highWatermark < log.logEndOffset) {
       coverage.reached('a new leader has records above its high watermark')
     }
@@ -276,18 +297,6 @@ export class Replication implements GroundTruth {
         (replica) => replica.topicId === topicId && replica.index === index && replica.role === 'leader'
       )
     if (this.#cluster.brokers.some(believes)) coverage.reached('two brokers act as leader of one partition')
-  }
-
-  /**
-   * Notes that the partition may have lost acknowledged records. Followers then truncate the records that the leader
-   * lacks.
-   */
-  #markLossy({ topicId, topic, index }: Pick<ObservedReplica, 'topicId' | 'topic' | 'index'>): void {
-    const history = this.#histories.of({ topicId, index })
-    if (history.isLossy) return
-    history.isLossy = true
-    this.lossy.add(`${topic}-${index}`)
-    this.#cluster.world.coverage.reached('a partition may lose acknowledged records')
   }
 
   #checkHighWatermark(
@@ -301,7 +310,6 @@ export class Replication implements GroundTruth {
     const committed = this.#committed(partition)
     // Ignore a deposed leader. Its high watermark can no longer advance, and was recorded before it was deposed.
     if (committed === undefined || committed.leaderEpoch !== partition.leaderEpoch) return
-    history.committedHighWatermark = Math.max(history.committedHighWatermark, highWatermark)
     if (partition.config['flush.mode'] !== 'sync') return
     for (const id of history.isLossy ? [] : eligibleOf(committed)) {
       this.#histories.checkDurable(this.#broker(id), partition, highWatermark, 'is eligible and must have')
@@ -336,9 +344,8 @@ export class Replication implements GroundTruth {
       const old = before?.topics.get(topicId)?.partitions
       if (old === undefined || old === partitions) continue
       for (const [index, partition] of partitions.entries()) {
-        const { replicas, isr, leaderEpoch, leader, leaderRecovering, partitionEpoch, adding, removing } = partition
-        // The first election after a restore is marked like an unclean one, but must not lose any record.
-        if (leaderRecovering && leaderEpoch < RECOVERY_GAP) this.#markLossy({ topicId, topic, index })
+        const { replicas, isr, leaderEpoch, leader, partitionEpoch, adding, removing } = partition
+        this.losses.changed({ topicId, topic, index }, partition)
         const history = this.#histories.of({ topicId, index })
         if (adding.length + removing.length === 0) history.isrSizes.set(partitionEpoch, isr.length)
         const startOffset = history.leaders.get(leaderEpoch)?.startOffset

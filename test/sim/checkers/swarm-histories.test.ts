@@ -59,6 +59,20 @@ describe('swarm checkers', () => {
   })
 
   describe('readers', () => {
+    it('reports an offset reset or a truncation only if the current leader causes it', () => {
+      const log = newLog()
+      const reading = read([append(log, 'a')])
+      log.leaderEpoch = 2
+      reading.reset(log, 1, 1)
+      reading.validated(log, 1, 0, 1)
+      reading.validated(log, 1, 1, 2)
+      expect(failures).to.deep.equal([])
+      reading.reset(log, 1, 2)
+      expectFailure(/^W8/)
+      reading.validated(log, 1, 0, 2)
+      expectFailure(/^W9/)
+    })
+
     it('reports a record that is not in the log, or differs from it', () => {
       const record = append(newLog(), 'a')
       read([{ ...record, offset: 1 }])

@@ -38,7 +38,8 @@ export const FEATURES = [
   'replaced controllers',
   'backup',
   'restore',
-  'queues'
+  'queues',
+  'disk faults'
 ] as const
 export type Feature = (typeof FEATURES)[number]
 

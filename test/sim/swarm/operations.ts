@@ -98,7 +98,9 @@ export class Operations {
   /** Finalizes before the outage or during the faults. It keeps trying, because every node must be up. */
   async #finalizeUpgrade(random: Random): Promise<void> {
     const { plan, world } = this.#swarm
-    await world.sleep(random.below(3) === 0 ? random.below(plan.warmupMs) : plan.warmupMs + random.below(plan.faultsMs))
+    // A disk fault below feature level 3 ends the run, so most seeds with disk faults finalize early.
+    const isEarly = random.below(12) < (this.#swarm.has('disk faults') ? 11 : 4)
+    await world.sleep(isEarly ? random.below(plan.warmupMs) : plan.warmupMs + random.below(plan.faultsMs))
     await this.#operator.retryUntilSuccess(() => this.#admin.finalizeUpgrade(), 100)
     if (this.#swarm.isRunning) this.#swarm.used('finalized upgrade')
   }

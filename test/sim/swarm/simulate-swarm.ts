@@ -5,7 +5,9 @@
 import { codecByName } from '../../../src/records/compression.ts'
 import { ClusterCheckers } from '../checkers/cluster-checkers.ts'
 import { MoveConcurrency } from '../checkers/move-concurrency.ts'
+import { isDamaged } from '../checkers/partition-history.ts'
 import { SimCluster } from '../cluster.ts'
+import { DiskRecovery } from '../disk-recovery.ts'
 import { Nemesis } from '../nemesis.ts'
 import { Script } from '../script.ts'
 import { expectSoon, findUnderReplicated, resumeAll, type SimReport, type SimulateOptions } from '../simulate.ts'
@@ -76,7 +78,7 @@ export async function simulateSwarm(seed: number, options: SwarmOptions = {}): P
   const swarm = new Swarm(cluster, plan)
   let violation: Violation | undefined
   try {
-    await world.run(() => runPhases(swarm, nemesis))
+    await world.run(() => runUntilExempt(swarm, nemesis))
   } catch (error) {
     violation = error instanceof Violation ? error : new Violation('crashed', String(error), world.nowMs, error)
   }
@@ -90,7 +92,7 @@ export async function simulateSwarm(seed: number, options: SwarmOptions = {}): P
     sent: swarm.writes.size,
     reads: swarm.reads,
     errors: Object.fromEntries(swarm.errors),
-    coverage: {},
+    coverage: Object.fromEntries(Object.entries(world.coverage.counts).filter(([, times]) => times > 0)),
     featureUse: swarm.featureUse,
     violation: violation?.checker === TRUSTED_ROLLBACK ? undefined : violation,
     steps: plan.script.taken,
@@ -98,11 +100,27 @@ export async function simulateSwarm(seed: number, options: SwarmOptions = {}): P
   }
 }
 
-async function runPhases(swarm: Swarm, nemesis: Nemesis): Promise<void> {
+/** A loss that the fault model allows ends the run, because the recorded histories cannot be truncated. */
+function runUntilExempt(swarm: Swarm, nemesis: Nemesis): Promise<void> {
+  const checkers = new ClusterCheckers(swarm.cluster)
+  const { losses } = checkers.replication
+  nemesis.disks.onDamage = (node) => {
+    losses.observe(node)
+    for (const {
+      identity: { partition: index, topic }
+    } of swarm.recorder.liveLogs) {
+      if (isDamaged(node, { topic, index })) swarm.used('disk faults', topic)
+    }
+  }
+  return new Promise((resolve, reject) => {
+    observeEvents(swarm, checkers, resolve)
+    runPhases(swarm, nemesis, checkers).then(resolve, reject)
+  })
+}
+
+async function runPhases(swarm: Swarm, nemesis: Nemesis, checkers: ClusterCheckers): Promise<void> {
   const { cluster, plan, world } = swarm
   const { script } = plan
-  const checkers = new ClusterCheckers(cluster)
-  observeEvents(swarm)
   world.note('swarm', 'features', [...plan.features].join(', '))
   const first = [...cluster.controllers, ...cluster.brokers.slice(0, plan.initialBrokers)]
   for (const node of first) node.start()
@@ -139,6 +157,7 @@ async function runPhases(swarm: Swarm, nemesis: Nemesis): Promise<void> {
   await expectSoon(cluster, 'every node is serving after the faults', () => cluster.isFullyUp, RECOVERED_WITHIN_MS)
   await resumeAll(cluster)
   swarm.phase = 'draining'
+  if (!(await new DiskRecovery(cluster, nemesis.disks, checkers.replication.losses).run())) return
   swarm.writes.check()
   await swarm.expectNo('all admin operations have finished', CAUGHT_UP_WITHIN_MS, () =>
     ['admin', 'queue-admin'].find((name) => running.has(name))
@@ -171,11 +190,16 @@ async function expectSettled(swarm: Swarm): Promise<void> {
   await swarm.expectNo('every replica is in sync', RECOVERED_WITHIN_MS, () => findUnderReplicated(cluster))
 }
 
-function observeEvents({ cluster, images, plan, recorder, world }: Swarm): void {
+function observeEvents(
+  { cluster, images, plan, recorder, world }: Swarm,
+  { replication }: ClusterCheckers,
+  onExempt: () => void
+): void {
   const check = world.onSettled
   const moves = new MoveConcurrency(cluster.observed, Number(plan.controllerConfig['move.max.concurrent']))
   world.onSettled = (name) => {
     check?.(name)
+    if (replication.losses.exemptions.size > 0) return onExempt()
     const node = cluster.machines.get(name)
     if (node !== undefined) recorder.observe(node)
     const image = node?.controller?.controller.image

@@ -7,15 +7,12 @@ import { TOPIC_KEYS, type Key } from '../../../src/config/keys.ts'
 import { defaultsOf } from '../../../src/config/topic-default-keys.ts'
 import type { Random } from '../../../src/ports.ts'
 import { COMPACTED_TOPIC } from '../checkers/keyed-history.ts'
-import { drawPlan, type FaultName, type Plan, type TopicPlan } from '../plan.ts'
+import { drawPlan, FAST_SCRUB, type FaultName, type Plan, type TopicPlan } from '../plan.ts'
 import type { Script } from '../script.ts'
 import { FEATURES, type Feature, type ForcedFeatures } from './features.ts'
 
-/**
- * The faults that are never injected in swarm mode. `lostWrites` and `bitRot` would modify the files from which the
- * partition histories are recorded. `movePartitions` is omitted because swarm mode has its own reassignment operations.
- */
-const OMITTED_FAULTS: ReadonlySet<FaultName> = new Set(['lostWrites', 'bitRot', 'movePartitions'])
+/** The faults of a regular seed that swarm mode replaces with features. */
+const OMITTED_FAULTS: ReadonlySet<FaultName> = new Set(['brokerDisk', 'movePartitions'])
 /** Excludes gzip, because its output depends on the Node.js version and a seed must replay on every version. */
 export const CODEC_NAMES = ['snappy', 'lz4', 'zstd'] as const
 
@@ -49,6 +46,7 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number, for
   )
   const access = features.has('ACLs') ? { 'super.users': 'User:admin', 'allow.everyone.if.no.acl.found': 'true' } : {}
   const weights = base.weights.filter(([fault]) => !OMITTED_FAULTS.has(fault))
+  if (features.has('disk faults')) weights.push(['brokerDisk', 15])
   const prefix = features.has('compaction') ? COMPACTED_TOPIC : 'mixed'
   return {
     ...base,
@@ -68,7 +66,7 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number, for
         'move.max.bytes.per.second': features.has('queues') ? '200000' : '50000'
       }),
       'log.retention.check.interval.ms': '700',
-      'log.scrub.bytes.per.second': '0'
+      ...(features.has('disk faults') ? FAST_SCRUB : { 'log.scrub.bytes.per.second': '0' })
     },
     controllerConfig: {
       ...base.controllerConfig,
