@@ -50,7 +50,11 @@ export class EpochJournal {
     for (const number of numbers.sort((a, b) => a - b)) {
       const file = new FilePool(this.#disk).open(this.#pathOf(number))
       const bytes = new Uint8Array(file.size())
-      await new SalvagingReader(file).read(bytes, 0).finally(() => file.close())
+      try {
+        await new SalvagingReader(file).read(bytes, 0)
+      } finally {
+        await file.close()
+      }
       for (const entry of decodeEpochEntries(bytes)) entries.push(entry)
       this.#files.set(number, undefined)
       this.#number = number

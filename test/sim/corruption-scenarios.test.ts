@@ -38,7 +38,8 @@ async function missPurgedTombstones({ cluster, leader, weir, world }: Scenario) 
   // A leader keeps tombstones only for the followers of its current epoch.
   node.kill()
   node.start()
-  await world.sleep(35_000)
+  // The election first waits for the logs of the followers.
+  await world.sleep(65_000)
   // The second compaction pass purges the tombstones.
   await send('last', 40, 'x')
   await world.sleep(35_000)
