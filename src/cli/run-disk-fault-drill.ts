@@ -19,7 +19,7 @@ import { systemClock, systemTimers } from '../os/system.ts'
 import type { CommandRun } from './command-run.ts'
 import { withDrillCluster } from './drill-cluster.ts'
 import type { LocalCluster } from './local/local-cluster.ts'
-import { changeDisk, readDisk } from './local/node-files.ts'
+import { changeDisk, readDisk, readFile } from './local/node-files.ts'
 import { startProgress } from './output/progress-bar.ts'
 import { keyValueTable, table } from './output/table.ts'
 
@@ -60,6 +60,7 @@ export function runDiskFaultDrill(
       clock: systemClock(),
       timers: systemTimers(),
       readDisk: ({ id }) => readDisk(cluster.brokers[id - 1]!),
+      readFile: ({ id }, path) => readFile(cluster.brokers[id - 1]!, path),
       changeDisk: ({ id }, change) => {
         changeDisk(cluster.brokers[id - 1]!, change)
       },

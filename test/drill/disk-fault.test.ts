@@ -9,7 +9,7 @@ import { seededRandom } from '../../src/base/seeded-random.ts'
 import { changeDisk, readDisk } from '../../src/cli/local/node-files.ts'
 import { ExpectedLog, type LogRecord } from '../../src/drill/disk-fault/expected-log.ts'
 import { FaultMatrix, type FaultyReplica, type TopicKind } from '../../src/drill/disk-fault/fault-matrix.ts'
-import { changeOf, type DiskChange } from '../../src/drill/disk-fault/file-faults.ts'
+import { changeOf, stillFlipped, type DiskChange } from '../../src/drill/disk-fault/file-faults.ts'
 import { scratch } from '../support/scratch.ts'
 
 const imageOf = (files: Record<string, string>) =>
@@ -28,6 +28,13 @@ describe('the faults of the disk-fault drill', () => {
         expect(position % 4096).to.be.within(0, 4)
       }
     }
+  })
+
+  it('are recognized until the file is repaired', () => {
+    const current = imageOf({ file: 'text' })
+    const flip = changeOf('flip', 'file', { current, earlier: [] }, seededRandom(1)) as DiskChange
+    expect(stillFlipped([flip], (path) => flip.writes.get(path))).to.deep.equal(['file'])
+    expect(stillFlipped([flip], (path) => current.get(path))).to.deep.equal([])
   })
 
   it('are not applicable if they would change only zeros', () => {

@@ -16,25 +16,38 @@ function entriesOf({ configFile, dir, logFile }: NodePaths, path: string) {
   )
 }
 
+/** Files can disappear at any time: even a suspended node completes a removal that is in progress. */
+function unlessMissing<T>(read: () => T): T | undefined {
+  try {
+    return read()
+  } catch (error) {
+    if (errnoOf(error) === 'ENOENT') return undefined
+    throw error
+  }
+}
+
+export function readFile({ dir }: NodePaths, path: string): Uint8Array | undefined {
+  return unlessMissing(() => readFileSync(join(dir, path)))
+}
+
 export function readDisk(node: NodePaths): DiskImage {
   const image = new Map<string, Uint8Array>()
   const visit = (dir: string) => {
-    for (const entry of entriesOf(node, dir)) {
+    for (const entry of unlessMissing(() => entriesOf(node, dir)) ?? []) {
       const path = dir + entry.name
-      try {
-        if (entry.isDirectory()) visit(`${path}/`)
-        else if (entry.isFile()) image.set(path, readFileSync(join(node.dir, path)))
-      } catch (error) {
-        // A process that has just been suspended still completes a rename or removal that is in progress.
-        if (errnoOf(error) !== 'ENOENT') throw error
-      }
+      const bytes = entry.isFile() ? readFile(node, path) : undefined
+      if (bytes !== undefined) image.set(path, bytes)
+      else if (entry.isDirectory()) visit(`${path}/`)
     }
   }
   visit('')
   return image
 }
 
-export function changeDisk(node: NodePaths, { path, removes, writes }: Omit<DiskChange, 'description'>): void {
+export function changeDisk(
+  node: NodePaths,
+  { path, removes, writes }: Omit<DiskChange, 'description' | 'fault'>
+): void {
   if (removes) {
     const paths = path === '' ? entriesOf(node, '').map(({ name }) => name) : [path]
     for (const one of paths) rmSync(join(node.dir, one), { recursive: true })

@@ -11,8 +11,8 @@ import type { DrillCluster, DrillNode } from '../drill-runner.ts'
 import { RECOVERY_MAX_MS } from '../polling.ts'
 import { spread, type Spread } from '../statistics.ts'
 import type { Violation } from './expected-log.ts'
-import { FaultMatrix, STOPS, type FaultyReplica, type MatrixCell, type Stop } from './fault-matrix.ts'
-import type { DiskChange, DiskImage } from './file-faults.ts'
+import { FaultMatrix, isTrimmed, STOPS, type FaultyReplica, type MatrixCell, type Stop } from './fault-matrix.ts'
+import { stillFlipped, type DiskChange, type DiskImage } from './file-faults.ts'
 import { MixedWorkload, WORKLOAD_BROKER_CONFIG, type WorkloadDependencies } from './mixed-workload.ts'
 import { shuffled } from './shuffle.ts'
 
@@ -27,11 +27,15 @@ export const DISK_FAULT_BROKER_CONFIG = {
 export const DISK_FAULT_CONTROLLER_CONFIG = { 'leader.rebalance.delay.ms': '0' }
 
 /** Enough rounds of writes to seal a segment in every partition. */
-const INITIAL_ROUNDS = 16
+const INITIAL_ROUNDS = 8
 /** The number of earlier disk images that are kept for rollbacks. Each trial adds two. */
 const IMAGES_MAX = 8
+/** Completes the scrub that follows every start, which otherwise takes many seconds. */
+const FAST_SCRUB = { 'log.scrub.bytes.per.second': String(2 ** 30) }
+/** The files in this directory belong to no replica, so they are not repaired. */
+const QUARANTINE = 'quarantine/'
 const VIOLATIONS_SHOWN = 5
-const RETRY_MS = 50
+const RETRY_MS = 100
 
 export interface DiskFaultOptions extends WorkloadDependencies {
   /** Three brokers and one controller, with the settings above. */
@@ -41,6 +45,8 @@ export interface DiskFaultOptions extends WorkloadDependencies {
   readonly trials: number
   readonly limitMs: number
   readDisk(broker: DrillNode): DiskImage
+  /** Returns undefined if the file does not exist. */
+  readFile(broker: DrillNode, path: string): Uint8Array | undefined
   changeDisk(broker: DrillNode, change: DiskChange): void
   onTrial(trial: number, cells: readonly MatrixCell[]): void
 }
@@ -117,7 +123,6 @@ export class DiskFaultDrill {
     this.#keepImage(this.#readRunningDisk())
     await this.#assignLeaders((partition) => (partition % 2 === 0 ? faulty : peer))
     await this.#workload.trim()
-    await this.#workload.write(1)
     // Without the third broker, the last records have only one healthy copy.
     const laggingBroker = random.below(2) === 0 ? third.id : undefined
     if (laggingBroker !== undefined) await this.#stop([third], stop)
@@ -134,7 +139,7 @@ export class DiskFaultDrill {
     const changes = this.#matrix.plan({ trial, stop, replicas, current, earlier: this.#images }, random.fork('faults'))
     for (const change of changes) this.#options.changeDisk(faulty, change)
     this.#keepImage(current)
-    if (changes.length > 0) this.#stops.push(stop)
+    if (this.#matrix.hasAdvanced(trial)) this.#stops.push(stop)
     const order = shuffled(nodes, random)
     this.#history.push({
       stop,
@@ -148,6 +153,8 @@ export class DiskFaultDrill {
     await finishTransactions()
     await this.#verify(() => this.#workload.check())
     await this.#verifyFaultyBroker()
+    await this.#verifyFiles(changes, replicas)
+    await this.#retry(() => this.#healthProblems())
     this.#healedMs.push(clock.monotonicMs() - startMs)
   }
 
@@ -233,7 +240,22 @@ export class DiskFaultDrill {
       const moved = (await this.#partitions()).find(({ leader }) => leader !== faulty.id)
       return moved && `broker ${faulty.id} loses the leadership of ${moved.topic}-${moved.partition} when it is read`
     })
-    await this.#retry(() => this.#healthProblems())
+  }
+
+  /** Waits until the flipped bits are gone. Only the scrubber finds those in files that no read uses. */
+  async #verifyFiles(changes: readonly DiskChange[], replicas: readonly FaultyReplica[]): Promise<void> {
+    const { admin } = this.#options.weir
+    const { faulty } = this.#brokers
+    const isInUse = (path: string) => !path.startsWith(QUARANTINE) && !replicas.some((one) => isTrimmed(path, one))
+    const problem = () => {
+      const paths = stillFlipped(changes, (path) => this.#options.readFile(faulty, path)).filter(isInUse)
+      return paths.length === 0 ? undefined : `a flipped bit remains in ${paths.slice(0, VIOLATIONS_SHOWN).join(', ')}`
+    }
+    if (problem() === undefined) return
+    const broker = { scope: 'broker', name: String(faulty.id) } as const
+    await admin.alterConfigs(broker, { set: FAST_SCRUB })
+    await this.#retry(() => Promise.resolve(problem()))
+    await admin.alterConfigs(broker, { unset: Object.keys(FAST_SCRUB) })
   }
 
   /** Health also fails if a replica is out of sync or corrupt, or if the cluster has recorded a data loss. */

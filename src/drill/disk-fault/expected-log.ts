@@ -57,8 +57,7 @@ export class ExpectedLog {
     const violations: Violation[] = []
     const report = (kind: Violation['kind'], offset: number, problem: string) =>
       violations.push({ kind, message: `${this.name}: offset ${offset} ${problem}` })
-    // Only the coordinators know what they write, so a record of theirs is expected once it has been read.
-    if (this.kind === 'internal') for (const record of found) if (record.offset >= this.endOffset) this.commit(record)
+    if (this.kind === 'internal') this.#adopt(found)
     let next = this.startOffset
     for (const { offset, key, value, timestamp } of found) {
       const expected = this.#committed.get(offset)
@@ -72,6 +71,17 @@ export class ExpectedLog {
     const offsets = new Set(found.map(({ offset }) => offset))
     for (const { offset } of this.#required(found)) if (!offsets.has(offset)) report('ackedLost', offset, 'is missing')
     return violations
+  }
+
+  /**
+   * Only the coordinators know what they write, so a record of theirs is expected once it has been read. An earlier read
+   * can have missed a record only if that replica had compacted it away.
+   */
+  #adopt(found: readonly LogRecord[]): void {
+    const latest = new Map(this.records.map(({ key, offset }) => [key, offset]))
+    for (const record of found) {
+      if (record.offset >= this.endOffset || record.offset < (latest.get(record.key) ?? 0)) this.commit(record)
+    }
   }
 
   /** Compaction keeps the last record of each key. It removes a tombstone only after the key's other records. */

@@ -2,6 +2,7 @@
 // each trial. The file kinds come from the listing of the data directory, so a new kind is tested automatically.
 
 import { getOrCreate } from '../../base/maps.ts'
+import { groupBy } from '../../client/diagnosis/findings.ts'
 import type { Random } from '../../ports.ts'
 import { changeOf, FAULTS, type DiskChange, type DiskHistory, type DiskImage, type FileFault } from './file-faults.ts'
 import { shuffled } from './shuffle.ts'
@@ -11,7 +12,7 @@ export type Stop = (typeof STOPS)[number]
 export type TopicKind = 'plain' | 'compacted' | 'transactional' | 'internal'
 
 /** The number of files outside the partition directories that one trial changes. */
-const SHARED_FILES_PER_TRIAL = 2
+const SHARED_FILES_PER_TRIAL = 4
 
 /** A replica on the faulty broker, at the time of the stop. */
 export interface FaultyReplica {
@@ -47,6 +48,8 @@ export interface Outage extends DiskHistory {
 
 export class FaultMatrix {
   readonly #cells = new Map<string, MatrixCell>()
+  /** The trials in which the file of a cell existed, and all trials of each kind of stop. */
+  readonly #sightings = new Map<MatrixCell | Stop, Set<number>>()
 
   get cells(): readonly Readonly<MatrixCell>[] {
     return [...this.#cells.keys()].sort().map((key) => this.#cells.get(key)!)
@@ -57,21 +60,30 @@ export class FaultMatrix {
    * if no untested cell is applicable.
    */
   plan(outage: Outage, random: Random): readonly DiskChange[] {
-    const { current, replicas, trial } = outage
+    const { current, replicas, stop, trial } = outage
     const disk = { file: 'whole disk', paths: [''], replicas }
     const shared = sharedTargets(current, replicas)
-    const partitions = shuffled(replicas, random).map((replica) => partitionTargets(current, replica))
-    for (const target of [disk, ...shared, ...partitions.flat()]) {
-      for (const fault of FAULTS) this.#cellsOf(target, fault, outage.stop)
-    }
-    const take = (targets: readonly Target[], count: number) => this.#take(targets, count, outage, random)
+    const partitions = new Map(replicas.map((replica) => [replica, partitionTargets(current, replica)]))
+    const targets = [disk, ...shared, ...[...partitions.values()].flat()]
+    const cells = targets.flatMap((target) => FAULTS.flatMap((fault) => this.#cellsOf(target, fault, stop)))
+    for (const seen of [stop, ...cells]) getOrCreate(this.#sightings, seen, () => new Set()).add(trial)
+    const take = (from: readonly Target[], count: number) => this.#take(from, count, outage, random)
     // Spread the faults of the whole disk over the run, so that a short run includes some.
     const early = trial % 3 === 0 ? take([disk], 1) : []
     if (early.length > 0) return early
-    const changes = partitions.flatMap((targets) => take(targets, 1))
-    // A fault in a shared file can hide one in a partition, and the reverse, so most partitions must be untouched.
-    if (changes.length <= replicas.length / 4) changes.push(...take(shared, SHARED_FILES_PER_TRIAL))
+    const changes = take(shared, SHARED_FILES_PER_TRIAL)
+    // A fault in a partition can hide one in a shared file, so one partition of each topic kind and role is spared.
+    const spared = changes.length > 0 ? 1 : 0
+    for (const group of groupBy(shuffled(replicas, random), ({ role, topic }) => `${role} ${topic}`)) {
+      for (const replica of group.slice(spared)) changes.push(...take(partitions.get(replica)!, 1))
+    }
     return changes.length > 0 ? changes : take([disk], 1)
+  }
+
+  /** Returns true if `trial` tested a file that exists at most stops. Temporary files would keep a run going forever. */
+  hasAdvanced(trial: number): boolean {
+    const count = (of: MatrixCell | Stop) => this.#sightings.get(of)!.size
+    return [...this.#cells.values()].some((cell) => cell.trial === trial && 2 * count(cell) > count(cell.stop))
   }
 
   #take(targets: readonly Target[], count: number, outage: Outage, random: Random): DiskChange[] {
@@ -114,11 +126,14 @@ export class FaultMatrix {
   }
 }
 
+/** Returns true if `path` belongs to a segment with trimmed records. A fault in those would prove nothing. */
+export function isTrimmed(path: string, { dir, logStartOffset }: FaultyReplica): boolean {
+  return path.startsWith(`${dir}/`) && parseInt(path.slice(dir.length + 1), 10) < logStartOffset
+}
+
 function partitionTargets(image: DiskImage, replica: FaultyReplica): Target[] {
   const dir = `${replica.dir}/`
-  // A fault in records that have been trimmed would prove nothing.
-  const isTrimmed = (path: string) => parseInt(path.slice(dir.length), 10) < replica.logStartOffset
-  const paths = [...image.keys()].filter((path) => path.startsWith(dir) && !isTrimmed(path)).sort()
+  const paths = [...image.keys()].filter((path) => path.startsWith(dir) && !isTrimmed(path, replica)).sort()
   const active = paths.findLast((path) => path.endsWith('.log'))
   const kindOf = (path: string) => `PARTITION/${patternOf(path.slice(dir.length))}${path === active ? ' (active)' : ''}`
   return targetsOf([dir, ...paths], kindOf, [replica])
@@ -130,9 +145,9 @@ function sharedTargets(image: DiskImage, replicas: readonly FaultyReplica[]): Ta
   return targetsOf(paths, (path) => patternOf(path.replace(/\/.*/, '/*')), replicas)
 }
 
-/** Replaces the offsets and ids in a name, together with everything before them. */
+/** Replaces the variable parts of a name: everything up to an offset or id, and a serial number. */
 function patternOf(name: string): string {
-  return name.replace(/^.*[0-9a-f]{20}/, '*')
+  return name.replace(/^.*[0-9a-f]{20}/, '*').replace(/\.\d+/, '.N')
 }
 
 function targetsOf(paths: string[], kindOf: (path: string) => string, replicas: readonly FaultyReplica[]): Target[] {

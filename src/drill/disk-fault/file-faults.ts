@@ -15,6 +15,7 @@ export interface DiskHistory {
 }
 
 export interface DiskChange {
+  readonly fault: FileFault
   /** The path of a file. The path of a directory ends with a slash, and that of the whole disk is empty. */
   readonly path: string
   /** If true, `path` is removed before `writes` are applied. */
@@ -29,12 +30,12 @@ const BLOCK_BYTES = 4096
 /** Returns the change, or the reason why there is none. In a directory, a flip or a truncation affects every file. */
 export function changeOf(fault: FileFault, path: string, disk: DiskHistory, random: Random): DiskChange | string {
   const description = `${fault} ${path === '' ? 'the whole disk' : path}`
-  if (fault === 'delete') return { path, removes: true, writes: new Map(), description }
+  if (fault === 'delete') return { fault, path, removes: true, writes: new Map(), description }
   const files = filesAt(disk.current, path)
   if (fault === 'roll back') {
     const versions = shuffled(disk.earlier, random).map((image) => filesAt(image, path))
     const writes = versions.find((version) => version.size > 0 && !hasSameData(version, files))
-    return writes === undefined ? 'no earlier version differs' : { path, removes: true, writes, description }
+    return writes === undefined ? 'no earlier version differs' : { fault, path, removes: true, writes, description }
   }
   const writes = new Map<string, Uint8Array>()
   let detail = ''
@@ -47,7 +48,18 @@ export function changeOf(fault: FileFault, path: string, disk: DiskHistory, rand
     writes.set(file, changed)
     if (file === path) detail = ` at byte ${position} of ${data.length}`
   }
-  return writes.size === 0 ? 'it holds no data' : { path, removes: false, writes, description: description + detail }
+  return writes.size === 0
+    ? 'it holds no data'
+    : { fault, path, removes: false, writes, description: description + detail }
+}
+
+/** Returns the files that still start with the content that a flip in `changes` gave them. */
+export function stillFlipped(changes: readonly DiskChange[], read: DiskImage['get']): readonly string[] {
+  const flipped = changes.flatMap(({ fault, writes }) => (fault === 'flip' ? [...writes] : []))
+  return flipped.flatMap(([path, bytes]) => {
+    const now = read(path)?.subarray(0, bytes.length)
+    return now !== undefined && Buffer.compare(now, bytes) === 0 ? [path] : []
+  })
 }
 
 function filesAt(image: DiskImage, path: string): DiskImage {

@@ -30,15 +30,15 @@ const COMPACTION_CONFIG = { 'cleanup.policy': 'compact', 'delete.retention.ms': 
 export const WORKLOAD_BROKER_CONFIG = {
   'offsets.topic.num.partitions': String(INTERNAL_PARTITIONS),
   'transaction.state.log.num.partitions': String(INTERNAL_PARTITIONS),
-  'log.cleaner.backoff.ms': '500',
+  'log.cleaner.backoff.ms': '1000',
   'log.retention.check.interval.ms': '1000'
 }
 /** The group ids and transactional ids. Consecutive names hash to consecutive partitions of an internal topic. */
 const CLIENT_IDS = Array.from({ length: INTERNAL_PARTITIONS }, (_, index) => `drill-${index}`)
 const KEYS = 16
 const RECORDS_PER_BATCH = 2
-/** The number of offsets that trimming leaves in a log, which fill about four segments. */
-const RETAINED_OFFSETS = 60
+/** The number of offsets that trimming leaves in a log, which fill three or four segments. */
+const RETAINED_OFFSETS = 45
 const POLL_MS = 20
 const ABORT = new Error('the drill aborts this transaction')
 
