@@ -5,9 +5,10 @@
 // contain their epochs. The recovery point never advances past an epoch that is missing from the file. An epoch that
 // has no batches is not written to the file.
 
-import type { Disk } from '../../src/ports.ts'
+import type { Disk, Logger } from '../../src/ports.ts'
 import { encodeEpochs, EPOCH_FILE } from '../../src/storage/checkpoint-format.ts'
 import { writeSmallFile } from '../../src/storage/small-file.ts'
+import { readTextOrEmpty } from '../../src/storage/unreadable-file.ts'
 import { partitionDirName } from '../../src/storage/file-names.ts'
 import { baseOffset, offsetWithin, partitionLeaderEpoch } from '../../src/records/batch.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
@@ -96,8 +97,21 @@ export class EpochFile {
     if (!this.isStale) return
     this.#writingFrom = this.#changedFrom
     this.#changedFrom = undefined
-    const text = encodeEpochs(this.#epochs.entries.filter(({ startOffset }) => startOffset < logEndOffset))
-    await writeSmallFile(this.#deps.disk, `${this.#deps.dir}/${EPOCH_FILE}`, text)
+    await writeSmallFile(this.#deps.disk, `${this.#deps.dir}/${EPOCH_FILE}`, this.#encode(logEndOffset))
     this.#writingFrom = undefined
+  }
+
+  /** Rewrites the file if it was damaged on disk. The rules of `save` apply. */
+  async restore(log: { readonly logEndOffset: number }, logger: Logger): Promise<void> {
+    const path = `${this.#deps.dir}/${EPOCH_FILE}`
+    const text = (await readTextOrEmpty(this.#deps.disk, path)) ?? encodeEpochs([])
+    if (this.isStale || text === this.#encode(log.logEndOffset)) return
+    logger.warn('rewriting a missing or corrupt file', { path })
+    this.changed()
+    await this.save(log.logEndOffset)
+  }
+
+  #encode(logEndOffset: number): string {
+    return encodeEpochs(this.#epochs.entries.filter(({ startOffset }) => startOffset < logEndOffset))
   }
 }

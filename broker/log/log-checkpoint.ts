@@ -115,6 +115,7 @@ export class LogCheckpoint {
   /** Restores the small files that only recovery reads, if they were damaged on disk. */
   async scrubFiles(topicId: string): Promise<void> {
     await this.#core.runExclusive(() => restoreOwner(this.#core.deps, topicId))
+    await this.#core.runExclusive(() => this.#core.epochFile.restore(this.#core, this.#core.deps.logger))
     await scrubProducerFiles(this.#core)
   }
 

@@ -169,7 +169,7 @@ describe('replica state', () => {
 
   it('restores the files that are damaged while the broker runs', async () => {
     const { broker } = await createHistory({ scrub: { bytesPerSecond: 10 ** 9, intervalMs: 20_000 } })
-    const pattern = /replica-state|offset-checkpoint|properties|metadata|txnindex|18\.snapshot/
+    const pattern = /replica-state|checkpoint|properties|metadata|txnindex|18\.snapshot/
     const paths = [...broker.files.keys()].filter((path) => pattern.test(path))
     for (const path of paths) broker.disk.put(path, Uint8Array.of(1))
     await broker.fixture.time.advance(45_000)
