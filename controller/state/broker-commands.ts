@@ -68,6 +68,14 @@ export function registerBroker(
   if (before?.incarnationId === incarnationId) return accept({ brokerEpoch: before.epoch }, [])
   const diskLost = before !== undefined && before.directoryId !== directoryId
   if (diskLost && !before.fenced) {
+    // After an outage of all nodes, the previous process is gone but not yet fenced. The broker retries this error.
+    if (command.responsive?.includes(brokerId) === false) {
+      return err(
+        'BROKER_NOT_AVAILABLE',
+        `broker ${brokerId} has a new data directory, and its previous session has not expired yet`,
+        'wait for broker.session.timeout.ms'
+      )
+    }
     return err(
       'DUPLICATE_BROKER_REGISTRATION',
       `broker ${brokerId} is already active with another data directory (${before.directoryId}, not ${directoryId})`,

@@ -93,6 +93,11 @@ describe('register broker', () => {
       'DUPLICATE_BROKER_REGISTRATION',
       { incarnationId: 'next', directoryId: 'other' }
     ],
+    [
+      'a different data directory only temporarily if the active broker is unresponsive',
+      'BROKER_NOT_AVAILABLE',
+      { incarnationId: 'next', directoryId: 'other', responsive: [] }
+    ],
     ['the address of another broker', '', { brokerId: 9, address: 'h1:1' }]
   ]
   for (const [what, expected, more] of rejections) {
