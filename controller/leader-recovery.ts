@@ -6,12 +6,12 @@ import { LOG_CONDITIONS, REPORTED_EPOCHS_MAX } from '../src/base/log-condition.t
 import { getOrCreate } from '../src/base/maps.ts'
 import { WeirError } from '../src/base/error-code.ts'
 import type { MetadataDelta } from '../src/metadata/delta.ts'
-import { DISK_FAULT_LEVEL } from '../src/metadata/feature-level.ts'
-import { eligibleOf, partitionOf, type MetadataImage } from '../src/metadata/image.ts'
+import { eligibleOf, partitionOf } from '../src/metadata/image.ts'
 import { awaitsLogEnds } from '../src/metadata/recovered-partition.ts'
 import type { Clock, Logger } from '../src/ports.ts'
 import type { LogEnd, ReportLogEndsRequest, ReportMissingRecordsRequest } from '../src/rpc/messages.ts'
 import type { ActiveController } from './active-controller.ts'
+import type { LossReport } from './state/data-loss-commands.ts'
 import { unfencedIn } from './state/election.ts'
 import { compareLogs, type LogReport } from './state/log-comparison.ts'
 import type { ElectionEvidence, LogConflict } from './state/requested-elections.ts'
@@ -34,8 +34,6 @@ export class LeaderRecovery implements ElectionEvidence {
   readonly #deps: LeaderRecoveryDependencies
   readonly #logs: ByPartition<readonly TimedLog[]> = new Map()
   readonly #conflicts: ByPartition<readonly LogConflict[]> = new Map()
-  /** The unclean elections below feature level 3, which the metadata image does not store. */
-  readonly #uncleanEpochs: ByPartition<number> = new Map()
 
   constructor(deps: LeaderRecoveryDependencies) {
     this.#deps = deps
@@ -61,7 +59,7 @@ export class LeaderRecovery implements ElectionEvidence {
     if (state?.leader !== -1) return []
     const logs = currentLogs(image, state, this.logsOf(topicId, partition))
     if (logs.length === 0) return []
-    const { trusted } = compareLogs(logs, eligibleOf(state), state.uncleanEpoch)
+    const { trusted } = compareLogs(logs, state)
     return logs.map((log) => ({
       brokerId: log.brokerId,
       condition: eligibleOf(state).includes(log.brokerId) && !trusted.includes(log) ? 'incomplete' : log.condition
@@ -131,10 +129,7 @@ export class LeaderRecovery implements ElectionEvidence {
       kind: 'reportMissingRecords',
       brokerId,
       brokerEpoch,
-      reports: reports.map((one) => ({
-        ...one,
-        seenUncleanEpoch: this.#uncleanEpochs.get(one.topicId)?.get(one.partition)
-      }))
+      reports
     })
     for (const [index, report] of reports.entries()) {
       const { fromOffset, leaderEpoch, leaderHighWatermark, partition, toOffset, topicId } = report
@@ -148,27 +143,41 @@ export class LeaderRecovery implements ElectionEvidence {
     return request.reports.map((report) => lost.has(report))
   }
 
-  /** Discards the reports that a metadata change has settled. Must be called on standby controllers too. */
-  applied(delta: MetadataDelta, image: MetadataImage): void {
+  /** Discards the reports that a metadata change has settled. Returns the losses of the conflicts that it abandons. */
+  committed(delta: MetadataDelta): readonly LossReport[] {
+    const losses: LossReport[] = []
     for (const topicId of delta.deletedTopics.keys()) {
-      for (const byTopic of [this.#logs, this.#conflicts, this.#uncleanEpochs]) byTopic.delete(topicId)
+      for (const byTopic of [this.#logs, this.#conflicts]) byTopic.delete(topicId)
     }
     for (const topicId of delta.changedTopicIds) {
-      for (const partition of delta.changedPartitions(topicId)) {
-        const [before, now] = [partitionOf(delta.base, topicId, partition), partitionOf(image, topicId, partition)!]
-        if (now.leader === -1 || before === undefined) continue
-        this.#logs.get(topicId)?.delete(partition)
-        const isUnclean = now.leaderRecovering && now.leaderEpoch > before.leaderEpoch
-        if (isUnclean && image.featureLevel < DISK_FAULT_LEVEL) {
-          put(this.#uncleanEpochs, { topicId, partition }, now.leaderEpoch)
-        }
-        if (this.#conflicts.get(topicId)?.has(partition) !== true) continue
-        const open = this.conflictsOf(topicId, partition)
-          .filter(({ brokerId }) => !isUnclean && now.replicas.includes(brokerId) && !now.isr.includes(brokerId))
-          .map((conflict) => ({ ...conflict, leader: now.leader }))
-        put(this.#conflicts, { topicId, partition }, open)
-      }
+      if (!this.#logs.has(topicId) && !this.#conflicts.has(topicId)) continue
+      for (const partition of delta.changedPartitions(topicId)) losses.push(...this.#settle(topicId, partition))
     }
+    return losses
+  }
+
+  #settle(topicId: string, partition: number): readonly LossReport[] {
+    const { isr, leader, leaderEpoch, leaderRecovering, replicas } = partitionOf(
+      this.#deps.controller().image,
+      topicId,
+      partition
+    )!
+    if (leader === -1) return []
+    this.#logs.get(topicId)?.delete(partition)
+    const all = this.conflictsOf(topicId, partition)
+    if (all.length === 0) return []
+    const unsettled = leaderRecovering || all.some(({ brokerId }) => brokerId === leader) ? [] : all
+    const open = unsettled.filter(({ brokerId }) => replicas.includes(brokerId) && !isr.includes(brokerId))
+    put(
+      this.#conflicts,
+      { topicId, partition },
+      open.map((conflict) => ({ ...conflict, leader }))
+    )
+    // Records are lost only if no replica that is still in conflict has them.
+    const [longest] = unsettled.toSorted((a, b) => b.toOffset - a.toOffset)
+    if (longest === undefined || open.some(({ toOffset }) => toOffset === longest.toOffset)) return []
+    const { brokerId, fromOffset, toOffset } = longest
+    return [{ topicId, partition, brokerId, leaderEpoch, fromOffset, toOffset, cause: 'disk-fault' }]
   }
 
   /** Called when this controller stops being active. */

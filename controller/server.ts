@@ -195,7 +195,6 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
       live.update(image)
       feed.append(data, image)
       ports.metrics.gauge('weir_feature_level', image.featureLevel)
-      maintenance.leaderRecovery.applied(delta, image)
       if (controller.isActive) maintenance.committed(delta)
     },
     restored: (image) => {

@@ -14,16 +14,28 @@ export function truncationOffset({ log }: Partition, diverging: Divergence): num
   return Math.min(own?.endOffset ?? Infinity, diverging.endOffset, log.logEndOffset)
 }
 
-/** Returns the committed records that a truncation to `offset` would remove, or undefined if there are none. */
+/** Returns the records that a truncation to `fromOffset` would remove, if they are or may be committed. */
 export function committedFrom(
   partition: Partition,
-  offset: number,
+  fromOffset: number,
   leaderHighWatermark: number
 ): MissingRecords | undefined {
-  const { index, leaderEpoch, log, topicId } = partition
-  const [fromOffset, toOffset] = [offset, log.highWatermark]
-  if (fromOffset >= toOffset) return undefined
-  const recordEpoch = log.epochs.epochAt(toOffset - 1)
+  const {
+    image: { unverified },
+    index,
+    leaderEpoch,
+    log,
+    topicId
+  } = partition
+  const isCommitted = fromOffset < log.highWatermark
+  // After a crash, the high watermark lags by up to one checkpoint.
+  const mayBeCommitted =
+    fromOffset === unverified?.endOffset &&
+    fromOffset < log.logEndOffset &&
+    log.epochs.epochAt(fromOffset) < unverified.leaderEpoch
+  if (!isCommitted && !mayBeCommitted) return undefined
+  const toOffset = isCommitted ? log.highWatermark : -1
+  const recordEpoch = log.epochs.epochAt(log.highWatermark - 1)
   return { topicId, partition: index, leaderEpoch, fromOffset, toOffset, recordEpoch, leaderHighWatermark }
 }
 
@@ -43,7 +55,7 @@ export function truncateDiverged(
     metrics.count('weir_truncated_below_high_watermark_total')
     logger.error('truncating committed records from this replica', fields)
   }
-  const options = removalOptions(partition, isCommitted)
+  const options = removalOptions(partition, isLossRecorded)
   // If the records to be truncated were already compacted, older records with the same keys may be gone, so the log
   // must be rebuilt. Compacted records are truncated only after data loss.
   const lacksRecords = offset < log.compaction.cleanedOffset && !image.isr.includes(brokerId)
@@ -53,6 +65,12 @@ export function truncateDiverged(
 function removalOptions({ hasBeenInSync, image, log }: Partition, isCommitted: boolean): RemovalOptions {
   const quarantine = `the log diverged from that of the leader, broker ${image.leader}`
   // The high watermark lags, most of all after a crash, so records above it may have been committed too.
-  if (isCommitted || (image.uncleanEpoch ?? -1) > log.epochs.latestEpoch) return { quarantine, kind: 'committed' }
+  if (isCommitted || (image.unclean?.leaderEpoch ?? -1) > log.epochs.latestEpoch)
+    return { quarantine, kind: 'committed' }
   return hasBeenInSync ? {} : { quarantine, kind: 'tail' }
+}
+
+/** Returns the options for discarding a whole log, which must keep the records of a conflict. */
+export function discardOptions({ hasConflict }: Partition): RemovalOptions {
+  return hasConflict ? { quarantine: 'the log was discarded during a conflict with the leader' } : {}
 }

@@ -41,6 +41,8 @@ export class Partition {
   fetchedBytes = 0
   /** True once this replica has redirected a consumer to a follower (KIP-392). */
   hasRedirectedConsumer = false
+  /** True from a refusal to truncate committed records until the replica is in the ISR again. */
+  hasConflict = false
   #recompression: BatchRecompression | undefined
   #admission: TransactionAdmission | undefined
   readonly #deps: PartitionDependencies
@@ -272,6 +274,7 @@ export class Partition {
     const { brokerId } = this.#deps
     if (image.leader === -1 || !image.isr.includes(brokerId) || this.log.offline) return
     this.#hasBeenInSync = true
+    this.hasConflict = false
     // An ISR member has every committed record. A leader that lacks some must report that first; see own-loss.ts.
     if (image.leader !== brokerId || this.log.integrity.condition !== 'incomplete') this.log.integrity.reset()
   }

@@ -16,7 +16,7 @@ import {
   type Timers
 } from '../../src/ports.ts'
 import { REPORT_RETRY_MS, type ReportMissingRecords } from '../cluster/missing-records-reporter.ts'
-import { committedFrom, truncateDiverged, truncationOffset } from './divergence.ts'
+import { committedFrom, discardOptions, truncateDiverged, truncationOffset } from './divergence.ts'
 import type { Divergence, ReplicaPush, ReplicaRequest, ReplicaResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { Partition } from './partition.ts'
@@ -86,8 +86,6 @@ interface FollowedPartition {
    * The subscription stays open to receive the leader's log start offset, because deleting old records may free space.
    */
   dropping: boolean
-  /** True once this replica has refused to truncate committed records in this leader epoch. */
-  hasRefused: boolean
   /** The next backoff before resubscribing. It doubles on each attempt until the leader sends records. */
   backoffMs: number
 }
@@ -135,7 +133,6 @@ export class ReplicaFollower {
       sendLimit: undefined,
       paused: false,
       dropping: false,
-      hasRefused: false,
       backoffMs: FIRST_BACKOFF_MS
     }
     this.#byPartition.set(partition, followed)
@@ -431,8 +428,9 @@ export class ReplicaFollower {
         logEndOffset: partition.log.logEndOffset,
         leaderLogStart
       })
-      const quarantine = followed.hasRefused ? 'the leader deleted the offsets of a log conflict' : undefined
-      this.#rewrite(followed, () => partition.log.truncation.truncateFullyAndStartAt(leaderLogStart, { quarantine }))
+      this.#rewrite(followed, () =>
+        partition.log.truncation.truncateFullyAndStartAt(leaderLogStart, discardOptions(partition))
+      )
       return
     }
     this.#subscribeLater(followed)
@@ -478,7 +476,7 @@ export class ReplicaFollower {
       log: { highWatermark },
       topic
     } = followed.partition
-    if (!followed.hasRefused) {
+    if (!followed.partition.hasConflict) {
       logger.error('refusing to truncate committed records that the leader lacks', {
         topic,
         partition,
@@ -487,7 +485,7 @@ export class ReplicaFollower {
         highWatermark
       })
     }
-    followed.hasRefused = true
+    followed.partition.hasConflict = true
     this.#subscribeLater(followed, REPORT_RETRY_MS)
   }
 
@@ -511,7 +509,9 @@ export class ReplicaFollower {
         purgedOffset
       })
     }
-    this.#rewrite(followed, () => log.truncation.clearForCopy(purgedOffset, leaderLogStart))
+    this.#rewrite(followed, () =>
+      log.truncation.clearForCopy(purgedOffset, leaderLogStart, discardOptions(followed.partition))
+    )
   }
 
   #adoptProducers(followed: FollowedPartition, borrowed: Uint8Array): void {

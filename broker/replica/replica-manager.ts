@@ -19,6 +19,7 @@ import { ExpansionQueue } from './expansion-queue.ts'
 import type { FailedReplica, ReplicaName } from './failed-replicas.ts'
 import { ReplicaFollower } from './replica-follower.ts'
 import { ReplicationThrottle } from './replication-throttle.ts'
+import { discardOptions } from './divergence.ts'
 import { logEndOf } from './log-end.ts'
 import { mustDecline, reportOwnLoss } from './own-loss.ts'
 import { Partition, type PartitionDependencies } from './partition.ts'
@@ -391,6 +392,7 @@ export class ReplicaManager {
       const moved = image.topics.has(change.topicId)
       partition.retire(moved ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
       await partition.transitions.idle()
+      if (moved && partition.hasConflict) await partition.log.truncation.clearForCopy(0, -1, discardOptions(partition))
       const byIndex = this.#hosted.get(change.topicId)
       byIndex?.delete(change.partition)
       this.#hostedList = undefined

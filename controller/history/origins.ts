@@ -40,6 +40,7 @@ const CAUSES: Readonly<Record<CommandKind, HistoryCause | undefined>> = {
   alterQuotas: 'admin-request',
   electNewestLogs: 'quorum-recovery',
   electUncleanLeader: 'unclean-election',
+  abandonConflicts: 'log-failed',
   reportMissingRecords: 'log-failed',
   avoidDisconnections: 'disconnection',
   removeFencedPeers: 'broker-fenced',

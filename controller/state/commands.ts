@@ -23,7 +23,7 @@ import { failReplicas } from './failed-replica-commands.ts'
 import { tracksEligibility, withEligibility } from './eligibility.ts'
 import { rebalanceLeaders } from './leadership.ts'
 import { removeFencedPeers, withUnknownLosses } from './legacy-elections.ts'
-import { reportMissingRecords } from './missing-records.ts'
+import { abandonConflicts, reportMissingRecords } from './missing-records.ts'
 import { electLeaders, electUncleanLeader } from './requested-elections.ts'
 import { avoidFaultyDisks } from './faulty-disks.ts'
 import { startQueuedMoves } from './move-queue-commands.ts'
@@ -81,6 +81,7 @@ const HANDLERS = {
   alterQuotas,
   electNewestLogs,
   reportMissingRecords,
+  abandonConflicts,
   avoidFaultyDisks,
   avoidDisconnections,
   removeFencedPeers,

@@ -6,6 +6,8 @@
 // at least as complete.
 
 import type { LogCondition } from '../../src/base/log-condition.ts'
+import type { PartitionImage } from '../../src/metadata/image.ts'
+import { completeReplicas, SAFE_COPIES } from './eligibility.ts'
 
 /** What a replica reports about its log. */
 export interface LogReport {
@@ -24,13 +26,18 @@ export interface LogComparison {
   readonly newest: LogReport
   /** The eligible replicas that are not known to lack records. If there are none, `newest` may lack some too. */
   readonly trusted: readonly LogReport[]
+  /** The replicas that lack a record which another replica knows to be committed. */
+  readonly disproved: readonly number[]
+  /** True if `newest` has every committed record even if one disk is faulty. */
+  readonly isCertain: boolean
 }
 
 /** Compares at least one log. Of equal logs, the first one wins. */
-export function compareLogs(logs: readonly LogReport[], eligible: readonly number[], uncleanEpoch = -1): LogComparison {
+export function compareLogs(logs: readonly LogReport[], partition: PartitionImage): LogComparison {
+  const eligible = completeReplicas(partition)
   const isEligible = ({ brokerId }: LogReport) => eligible.includes(brokerId)
   // An unclean election may have discarded what was committed before it.
-  const witnesses = logs.filter((log) => isEligible(log) || epochBefore(log, log.highWatermark) >= uncleanEpoch)
+  const witnesses = logs.filter(({ brokerId }) => partition.unclean?.overruled.includes(brokerId) !== true)
   const complete = logs.filter((log) => witnesses.every((other) => contains(log, other, other.highWatermark)))
   // If committed records conflict, no log is complete. The followers report that once there is a leader.
   const consistent = complete.length > 0 ? complete : logs
@@ -41,9 +48,16 @@ export function compareLogs(logs: readonly LogReport[], eligible: readonly numbe
   )
   const candidates = repairable.some(isTrusted) ? repairable : consistent
   const trusted = candidates.filter(isTrusted)
-  const base = newestOf(trusted.length > 0 ? trusted : candidates)
+  // Of any two intact eligible logs, one is on a healthy disk. A log that contains both, or disproves one, is complete.
+  const intact = logs.filter((log) => isEligible(log) && isIntact(log))
+  const certain = trusted.filter((log) => {
+    const included = intact.filter((other) => contains(log, other, other.endOffset) || !consistent.includes(other))
+    return log.condition === 'open' || included.length >= SAFE_COPIES
+  })
+  const base = newestOf([certain, trusted].find(({ length }) => length > 0) ?? candidates)
   const longer = candidates.filter((log) => log.endOffset > base.endOffset && covers(log, base))
-  return { newest: longer.length > 0 ? newestOf(longer) : base, trusted }
+  const disproved = logs.filter((log) => !consistent.includes(log)).map(({ brokerId }) => brokerId)
+  return { newest: longer.length > 0 ? newestOf(longer) : base, trusted, disproved, isCertain: certain.length > 0 }
 }
 
 /** True if `log` has all records of `other`, and none that `other` has deleted. */

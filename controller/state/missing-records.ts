@@ -2,11 +2,12 @@
 // decisions" in docs/fault-model.md.
 
 import { errFrom } from '../../src/base/error-code.ts'
+import { partitionLosses } from '../../src/metadata/data-loss.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult, type Decision } from './command-result.ts'
-import { lossRecords } from './data-loss-commands.ts'
+import { lossRecords, type LossReport } from './data-loss-commands.ts'
 import { uncleanElectionEnabled } from './election.ts'
 import { tracksEligibility } from './eligibility.ts'
 import { partitionChange } from './partition-change.ts'
@@ -17,12 +18,11 @@ export interface MissingRecords {
   readonly partition: number
   readonly leaderEpoch: number
   readonly fromOffset: number
+  /** -1 if the replica does not know how many of the records were committed. */
   readonly toOffset: number
   /** The leader epoch in which the last of these records was written, or -1 if it is unknown. */
   readonly recordEpoch: number
   readonly leaderHighWatermark: number
-  /** An unclean election that this controller has seen. The metadata stores none below feature level 3. */
-  readonly seenUncleanEpoch?: number | undefined
 }
 
 export interface ReportMissingRecords {
@@ -69,15 +69,36 @@ function decide(image: MetadataImage, brokerId: number, report: MissingRecords):
     reply: 'lost',
     records: lossRecords(image, { topicId, partition, brokerId, fromOffset, toOffset, leaderEpoch: epoch, cause })
   })
-  const uncleanEpoch = old.uncleanEpoch ?? report.seenUncleanEpoch ?? -1
+  const uncleanEpoch = old.unclean?.leaderEpoch ?? recordedUncleanEpoch(image, report)
   if (brokerId === old.leader)
     return lose(uncleanEpoch === leaderEpoch ? 'unclean-election' : 'disk-fault', leaderEpoch)
-  if (uncleanEpoch > report.recordEpoch) return lose('unclean-election', uncleanEpoch)
+  const isOverruled = uncleanEpoch > report.recordEpoch && old.unclean?.overruled.includes(brokerId) !== false
+  if (isOverruled) return lose('unclean-election', uncleanEpoch)
+  if (toOffset < 0) return lose('disk-fault', old.unverified?.leaderEpoch ?? leaderEpoch)
   if (tracksEligibility(image) && report.leaderHighWatermark <= fromOffset) {
-    // The ISR has proved to be incomplete, so the next election must not take place without this replica.
-    const change = partitionChange(topic, partition, { leader: -1, isr: [], eligible: [brokerId] })
+    // The ISR has proved to be incomplete, so the next election needs an eligible replica, or else this one.
+    const change = partitionChange(topic, partition, { leader: -1, isr: [], eligible: old.eligible ?? [brokerId] })
     return { reply: 'superseded', records: [change] }
   }
   if (uncleanElectionEnabled(image, topicId)) return lose('unclean-election', leaderEpoch)
   return { reply: 'conflict', records: [] }
+}
+
+/** Below feature level 3, only the recorded loss shows that an election was unclean. */
+function recordedUncleanEpoch(image: MetadataImage, { partition, topicId }: MissingRecords): number {
+  if (tracksEligibility(image)) return -1
+  return (
+    partitionLosses(image, topicId, partition).findLast(({ cause }) => cause === 'unclean-election')?.leaderEpoch ?? -1
+  )
+}
+
+/** Records the losses of conflicts that ended without a choice, for example because the replica was moved away. */
+export function abandonConflicts(
+  image: MetadataImage,
+  { losses }: { readonly kind: 'abandonConflicts'; readonly losses: readonly LossReport[] }
+): CommandResult<undefined> {
+  return accept(
+    undefined,
+    losses.flatMap((loss) => lossRecords(image, loss))
+  )
 }

@@ -8,8 +8,16 @@ import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import { accept, type CommandResult, type Decision, type KeepAlive } from './command-result.ts'
 import { lossRecords } from './data-loss-commands.ts'
 import { activeIn, uncleanElectionEnabled, unfencedIn } from './election.ts'
-import { completeReplicas, SAFE_COPIES, tracksEligibility } from './eligibility.ts'
-import { commonEnd, compareLogs, covers, epochBefore, isIntact, type LogReport } from './log-comparison.ts'
+import { completeReplicas, tracksEligibility } from './eligibility.ts'
+import {
+  commonEnd,
+  compareLogs,
+  covers,
+  epochBefore,
+  isIntact,
+  type LogComparison,
+  type LogReport
+} from './log-comparison.ts'
 import { electedChange, partitionChange, type PartitionUpdate } from './partition-change.ts'
 
 /** A report is valid only while its `brokerEpoch` and `leaderEpoch` are current. */
@@ -51,7 +59,7 @@ export function electNewestLogs(
       if (forced.ok) records.push(...forced.value.records)
     }
   }
-  return accept(records.filter(({ kind }) => kind === 'partitionChange').length, records)
+  return accept(records.filter((record) => 'leader' in record).length, records)
 }
 
 /** Returns the valid reports of unfenced brokers, in order of leadership preference. */
@@ -76,13 +84,23 @@ function electCleanly(
   old: PartitionImage,
   logs: readonly ReportedLog[]
 ): PartitionUpdate | undefined {
+  if (!tracksEligibility(image)) return undefined
   if (isSoleEligible(old)) return { leader: old.replicas[0]!, isr: old.replicas }
-  const { newest, trusted } = compareLogs(logs, eligibleOf(old), old.uncleanEpoch)
-  if (trusted.length === 0) return undefined
-  const intact = logs.filter((log) => isIntact(log) && eligibleOf(old).includes(log.brokerId))
-  const isCertain = intact.length >= SAFE_COPIES || trusted.some(({ condition }) => condition === 'open')
+  const compared = compareLogs(logs, old)
+  const { isCertain, trusted } = compared
   const hasWaited = logs.length === old.replicas.length || logs.some((log) => log.hasTimedOut && trusted.includes(log))
-  return isCertain || hasWaited ? cleanChange(image, old, logs, newest) : undefined
+  if (isCertain || (hasWaited && trusted.length > 0)) return cleanChange(image, old, logs, compared)
+  return withoutDisproved(old, compared, [])
+}
+
+/** Stores that a replica lacks committed records, because the replica that proves it may be absent next time. */
+function withoutDisproved(
+  old: PartitionImage,
+  { disproved }: LogComparison,
+  isr: readonly number[]
+): PartitionUpdate | undefined {
+  if (!eligibleOf(old).some((id) => disproved.includes(id))) return undefined
+  return { eligible: eligibleOf(old).filter((id) => !disproved.includes(id) && !isr.includes(id)) }
 }
 
 /** True if there is no other log to compare with. A sole replica that has lost records leads, and reports the loss. */
@@ -95,19 +113,30 @@ function cleanChange(
   image: MetadataImage,
   old: PartitionImage,
   logs: readonly LogReport[],
-  leader: LogReport
+  compared: LogComparison
 ): PartitionUpdate {
+  const leader = compared.newest
+  const { endOffset } = leader
   const isInSync = (log: LogReport) =>
     eligibleOf(old).includes(log.brokerId) && activeIn(image)(log.brokerId) && isIntact(log) && covers(log, leader)
   const isr = logs.filter((log) => log === leader || isInSync(log)).map(({ brokerId }) => brokerId)
-  return { leader: leader.brokerId, isr, ...(old.leaderRecovering && { leaderRecovering: false }) }
+  const mayBeExceeded =
+    logs.length < old.replicas.length || logs.some((log) => log.endOffset > endOffset && log.corruptEnd === 0)
+  const isUnverified = !compared.isCertain && mayBeExceeded && tracksEligibility(image)
+  return {
+    leader: leader.brokerId,
+    isr,
+    ...withoutDisproved(old, compared, isr),
+    ...(isUnverified && { unverified: { leaderEpoch: old.leaderEpoch + 1, endOffset } }),
+    ...(old.leaderRecovering && { leaderRecovering: false })
+  }
 }
 
 /** The recovered quorum does not know which replicas were in sync, so all of them must report. */
 function electAfterQuorumRecovery(old: PartitionImage, logs: readonly ReportedLog[]): PartitionUpdate | undefined {
   if (logs.length < old.replicas.length || logs.some(isAheadOfRecovery)) return undefined
   // As after an unclean election, the ISR initially contains only the leader.
-  return electedChange({ leader: compareLogs(logs, [], old.uncleanEpoch).newest.brokerId, unclean: true }, undefined)
+  return electedChange({ leader: compareLogs(logs, old).newest.brokerId, unclean: true }, undefined)
 }
 
 /**
@@ -155,7 +184,7 @@ export function forceElection(
   { logs, broker }: { readonly logs: readonly LogReport[]; readonly broker?: number | undefined }
 ): Result<Decision<ForcedElection>> {
   const old = topic.partitions[partition]!
-  const compared = logs.length === 0 ? undefined : compareLogs(logs, completeReplicas(old), old.uncleanEpoch)
+  const compared = logs.length === 0 ? undefined : compareLogs(logs, old)
   // Brokers of release 0.3 and earlier do not report their logs.
   const leader =
     broker ?? compared?.newest.brokerId ?? [...completeReplicas(old), ...old.replicas].find(activeIn(image))
@@ -169,7 +198,9 @@ export function forceElection(
   const own = logs.find(({ brokerId }) => brokerId === leader)
   const isBounded = own !== undefined && compared !== undefined && compared.trusted.length > 0
   if (isBounded && covers(own, compared.newest)) {
-    return accept({ leader, loss: undefined }, [partitionChange(topic, partition, cleanChange(image, old, logs, own))])
+    return accept({ leader, loss: undefined }, [
+      partitionChange(topic, partition, cleanChange(image, old, logs, { ...compared, newest: own }))
+    ])
   }
   const fromOffset = own === undefined || compared === undefined ? -1 : commonEnd(own, compared.newest)
   const loss = { fromOffset, toOffset: isBounded ? compared.newest.endOffset : -1 }
@@ -183,10 +214,11 @@ export function uncleanElection(
   partition: number,
   { leader, loss }: { readonly leader: number; readonly loss: OffsetRange }
 ): Decision<ForcedElection> {
-  const leaderEpoch = topic.partitions[partition]!.leaderEpoch + 1
+  const old = topic.partitions[partition]!
+  const leaderEpoch = old.leaderEpoch + 1
   const change = partitionChange(topic, partition, {
     ...electedChange({ leader, unclean: true }, undefined),
-    ...(tracksEligibility(image) && { eligible: [], uncleanEpoch: leaderEpoch })
+    ...(tracksEligibility(image) && { eligible: [], unclean: { leaderEpoch, overruled: old.replicas } })
   })
   if (loss.toOffset >= 0 && loss.fromOffset >= loss.toOffset)
     return { reply: { leader, loss: undefined }, records: [change] }

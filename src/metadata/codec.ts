@@ -10,7 +10,14 @@ import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { RELEASE_VERSION } from '../base/release.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES, type Acl } from './acl.ts'
 import { NEWEST_FEATURE_LEVEL } from './feature-level.ts'
-import type { ConfigScope, MetadataRecord, RecordKind, ScramMechanism } from './records.ts'
+import type {
+  ConfigScope,
+  MetadataRecord,
+  RecordKind,
+  ScramMechanism,
+  UncleanElection,
+  UnverifiedElection
+} from './records.ts'
 
 /**
  * Thrown when metadata cannot be read because it is corrupt or was written by a newer release. The node cannot continue
@@ -90,6 +97,20 @@ const ids: MetadataFieldCodec<readonly number[]> = {
     return read
   }
 }
+const uncleanElection: MetadataFieldCodec<UncleanElection> = {
+  write: (to, { leaderEpoch, overruled }) => {
+    int.write(to, leaderEpoch)
+    ids.write(to, overruled)
+  },
+  read: (from) => ({ leaderEpoch: int.read(from), overruled: ids.read(from) })
+}
+const unverifiedElection: MetadataFieldCodec<UnverifiedElection> = {
+  write: (to, { endOffset, leaderEpoch }) => {
+    int.write(to, leaderEpoch)
+    offset.write(to, endOffset)
+  },
+  read: (from) => ({ leaderEpoch: int.read(from), endOffset: offset.read(from) })
+}
 const scope: MetadataFieldCodec<ConfigScope> = {
   write: (to, value) => {
     flag.write(to, value === 'broker')
@@ -156,8 +177,8 @@ function extended<T>(field: MetadataFieldCodec<T>): MetadataFieldCodec<T | undef
   return { ...optional(field), isExtension: true }
 }
 
-function partitionLevel({ eligible, uncleanEpoch }: RecordBody<'partitionChange'>): number {
-  return eligible === undefined && uncleanEpoch === undefined ? 1 : 3
+function partitionLevel({ eligible, unclean, unverified }: RecordBody<'partitionChange'>): number {
+  return (eligible ?? unclean ?? unverified) === undefined ? 1 : 3
 }
 
 type RecordBody<K extends RecordKind> = Omit<Extract<MetadataRecord, { kind: K }>, 'kind'>
@@ -203,7 +224,8 @@ const SCHEMAS: Schemas = {
       removing: ids,
       leaderRecovering: flag,
       eligible: extended(ids),
-      uncleanEpoch: extended(int)
+      unclean: extended(uncleanElection),
+      unverified: extended(unverifiedElection)
     }
   },
   partitionChange: {
@@ -221,7 +243,8 @@ const SCHEMAS: Schemas = {
       adding: optional(ids),
       removing: optional(ids),
       eligible: extended(ids),
-      uncleanEpoch: extended(int)
+      unclean: extended(uncleanElection),
+      unverified: extended(unverifiedElection)
     }
   },
   queueMove: { number: 21, version: 0, level: 2, fields: { topicId, partition: int, replicas: ids } },

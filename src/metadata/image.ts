@@ -139,9 +139,11 @@ export function withChange(
     removing: change.removing ?? old.removing,
     leaderRecovering: change.leaderRecovering ?? old.leaderRecovering
   }
-  const { eligible = eligibleOf(old), uncleanEpoch = old.uncleanEpoch } = change
+  const { eligible = eligibleOf(old), unclean = old.unclean, unverified = old.unverified } = change
   if (eligible.length > 0) next.eligible = eligible
-  if (uncleanEpoch !== undefined) next.uncleanEpoch = uncleanEpoch
+  if (unclean !== undefined)
+    next.unclean = { ...unclean, overruled: unclean.overruled.filter((id) => !next.isr.includes(id)) }
+  if (unverified !== undefined) next.unverified = unverified
   return next
 }
 

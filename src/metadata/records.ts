@@ -25,8 +25,22 @@ export interface PartitionImage {
    * if there are none. Needs feature level 3.
    */
   readonly eligible?: readonly number[]
-  /** The leader epoch of the latest unclean election. Absent if there was none. Needs feature level 3. */
-  readonly uncleanEpoch?: number
+  /** The latest unclean election. Needs feature level 3. */
+  readonly unclean?: UncleanElection
+  /** The latest election that had to trust one restarted replica. Needs feature level 3. */
+  readonly unverified?: UnverifiedElection
+}
+
+export interface UncleanElection {
+  readonly leaderEpoch: number
+  /** The replicas that have not been in the ISR since. Only they may truncate committed records. */
+  readonly overruled: readonly number[]
+}
+
+export interface UnverifiedElection {
+  readonly leaderEpoch: number
+  /** The end of the elected log. If another log continues it, the additional records may have been committed. */
+  readonly endOffset: number
 }
 
 /**
@@ -76,7 +90,8 @@ export interface PartitionChangeRecord {
   readonly adding?: readonly number[]
   readonly removing?: readonly number[]
   readonly eligible?: readonly number[]
-  readonly uncleanEpoch?: number
+  readonly unclean?: UncleanElection
+  readonly unverified?: UnverifiedElection
 }
 
 /** A reassignment that has not started yet. `replicas` is its target, with the preferred leader first. */

@@ -13,7 +13,7 @@ export const DISK_FAULT_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'controller/state/missing-records.ts',
-        find: 'if (uncleanEpoch > report.recordEpoch) return',
+        find: 'if (isOverruled) return',
         replace: 'return'
       }
     ]
@@ -27,10 +27,10 @@ export const DISK_FAULT_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'controller/state/recovery-elections.ts',
-        find: 'const isCertain =',
+        find: 'const hasWaited =',
         replace: `const first = logs.find(({ brokerId }) => eligibleOf(old).includes(brokerId))
           if (first !== undefined) return { leader: first.brokerId, isr: [first.brokerId] }
-          const isCertain =`
+          const hasWaited =`
       }
     ]
   },

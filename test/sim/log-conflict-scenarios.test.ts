@@ -13,7 +13,7 @@ const TARGET = { topic: 't', partition: 0 }
 const [OLD, RECENT] = [numbered('old', 3), numbered('recent', 5)]
 
 /** Leaves broker 1 as the leader with the `OLD` records. Brokers 2 and 3 are down, and also have the `RECENT` ones. */
-async function leadWithOldDisk(world: World, level: number, trimOffset: number) {
+async function leadWithOldDisk(world: World, level: number, trimOffset: number, killDelayMs: number) {
   const cluster = new SimCluster(world, { controllerConfig: { 'initial.feature.level': String(level) } })
   cluster.start()
   await world.until(() => cluster.isFullyUp, 10_000)
@@ -29,7 +29,7 @@ async function leadWithOldDisk(world: World, level: number, trimOffset: number) 
   await produce(weir, 't', RECENT)
   if (trimOffset > 0) await weir.admin.trimPartition(TARGET, trimOffset)
   for (const name of ['b3', 'b2', 'b1']) {
-    await world.sleep(6_000)
+    await world.sleep(killDelayMs)
     cluster.node(name).kill()
   }
   damageFiles(disk, dir, { fault: 'rollBackDisk', snapshot, random: world.random })
@@ -56,10 +56,11 @@ async function leadWithOldDisk(world: World, level: number, trimOffset: number) 
 function run(
   level: number,
   act: (fixture: Awaited<ReturnType<typeof leadWithOldDisk>>) => Promise<void>,
-  trimOffset = 0
+  trimOffset = 0,
+  killDelayMs = 6_000
 ) {
   const world = new World(7)
-  return world.run(async () => act(await leadWithOldDisk(world, level, trimOffset)))
+  return world.run(async () => act(await leadWithOldDisk(world, level, trimOffset, killDelayMs)))
 }
 
 describe('followers with committed records that their leader lacks', () => {
@@ -75,6 +76,28 @@ describe('followers with committed records that their leader lacks', () => {
         trimOffset
       ))
   }
+
+  it('report a possible loss if they crashed before they stored their high watermark', () =>
+    run(
+      3,
+      async ({ cluster, losses, startOthers }) => {
+        await startOthers()
+        expect(losses()).to.deep.equal([[3, -1]])
+        expect(cluster.node('b2').disk.names('/b2/data/quarantine').join()).to.match(/t-0.*committed/)
+      },
+      0,
+      0
+    ))
+
+  it('quarantine them and report the loss if they are moved away', () =>
+    run(3, async ({ cluster, losses, startOthers, weir }) => {
+      await produce(weir, 't', ['new'])
+      await startOthers()
+      await weir.admin.movePartitions([{ ...TARGET, replicas: [1] }])
+      await cluster.world.sleep(2_000)
+      expect(losses()).to.deep.equal([[3, 8]])
+      expect(cluster.node('b2').disk.names('/b2/data/quarantine').join()).to.match(/t-0.*committed/)
+    }))
 
   for (const level of [2, 3]) {
     for (const { broker, kept, lost, loser, trimOffset } of [

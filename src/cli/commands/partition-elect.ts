@@ -45,7 +45,7 @@ async function elect(run: CommandRun, target: TopicPartition, options: ElectOpti
     const preview = `${logTable(plan)}broker ${plan.leader} would lead ${name}: ${lossText(plan)}`
     if (dryRun) return await run.print({ ...target, ...plan, dryRun }, () => `${preview}\n`)
     if (!(await run.confirm(preview, yes))) return
-    const elected = await admin.electUncleanLeader(target, { broker })
+    const elected = await admin.electUncleanLeader(target, { broker: plan.leader })
     if (!run.json) run.note(`${logTable(elected)}${lossText(elected)}`)
     await run.print({ ...target, ...elected }, () => `broker ${elected.leader} leads ${name}\n`)
   } catch (error) {

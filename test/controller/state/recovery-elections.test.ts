@@ -112,7 +112,8 @@ describe('the election after an outage in which brokers 1 and 2 stayed eligible'
       [2]
     ],
     ['elects a longer log that can be repaired', { 1: { endOffset: 12, corruptEnd: 10 }, 2: {} }, [1]],
-    ['otherwise prefers the higher epoch', { 1: {}, 2: DIVERGED }, [2]],
+    ['waits for the third log if two diverge', { 1: {}, 2: DIVERGED }, []],
+    ['then prefers the higher epoch', { 1: {}, 2: DIVERGED, 3: {} }, [2]],
     [
       'compares a log that retention has emptied by offset',
       { 1: {}, 2: { ...EMPTY, startOffset: 20, endOffset: 20 } },
@@ -129,6 +130,20 @@ describe('the election after an outage in which brokers 1 and 2 stayed eligible'
       expect(losses(cluster)).to.deep.equal([])
     })
   }
+
+  it('remembers that a log was disproved', () => {
+    const cluster = afterOutage([1, 3])
+    const logs = reports(cluster, { 1: { endOffset: 2, hasTimedOut: true }, 3: { highWatermark: 5 } })
+    expect([cluster.compare(...logs), cluster.compare(logs[0]!)]).to.deep.equal([-1, -1])
+    expect(cluster.partition().eligible).to.deep.equal([2])
+  })
+
+  it('prefers two eligible logs that agree to a third with a higher epoch', () => {
+    const cluster = new StateCluster().brokers(1, 2, 3).topic([1, 2, 3])
+    for (const id of [1, 2, 3]) cluster.register(id, { incarnationId: 'new', responsive: [] })
+    for (const id of [1, 2, 3]) cluster.unfence(id)
+    expect(cluster.compare(...reports(cluster, { 1: DIVERGED, 2: {}, 3: {} }))).to.equal(2)
+  })
 
   it('prefers a log without corrupt records', () => {
     const cluster = afterOutage([1, 2])
@@ -160,7 +175,10 @@ describe('a requested unclean election', () => {
 
   it('elects the most recent log, and records what may be lost', () => {
     const { cluster } = elect({ 1: { ...EMPTY, condition: 'incomplete' }, 3: {} })
-    expect(cluster.partition()).to.deep.include({ leader: 3, uncleanEpoch: cluster.partition().leaderEpoch })
+    expect(cluster.partition()).to.deep.include({
+      leader: 3,
+      unclean: { leaderEpoch: cluster.partition().leaderEpoch, overruled: [1, 2] }
+    })
     expect(cluster.partition()).not.to.have.property('eligible')
     expect(losses(cluster)).to.deep.equal([[10, -1]])
   })
@@ -168,7 +186,7 @@ describe('a requested unclean election', () => {
   it('is clean if it only ends the wait of an eligible replica', () => {
     const { cluster, reply } = elect({ 2: {} })
     expect(reply).to.include({ leader: 2, loss: undefined })
-    expect(cluster.partition()).not.to.have.property('uncleanEpoch')
+    expect(cluster.partition()).not.to.have.property('unclean')
   })
 
   it('previews what a chosen broker would lose', () => {
@@ -217,6 +235,29 @@ describe('a report of committed records that the leader lacks', () => {
     expect(report(cluster, 2, { recordEpoch: cluster.partition().leaderEpoch })).to.equal('conflict')
     expect(report(cluster, 2)).to.equal('lost')
     expect(losses(cluster)).to.deep.equal([[4, 10]])
+  })
+
+  it('is a conflict if the replica has been in sync since the unclean election', () => {
+    const cluster = afterOutage([3])
+    cluster.run({ kind: 'electLeaders', partitions: [], unclean: true })
+    cluster.brokers(2)
+    for (const isr of [[3], [3, 2], [3]]) cluster.setIsr(isr)
+    cluster.image = decodeSnapshot(encodeSnapshot(cluster.image), cluster.image.offset)
+    expect([report(cluster, 2), report(cluster, 1)]).to.deep.equal(['conflict', 'lost'])
+  })
+
+  it('is a loss after an unclean election below feature level 3', () => {
+    const cluster = withLeader(2)
+    cluster.fence(1)
+    cluster.run({ kind: 'electLeaders', partitions: [], unclean: true })
+    expect(report(cluster, 1)).to.equal('lost')
+  })
+
+  it('keeps waiting for an absent eligible replica when it repeats the election', () => {
+    const cluster = afterOutage([1, 3])
+    cluster.compare(cluster.report(1, { hasTimedOut: true }))
+    report(cluster, 3, { leaderHighWatermark: 4 })
+    expect(cluster.partition()).to.deep.include({ leader: -1, eligible: [2] })
   })
 
   it('is a loss if the leader reports it', () => {

@@ -123,7 +123,10 @@ export class DataLosses {
     }
     for (const loss of dataLosses(image)) {
       const { hadUncleanElection, isLossy, mayReportLoss } = this.#histories.of({ ...loss, index: loss.partition })
-      if (!isLossy && !hadUncleanElection && !mayReportLoss)
+      // After an unverified election, a longer log is reported as a possible loss, without an end offset.
+      const unverifiedEpoch = partitionOf(image, loss.topicId, loss.partition)?.unverified?.leaderEpoch ?? -1
+      const isWarning = loss.toOffset < 0 && (loss.leaderEpoch <= unverifiedEpoch || !image.topics.has(loss.topicId))
+      if (!isLossy && !hadUncleanElection && !mayReportLoss && !isWarning)
         this.#fail(`D3: a loss is reported, but none occurred: ${JSON.stringify(loss)}`)
     }
     for (const partition of this.#mustReport) {

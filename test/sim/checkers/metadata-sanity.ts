@@ -113,7 +113,7 @@ export class MetadataSanity {
     const mayHaveLostDisk = this.#cluster.brokers.some(({ disk }) => disk.damagedPaths.size > 0)
     if (now.isr.length + eligible.length === 0 && !mayHaveLostDisk && !awaitsLogEnds(now))
       this.#fail(`${name} has an empty ISR and no eligible replica`)
-    if (!this.#comparesLogs && (eligible.length > 0 || 'uncleanEpoch' in now)) {
+    if (!this.#comparesLogs && (eligible.length > 0 || 'unclean' in now || 'unverified' in now)) {
       this.#fail(`M11: ${name} has fields of feature level ${DISK_FAULT_LEVEL}: ${JSON.stringify(now)}`)
     }
     if (eligible.some((id) => now.isr.includes(id) || !now.replicas.includes(id))) {
