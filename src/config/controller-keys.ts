@@ -176,6 +176,7 @@ export const CONTROLLER_KEYS = {
     max: 86_400_000,
     default: 30_000,
     dynamic: true,
+    featureLevel: 3,
     doc:
       'How long a partition whose in-sync replicas have all restarted waits for absent replicas, before it trusts a ' +
       'single eligible replica without comparing its log with theirs'

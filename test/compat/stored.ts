@@ -1,5 +1,6 @@
 // Lists the data of a cluster as lines of text. Two clusters store the same data if their listings are equal.
 
+import { ErrorCode } from '../../src/base/error-code.ts'
 import type { Weir } from '../../src/client/types.ts'
 import { formatRecordLine } from '../../src/cli/records/record-json.ts'
 import { systemClock } from '../../src/os/system.ts'
@@ -151,7 +152,7 @@ export async function leaderAddress(weir: Weir, topic: string, partition: number
 }
 
 export async function storedBatches(weir: Weir, topic: string, partition: number): Promise<StoredBatch[]> {
-  const peer = grpcNetwork().dial(await leaderAddress(weir, topic, partition))
+  let peer = grpcNetwork().dial(await leaderAddress(weir, topic, partition))
   const [start] = await weir.admin.offsets(topic, 'start', [partition])
   const [end] = await weir.admin.offsets(topic, 'end', [partition])
   const batches: StoredBatch[] = []
@@ -173,6 +174,12 @@ export async function storedBatches(weir: Weir, topic: string, partition: number
       )
       if (systemClock().monotonicMs() > deadlineMs)
         throw new Error(`timed out reading ${topic}:${partition} at offset ${offset}`)
+      // Leadership returns to the preferred replica soon after a start.
+      if (found!.status?.code === ErrorCode.NOT_LEADER_OR_FOLLOWER) {
+        peer.close()
+        peer = grpcNetwork().dial(await leaderAddress(weir, topic, partition))
+        continue
+      }
       batches.push(...headersIn(found!.batches))
       offset = found!.nextOffset
     }

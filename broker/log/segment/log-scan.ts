@@ -158,7 +158,14 @@ export class LogScan {
     this.hasLostSector ||= isUnreadable
     if (await isAllZeros(tail)) return
     const ranges = [{ path, position: from.position }]
-    await quarantine.keep({ kind: 'tail', reason, topic, partition, fromOffset: from.offset, ranges })
+    await quarantine.keep({
+      kind: this.#kindFrom(from.offset),
+      reason,
+      topic,
+      partition,
+      fromOffset: from.offset,
+      ranges
+    })
   }
 
   async #drop(segments: readonly Segment[]): Promise<void> {
@@ -166,9 +173,15 @@ export class LogScan {
     const { partition, quarantine, topic } = this.#deps
     const { reason } = this.#truncation!
     const files = segments.map((segment) => segment.files()[0]!)
-    await quarantine.keep({ kind: 'tail', reason, topic, partition, fromOffset: segments[0]!.baseOffset, files })
+    const fromOffset = segments[0]!.baseOffset
+    await quarantine.keep({ kind: this.#kindFrom(fromOffset), reason, topic, partition, fromOffset, files })
     // Delete the last segment first, so that a crash leaves a prefix of the log.
     for (const segment of segments.toReversed()) await segment.remove()
+  }
+
+  /** Flushed records cannot be a torn write, and may have been acknowledged. */
+  #kindFrom(offset: number): 'committed' | 'tail' {
+    return offset < this.#flushedEnd ? 'committed' : 'tail'
   }
 
   #report(batchesEnd: number, segmentsDropped: number): void {

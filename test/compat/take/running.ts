@@ -40,12 +40,20 @@ export async function nodeLines(running: RunningCluster): Promise<readonly strin
         : [`${kind} ${id} ${protocol} = port ${address.split(':')[0]}:BASE+${Number(address.split(':')[1]) - base}`]
     )
   )
+  // Only the active controller exports the metrics of the cluster.
+  const activeId = await activeController(running)
   const pages = await Promise.all(
-    [nodes[0]!, nodes.at(-1)!].map(async ({ kind, http }) =>
+    [nodes.find(({ id }) => id === activeId)!, nodes.at(-1)!].map(async ({ kind, http }) =>
       (await Promise.all(HTTP_PATHS.map((path) => pageLines(kind, http, path)))).flat()
     )
   )
   return [...ports, ...pages.flat(), ...settings, ...apis]
+}
+
+async function activeController({ release, document }: RunningCluster): Promise<number> {
+  const { connect } = await release.sdk()
+  await using weir = await connect({ bootstrap: document.brokers.map(({ grpc }) => grpc) })
+  return (await weir.admin.describeQuorum()).leaderId
 }
 
 async function pageLines(kind: string, address: string, path: string): Promise<string[]> {
