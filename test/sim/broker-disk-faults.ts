@@ -2,6 +2,9 @@
 // The only restriction is that of the fault model: no other broker's disk is damaged until this one has healed.
 
 import type { Random } from '../../src/ports.ts'
+import { REPLICA_STATE_FILES } from '../../src/storage/file-names.ts'
+import { IDENTITY_FILE } from '../../src/storage/properties.ts'
+import { decodeReplicaState } from '../../src/storage/replica-state.ts'
 import type { SimCluster } from './cluster.ts'
 import { findUnhealed, flipBit, loseWrites, storedReplicas } from './disk-corruption.ts'
 import type { FaultPhase } from './fault-actions.ts'
@@ -107,9 +110,19 @@ export class BrokerDiskFaults {
     disk.hasLostWrites = kind === 'lostWrites' && !node.isUp && disk.damagedPaths.size === 0
     disk.wasDamaged = disk.wasFaulty = true
     disk.damagedPaths.add(damage.path)
-    node.restartsAfter = DIRECTORY_LOST
+    node.restartsAfter = (reason) => DIRECTORY_LOST.test(reason) || this.#emptyUnidentified(node, reason, random)
     this.#faulty = { node, startCount }
     this.onDamage?.(node)
+  }
+
+  /** A broker rejects a directory without any intact copy of its identity. The error message advises emptying it. */
+  #emptyUnidentified(node: SimNode, reason: string, random: Random): boolean {
+    const { dir, disk, name } = node
+    if (node !== this.faultyNode || !reason.includes(IDENTITY_FILE) || hasReplicaState(node)) return false
+    this.#cluster.world.note('operator', 'empties the data directory', name)
+    damageFiles(disk, dir, { fault: 'wipeDisk', snapshot: new Map(), random })
+    disk.damagedPaths.add(dir)
+    return true
   }
 
   #apply(node: SimNode, fault: (typeof KINDS)[number], random: Random): FileDamage | undefined {
@@ -128,6 +141,13 @@ export class BrokerDiskFaults {
         : flipBit(node, replica, { endOffset: Infinity }, random)
     return isDone ? { path, detail: `${fault} ${path}` } : undefined
   }
+}
+
+function hasReplicaState({ dir, disk }: SimNode): boolean {
+  return REPLICA_STATE_FILES.some((name) => {
+    const file = disk.peek(`${dir}/${name}`)
+    return file?.rot.size === 0 && file.isReadable(0, file.size) && typeof decodeReplicaState(file.copy()) !== 'string'
+  })
 }
 
 function pick<T>(random: Random, choices: readonly T[]): T {

@@ -92,8 +92,8 @@ export class SimNode {
   onExit: (() => void) | undefined
   /** Called when the process has failed. Returns true if the manual describes this failure as the intended behavior. */
   excusesFailure: ((reason: string) => boolean) | undefined
-  /** If the reason for a failure matches, the exit is intended, and a supervisor restarts the process. */
-  restartsAfter: RegExp | undefined
+  /** Like `excusesFailure`, but a supervisor then restarts the process. */
+  restartsAfter: ((reason: string) => boolean) | undefined
   #stopping = false
 
   constructor(world: World, network: SimNetwork, name: string, program: NodeProgram) {
@@ -248,7 +248,7 @@ export class SimNode {
     this.kill()
     this.failure = why
     this.#world.note(this.name, 'DIED', why.split('\n', 1)[0])
-    if (this.restartsAfter?.test(why) === true) {
+    if (this.restartsAfter?.(why) === true) {
       return void this.#world.after(SUPERVISOR_DELAY_MS, undefined, 'restart', () => this.start())
     }
     if (!excused && this.excusesFailure?.(why) !== true) this.#world.fail(checker, `${this.name} ${why}`)

@@ -104,11 +104,7 @@ async function runPhases(cluster: SimCluster, plan: Plan, nemesis: Nemesis, work
   workload.history.groundTruth = checkers.replication
   workload.group.groundTruth = checkers.replication
   const { losses } = checkers.replication
-  nemesis.disks.onDamage = (node) => {
-    losses.observe(node)
-    // Below feature level 3, a broker has no second copy of its identity.
-    node.excusesFailure = (reason) => losses.isUnprotected && reason.startsWith('failed to start')
-  }
+  nemesis.disks.onDamage = (node) => losses.observe(node)
   checkLogStarts(cluster, workload, losses)
   cluster.start()
   await expectSoon(cluster, 'every node is serving', () => cluster.isFullyUp, RECOVERED_WITHIN_MS)
