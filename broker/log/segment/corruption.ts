@@ -123,8 +123,8 @@ function isUnlistedGap(bytes: Uint8Array, at: number, before: BatchBoundary, exp
   const fitsWithoutGap = before.offset + lastOffsetDelta(bytes, at) + 1 === limit
   if (fitsWithoutGap && (!startsEarly || gaps.isEnabled)) return false
   const isAtEnd = lastOffset(bytes, at) + 1 === end.offset
-  // A header after the recovery point may be torn, so it sets no limit.
-  if (isInTail || (hasTail && isAtEnd)) return true
+  // A header after the recovery point may be torn, in which case its base offset is far too low.
+  if (isInTail || (hasTail && isAtEnd && limit <= before.offset)) return true
   return limit === Infinity ? isAtEnd : lastOffset(bytes, at) < limit
 }
 
@@ -152,7 +152,14 @@ export function headerAt(file: ReadableFile, position: number): Uint8Array {
 export async function findEndOfCorruption(from: BatchBoundary, expected: SegmentExpectations): Promise<BatchBoundary> {
   const { end, epochs, file, gaps, hasTail = false } = expected
   const chunk = new Uint8Array(SEARCH_BYTES + BATCH_HEADER_BYTES)
-  const claimedEnd = from.position + batchBytes(headerAt(file, from.position))
+  const header = headerAt(file, from.position)
+  const claimedEnd = from.position + batchBytes(header)
+  // If the corrupt batch also claims to end at the recovery point, that offset confirms no other batch.
+  const isEndDisputed =
+    hasTail &&
+    expected.isProtected !== true &&
+    headerFault(header, 0, end.position - from.position) === undefined &&
+    lastOffset(header) + 1 === end.offset
   let tailPosition: number | undefined
   for (let start = from.position + 1; start < end.position; start += SEARCH_BYTES) {
     const got = await file.read(chunk, start)
@@ -167,7 +174,8 @@ export async function findEndOfCorruption(from: BatchBoundary, expected: Segment
       const batch = new Uint8Array(size)
       if (checkBatch(batch, 0, await file.read(batch, position)) !== undefined) continue
       if (hasTail && offset === baseOffsetAfter(end.offset, gaps)) tailPosition ??= position
-      const limit = Math.min(endLimit(batch, 0, { position, offset }, expected), end.offset)
+      const limit = Math.min(endLimit(batch, 0, { position, offset }, expected), isEndDisputed ? Infinity : end.offset)
+      if (limit > end.offset) continue
       if (lastOffset(batch) + 1 === limit && epochMismatch(batch, 0, epochs) === undefined) return { position, offset }
     }
   }
