@@ -9,6 +9,8 @@ import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { crc32c } from '../records/crc32c.ts'
 
 const VERSION = 1
+/** The problem that `decodeReplicaState` reports for a file that was changed or truncated. */
+export const CHECKSUM_MISMATCH = 'checksum mismatch'
 const CRC_BYTES = 4
 const CONDITIONS = ['intact', 'uncertain', 'incomplete'] as const
 
@@ -131,7 +133,7 @@ export function encodeReplicaState({ cleanEpoch, identity, records, sequence, vo
 /** Returns the state, or an error message if the file is invalid. */
 export function decodeReplicaState(bytes: Uint8Array): ReplicaState | string {
   const reader = new ByteReader(bytes)
-  if (reader.uint32() !== crc32c(bytes.subarray(CRC_BYTES))) return 'checksum mismatch'
+  if (bytes.length <= CRC_BYTES || reader.uint32() !== crc32c(bytes.subarray(CRC_BYTES))) return CHECKSUM_MISMATCH
   const version = reader.int16()
   if (version !== VERSION) return reader.fault ?? `unsupported version ${version}, expected ${VERSION}`
   const sequence = reader.int64()

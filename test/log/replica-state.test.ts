@@ -151,6 +151,16 @@ describe('replica state', () => {
     expect(String(await failureOf(Broker.boot(files, { clusterId: 'c2' })))).to.contain('belongs to cluster.id c1')
   })
 
+  it('keeps the logs under a new directory id if every copy of the identity is corrupt', async () => {
+    const { broker } = await createHistory()
+    const files = new Map(edit(await broker.stop('kill'), '/data/meta.properties', 'node.id=1', 'node.id=3'))
+    for (const copy of [0, 1]) files.set(`/data/replica-state.${copy}`, Buffer.from('corrupt'))
+    const next = await Broker.boot(files)
+    expect(next.conditions).to.deep.equal(UNCERTAIN)
+    expect(next.logs[0]).to.include({ logEndOffset: 20 })
+    expect(Buffer.from(next.files.get('/data/meta.properties')!).toString()).to.contain('node.id=1')
+  })
+
   it('overrides the list of voters', async () => {
     const open = ({ disk, fixture, manager }: Broker) =>
       VotersFile.open(

@@ -5,6 +5,7 @@ import { REPLICA_STATE_FILES } from '../../../src/storage/file-names.ts'
 import { rejectKafkaDirectory } from '../../../src/storage/kafka-directory.ts'
 import type { LogSummary } from '../../../src/storage/log-summaries.ts'
 import {
+  CHECKSUM_MISMATCH,
   decodeReplicaState,
   EMPTY_RECORD,
   UNKNOWN_PURGED_OFFSET,
@@ -13,7 +14,7 @@ import {
 import { uncertain } from '../log-integrity.ts'
 import { Checkpoints } from './checkpoints.ts'
 import { FreeSpace, type FreeSpaceDependencies } from './free-space.ts'
-import { claimDirectory, lockDirectory, readCleanShutdown } from './identity.ts'
+import { claimDirectory, discardCorruptIdentity, lockDirectory, readCleanShutdown } from './identity.ts'
 import { readCopies } from './mirrored-file.ts'
 import { readOffsetFiles } from './offset-files.ts'
 import { Ownership } from './ownership.ts'
@@ -63,6 +64,8 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
     const { problems, valid } = await readCopies(options, REPLICA_STATE_FILES, decodeReplicaState)
     for (const reason of problems) logger.error('ignoring an unusable copy of the replica state', { reason })
     const [state] = valid.toSorted((a, b) => b.sequence - a.sequence)
+    const isStateCorrupt = state === undefined && problems.some((problem) => problem.endsWith(CHECKSUM_MISMATCH))
+    if (isStateCorrupt) await discardCorruptIdentity(options, logger)
     const { identity, hasReplicaState } = await claimDirectory(options, state?.identity)
     const usesStateFile = hasReplicaState || problems.length > 0
     const space = new FreeSpace(options)
@@ -86,7 +89,10 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
       directoryId: identity.directoryId,
       previousBrokerEpoch,
       names,
-      stored: await readStoredTopics(disk, dir, names, summaries),
+      // Without a checksum, an id that the controller does not know is no evidence of another cluster.
+      stored: isStateCorrupt
+        ? { hasReplicas: false, topicIds: [] }
+        : await readStoredTopics(disk, dir, names, summaries),
       voters: state?.voters,
       checkpoints,
       dirs: new PartitionDirs(options, names),

@@ -1,8 +1,8 @@
 // Tracks which node owns a data directory (`meta.properties` and the lock file), and whether the previous process shut
 // down cleanly.
 
-import { weirError } from '../../../src/base/error-code.ts'
-import { DiskError, type Disk, type DiskLock, type Random } from '../../../src/ports.ts'
+import { WeirError, weirError } from '../../../src/base/error-code.ts'
+import { DiskError, type Disk, type DiskLock, type Logger, type Random } from '../../../src/ports.ts'
 import { CLEAN_SHUTDOWN_FILE } from '../../../src/storage/file-names.ts'
 import { encodeProperties, IDENTITY_FILE, parseProperties } from '../../../src/storage/properties.ts'
 import type { DataDirIdentity } from '../../../src/storage/replica-state.ts'
@@ -72,6 +72,21 @@ export async function claimDirectory(
     await writeSmallFile(disk, path, text)
   }
   return { identity, hasReplicaState: found.has(STATE_PROPERTY) }
+}
+
+/**
+ * Deletes the identity file unless it names this node, so that the directory gets a new id. This is only for a disk that
+ * has corrupted the replica state, on which a mismatch is further corruption.
+ */
+export async function discardCorruptIdentity(options: ClaimOptions, logger: Logger): Promise<void> {
+  const path = `${options.dir}/${IDENTITY_FILE}`
+  try {
+    checkIdentity(path, new Map(parseProperties((await readTextOrEmpty(options.disk, path)) ?? '')), options)
+  } catch (error) {
+    if (!(error instanceof WeirError)) throw error
+    logger.error('every copy of the identity is corrupt, assigning a new directory id', { reason: error.message })
+    await options.disk.remove(path)
+  }
 }
 
 function checkIdentity(path: string, found: ReadonlyMap<string, string>, configured: ClaimOptions): DataDirIdentity {
