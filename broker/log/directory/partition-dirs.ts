@@ -204,8 +204,10 @@ export async function restoreOwner(
   topicId: string
 ): Promise<void> {
   const path = `${dir}/${PARTITION_METADATA_FILE}`
-  const found = decodePartitionMetadata((await readTextOrEmpty(disk, path)) ?? '')
-  if (found === topicId) return
+  const text = (await readTextOrEmpty(disk, path)) ?? ''
+  const found = decodePartitionMetadata(text)
+  // Decoding ignores the last four bits of a base64url id. Format version 1 has the id in hex digits.
+  if (text === encodePartitionMetadata(topicId) || (found === topicId && text.includes(topicId))) return
   if (findOtherOwner(topicId, undefined, found) !== undefined) {
     throw new DiskError(STALE, path, `${path} names the topic id ${found}, expected ${topicId}`)
   }
