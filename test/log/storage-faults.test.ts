@@ -52,7 +52,7 @@ async function offlineFixture(more: { readonly cacheBytes?: number } = {}) {
 async function expectOffline(
   { fixture, log, seen }: Awaited<ReturnType<typeof offlineFixture>>,
   why: string,
-  code = expectedCode
+  code = 'EIO'
 ): Promise<void> {
   expect([log.offline, seen.offline, fixture.metrics.offline], why).to.deep.equal([true, 1, 1])
   const reported = fixture.logger.lines.filter(({ text }) => text === LOGGED)
