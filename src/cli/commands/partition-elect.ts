@@ -42,11 +42,12 @@ async function elect(run: CommandRun, target: TopicPartition, options: ElectOpti
   const name = nameOf(target)
   try {
     const plan = await admin.electUncleanLeader(target, { broker, validateOnly: true })
-    const preview = `${logTable(plan)}broker ${plan.leader} would lead ${name}: ${lossText(plan)}`
-    if (dryRun) return await run.print({ ...target, ...plan, dryRun }, () => `${preview}\n`)
+    const preview = `broker ${plan.leader} would lead ${name}: ${lossText(plan)}`
+    if (dryRun) return await run.print({ ...target, ...plan, dryRun }, () => `${logTable(plan)}${preview}\n`)
+    if (!run.json) run.io.note(logTable(plan))
     if (!(await run.confirm(preview, yes))) return
     const elected = await admin.electUncleanLeader(target, { broker: plan.leader })
-    if (!run.json) run.note(`${logTable(elected)}${lossText(elected)}`)
+    if (!run.json) run.note(lossText(elected))
     await run.print({ ...target, ...elected }, () => `broker ${elected.leader} leads ${name}\n`)
   } catch (error) {
     // There is no plan if the partition has a leader, or if the cluster runs release 0.3 or earlier.
