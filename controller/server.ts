@@ -234,10 +234,7 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     quotas: new Quotas(clock, () => controller.image.quotas),
     readiness,
     recovery,
-    sessions: maintenance.sessions,
-    balancer: maintenance.balancer,
-    leaderRecovery: maintenance.leaderRecovery,
-    loadReports: maintenance.loadReports,
+    ...servedBy(maintenance),
     transport
   }
   const announcer: VoterAnnouncer = createVoterAnnouncer(ports, services)
@@ -253,9 +250,14 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     delays,
     brokerStreams,
     readiness,
-    handlers: createHandlers({ ...ports, logger }, services),
+    handlers: createHandlers(ports, services),
     authorizeHttpRequest: createHttpAuthorizer(authenticator, access)
   }
+}
+
+/** Returns the parts of the maintenance that the gRPC services use. */
+function servedBy({ balancer, leaderRecovery, loadReports, sessions }: Maintenance) {
+  return { balancer, leaderRecovery, loadReports, sessions }
 }
 
 function historyTiming(ports: Ports, delays: CancellableDelays) {

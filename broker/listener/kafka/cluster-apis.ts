@@ -248,12 +248,10 @@ async function topicPartitions(
     }
     const topic = found.value
     const from = cursor?.topicName === name ? cursor.partitionIndex : 0
-    const partitions = topic.partitions
-      .slice(from, from + remaining)
-      .map((partition, index) => ({
-        ...partitionMetadata(image, partition, from + index),
-        ...eligibleLeaders(partition)
-      }))
+    const partitions = topic.partitions.slice(from, from + remaining).map((partition, index) => ({
+      ...partitionMetadata(image, partition, from + index),
+      ...eligibleLeaders(partition)
+    }))
     remaining -= partitions.length
     topics.push({
       errorCode: 0,
