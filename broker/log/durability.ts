@@ -12,6 +12,7 @@ import type { ProducerState } from './producer/producer-state.ts'
 import type { LoadedLog } from './recovery.ts'
 import type { SegmentList } from './segment/segment-list.ts'
 import type { Segment } from './segment/segment.ts'
+import { markStart } from './start-marker.ts'
 import type { EpochFile } from './epoch-file.ts'
 
 export interface DurabilityDependencies {
@@ -233,17 +234,21 @@ export class Durability {
   }
 
   /**
-   * Saves the log start offset in the replica state, and resolves with true if the segments before `start` may be
-   * removed. They also may on a full disk, which nothing else would relieve.
+   * Saves the log start offset in the replica state or, on a full disk, in a marker. Resolves with true if the segments
+   * before `start` may be removed. They also may if not even the marker fits, because nothing else would free space.
    */
   async saveStartBeforeRetirement(start: number): Promise<boolean> {
-    try {
-      if (this.#savedLogStart < start) await this.#deps.saveReplicaState()
-      return true
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      return error.code === 'ENOSPC' || error.code === 'EDQUOT'
+    if (this.#savedLogStart >= start) return true
+    for (const save of [() => this.#deps.saveReplicaState(), () => markStart(this.#deps, start)]) {
+      try {
+        await save()
+        break
+      } catch (error) {
+        if (!(error instanceof DiskError)) throw error
+        if (error.code !== 'ENOSPC' && error.code !== 'EDQUOT') return false
+      }
     }
+    return true
   }
 
   /** Writes the producer snapshot at `start`, the base offset of the first segment, unless the disk is full. */

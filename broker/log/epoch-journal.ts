@@ -168,8 +168,11 @@ export class EpochJournal {
       const old = [...this.#files.keys()]
       this.#startFile(live)
       await this.#sync()
-      for (const number of old) await this.#remove(number)
-      await this.#disk.syncDir(this.#dir)
+      // An older file must not outlive a newer one, which may hold the only entry that supersedes one of its entries.
+      for (const number of old) {
+        await this.#remove(number)
+        await this.#disk.syncDir(this.#dir)
+      }
       for (const [name, entries] of this.#entries) {
         const kept = entries.filter((entry) => !obsolete.has(entry))
         if (kept.length > 0) this.#entries.set(name, kept)

@@ -105,6 +105,7 @@ export class LogCore {
           this.tail.dropBefore(offset)
         },
         runExclusive: (act) => this.runExclusive(act),
+        saveEpochs: () => this.saveEpochs(),
         flushSealed: () => this.durability.flushSealed(this.logEndOffset),
         releaseJournal: () => this.durability.releaseJournal(this.logEndOffset)
       },

@@ -36,6 +36,7 @@ import { removeSnapshots } from './producer/producer-snapshots.ts'
 import type { Quarantine } from './quarantine/quarantine.ts'
 import { finishReplacements } from './segment/segment-replacement.ts'
 import { Segment, type SegmentOptions } from './segment/segment.ts'
+import { findStartMarker } from './start-marker.ts'
 import { syncInterruptedTruncation } from './truncation-marker.ts'
 import type { EpochJournal } from './epoch-journal.ts'
 import { EpochRecovery } from './epoch-recovery.ts'
@@ -87,7 +88,7 @@ export async function loadLog(deps: LoadDependencies, config: LogConfig, hints: 
   try {
     const names = await finishReplacements(deps.disk, deps.dir, await deps.disk.list(deps.dir))
     const start = hints.isVerified === true ? hints.clearOffset : findClearMarker(names)
-    if (start < 0) return await load(deps, config, hints, names, opened)
+    if (start < 0) return await load(deps, config, withMarkedStart(hints, names), names, opened)
     await finishClear(deps, names, start)
     const cleared = {
       ...EMPTY_RECORD,
@@ -103,6 +104,12 @@ export async function loadLog(deps: LoadDependencies, config: LogConfig, hints: 
     await Promise.allSettled(opened.map((segment) => segment.close()))
     throw error
   }
+}
+
+function withMarkedStart(hints: LoadHints, names: readonly string[]): LoadHints {
+  const logStartOffset = findStartMarker(names)
+  // The stored checksum includes the transaction indexes of the deleted segments.
+  return logStartOffset > hints.logStartOffset ? { ...hints, logStartOffset, abortedChecksum: -1 } : hints
 }
 
 /** Durably creates an empty log in the new directory `deps.dir`. Rejects with DiskError on an I/O failure. */

@@ -155,6 +155,19 @@ export function parseClearMarkerName(name: string): number | undefined {
   return match === null ? undefined : Number(match[1])
 }
 
+const START_MARKER = /^(\d{20})\.start$/
+
+/** Returns the name of the file that marks the segments before `start` as deleted by retention. */
+export function startMarkerName(start: number): string {
+  return `${offsetDigits(start)}.start`
+}
+
+/** Returns the offset in a name built by `startMarkerName`, or undefined for any other name. */
+export function parseStartMarkerName(name: string): number | undefined {
+  const match = START_MARKER.exec(name)
+  return match === null ? undefined : Number(match[1])
+}
+
 /** Returns true if `name` is a temporary file or a file marked for deletion. A crash can leave such files behind. */
 export function isLeftover(name: string): boolean {
   return [DELETED_SUFFIX, CLEANED_SUFFIX, TEMPORARY_SUFFIX].some((suffix) => name.endsWith(suffix))

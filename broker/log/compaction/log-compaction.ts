@@ -44,6 +44,8 @@ interface CompactedLog {
    * offline.
    */
   runExclusive(act: () => Promise<void>): Promise<void>
+  /** Saves the leader epochs, which hold back the recovery point until then. Call it within `runExclusive`. */
+  saveEpochs(): Promise<void>
   /** See `Durability.flushSealed`. Call it within `runExclusive`. */
   flushSealed(): Promise<void>
   /** See `Durability.releaseJournal`. Call it within `runExclusive`. */
@@ -298,9 +300,6 @@ export class LogCompaction {
       },
       signal
     )
-    // Recovery replays the batches after the producer snapshot that the state names, so those must not be compacted.
-    this.#deps.onChange()
-    await this.#deps.saveReplicaState()
     const before = sealed.filter(({ baseOffset }) => baseOffset < endOffset)
     await this.allowReplacement(before)
     let bytesAfter = 0
@@ -382,11 +381,16 @@ export class LogCompaction {
     }
   }
 
-  /** Must resolve before `replace`, so that recovery no longer expects the current files. Rejects with DiskError. */
-  allowReplacement(segments: readonly Segment[]): Promise<void> {
+  /**
+   * Must resolve before `replace`, so that recovery no longer expects the current files. It also moves the stored
+   * recovery point and producer snapshot past `segments`, which must be flushed. An interrupted replacement loses the
+   * gap index, and an unlisted gap after the recovery point would count as a torn write. Rejects with DiskError.
+   */
+  async allowReplacement(segments: readonly Segment[]): Promise<void> {
+    await this.#log.runExclusive(() => this.#log.saveEpochs())
     for (const segment of segments) segment.mayBeReplaced = true
     this.#deps.onChange()
-    return this.#deps.saveReplicaState()
+    await this.#deps.saveReplicaState()
   }
 
   /**
