@@ -21,6 +21,7 @@ interface EpochCheckpoint {
   readonly clean: boolean
   readonly recoveryPoint: number
   readonly layout: LogLayout | undefined
+  readonly rejectedOffset?: number
 }
 
 export class EpochRecovery {
@@ -34,6 +35,8 @@ export class EpochRecovery {
   readonly #journaled: readonly EpochStart[]
   /** The epochs of the scanned batches that `#stored` does not cover. */
   readonly #scanned = new LeaderEpochs()
+  #lastScannedOffset = -1
+  readonly #rejectedOffset: number | undefined
   /** True if every epoch and gap after the recovery point was recorded before its batch was flushed. */
   readonly isProtected: boolean
 
@@ -41,6 +44,7 @@ export class EpochRecovery {
     const { clean, layout, recoveryPoint } = checkpoint
     this.#deps = deps
     this.#layout = layout
+    this.#rejectedOffset = checkpoint.rejectedOffset
     this.#fileText = fileText
     this.#file = new LeaderEpochs(parseEpochFile(deps, fileText))
     this.#stored = layout === undefined ? this.#file : new LeaderEpochs(layout.epochs)
@@ -81,6 +85,7 @@ export class EpochRecovery {
   tailFault(bytes: Uint8Array, at: number): string | undefined {
     const offset = lastOffset(bytes, at)
     const epoch = partitionLeaderEpoch(bytes, at)
+    if (baseOffset(bytes, at) === this.#rejectedOffset) return `nothing confirms the batch's leader epoch ${epoch}`
     if (!this.isProtected || offset < this.#storedEnd || epoch === -1) return undefined
     const expected =
       this.#journaled.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? this.epochAt(this.#storedEnd - 1)
@@ -94,6 +99,16 @@ export class EpochRecovery {
   scanned(bytes: Uint8Array, at: number): void {
     if (this.epochAt(lastOffset(bytes, at)) >= 0) return
     this.#scanned.assign(partitionLeaderEpoch(bytes, at), baseOffset(bytes, at))
+    this.#lastScannedOffset = baseOffset(bytes, at)
+  }
+
+  /** Returns the offset of the last batch if no other batch and no file has its epoch, which may then be corrupt. */
+  findUnconfirmedBatch(): number | undefined {
+    const { latest } = this.#scanned
+    if (latest?.startOffset !== this.#lastScannedOffset) return undefined
+    const { epoch, startOffset } = latest
+    const journaled = this.#journaled.findLast((entry) => entry.startOffset <= startOffset)
+    return journaled?.epoch === epoch || this.#file.epochAt(startOffset) === epoch ? undefined : startOffset
   }
 
   /** Returns the epochs of a log whose batches end at `end`. */

@@ -61,6 +61,8 @@ export interface LoadHints extends ReplicaRecord {
   readonly isVerified?: boolean
   /** True if an earlier attempt to open the log has failed. */
   readonly isRetry?: boolean
+  /** The offset of a batch that the scan must treat as invalid. */
+  readonly rejectedOffset?: number
   /** True after a clean shutdown, in which case no scan is needed. */
   readonly clean: boolean
 }
@@ -211,6 +213,14 @@ async function load(
     compacts: config.compaction !== undefined
   })
   let segments = await scan.run()
+  // A corrupt last epoch could win an election, or keep the replica from following its leader.
+  const isStateLost = hints.purgedOffset === UNKNOWN_PURGED_OFFSET
+  const rejectedOffset = isStateLost ? epochRecovery.findUnconfirmedBatch() : undefined
+  if (rejectedOffset !== undefined && hints.rejectedOffset === undefined) {
+    await Promise.all(segments.map((segment) => segment.close()))
+    opened.length = 0
+    return load(deps, config, { ...hints, rejectedOffset }, await deps.disk.list(deps.dir), opened)
+  }
   const end = segments.at(-1)?.nextOffset ?? 0
   const epochs = epochRecovery.result(end)
   // Snapshots after the log end describe batches that never reached the disk.

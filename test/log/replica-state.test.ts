@@ -161,6 +161,17 @@ describe('replica state', () => {
     expect(Buffer.from(next.files.get('/data/meta.properties')!).toString()).to.contain('node.id=1')
   })
 
+  it('does not believe the epoch of the last batch if every other record of it is lost', async () => {
+    const broker = await Broker.boot()
+    for (const partition of [1, 2]) await broker.append(partition, 0, batch(0), batch(0))
+    const files = new Map(without(await broker.stop('clean stop'), /replica-state|epoch/))
+    const path = '/data/orders-1/00000000000000000000.log'
+    const segment = Uint8Array.from(files.get(path)!)
+    segment[batch(0).length + 14]! ^= 1
+    const { logs } = await Broker.boot(files.set(path, segment))
+    expect([logs[1]!.logEndOffset, logs[1]!.epochs.latestEpoch, logs[2]!.logEndOffset]).to.deep.equal([1, 0, 2])
+  })
+
   it('overrides the list of voters', async () => {
     const open = ({ disk, fixture, manager }: Broker) =>
       VotersFile.open(
