@@ -246,9 +246,14 @@ export class DiskFaultDrill {
   async #verifyFiles(changes: readonly DiskChange[], replicas: readonly FaultyReplica[]): Promise<void> {
     const { admin } = this.#options.weir
     const { faulty } = this.#brokers
-    const isInUse = (path: string) => !path.startsWith(QUARANTINE) && !replicas.some((one) => isTrimmed(path, one))
+    // If all other copies of the random directory id are corrupt too, a flipped id simply becomes the new one.
+    const mayChangeId = changes.some(({ path }) => path === '')
+    const needsRepair = (path: string) =>
+      !(mayChangeId && path === 'meta.properties') &&
+      !path.startsWith(QUARANTINE) &&
+      !replicas.some((one) => isTrimmed(path, one))
     const problem = () => {
-      const paths = stillFlipped(changes, (path) => this.#options.readFile(faulty, path)).filter(isInUse)
+      const paths = stillFlipped(changes, (path) => this.#options.readFile(faulty, path)).filter(needsRepair)
       return paths.length === 0 ? undefined : `a flipped bit remains in ${paths.slice(0, VIOLATIONS_SHOWN).join(', ')}`
     }
     if (problem() === undefined) return
