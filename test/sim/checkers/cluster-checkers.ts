@@ -32,7 +32,7 @@ export class ClusterCheckers {
     this.#histories = new MetadataHistories(cluster.world)
     this.metadata = new MetadataSanity(cluster.observed)
     this.replication = new Replication(cluster.observed, cluster.recoveryTimeoutMs)
-    this.#producers = new ProducerLogs(cluster.world, this.replication.lossy)
+    this.#producers = new ProducerLogs(cluster.world, this.replication)
     const levels = new FeatureLevels(cluster.observed)
     cluster.network.onMessage = (host, path, message) => {
       if (isRepeated(message, cluster.image?.requests)) {

@@ -81,6 +81,7 @@ export type ObservedReplica = Pick<
     'offline' | 'logStartOffset' | 'highWatermark' | 'flushedOffset' | 'logEndOffset'
   > & {
     readonly isOpen?: boolean
+    readonly segments?: { readonly all: readonly unknown[] }
     readonly epochs?: { readonly latestEpoch: number; epochAt(offset: number): number }
     readonly integrity?: { readonly condition: string }
     readonly compaction?: { readonly cleanedOffset: number }

@@ -40,6 +40,8 @@ export interface PartitionHistory {
   /** The latest leader epoch whose election waited for leader.recovery.timeout.ms, or -1. */
   timedOutEpoch: number
   hadUncleanElection: boolean
+  /** True once a repair has sealed a segment of an internal topic, which is otherwise too small to be compacted. */
+  hasCompactableSegment: boolean
   /** True if a leader had to assume a loss, whether or not committed records were affected. */
   mayReportLoss: boolean
   /** The maximum high watermark of any leader, including deposed leaders. Consumers may have read up to it. */
@@ -84,6 +86,7 @@ export class PartitionHistories {
         leaderlessSinceMs: undefined,
         timedOutEpoch: -1,
         hadUncleanElection: false,
+        hasCompactableSegment: false,
         mayReportLoss: false,
         visibleHighWatermark: 0,
         isLossy: false
@@ -91,6 +94,10 @@ export class PartitionHistories {
       ofTopic[index] = history
     }
     return history
+  }
+
+  mayBeCompacted(partition: PartitionName): boolean {
+    return mayBeCompacted(partition.topic) || this.of(partition).hasCompactableSegment
   }
 
   #journalOf({ dir, disk, id }: BrokerNode): DurableJournal {
@@ -114,7 +121,7 @@ export class PartitionHistories {
     const { topic, index } = partition
     const { isFaulty, isOnlyJournalFaulty } = node.disk
     // Compaction rewrites files and batches, so `KeyedHistory` checks compacted topics for missing records instead.
-    if ((isFaulty && !isOnlyJournalFaulty) || mayBeCompacted(topic)) return
+    if ((isFaulty && !isOnlyJournalFaulty) || this.mayBeCompacted(partition)) return
     const scanners = this.of(partition).durable
     if (isDamaged(node, partition)) return void scanners.delete(node.id)
     let durable = scanners.get(node.id)

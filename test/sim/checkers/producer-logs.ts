@@ -5,11 +5,11 @@ import { transactionCodec } from '../../../broker/transaction/transaction-record
 import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { baseSequence, isControl, isTransactional, producerEpoch, producerId } from '../../../src/records/batch.ts'
 import { markerAt, recordsOf } from '../../../src/records/record.ts'
-import { mayBeCompacted } from './keyed-history.ts'
 import { LogScanner, type BatchView } from './log-scanner.ts'
 import type { BrokerNode, ObservedCluster } from './observed-cluster.ts'
 import { isDamaged, logDir } from './partition-history.ts'
 import { ProducerStateModel, type ProducerBatch } from './producer-state-model.ts'
+import type { Replication } from './replication.ts'
 import { TransactionDecisions } from './transaction-decisions.ts'
 
 /** The scan state for the log of one leader in one epoch. */
@@ -22,31 +22,33 @@ interface LeaderLogScan {
 
 export class ProducerLogs {
   readonly #world: ObservedCluster['world']
-  readonly #lossy: ReadonlySet<string>
+  readonly #replication: Replication
+  /** The coordinator logs whose latest leader could not be read, so that transaction states may be missing. */
+  readonly #unreadStates = new Set<number>()
   readonly #readings = new WeakMap<Partition, LeaderLogScan>()
   readonly #decisions = new TransactionDecisions((what) => {
     this.#fail('', what)
   })
 
-  /** `lossy` holds the names of the partitions that may have lost acknowledged records. */
-  constructor(world: ObservedCluster['world'], lossy: ReadonlySet<string>) {
+  constructor(world: ObservedCluster['world'], replication: Replication) {
     this.#world = world
-    this.#lossy = lossy
+    this.#replication = replication
   }
 
   check(node: BrokerNode, partitions: Iterable<Partition>): void {
     for (const partition of partitions) {
       const { log, role, topic } = partition
-      if (isDamaged(node, partition)) continue
+      if (role !== 'leader' || log.offline) continue
       // Skip trimmed and compacted logs, because their producer state includes batches that are no longer on disk.
-      if (role === 'leader' && !log.offline && log.logStartOffset === 0 && !mayBeCompacted(topic)) {
-        this.#read(node, partition)
-      }
+      const isReadable =
+        log.logStartOffset === 0 && !this.#replication.mayBeCompacted(partition) && !isDamaged(node, partition)
+      if (isReadable) this.#read(node, partition)
+      if (topic === TRANSACTIONS_TOPIC) this.#unreadStates[isReadable ? 'delete' : 'add'](partition.index)
     }
   }
 
   checkAtEnd(): void {
-    this.#decisions.checkAtEnd()
+    if (this.#unreadStates.size === 0) this.#decisions.checkAtEnd()
   }
 
   #read(node: BrokerNode, partition: Partition): void {
@@ -93,7 +95,7 @@ export class ProducerLogs {
 
   /** Reports a violation, unless `log` or a transaction coordinator's log may have lost records. */
   #fail(log: string, what: string): void {
-    if ([...this.#lossy].some((one) => one === log || one.startsWith(TRANSACTIONS_TOPIC))) return
+    if ([...this.#replication.lossy].some((one) => one === log || one.startsWith(TRANSACTIONS_TOPIC))) return
     this.#world.fail('producers', what)
   }
 }

@@ -8,7 +8,6 @@ import { isDeepStrictEqual } from 'node:util'
 import { eligibleOf, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { GroundTruth } from '../history.ts'
 import { DataLosses } from './data-losses.ts'
-import { mayBeCompacted } from './keyed-history.ts'
 import { ReplicaLogReader } from './known-batches.ts'
 import { isDamaged, logDir, PartitionHistories, type PartitionHistory } from './partition-history.ts'
 import type { BrokerNode, ObservedReplica, ObservedCluster } from './observed-cluster.ts'
@@ -52,6 +51,10 @@ export class Replication implements GroundTruth {
     return this.losses.lossy
   }
 
+  mayBeCompacted(partition: ObservedReplica): boolean {
+    return this.#histories.mayBeCompacted(partition)
+  }
+
   highWatermarkOf(log: string): number {
     return this.#byName.get(log)?.visibleHighWatermark ?? 0
   }
@@ -71,6 +74,9 @@ export class Replication implements GroundTruth {
   #checkReplica(node: BrokerNode, partition: ObservedReplica): void {
     const { log, role, leaderEpoch, image, config } = partition
     const seen = this.#seen.get(partition) ?? this.#begin(node, partition)
+    if (node.disk.wasDamaged && partition.topic.startsWith('__') && (log.segments?.all.length ?? 0) > 1) {
+      this.#histories.of(partition).hasCompactableSegment = true
+    }
     if (log.offline) {
       // The replica has failed, possibly in the middle of changing its log. Stop checking that the flushed records of
       // this replica survive.
@@ -129,7 +135,7 @@ export class Replication implements GroundTruth {
   ): void {
     const { highWatermark, isOpen, logEndOffset: end, logStartOffset: start } = partition.log
     if (isOpen !== false) this.#histories.checkReplayIsHarmless(node, partition)
-    if (mayBeCompacted(partition.topic) || (isLossy && this.losses.isUnprotected)) return
+    if (this.mayBeCompacted(partition) || (isLossy && this.losses.isUnprotected)) return
     if (highWatermark > seen.highWatermark || end > seen.logEndOffset || seen.role !== partition.role) {
       seen.reader.advance({ start, end, highWatermark }, isLossy)
     }
@@ -191,7 +197,7 @@ export class Replication implements GroundTruth {
     // A follower may clear its copy of a compacted log and replicate it again. `#checkCandidate` verifies that such a
     // follower is no longer in the ISR. The partition can lose its leader before the log has been cleared.
     const mayRebuild = role === 'follower' || (role === 'offline' && !image.isr.includes(node.id))
-    const isCleared = mayRebuild && mayBeCompacted(partition.topic) && logEndOffset === logStartOffset
+    const isCleared = mayRebuild && this.mayBeCompacted(partition) && logEndOffset === logStartOffset
     if (isCleared && node.loggedProblems.has(REBUILT)) return
     // A damaged replica may replace its log with the leader's.
     if (mayRebuild && isDamaged(node, partition)) return
