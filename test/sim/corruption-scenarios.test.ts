@@ -48,7 +48,7 @@ async function missPurgedTombstones({ cluster, leader, weir, world }: Scenario) 
 }
 
 function corruptSecondSegment(node: SimNode) {
-  expect(flipBit(node, replicaOn(node), { endOffset: 60, hasGaps: true }, middle)).to.equal(true)
+  expect(flipBit(node, replicaOn(node), { endOffset: 60 }, middle)).to.equal(true)
 }
 
 describe('corruption scenarios', () => {
@@ -58,7 +58,7 @@ describe('corruption scenarios', () => {
       for (let count = 0; count < 8; count++) await producer.send({ topic: 't', value: 'x' })
       const node = cluster.brokers.find((broker) => broker !== leader())!
       const [replica] = node.broker!.replicas.partitions()
-      const flip = () => flipBit(node, replica!, { endOffset: 8, hasGaps: false }, middle)
+      const flip = () => flipBit(node, replica!, { endOffset: 8 }, middle)
       // Wait until the recovery point has been checkpointed.
       await world.sleep(70_000)
       expect(flip()).to.equal(true)

@@ -80,7 +80,7 @@ export function loseWrites(node: SimNode, target: ReplicaId, random: Random): bo
 export function flipBit(
   node: SimNode,
   target: ReplicaId,
-  { endOffset }: { endOffset: number; hasGaps?: boolean },
+  { endOffset }: { endOffset: number },
   random: Random
 ): boolean {
   const batches = logFiles(node, target).flatMap((file) => batchesOf(file, endOffset))

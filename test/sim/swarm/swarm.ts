@@ -79,13 +79,14 @@ export class Swarm {
     this.errors.set(name, (this.errors.get(name) ?? 0) + 1)
   }
 
-  /** Waits until `findProblem` returns undefined, and fails the run after `limitMs`. */
+  /** Waits until `findProblem` returns undefined, and fails the run after `withinMs` and any wait for a retired broker. */
   async expectNo(
     goal: string,
-    limitMs: number,
+    withinMs: number,
     findProblem: () => string | undefined | Promise<string | undefined>
   ): Promise<void> {
     const { cluster, world } = this
+    const limitMs = withinMs + cluster.electionDelayMs
     let problem: string | undefined
     if (await world.until(async () => (problem = await findProblem()) === undefined, limitMs, 250)) return
     world.fail('liveness', `timed out after ${limitMs} ms waiting until ${goal}: ${problem} (${cluster.detail})`)
