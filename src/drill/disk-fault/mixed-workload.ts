@@ -1,6 +1,7 @@
 // Writes plain, compacted and transactional records and group offsets, and checks that the cluster still has them.
 
 import { deferred, noop } from '../../base/async.ts'
+import { ErrorCode, WeirError } from '../../base/error-code.ts'
 import { getOrCreate } from '../../base/maps.ts'
 import type { Producer, TransactionalProducer, Weir } from '../../client/types.ts'
 import type { Clock, Random, Timers } from '../../ports.ts'
@@ -61,7 +62,7 @@ export class MixedWorkload {
   readonly #deps: WorkloadDependencies
   readonly #random: Random
   readonly #producer: Producer
-  readonly #transactional: readonly TransactionalProducer[]
+  readonly #transactional = new Map<string, TransactionalProducer>()
   /** The offset that every group has committed, by partition of the plain topic. */
   readonly #groupOffsets = new Map<number, number>()
   #round = 0
@@ -70,7 +71,6 @@ export class MixedWorkload {
     this.#deps = deps
     this.#random = random
     this.#producer = deps.weir.producer({ acks: 'all', lingerMs: 1 })
-    this.#transactional = CLIENT_IDS.map((transactionalId) => deps.weir.producer({ transactionalId, lingerMs: 1 }))
   }
 
   async createTopics(): Promise<void> {
@@ -162,7 +162,11 @@ export class MixedWorkload {
     const logs = this.#logsOf('transactional').filter(({ partition }) => partition % CLIENT_IDS.length === index)
     const written = deferred<Sent>()
     const mayFinish = deferred<void>()
-    const finished = this.#transactional[index]!.transaction(async (transaction) => {
+    const transactionalId = CLIENT_IDS[index]!
+    const producer = getOrCreate(this.#transactional, transactionalId, () =>
+      this.#deps.weir.producer({ transactionalId, lingerMs: 1 })
+    )
+    const finished = producer.transaction(async (transaction) => {
       written.resolve(await this.#send(transaction, logs))
       await mayFinish.promise
       if (!commits) throw ABORT
@@ -175,7 +179,11 @@ export class MixedWorkload {
         await finished
         this.#commit(sent)
       } catch (error) {
-        if (error !== ABORT) throw error
+        // A producer is fenced if its coordinator fails over during the abort, so the next transaction uses a new one.
+        const isFenced = error instanceof WeirError && error.code === ErrorCode.PRODUCER_FENCED
+        if (commits || (error !== ABORT && !isFenced)) throw error
+        this.#transactional.delete(transactionalId)
+        await producer.close()
         for (const [log, { offset }] of sent) log.abort(offset)
         this.counts.aborted += sent.length
       }
