@@ -166,6 +166,8 @@ export class TransactionShard implements Shard<TransactionRecord> {
       prepareFenceAndAbort(transaction.state, this.#context.clock.wallMs())
     )
     if (!isAppended) {
+      // A timer that is left behind would abort a later transaction.
+      if (transaction.timer !== undefined) this.#context.timers.cancel(transaction.timer)
       transaction.timer = this.#context.timers.after(RETRY_MS, () => {
         this.#onTimeout(transaction)
       })

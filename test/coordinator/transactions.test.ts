@@ -9,7 +9,7 @@ import { TransactionCoordinator } from '../../broker/transaction/transaction-coo
 import { TransactionShard } from '../../broker/transaction/transaction-shard.ts'
 import { initialState } from '../../broker/transaction/transitions.ts'
 import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
-import { errFrom, errorName, ok, valueOf, type Result } from '../../src/base/error-code.ts'
+import { err, errFrom, errorName, ok, valueOf, type Result } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
@@ -29,7 +29,7 @@ const NEXT: ProducerIdAndEpoch = { producerId: 8, producerEpoch: 0 }
 const TOPIC_ID = '1'.repeat(32)
 
 /** Creates the coordinator of a broker that was just elected leader of the only `__transaction_state` partition. */
-function elected() {
+function elected(append = (): Result<number> => ok(1)) {
   const time = new FakeTime()
   const delta = new MetadataDelta(EMPTY_IMAGE)
   for (const record of topic(TOPIC_ID, TRANSACTIONS_TOPIC, [1])) delta.replay(record)
@@ -62,7 +62,7 @@ function elected() {
       leaderEpoch: 0,
       logStartOffset: 0,
       logEndOffset: 0,
-      append: () => ok(1),
+      append,
       onLost: () => undefined,
       batchBytesMax: Infinity,
       read: () => Promise.reject(new Error('the log is empty')),
@@ -76,6 +76,24 @@ function elected() {
   }
   return { time, openLog, coordinator: new TransactionCoordinator(runtime, OPEN_ACCESS, () => image) }
 }
+
+describe('an abort whose first append fails', () => {
+  it('does not let the timeout of its transaction abort the next one', async () => {
+    let isWritable = true
+    const { openLog, time } = elected(() => (isWritable ? ok(1) : err('NOT_ENOUGH_REPLICAS', 'the ISR is too small')))
+    const shard = openLog()
+    const first = valueOf(await shard.initialize(ID, TIMEOUT_MS, undefined))
+    await shard.addPartitions(ID, first, [PARTITION])
+    isWritable = false
+    expect((await shard.initialize(ID, TIMEOUT_MS, first)).ok).to.equal(false)
+    isWritable = true
+    await time.advance(0.75 * TIMEOUT_MS)
+    const second = valueOf(await shard.initialize(ID, TIMEOUT_MS, first))
+    await shard.addPartitions(ID, second, [PARTITION])
+    await time.advance(0.75 * TIMEOUT_MS)
+    expect((await shard.end(ID, { ...second, isCommitted: true, bumpsEpoch: true })).ok).to.equal(true)
+  })
+})
 
 describe('a transaction in the last epoch of its producer id', () => {
   async function begin() {
