@@ -94,7 +94,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     title: 'every append truncates the log after the last appended entry',
     breaks: 'R4, R5',
     tool: 'raft',
-    budget: 20,
+    budget: 100,
     edits: [
       {
         file: `${RAFT}/log.ts`,
@@ -122,7 +122,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
       },
       {
         file: `${RAFT}/follower.ts`,
-        find: 'state.log.commitTo(message.commit)',
+        find: 'if (state.log.matches(message.commit, state.term)) state.log.commitTo(message.commit)',
         replace: 'state.log.commitTo(Math.min(message.commit, state.log.last))'
       },
       {

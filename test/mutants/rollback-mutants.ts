@@ -32,7 +32,7 @@ export const ROLLBACK_MUTANTS: readonly Mutant[] = [
     title: 'a leader keeps the match index of a restarted follower',
     breaks: 'liveness',
     tool: 'raft',
-    budget: 500,
+    budget: 2_000,
     edits: [
       { file: `${RAFT}/state.ts`, find: 'survey?.processId ?? voterState.storeId', replace: 'voterState.storeId' }
     ]

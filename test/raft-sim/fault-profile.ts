@@ -15,6 +15,8 @@ export interface FaultProfile {
   readonly changes: number
   /** The percentage of elections after which the network splits before the new leader has sent anything. */
   readonly splitsAfterElection: number
+  /** The timeout of the survey after a restart. With 0, nodes skip it, as they do if a peer runs an older release. */
+  readonly recoveryMs: number
   /** The maximum number of messages in flight. At the limit, each new message evicts a random one. */
   readonly wireMax: number
   /** `loss`, `duplicates` and `reorders` are percentages of message deliveries. */
@@ -69,7 +71,16 @@ export function drawFaultProfile(random: SeededRandom): FaultProfile {
     io: one(30, 70, 100),
     ticks: one(15, 25, 40),
     proposals: one(5, 15, 40),
-    rollbacks: one(0, 0, 0, 30),
-    rollbacksAfterPromise: one(0, 0, 0, 15)
+    ...drawRestarts(random.fork('restarts'))
+  }
+}
+
+/** Surveys make elections after a crash rarer, so half of the runs have none, and therefore no rollbacks either. */
+function drawRestarts(random: SeededRandom) {
+  if (random.below(2) === 0) return { recoveryMs: 0, rollbacks: 0, rollbacksAfterPromise: 0 }
+  return {
+    recoveryMs: [3, 12, 200][random.below(3)]!,
+    rollbacks: 30 * random.below(2),
+    rollbacksAfterPromise: 15 * random.below(2)
   }
 }

@@ -235,6 +235,7 @@ export class SimVoter implements ObservedVoter {
         }
       }
     )
+    if (settings.recoveryMs === 0) this.#driver.skipSurvey()
     this.state = 'up'
     this.#driver.start()
   }

@@ -62,7 +62,7 @@ export class RaftWorld {
     const settings: VoterSettings = {
       voters,
       electionMs: 4 + below(5),
-      recoveryMs: [3, 12, 200][below(3)]!,
+      recoveryMs: this.#profile.recoveryMs,
       snapshotEntries: [3, 8, 1e6][below(3)]!,
       tuning: { maxInflightMessages: 1 + below(4), maxAppendBytes: 1 + below(3) * 60, tailEntries: below(6) }
     }
@@ -102,7 +102,7 @@ export class RaftWorld {
   async run(): Promise<Pick<RaftRun, 'coverage' | 'failure' | 'trace'>> {
     try {
       for (const node of this.#nodes) await this.#startQuickly(node)
-      this.#copyDisks()
+      this.#copyDisks(100)
       // One run in six injects faults during the bootstrap. The other runs wait until it has finished.
       if (this.#random.below(6) > 0) await this.#rounds(() => this.#members().every(({ trusted }) => trusted))
       this.#noFaults = false
@@ -124,7 +124,7 @@ export class RaftWorld {
 
   async #step(): Promise<void> {
     const { profile, random } = { profile: this.#profile, random: this.#random }
-    if (this.#chance(10)) this.#copyDisks()
+    this.#copyDisks(10)
     const elections = this.#oracle.leaders
     for (let left = random.below(9); left > 0; left--) this.#deliver()
     if (this.#oracle.leaders > elections && this.#chance(profile.splitsAfterElection)) this.#splitAroundLeader()
@@ -320,8 +320,8 @@ export class RaftWorld {
     await this.#startQuickly(node)
   }
 
-  #copyDisks(): void {
-    if (this.#profile.rollbacks + this.#profile.rollbacksAfterPromise === 0) return
+  #copyDisks(percent: number): void {
+    if (this.#profile.rollbacks + this.#profile.rollbacksAfterPromise === 0 || !this.#chance(percent)) return
     for (const node of this.#nodes) this.#diskCopies.push({ node, restore: node.copyDisk() })
   }
 
@@ -365,7 +365,8 @@ export class RaftWorld {
     if (promises && !this.#noFaults && this.#chance(this.#profile.wipesAfterPromise)) {
       this.#toWipe = this.#nodes[message.from - 1]
     }
-    if (promises && !this.#noFaults && this.#chance(this.#profile.rollbacksAfterPromise)) {
+    const { rollbacksAfterPromise } = this.#profile
+    if (promises && !this.#noFaults && rollbacksAfterPromise > 0 && this.#chance(rollbacksAfterPromise)) {
       this.#toRollBack = this.#nodes[message.from - 1]
     }
     if (!this.#noFaults && this.#chance(this.#profile.delays)) this.#delayed.push(message)
