@@ -17,6 +17,8 @@ const SNAPSHOT_EVERY_MS = 2_500
 const SNAPSHOTS_MAX = 6
 const HEALED_CHECK_MS = 500
 const STOP_WITHIN_MS = 2_000
+/** How much earlier than the other brokers the damaged one may return. It exceeds a broker's session timeout. */
+const HEAD_START_MS = 4_000
 /** A broker exits if it loses its data directory, or returns with a new one before it has been fenced. */
 const DIRECTORY_LOST = /was removed or replaced while the broker was running|is already active with another data dir/
 
@@ -85,9 +87,14 @@ export class BrokerDiskFaults {
       if (this.#phase.hasEnded) return node.start()
     }
     const node = this.faultyNode ?? candidate
-    this.#damage(node, random)
+    // Only a comparison with the other replicas can reveal the rollback of a whole disk, so outages favor it.
+    this.#damage(node, down.length > 1 && random.below(4) === 0 ? 'rollBackDisk' : pick(random, KINDS), random)
     if (down.length > 1) world.coverage.reached('a disk is damaged during an outage of all brokers')
-    for (const one of down) this.#phase.undoAfter(10 * power(500, unit(random)), () => one.start())
+    const headStartMs = pick(random, [0, 0, HEAD_START_MS])
+    for (const one of down) {
+      const delayMs = 10 * power(500, unit(random)) + (one.kind === 'broker' && one !== node ? headStartMs : 0)
+      this.#phase.undoAfter(delayMs, () => one.start())
+    }
     // A snapshot of a stopped broker may have the marks of a clean shutdown.
     for (const one of down) if (one.kind === 'broker' && one !== node) this.#takeSnapshot(one)
   }
@@ -99,10 +106,9 @@ export class BrokerDiskFaults {
     this.#snapshots.set(node, [...kept, takeSnapshot(node.disk, node.dir)])
   }
 
-  #damage(node: SimNode, random: Random): void {
+  #damage(node: SimNode, kind: (typeof KINDS)[number], random: Random): void {
     const { disk, name, startCount } = node
     const { world } = this.#cluster
-    const kind = pick(random, KINDS)
     const damage = this.#apply(node, kind, random)
     if (damage === undefined) return
     world.note(name, 'DISK FAULT', damage.detail)
