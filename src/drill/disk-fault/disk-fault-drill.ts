@@ -30,8 +30,8 @@ export const DISK_FAULT_CONTROLLER_CONFIG = { 'leader.rebalance.delay.ms': '0' }
 const INITIAL_ROUNDS = 8
 /** The number of earlier disk images that are kept for rollbacks. Each trial adds two. */
 const IMAGES_MAX = 8
-/** Completes the scrub that follows every start, which otherwise takes many seconds. */
-const FAST_SCRUB = { 'log.scrub.bytes.per.second': String(2 ** 30) }
+/** Scrubs all logs immediately, instead of within a day. */
+const FAST_SCRUB = { 'log.scrub.bytes.per.second': String(2 ** 30), 'log.scrub.interval.ms': '1000' }
 /** The files in this directory belong to no replica, so they are not repaired. */
 const QUARANTINE = 'quarantine/'
 const VIOLATIONS_SHOWN = 5
