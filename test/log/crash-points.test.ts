@@ -39,6 +39,17 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
 }
 
 describe('a crash with a healthy disk', () => {
+  it('causes no damage at level 2 if a compaction has left the stored recovery point in a gap', async () => {
+    for (let recoveryPoint = 4; recoveryPoint <= 8; recoveryPoint++) {
+      const rig = new CrashingLog(2)
+      await rig.boot()
+      await rig.append(0, recoveryPoint)
+      await rig.wait(rig.manager.checkpoint())
+      await rig.append(0, 10)
+      await rig.crashDuring(() => rig.compact(), Infinity, 'kill')
+    }
+  })
+
   for (const [name, scenario] of Object.entries(SCENARIOS)) {
     it(`causes no loss and no damage during ${name}`, async () => {
       const failures: string[] = []

@@ -56,6 +56,8 @@ export interface SegmentExpectations {
   readonly end: BatchBoundary
   /** True during recovery if `end.offset` is only the recovery point, so that more batches may follow it. */
   readonly hasTail?: boolean
+  /** The base offset of the next segment, if `hasTail` is set and there is one. */
+  readonly nextSegment?: number | undefined
   /** True if all gaps after the recovery point were listed before their batches were flushed. */
   readonly isProtected?: boolean
   readonly epochs: KnownEpochs | undefined
@@ -125,7 +127,9 @@ function isUnlistedGap(bytes: Uint8Array, at: number, before: BatchBoundary, exp
   const isAtEnd = lastOffset(bytes, at) + 1 === end.offset
   // A header after the recovery point may be torn, in which case its base offset is far too low.
   if (isInTail || (hasTail && isAtEnd && limit <= before.offset)) return true
-  return limit === Infinity ? isAtEnd : lastOffset(bytes, at) < limit
+  if (limit < Infinity) return lastOffset(bytes, at) < limit
+  // Below feature level 3, compaction may have removed the batch that ended at the recovery point.
+  return isAtEnd || (!isProtected && lastOffset(bytes, at) + 1 === expected.nextSegment)
 }
 
 /** Returns the offset at which the next listed gap or the next batch starts, or Infinity if neither is known. */

@@ -150,6 +150,7 @@ export async function recoverContent(
     logStartOffset,
     end: { position: fileBytes, offset: durableEnd },
     hasTail: !isSealed,
+    nextSegment,
     isProtected: request.isProtected === true
   }
   const fault = (bytes: Uint8Array, at: number, before: BatchBoundary) => {
