@@ -112,6 +112,29 @@ describe('a log conflict', () => {
   })
 })
 
+describe('an unclean election that the controller refuses', () => {
+  const fixture = useLevel(3)
+
+  it('reports the reason instead of a timeout', async () => {
+    const { cluster, weir } = fixture
+    await weir.admin.createTopic({ name: 't', assignment: [[2, 3]] })
+    await cluster.broker(3).stop()
+    await until(async () => {
+      const { problems } = await weir.admin.describeHealth()
+      return problems.some(({ message }) => /broker 3 .* is fenced/.test(message)) ? undefined : 'not fenced'
+    })
+    const refusal = (partition: number, broker?: number) =>
+      weir.admin.electUncleanLeader({ topic: 't', partition }, { broker }).catch((error: unknown) => error)
+    expect(await refusal(0)).to.have.property('name', 'ELECTION_NOT_NEEDED')
+    expect(await refusal(0, 3)).to.have.property('name', 'ELIGIBLE_LEADERS_NOT_AVAILABLE')
+    expect(await refusal(7)).to.have.property('name', 'UNKNOWN_TOPIC_OR_PARTITION')
+    expect(await command(fixture, 'partition elect t:0 --unclean --yes')).to.include({
+      code: 0,
+      out: 'broker 2 leads t:0\n'
+    })
+  })
+})
+
 describe('eligible leader replicas', () => {
   const fixture = useLevel(3)
 
@@ -141,5 +164,8 @@ describe('eligible leader replicas', () => {
       return message.endsWith('waits up to leader.recovery.timeout.ms for broker 3.') ? undefined : message
     })
     expect((await noLeader()).nextStep).to.equal('Start broker 3. Otherwise, wait for the election.')
+    expect((await command(fixture, 'partition elect t:0 --unclean --dry-run')).out).to.contain(
+      'an absent replica may have more'
+    )
   })
 })

@@ -47,7 +47,10 @@ async function elect(run: CommandRun, target: TopicPartition, options: ElectOpti
     if (!run.json) run.io.note(logTable(plan))
     if (!(await run.confirm(preview, yes))) return
     const elected = await admin.electUncleanLeader(target, { broker: plan.leader })
-    if (!run.json) run.note(lossText(elected))
+    if (!run.json) {
+      const nextStep = elected.loss === null ? '' : '; see `weir loss list`'
+      run.note(`elected broker ${elected.leader}: ${lossText(elected)}${nextStep}`)
+    }
     await run.print({ ...target, ...elected }, () => `broker ${elected.leader} leads ${name}\n`)
   } catch (error) {
     // There is no plan if the partition has a leader, or if the cluster runs release 0.3 or earlier.
@@ -91,8 +94,12 @@ function logTable({ replicas }: UncleanElection): string {
   )
 }
 
-function lossText({ loss }: UncleanElection): string {
-  if (loss === null) return 'no acknowledged record is known to be missing from its log'
+function lossText({ loss, replicas }: UncleanElection): string {
+  if (loss === null) {
+    const text = 'no acknowledged record is known to be missing from its log'
+    const isUnverified = replicas.some(({ condition, eligible }) => eligible && condition === 'absent')
+    return isUnverified ? `${text}, but if its disk is faulty or was restored, an absent replica may have more` : text
+  }
   if (loss.fromOffset < 0) return 'it has not reported its log, so the election may lose any acknowledged record'
   return loss.toOffset < 0
     ? `the election loses any acknowledged records from offset ${loss.fromOffset} on`

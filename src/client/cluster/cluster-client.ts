@@ -25,6 +25,16 @@ const METADATA_TIMEOUT_MS = 2_000
 /** The timeout of one attempt of a unary call, so that an unresponsive node cannot consume the whole deadline. */
 const ATTEMPT_TIMEOUT_MS = 5_000
 const FORWARDING_ERRORS: ReadonlySet<number> = new Set([ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NETWORK_EXCEPTION])
+/**
+ * Errors that are retriable elsewhere, but are the active controller's final answer to these methods. A retry would
+ * hide the answer behind a timeout, or force an election in a state that the caller has not seen.
+ */
+const FINAL_ERRORS = new Map<unknown, readonly number[]>([
+  [
+    methods.admin.electUncleanLeader,
+    [ErrorCode.ELECTION_NOT_NEEDED, ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]
+  ]
+])
 const RETRY_FIRST_MS = 10
 const RETRY_MAX_MS = 500
 /**
@@ -412,6 +422,7 @@ export class ClusterClient {
         }
       } catch (error) {
         if (!isRetriableError(error)) throw asWeirError(error)
+        if (error instanceof WeirError && FINAL_ERRORS.get(method)?.includes(error.code)) throw error
         // The node may be cut off from the controller or coordinator to which it forwards the request.
         if (address !== undefined && error instanceof WeirError && FORWARDING_ERRORS.has(error.code)) {
           this.markSuspect(address)

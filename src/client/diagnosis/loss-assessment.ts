@@ -22,7 +22,8 @@ function lossFinding(losses: readonly DataLoss[]): Finding {
     partitions: [partition],
     message: `${losses.map((loss) => sentence(lossText(loss))).join(' ')} New records may reuse these offsets.`,
     nextStep:
-      'A broker that had the records keeps them for a limited time: see `weir log quarantine DATA_DIR` and ' +
+      'A replica that still had the records keeps them for a limited time: on each broker of the partition, ' +
+      'see `weir log quarantine DATA_DIR` and ' +
       `\`weir log export\`. Then run ${command('loss acknowledge', `${topic}:${partition}`)}.`
   }
 }

@@ -410,6 +410,7 @@ function corruption({ name, observed }: PartitionContext): Finding[] {
       nextStep:
         observed.replicas.length > 1
           ? `Check the disk of broker ${broker}. The broker repairs the records if another replica has them intact.`
-          : `Check the disk of broker ${broker}. No other replica has these records, so consumers must skip them.`
+          : `Check the disk of broker ${broker}. No other replica has these records, so restore the segment from a backup, ` +
+            'or move consumers past them with `weir group reset`. `weir topic trim` discards them and all earlier records.'
     }))
 }
