@@ -121,10 +121,11 @@ export class BrokerDiskFaults {
     this.onDamage?.(node)
   }
 
-  /** A broker rejects a directory without any intact copy of its identity. The error message advises emptying it. */
+  /** A directory without an intact copy of its identity may be rejected. The error message advises emptying it. */
   #emptyUnidentified(node: SimNode, reason: string, random: Random): boolean {
     const { dir, disk, name } = node
-    if (node !== this.faultyNode || !reason.includes(IDENTITY_FILE) || hasReplicaState(node)) return false
+    const isRejected = reason.includes(IDENTITY_FILE) || reason.includes('no record of its data directory')
+    if (node !== this.faultyNode || !isRejected || hasReplicaState(node)) return false
     this.#cluster.world.note('operator', 'empties the data directory', name)
     damageFiles(disk, dir, { fault: 'wipeDisk', snapshot: new Map(), random })
     disk.damagedPaths.add(dir)
