@@ -132,7 +132,7 @@ export function diskFaultText(report: DiskFaultReport): string {
     ['trials', String(report.trials)],
     ['seed', String(report.seed)],
     ['faulty broker', String(report.faultyBroker)],
-    ['cells covered', `${coverage(report.cells)} (${report.complete ? 'all that were applicable' : 'partial run'})`],
+    ['cells covered', `${coverage(report.cells)} (${report.complete ? 'complete run' : 'partial run'})`],
     ['acknowledged', String(report.acked)],
     ['acknowledged but lost', String(report.ackedLost)],
     ['aborted', String(report.aborted)],

@@ -69,7 +69,7 @@ export interface DiskFaultReport extends Readonly<Record<Violation['kind'], numb
   /** The time from the restart until the cluster is healthy and the faulty broker has served every record. */
   readonly healedMs: Spread
   readonly limitMs: number
-  /** True if the drill ran until no untested cell was applicable. */
+  /** True if the drill ran until no untested cell was applicable, apart from those of temporary files. */
   readonly complete: boolean
   readonly cells: readonly MatrixCell[]
   readonly history: readonly TrialRecord[]
