@@ -108,7 +108,7 @@ const REASONS: Readonly<Record<HistoryCause, Phrase>> = {
   balance: ({ protocol }) => (protocol === undefined ? 'of automatic balancing' : 'balancing was requested'),
   'broker-replacement': () => 'a broker was down for longer than balance.broker.timeout.ms',
   'replication-factor': () => 'the replication factor was changed',
-  'log-comparison': () => 'the logs were compared after an outage',
+  'log-comparison': () => 'the most recent of the available logs was elected after an outage',
   'log-conflict': () => 'a follower had committed records that the leader lacked',
   'quorum-recovery': ({ type }) =>
     type === 'quorum-recovered' ? '' : 'the most recent log was elected after a quorum recovery',

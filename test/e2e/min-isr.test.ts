@@ -97,7 +97,7 @@ describe('min.insync.replicas=2', () => {
     // The dead broker remains the leader in the metadata until it is fenced. No other broker may ever be elected.
     await until(async () => {
       const [partition] = (await fixture.weir.admin.describeTopic(topic)).partitions
-      expect(partition!.isr).to.deep.equal([leader])
+      expect([...partition!.isr, ...(partition!.eligible ?? [])]).to.deep.equal([leader])
       expect(partition!.leader).to.be.oneOf([leader, -1])
       return partition!.leader === -1 ? undefined : 'the dead leader is not fenced yet'
     })

@@ -94,7 +94,7 @@ function logTable({ replicas }: UncleanElection): string {
   )
 }
 
-function lossText({ loss, replicas }: UncleanElection): string {
+function lossText({ leader, loss, replicas }: UncleanElection): string {
   if (loss === null) {
     const text = 'no acknowledged record is known to be missing from its log'
     const isUnverified = replicas.some(({ condition, eligible }) => eligible && condition === 'absent')
@@ -103,5 +103,5 @@ function lossText({ loss, replicas }: UncleanElection): string {
   if (loss.fromOffset < 0) return 'it has not reported its log, so the election may lose any acknowledged record'
   return loss.toOffset < 0
     ? `the election loses any acknowledged records from offset ${loss.fromOffset} on`
-    : `the election loses the records at offsets ${loss.fromOffset} to ${loss.toOffset - 1}`
+    : `the election loses the records at offsets ${loss.fromOffset} to ${loss.toOffset - 1} that broker ${leader} does not have`
 }
