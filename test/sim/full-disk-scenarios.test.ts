@@ -4,6 +4,7 @@ import { expect } from 'chai'
 
 import type { Weir } from '../../src/client/types.ts'
 import { SimCluster } from './cluster.ts'
+import { scenario } from './scenario.ts'
 import type { SimNode } from './sim-node.ts'
 import { World } from './world.ts'
 
@@ -70,5 +71,29 @@ describe('a small volume', () => {
       expect(await fullBrokers(weir)).to.deep.equal([1])
       await weir.admin.trimPartition({ topic: 'alone', partition: 0 }, 'end')
       expect((await sent).offset).to.equal(5)
+    }))
+
+  // Swarm seed 20: the new log start offset could not be stored, so recovery took the deleted segments for lost ones.
+  it('finds no corruption after retention on a disk that has no room for an empty file', () =>
+    scenario(1, 1, async ({ leader, weir, world }) => {
+      await weir.admin.alterConfigs(
+        { scope: 'topic', name: 't' },
+        { set: { 'segment.bytes': '1024', 'retention.bytes': '1024' } }
+      )
+      await world.sleep(500)
+      const producer = weir.producer()
+      for (let count = 0; count < 8; count++) await producer.send({ topic: 't', value: 'x'.repeat(600) })
+      const node = leader()
+      const log = () => [...node.broker!.replicas.partitions()][0]!.log
+      node.disk.fill(0)
+      await log().retention.apply()
+      const { logStartOffset } = log()
+      expect(logStartOffset).to.be.above(0)
+      node.kill()
+      node.disk.heal()
+      node.start()
+      await world.sleep(2_000)
+      expect(log().logStartOffset).to.equal(logStartOffset)
+      expect([...node.loggedProblems]).to.not.include('found corrupt records on disk')
     }))
 })
