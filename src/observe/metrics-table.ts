@@ -296,7 +296,7 @@ export const METRICS: readonly MetricRow[] = [
   {
     name: 'weir_log_disk_hung',
     kind: 'gauge',
-    help: '1 if a disk call has recently exceeded log.io.timeout.ms, otherwise 0.'
+    help: 'Whether a disk call has recently exceeded log.io.timeout.ms (1 or 0).'
   },
   {
     name: 'weir_log_volume_min_free_bytes',

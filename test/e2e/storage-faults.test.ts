@@ -237,7 +237,7 @@ describe('storage faults', function () {
             producer.send({ topic: TOPIC, partition: index % 2, value: `${index} ${value}` })
           )
         )
-        expect(sent.filter(({ status }) => status === 'rejected')).to.have.length(0)
+        for (const result of sent) if (result.status === 'rejected') throw result.reason
         expect(await count(weir, TOPIC)).to.equal(600)
         await producer.close()
         await until(async () => {

@@ -363,7 +363,10 @@ describe('offset lookup by timestamp', () => {
     expect(await requestDeletion(1_000)).to.equal(0)
     for (const timestamp of [1_500, MAX_TIMESTAMP])
       expect(await requestDeletion(timestamp)).to.equal('KAFKA_STORAGE_ERROR')
+    // A read that fails with EIO is repeated, to find out whether the sector is lost.
     reading.data.disk.failNext('read', /orders-0/, 'EIO')
+    expect(await requestDeletion(1_000)).to.equal(0)
+    reading.data.disk.failNext('read', /orders-0/, 'EBADF')
     expect(await requestDeletion(1_000)).to.equal('KAFKA_STORAGE_ERROR')
     await reading.broker.stop()
   })
