@@ -10,14 +10,17 @@ import {
   readFileSync,
   realpathSync,
   rmSync,
+  statSync,
   writeFileSync
 } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 import { repoPath } from '../support/paths.ts'
 import { run, tailOf, versionOf, type ProgramResult } from './external-program.ts'
 
 const INSTALL_MS = 400_000
+const LOCK_POLL_MS = 200
 const PYTHON_MIN = 9
 
 export type Installed = { readonly directory: string } | { readonly missing: string }
@@ -43,12 +46,29 @@ export async function installOnce({ kind, inputs, salt = '', fill }: Installatio
   const directory = repoPath('.cache', kind, hash.digest('hex').slice(0, 16))
   const complete = join(directory, 'complete')
   if (existsSync(complete)) return { directory }
-  rmSync(directory, { recursive: true, force: true })
-  mkdirSync(directory, { recursive: true })
-  const result = await fill(directory)
-  if (result.code !== 0) return { missing: `${kind} installation from ${inputs[0]} failed:\n${tailOf(result)}` }
-  writeFileSync(complete, '')
-  return { directory }
+  const lock = `${directory}.lock`
+  await acquire(lock)
+  try {
+    if (existsSync(complete)) return { directory }
+    rmSync(directory, { recursive: true, force: true })
+    mkdirSync(directory)
+    const result = await fill(directory)
+    if (result.code !== 0) return { missing: `${kind} installation from ${inputs[0]} failed:\n${tailOf(result)}` }
+    writeFileSync(complete, '')
+    return { directory }
+  } finally {
+    rmSync(lock, { recursive: true, force: true })
+  }
+}
+
+/** Test files run in parallel, and may need the same installation. A lock expires with the installation's timeout. */
+async function acquire(lock: string): Promise<void> {
+  mkdirSync(dirname(lock), { recursive: true })
+  while (mkdirSync(lock, { recursive: true }) === undefined) {
+    const ageMs = Date.now() - (statSync(lock, { throwIfNoEntry: false })?.mtimeMs ?? Infinity)
+    if (ageMs > INSTALL_MS) rmSync(lock, { recursive: true, force: true })
+    await sleep(LOCK_POLL_MS)
+  }
 }
 
 function install(command: string, ...args: readonly string[]): Promise<ProgramResult> {
