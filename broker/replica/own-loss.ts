@@ -1,4 +1,4 @@
-// Handles a replica that is elected with an incomplete log that was not compared with any other. This happens to a sole
+// Handles a replica that is elected with a damaged log that was not compared with any other. This happens to a sole
 // replica, and below feature level 3 to the last member of an ISR.
 
 import { sleep } from '../../src/base/async.ts'
@@ -14,7 +14,7 @@ export function mustDecline({ log }: Partition, elected: PartitionImage, { featu
   return log.integrity.condition === 'incomplete' && elected.replicas.length > 1 && !wasCompared
 }
 
-/** Retries for as long as the replica leads. The log stays marked as incomplete until the loss is recorded. */
+/** Retries for as long as the replica leads. The log stays marked as damaged until the loss is recorded. */
 export async function reportOwnLoss(
   deps: { readonly ports: Pick<Ports, 'timers'>; readonly reportMissingRecords: ReportMissingRecords },
   partition: Partition

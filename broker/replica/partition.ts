@@ -275,8 +275,8 @@ export class Partition {
     if (image.leader === -1 || !image.isr.includes(brokerId) || this.log.offline) return
     this.#hasBeenInSync = true
     this.hasConflict = false
-    // An ISR member has every committed record. A leader that lacks some must report that first; see own-loss.ts.
-    if (image.leader !== brokerId || this.log.integrity.condition !== 'incomplete') this.log.integrity.reset()
+    // An ISR member has every committed record. A leader that may lack some must report that first; see own-loss.ts.
+    if (image.leader !== brokerId || this.log.integrity.storedDamage === undefined) this.log.integrity.reset()
   }
 
   #leaveRole(image: PartitionImage): void {

@@ -327,7 +327,7 @@ export class ReplicaManager {
     this.#unfollow(partition)
     await this.#guard(change, () => partition.lead(change.image, logLevel))
     if (partition.leader === undefined) return
-    if (partition.log.integrity.condition === 'incomplete') void reportOwnLoss(this.#deps, partition)
+    if (partition.log.integrity.storedDamage !== undefined) void reportOwnLoss(this.#deps, partition)
     this.onBecomeLeader?.(partition)
   }
 

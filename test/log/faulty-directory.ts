@@ -55,6 +55,8 @@ const RANDOM = seededRandom(1)
 interface BootOptions extends Partial<LogManagerOptions> {
   readonly level?: 2 | 3
   readonly unreadable?: string | undefined
+  /** If true, an unreadable journal file becomes readable before its replay is retried. */
+  readonly isTemporary?: boolean
 }
 
 export class Broker {
@@ -65,7 +67,7 @@ export class Broker {
 
   static async boot(
     files: Files = new Map(),
-    { level = 3, unreadable, ...options }: BootOptions = {}
+    { isTemporary, level = 3, unreadable, ...options }: BootOptions = {}
   ): Promise<Broker> {
     const broker = new Broker()
     for (const [path, bytes] of files) broker.disk.put(path, bytes.slice())
@@ -74,7 +76,12 @@ export class Broker {
     broker.manager.enableJournal()
     if (level === 3) broker.manager.enableReplicaState()
     for (const partition of CONFIGS.keys()) {
-      const log = await broker.open(partition)
+      const log = await broker.open(partition).catch((error: unknown) => {
+        if (!(error instanceof DiskError) || !/journal[.]\d$/.test(error.path)) throw error
+        if (isTemporary === true) broker.disk.unreadable = undefined
+        broker.fixture.time.advanceWithoutTimers(10_000)
+        return broker.open(partition)
+      })
       // A log that was loaded from its summary notices only now that its files have changed.
       await broker.wait(log.checkFiles())
       if (log.offline) await broker.open(partition)

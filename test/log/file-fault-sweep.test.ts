@@ -66,6 +66,16 @@ async function check(broker: Broker, expected: readonly Observed[], path: string
 }
 
 describe('one faulty file in a data directory', () => {
+  it('loses nothing if the journal is unreadable only for a while', async () => {
+    const { broker } = await createHistory()
+    const expected = await broker.wait(Promise.all(broker.logs.map(observe)))
+    const files = await broker.stop('power loss')
+    const unreadable = [...files.keys()].find((path) => path.endsWith('/journal.0'))
+    const restarted = await Broker.boot(files, { unreadable, isTemporary: true })
+    expect(restarted.logs.map(({ integrity }) => integrity.condition)).to.deep.equal(['intact', 'intact', 'intact'])
+    await check(restarted, expected, '')
+  })
+
   for (const stop of ['clean stop', 'power loss'] as const) {
     it(`never makes a log silently wrong after a ${stop}`, async () => {
       const { broker, earlier } = await createHistory()

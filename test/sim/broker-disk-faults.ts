@@ -59,7 +59,6 @@ export class BrokerDiskFaults {
     const { image, world } = this.#cluster
     const node = this.faultyNode
     if (node === undefined || node.isRetired) return undefined
-    if (node.disk.isFaulty) return `operations fail on the disk of ${node.name}`
     const problem = this.isLatent ? `${node.name} has not restarted` : findUnhealed(node, image!)
     if (problem !== undefined) return problem
     world.note(node.name, 'DISK HEALED')
@@ -108,28 +107,18 @@ export class BrokerDiskFaults {
   }
 
   #damage(node: SimNode, kind: (typeof KINDS)[number], random: Random): void {
-    const { disk, name } = node
+    const { disk, name, startCount } = node
     const { world } = this.#cluster
     const damage = this.#apply(node, kind, random)
     if (damage === undefined) return
     world.note(name, 'DISK FAULT', damage.detail)
     if (node.isUp) world.coverage.reached('the disk of a running broker is damaged')
-    const isFirst = disk.damagedPaths.size === 0
-    this.markDamaged(node, damage.path)
-    disk.hasLostWrites = kind === 'lostWrites' && !node.isUp && isFirst
-    node.restartsAfter = (reason) => DIRECTORY_LOST.test(reason) || this.#emptyUnidentified(node, reason, random)
-  }
-
-  /** Makes this the faulty disk. Returns false if another one has not healed yet. */
-  markDamaged(node: SimNode, path: string): boolean {
-    if ((this.faultyNode ?? node) !== node) return false
-    const { disk, startCount } = node
+    disk.hasLostWrites = kind === 'lostWrites' && !node.isUp && disk.damagedPaths.size === 0
     disk.wasDamaged = disk.wasFaulty = true
-    disk.hasLostWrites = false
-    disk.damagedPaths.add(path)
+    disk.damagedPaths.add(damage.path)
+    node.restartsAfter = (reason) => DIRECTORY_LOST.test(reason) || this.#emptyUnidentified(node, reason, random)
     this.#faulty = { node, startCount }
     this.onDamage?.(node)
-    return true
   }
 
   /** A directory without an intact copy of its identity may be rejected. The error message advises emptying it. */

@@ -2,7 +2,6 @@
 // the files of a broker is in `broker-disk-faults.ts`.
 
 import type { Weir } from '../../src/client/types.ts'
-import { DISK_FAULT_LEVEL } from '../../src/metadata/feature-level.ts'
 import type { Random } from '../../src/ports.ts'
 import type { SimCluster } from './cluster.ts'
 import { CONTROLLER_DISK_FAULTS, ControllerDisk } from './controller-disk-faults.ts'
@@ -68,7 +67,6 @@ const METADATA_PATH = '/weir.v1.BrokerLink/Watch'
 /** The phase of a run during which faults are injected. All faults are healed when it ends. */
 export interface FaultPhase {
   readonly hasEnded: boolean
-  readonly disks: { markDamaged(node: SimNode, path: string): boolean }
   /** Calls `undo` after `ms`, or at the end of the phase. */
   undoAfter(ms: number, undo: () => void): void
 }
@@ -328,9 +326,6 @@ export class FaultActions {
     if (brokers.some(({ disk }) => disk.isFaulty)) return
     const [op, path] = this.#pick(JOURNAL_FAILURES)
     const isOnce = this.#random.below(2) === 0
-    // From feature level 3 on, a replay skips what it cannot read, so the error has the effect of a damaged file.
-    const losesFrames = (op === 'read' || op === 'open') && this.#cluster.image!.featureLevel >= DISK_FAULT_LEVEL
-    if (losesFrames && !this.#phase.disks.markDamaged(node, node.dir)) return
     world.note(node.name, 'failedJournal', `${op} ${path.source}${isOnce ? ' once' : ''}`)
     node.disk.failNext(op, path, 'EIO', isOnce)
     node.disk.isOnlyJournalFaulty = path.source.startsWith('journal')

@@ -24,7 +24,7 @@ export class Nemesis implements FaultPhase {
     const { world } = this.#cluster
     const beganMs = world.nowMs
     const until = (atMs: number) => world.sleep(Math.max(0, beganMs + atMs - world.nowMs))
-    if (this.#plan.weights.some(([kind]) => kind === 'brokerDisk' || kind === 'failedJournal')) void this.disks.watch()
+    if (this.#plan.weights.some(([kind]) => kind === 'brokerDisk')) void this.disks.watch()
     for (const { name, atMs, kind, random } of drawFaults(this.#plan)) {
       await until(atMs)
       if (!this.#plan.script.take(name)) continue

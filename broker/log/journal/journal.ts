@@ -38,6 +38,8 @@ const CHECKPOINT_CONCURRENCY = 2
 const REPLAY_PAUSE_FACTOR = 4
 /** The files that can outlast the state file. */
 const LEFTOVER_FILES = [...JOURNAL_FILES, ...JOURNAL_STATE_FILES.map((name) => name + TEMPORARY_SUFFIX)]
+/** A replay gives up unreadable frames only after this long, because the error may be temporary. */
+const UNREADABLE_MS_MAX = 10_000
 
 export interface JournalDependencies extends ReplayDependencies, JournalWriterDependencies, StateLocation {
   readonly clock: Clock
@@ -68,6 +70,8 @@ export class Journal {
   #nextMaintenanceMs = 0
   #nextReplayMs = 0
   #isEnabled = false
+  /** The monotonic time since which every replay has met a read error. */
+  #unreadableSinceMs: number | undefined
 
   /** `names` is the listing of the data directory. */
   constructor(deps: JournalDependencies, names: ReadonlySet<string>) {
@@ -373,8 +377,11 @@ export class Journal {
     this.#nextReplayMs = clock.monotonicMs() + REPLAY_PAUSE_FACTOR * durationMs
     // Only the last frame can be torn, because a frame is written after the previous one is durable.
     const missing = endSequence - state.firstSequence - frames
+    this.#unreadableSinceMs = readError === undefined ? undefined : (this.#unreadableSinceMs ?? startMs)
+    const isPermanent = startMs - (this.#unreadableSinceMs ?? startMs) >= UNREADABLE_MS_MAX
     // Below feature level 3, elections do not compare logs, so it is safer to keep the logs offline.
-    if (readError !== undefined && !this.#deps.isMirrored()) throw readError
+    if (readError !== undefined && !(isPermanent && this.#deps.isMirrored())) throw readError
+    this.#unreadableSinceMs = undefined
     const problem =
       knownProblem ?? (missing > 0 ? `${missing} of ${missing + frames} frames are invalid` : readError?.message)
     if (problem !== undefined) await this.#handleCorruption(problem, scope)

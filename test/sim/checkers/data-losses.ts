@@ -77,7 +77,8 @@ export class DataLosses {
     if (history.isLossy || !this.#hasDamagedReplica(replica)) return
     const isIncomplete = replica.log.integrity?.condition === 'incomplete'
     // A sole replica cannot tell whether the records that it has lost were committed.
-    if (isIncomplete && replica.image.replicas.length === 1) history.mayReportLoss = true
+    if (replica.log.integrity?.condition !== 'intact' && replica.image.replicas.length === 1)
+      history.mayReportLoss = true
     if (!lacks(replica, history.committed)) return
     const better = this.#healthyHolders(replica, (held) => lacks(replica, held))
     if (better.length === 0) {
