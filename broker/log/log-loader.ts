@@ -70,7 +70,8 @@ export class LogLoader {
     const damage = isNew ? NEW_LOG : record.damage
     if (claimed === 'new' && record.logStartOffset === 0) return { ...(await createLog(deps, config)), damage }
     const clean = claimed === 'owned' && previousBrokerEpoch >= 0 && failed === undefined && !isRetry
-    return loadLog(deps, config, { ...record, damage, clean, isVerified, isRetry })
+    // New fields come first, because V8 is much slower at adding fields to a spread copy.
+    return loadLog(deps, config, { clean, isVerified, isRetry, ...record, damage })
   }
 
   /** Moves the segments of a discarded log to the quarantine, and removes its directory. */

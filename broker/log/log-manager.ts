@@ -369,7 +369,7 @@ export class LogManager {
       }
     }
     const isRetry = this.#failedDirs.has(name)
-    const loaded = await this.#loader.load(deps, { ...request, failed: failed?.log, isRetry })
+    const loaded = await this.#loader.load(deps, { topicId, config: request.config, failed: failed?.log, isRetry })
     const log = new PartitionLog(deps, request.config, loaded)
     const hosted: HostedLog = { topic, partition, topicId, name, log }
     if (failed !== undefined) this.#drop(failed)

@@ -205,12 +205,12 @@ async function load(
   const checkpoint = { ...hints, layout: hints.layout && decodeLayout(hints.layout) }
   const epochRecovery = await EpochRecovery.begin(deps, checkpoint)
   const scan = new LogScan(deps, {
-    ...checkpoint,
     names,
     opened,
     optionsAt,
     epochs: epochRecovery,
-    compacts: config.compaction !== undefined
+    compacts: config.compaction !== undefined,
+    ...checkpoint
   })
   let segments = await scan.run()
   // A corrupt last epoch could win an election, or keep the replica from following its leader.

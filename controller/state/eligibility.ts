@@ -34,7 +34,7 @@ export function eligibilityRule(image: MetadataImage): (change: PartitionChangeR
     const replicas = change.replicas ?? old.replicas
     const isLarge = isr.length >= Math.max(SAFE_COPIES, Math.min(minIsr, replicationFactor(old)))
     const eligible = isLarge ? [] : completeReplicas(old).filter((id) => replicas.includes(id) && !isr.includes(id))
-    return eligible.length === 0 && old.eligible === undefined ? change : { ...change, eligible }
+    return eligible.length === 0 && old.eligible === undefined ? change : { eligible, ...change }
   }
 }
 

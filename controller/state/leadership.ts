@@ -54,7 +54,7 @@ export function removeReplica(
       ? { leader: electSuccessor(image, { replicas: old.replicas, isr }, brokerId, false).leader, isr }
       : { isr }
   if (diskLost) return { ...change, eligible: eligibleOf(old).filter((id) => id !== brokerId) }
-  return hasResponsivePeer ? change : { ...change, eligible: completeReplicas(old).filter((id) => !isr.includes(id)) }
+  return hasResponsivePeer ? change : { eligible: completeReplicas(old).filter((id) => !isr.includes(id)), ...change }
 }
 
 /** Elects `brokerId`, which has just become available, for each leaderless partition that needs no log comparison. */

@@ -53,7 +53,9 @@ export class DiskWatchdog {
     this.disk = watchedDisk(deps.disk, (operation, path, call) => {
       const pending = { operation, path, startMs: this.#nowMs }
       this.#pending.add(pending)
-      return call.finally(() => this.#pending.delete(pending))
+      const finish = () => this.#pending.delete(pending)
+      call.then(finish, finish)
+      return call
     })
   }
 

@@ -36,7 +36,7 @@ export async function recoverProducers(
   const snapshots = await loadAborted(deps, producers, log, names, stored)
   // A crash right after a segment roll can leave the sealed segment without its snapshot and transaction index. No
   // later flush would write them, so write them now.
-  await reloadProducers(deps, { ...log, snapshots, stored }, producers, async (segment) => {
+  await reloadProducers(deps, { stored, ...log, snapshots }, producers, async (segment) => {
     if (segment === active || segment.nextOffset <= producers.snapshotOffset || !producers.isComplete) return
     await saveProducers(deps, producers, { base: segment.baseOffset, end: segment.nextOffset }, producers.snapshot())
   })

@@ -22,6 +22,8 @@ export interface GapIndexOptions {
   readonly dir: string
   readonly baseOffset: number
   readonly suffix?: string
+  /** True if a directory listing has shown that there is no file, which saves a failed attempt to open it. */
+  readonly hasNoGapIndex?: boolean
   /** Gaps are listed only while this is enabled, because release 0.3 would leave the file stale. */
   readonly protection?: { readonly isEnabled: boolean }
 }
@@ -41,7 +43,7 @@ export class GapIndex {
   readonly #options: GapIndexOptions
   #entries: EntryFile | undefined
   #suffix: string
-  #isOpened = false
+  #isOpened: boolean
   #window: Window | undefined
   #isNameDurable = true
   #isDirty = false
@@ -49,6 +51,7 @@ export class GapIndex {
   constructor(options: GapIndexOptions) {
     this.#options = options
     this.#suffix = options.suffix ?? ''
+    this.#isOpened = options.hasNoGapIndex === true
   }
 
   get isEnabled(): boolean {

@@ -3,7 +3,13 @@
 // a torn write, and the log is truncated there. Whatever is removed goes to the quarantine first.
 
 import { DiskError, type Clock, type Disk, type Logger, type Metrics } from '../../../src/ports.ts'
-import { INDEX_SUFFIX, LOG_SUFFIX, parseOffsetFileName, SNAPSHOT_SUFFIX } from '../../../src/storage/file-names.ts'
+import {
+  GAP_INDEX_SUFFIX,
+  INDEX_SUFFIX,
+  LOG_SUFFIX,
+  parseOffsetFileName,
+  SNAPSHOT_SUFFIX
+} from '../../../src/storage/file-names.ts'
 import type { LogLayout, SealedSegment } from '../../../src/storage/log-layout.ts'
 import type { EpochRecovery } from '../epoch-recovery.ts'
 import { replay } from '../producer/producer-recovery.ts'
@@ -109,9 +115,11 @@ export class LogScan {
       bases.unshift(logStartOffset)
       this.#flushedEnd = Math.max(this.#flushedEnd, first)
     }
+    const withGaps = new Set(offsetsOf(GAP_INDEX_SUFFIX))
     for (const [index, base] of bases.entries()) {
       const isTail = !clean && (bases[index + 1] ?? Infinity) >= recoveryPoint
-      opened.push(await Segment.open(request.optionsAt(base), isTail ? UNSYNCED : undefined))
+      const options = { hasNoGapIndex: !withGaps.has(base), ...request.optionsAt(base) }
+      opened.push(await Segment.open(options, isTail ? UNSYNCED : undefined))
     }
   }
 
