@@ -154,14 +154,14 @@ tests:
         exp_samples:
           - { labels: '{job="bad"}', value: 1 }
 
-  - name: WeirDataLoss
+  - name: WeirUnacknowledgedDataLoss
     interval: 1m
     input_series:
       - { series: 'weir_cluster_unacknowledged_data_losses{job="bad", instance="a"}', values: 0x29 1x10 }
       - { series: 'weir_cluster_unacknowledged_data_losses{job="healthy", instance="a"}', values: 0x40 }
       - { series: 'weir_cluster_unacknowledged_data_losses{job="resolved", instance="a"}', values: 1x29 0x9 }
     promql_expr_test:
-      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirDataLoss", alertstate="firing"})
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirUnacknowledgedDataLoss", alertstate="firing"})
         eval_time: 30m
         exp_samples:
           - { labels: '{job="bad"}', value: 1 }

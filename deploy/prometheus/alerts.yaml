@@ -118,7 +118,7 @@ groups:
 
   - name: weir-replication
     rules:
-      - alert: WeirDataLoss
+      - alert: WeirUnacknowledgedDataLoss
         expr: max by (job) (weir_cluster_unacknowledged_data_losses) > 0
         labels: { severity: critical }
         annotations:
