@@ -7,6 +7,7 @@ import { encodeRecords } from './codec.ts'
 import { deletedNameRecords, type DeletedTopicNames } from './deleted-topic-names.ts'
 import { OLDEST_FEATURE_LEVEL } from './feature-level.ts'
 import { hashOf } from './hash.ts'
+import type { MirrorImage, TopicMirror } from './mirror.ts'
 import { moveQueueRecords, type MoveQueue } from './move-queue.ts'
 import type { QuotaEntityKey } from './quota.ts'
 import type {
@@ -50,6 +51,8 @@ export interface TopicImage {
   readonly partitions: readonly PartitionImage[]
   /** Set once the topic has had a delayed job, or a queue that can schedule jobs. */
   readonly hasJobs?: true
+  /** Set if a mirror created the topic. Use `isMirrored` to check whether the topic is still read-only. */
+  readonly mirror?: TopicMirror
 }
 
 export type ConfigEntries = ReadonlyMap<string, string>
@@ -91,6 +94,8 @@ export interface MetadataImage {
   readonly topicIdByName: ReadonlyMap<string, string>
   readonly deletedTopicNames: DeletedTopicNames
   readonly moveQueue: MoveQueue
+  /** All mirrors, keyed by name. They contain secrets. */
+  readonly mirrors: ReadonlyMap<string, MirrorImage>
   readonly configs: ConfigsImage
   /** Credentials, keyed by user name. */
   readonly users: ReadonlyMap<string, UserCredentials>
@@ -114,6 +119,7 @@ export const EMPTY_IMAGE: MetadataImage = {
   topics: new Map(),
   topicIdByName: new Map(),
   moveQueue: new Map(),
+  mirrors: new Map(),
   configs: { topics: new Map(), brokers: new Map(), cluster: NO_CONFIGS, files: new Map(), groups: new Map() },
   users: new Map(),
   acls: new Map(),

@@ -1,0 +1,150 @@
+// The metadata of mirrors, which copy topics and groups from another cluster at the same offsets.
+
+import { fault, type Fault } from '../base/error-code.ts'
+
+/** The feature level that adds mirrors. */
+export const MIRROR_LEVEL = 3
+
+export const SOURCE_MECHANISMS = ['', 'PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'] as const
+
+/** How to connect to the source cluster. Nothing here is secret. An empty string means that a field is not set. */
+export interface MirrorSource {
+  /** The host:port of the source's Kafka listeners. */
+  readonly addresses: readonly string[]
+  readonly tls: boolean
+  /** The trusted CA certificates in PEM format. Default: the system's. */
+  readonly ca: string
+  /** The client's certificate chain in PEM format. */
+  readonly cert: string
+  readonly skipHostnameCheck: boolean
+  /** One of SOURCE_MECHANISMS. */
+  readonly mechanism: string
+  /** The SASL user, or the OAuth client id. */
+  readonly username: string
+  readonly tokenEndpoint: string
+  readonly scope: string
+}
+
+/** These values must never appear in a response, a log line, the history or a backup. */
+export interface MirrorSecrets {
+  /** The SASL password, or the OAuth client secret. */
+  readonly password: string
+  /** A fixed OAUTHBEARER token. */
+  readonly token: string
+  /** The unencrypted private key of `MirrorSource.cert`, in PEM format. */
+  readonly key: string
+}
+
+export const NO_SECRETS: MirrorSecrets = { password: '', token: '', key: '' }
+
+/** Patterns in which `*` matches any text and `?` one character. An empty `include` selects every name. */
+export interface NameFilter {
+  readonly include: readonly string[]
+  readonly exclude: readonly string[]
+}
+
+export interface MirrorSettings {
+  /** Selects the topics to start copying. A topic that is being copied continues even if it no longer matches. */
+  readonly topics: NameFilter
+  readonly groups: NameFilter
+  readonly copyAcls: boolean
+  /** The throttle for the whole mirror, or 0 for none. */
+  readonly bytesPerSecond: number
+  /** The replication factor of new copies, or 0 for this cluster's default. */
+  readonly replicationFactor: number
+}
+
+/** The broker that follows the source's topics and groups. The controller replaces it when it is fenced or drained. */
+export interface MirrorManager {
+  /** -1 if every broker is fenced, or if the mirror is promoted. */
+  readonly brokerId: number
+  /** The metadata offset of the assignment, so it also increases when a mirror is re-created. */
+  readonly epoch: number
+}
+
+/** A `promoted` mirror has finished: it has no secrets and no manager, and can only be deleted. */
+export type MirrorState = 'active' | 'paused' | 'promoted'
+
+export interface MirrorDefinition {
+  readonly name: string
+  /** The metadata offset at which the mirror was created. It distinguishes mirrors that had the same name. */
+  readonly id: number
+  readonly state: MirrorState
+  readonly sourceClusterId: string
+  readonly source: MirrorSource
+  readonly secrets: MirrorSecrets
+  /** Incremented whenever `source` or `secrets` is replaced. */
+  readonly sourceVersion: number
+  readonly settings: MirrorSettings
+}
+
+export interface MirrorImage extends MirrorDefinition {
+  readonly manager: MirrorManager
+  /** The topics that this mirror has promoted. It never copies them again, even after they are deleted. */
+  readonly promotedNames: ReadonlySet<string>
+  /** The `aclKey` of each ACL that this mirror has created. It removes no other ACL. */
+  readonly copiedAcls: ReadonlySet<string>
+}
+
+export interface MirrorStop {
+  /** A short identifier of the kind of problem, such as `gap`. */
+  readonly code: string
+  readonly reason: string
+}
+
+/** The origin of a topic that a mirror has created. It outlives the mirror. */
+export interface TopicMirror {
+  /** The name of the mirror. */
+  readonly name: string
+  /** Empty if the source has no topic ids. */
+  readonly sourceTopicId: string
+  /** For each partition, the source's log start offset when the partition was created here or a gap was accepted. */
+  readonly startOffsets: readonly number[]
+  readonly state: 'copying' | 'stopped' | 'promoted'
+  /** Set while the state is `stopped`. */
+  readonly stop?: MirrorStop
+  /** Incremented whenever the topic is resumed, so that a delayed request cannot stop it again. */
+  readonly generation: number
+  /** The time at which an operator last accepted a gap, or 0. */
+  readonly acceptedMs: number
+  /** For each partition that existed at the promotion, the first leader epoch of local writes. Empty until then. */
+  readonly promotedEpochs: readonly number[]
+}
+
+interface MaybeMirrored {
+  readonly mirror?: TopicMirror | undefined
+}
+
+/** True if the topic belongs to a mirror and has not been promoted, so it is read-only. */
+export function isMirrored(topic: MaybeMirrored | undefined): boolean {
+  return topic?.mirror !== undefined && topic.mirror.state !== 'promoted'
+}
+
+/** Returns the leader epoch below which a partition's batches are copies: 0 if none are, and Infinity if all are. */
+export function firstLocalEpoch(topic: MaybeMirrored | undefined, partition: number): number {
+  return isMirrored(topic) ? Infinity : (topic?.mirror?.promotedEpochs[partition] ?? 0)
+}
+
+/** Returns the error for a write to a mirrored topic, or undefined if the topic is writable. No client retries it. */
+export function mirroredTopicFault(topic: (MaybeMirrored & { readonly name: string }) | undefined): Fault | undefined {
+  if (topic?.mirror === undefined || !isMirrored(topic)) return undefined
+  return fault(
+    'POLICY_VIOLATION',
+    `topic ${topic.name} is read-only while mirror ${topic.mirror.name} copies it`,
+    `use the source cluster, or run \`weir mirror promote ${topic.mirror.name} --topic ${topic.name}\``
+  )
+}
+
+/** Returns the topics of mirror `name` that have not been promoted. */
+export function mirroredTopics<T extends MaybeMirrored>(
+  image: { readonly topics: ReadonlyMap<string, T> },
+  name: string
+): (T & { readonly mirror: TopicMirror })[] {
+  return [...image.topics.values()].filter(
+    (topic): topic is T & { readonly mirror: TopicMirror } => topic.mirror?.name === name && isMirrored(topic)
+  )
+}
+
+export function unknownMirror(name: string): Fault {
+  return fault('RESOURCE_NOT_FOUND', `mirror ${name.slice(0, 100)} does not exist`, 'see `weir mirror list`')
+}
