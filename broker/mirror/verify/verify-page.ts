@@ -1,0 +1,24 @@
+// One page of the comparison of a mirrored partition with its source.
+
+import type { TopicPartition } from '../../../src/base/topic-partition.ts'
+
+export interface VerifyRequest extends TopicPartition {
+  /** 0 for the first page, then the `nextOffset` of the previous page. */
+  readonly offset: number
+  /** -1 for the first page, then the `endOffset` of the previous page. */
+  readonly endOffset: number
+}
+
+export interface VerifiedPage {
+  /** The comparison is complete when this reaches `endOffset`, or when there is a difference. */
+  readonly nextOffset: number
+  /** The end of the copied records when the first page was requested. */
+  readonly endOffset: number
+  /** The number of records in this page that are equal on both sides. */
+  readonly records: number
+  readonly bytes: number
+  /** The number of records in this page that compaction has removed on only one side. */
+  readonly compacted: number
+  /** The first difference. The reason contains no keys or values. */
+  readonly difference: { readonly offset: number; readonly reason: string } | undefined
+}
