@@ -13,7 +13,7 @@ import {
   type ControllerConfig,
   type NodeAddress
 } from '../../../src/config/keys.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { ObservedCluster } from './checkers/observed-cluster.ts'
 import { SimNetwork } from './sim-network.ts'
 import { SimNode } from './sim-node.ts'
@@ -24,6 +24,8 @@ import { type World } from './world.ts'
 import '../../../src/client/preload.ts'
 
 export interface SimClusterOptions {
+  /** Puts this cluster on the network of another one. Its cluster id and its host names then begin with `prefix`. */
+  readonly beside?: { readonly network: SimNetwork; readonly prefix: string }
   readonly controllers?: number
   readonly brokers?: number
   /** If true, broker n is placed in rack `rn`. */
@@ -39,6 +41,7 @@ export interface SimClusterOptions {
 export class SimCluster {
   readonly world: World
   readonly network: SimNetwork
+  readonly prefix: string
   /** Every node that the cluster has ever had, including retired ones, keyed by name. */
   readonly machines = new Map<string, SimNode>()
   /** The cluster as the checkers see it. It includes retired nodes, whose earlier acknowledgments still count. */
@@ -53,10 +56,15 @@ export class SimCluster {
 
   constructor(world: World, options: SimClusterOptions = {}) {
     this.world = world
-    this.network = new SimNetwork(world)
+    this.network = options.beside?.network ?? new SimNetwork(world)
+    this.prefix = options.beside?.prefix ?? ''
     this.#options = options
     const numbers = (count: number) => Array.from({ length: count }, (_, index) => index + 1)
-    const members = numbers(options.controllers ?? 3).map((id) => ({ id, address: `c${id}:9000`, voter: true }))
+    const members = numbers(options.controllers ?? 3).map((id) => ({
+      id,
+      address: `${this.prefix}c${id}:9000`,
+      voter: true
+    }))
     this.#membership = { index: 0, origin: 0, members }
     for (const _ of members) this.addController({ join: false })
     const brokers = numbers(options.brokers ?? 3).map((id) => this.#addBroker(id))
@@ -102,9 +110,10 @@ export class SimCluster {
   /** Creates a controller with the next id and the current voters as its `controllers`, without starting it. */
   addController({ join }: { readonly join: boolean }): SimNode {
     const id = this.#allControllers.length + 1
-    const flags = { ...this.#flags(`c${id}`, id), 'quorum.join': String(join), ...this.#options.controllerConfig }
+    const name = `${this.prefix}c${id}`
+    const flags = { ...this.#flags(name, id), 'quorum.join': String(join), ...this.#options.controllerConfig }
     const config = loadConfig(CONTROLLER_KEYS, 'controller', { flags })
-    const node = new SimNode(this.world, this.network, `c${id}`, { kind: 'controller', config })
+    const node = new SimNode(this.world, this.network, name, { kind: 'controller', config })
     node.onExit = () => this.#recordCommits()
     this.#allControllers.push(node)
     this.#register(node)
@@ -113,15 +122,16 @@ export class SimCluster {
 
   #addBroker(id: number): SimNode {
     const { brokerConfig, hasRacks } = this.#options
+    const name = `${this.prefix}b${id}`
     const flags = {
-      ...this.#flags(`b${id}`, id),
-      'kafka.listen': `b${id}:9092`,
+      ...this.#flags(name, id),
+      'kafka.listen': `${name}:9092`,
       ...(hasRacks === true ? { rack: `r${id}` } : {}),
       'broker.host.id': this.hostOf(id) ?? '',
       ...brokerConfig
     }
     const config = loadConfig(BROKER_KEYS, 'broker', { flags })
-    const node = new SimNode(this.world, this.network, `b${id}`, { kind: 'broker', config })
+    const node = new SimNode(this.world, this.network, name, { kind: 'broker', config })
     this.#register(node)
     return node
   }
@@ -129,7 +139,7 @@ export class SimCluster {
   #flags(name: string, id: number): Record<string, string> {
     return {
       'node.id': String(id),
-      'cluster.id': 'sim',
+      'cluster.id': `${this.prefix}sim`,
       listen: `${name}:9000`,
       'data.dir': `/${name}/data`,
       controllers: formatValue(this.voters)
@@ -200,7 +210,7 @@ export class SimCluster {
     const committed = this.membership
     const pending = this.controllers.flatMap(({ controller }) => controller?.driver.raft.membership ?? [])
     return [committed, ...pending.filter(({ index }) => index > committed.index)].map(({ members }) =>
-      votersIn(members).map(({ id }) => `c${id}`)
+      votersIn(members).map(({ id }) => `${this.prefix}c${id}`)
     )
   }
 
@@ -208,6 +218,11 @@ export class SimCluster {
     const found = this.machines.get(name)
     if (found === undefined) throw new Error(`unknown node ${name}`)
     return found
+  }
+
+  /** Returns the committed leader of a partition. Throws if it has none. */
+  leaderOf(topic: string, partition = 0): SimNode {
+    return this.node(`${this.prefix}b${topicByName(this.image!, topic)?.partitions[partition]?.leader}`)
   }
 
   start(): void {
@@ -219,7 +234,7 @@ export class SimCluster {
     return connect({
       bootstrap: this.brokers.map(({ address }) => address),
       timeoutMs: options.timeoutMs ?? 10_000,
-      ports: this.clientPorts(options.name ?? `x${++this.#clients}`)
+      ports: this.clientPorts(options.name ?? `${this.prefix}x${++this.#clients}`)
     })
   }
 

@@ -7,7 +7,7 @@ export interface TraceLine {
   readonly detail: string
 }
 
-const LANES = ['c', 'b'].flatMap((kind) => Array.from({ length: 12 }, (_, index) => `${kind}${index + 1}`))
+const LANES = ['c', 'b', 'mc', 'mb'].flatMap((kind) => Array.from({ length: 12 }, (_, index) => `${kind}${index + 1}`))
 const LEGEND = '(| serving, L active controller, : starting or fenced, . down, X exits, * subject of the row)'
 
 /** The events that change a node's symbol. The first matching pattern applies. */

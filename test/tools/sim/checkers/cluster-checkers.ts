@@ -34,7 +34,10 @@ export class ClusterCheckers {
     this.replication = new Replication(cluster.observed, cluster.recoveryTimeoutMs)
     this.#producers = new ProducerLogs(cluster.world, this.replication)
     const levels = new FeatureLevels(cluster.observed)
+    // Another cluster in the same world has checkers of its own.
+    const [{ onMessage }, { onSettled }] = [cluster.network, cluster.world]
     cluster.network.onMessage = (host, path, message) => {
+      onMessage?.(host, path, message)
       if (isRepeated(message, cluster.image?.requests)) {
         cluster.world.coverage.reached('a completed request is retried')
       }
@@ -46,7 +49,7 @@ export class ClusterCheckers {
     }
     cluster.world.onSettled = (name) => {
       const node = cluster.machines.get(name)
-      if (node === undefined) return
+      if (node === undefined) return onSettled?.(name)
       if (node.kind === 'broker') {
         this.replication.check(node)
         levels.checkBroker(node)
@@ -67,7 +70,7 @@ export class ClusterCheckers {
 
   /** Adds the committed changes of partitions to the diagram, but not to the trace hash. */
   #tracePartitions(): void {
-    const { image, world } = this.#cluster
+    const { image, prefix, world } = this.#cluster
     const before = this.#traced
     this.#traced = image
     if (image === undefined || image.topics === before?.topics) return
@@ -76,7 +79,12 @@ export class ClusterCheckers {
         const { isr, leader, leaderEpoch, partitionEpoch, replicas } = state
         if (before?.topics.get(id)?.partitions[index]?.partitionEpoch === partitionEpoch) continue
         const members = `isr=${isr.join()} eligible=${eligibleOf(state).join()} replicas=${replicas.join()}`
-        world.trace.keep(world.nowMs, 'quorum', `${name}-${index}`, `leader=${leader} epoch=${leaderEpoch} ${members}`)
+        world.trace.keep(
+          world.nowMs,
+          `${prefix}quorum`,
+          `${name}-${index}`,
+          `leader=${leader} epoch=${leaderEpoch} ${members}`
+        )
       }
     }
   }
