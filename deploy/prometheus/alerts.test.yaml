@@ -639,3 +639,27 @@ tests:
         eval_time: 65m
         exp_samples:
           - { labels: '{job="bad", instance="a", topic="orders", partition="0"}', value: 1 }
+
+  - name: WeirMirrorStopped
+    interval: 1m
+    input_series:
+      - { series: 'weir_mirror_partitions{job="bad", instance="a", mirror="old", state="stopped"}', values: 2x40 }
+      - { series: 'weir_mirror_partitions{job="healthy", instance="a", mirror="old", state="stopped"}', values: 0x40 }
+      - { series: 'weir_mirror_partitions{job="healthy", instance="a", mirror="old", state="paused"}', values: 2x40 }
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirMirrorStopped", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad", mirror="old"}', value: 1 }
+
+  - name: WeirMirrorLagging
+    interval: 1m
+    input_series:
+      - { series: 'weir_mirror_lag_ms{job="bad", instance="a", mirror="old"}', values: 0+60000x40 }
+      - { series: 'weir_mirror_lag_ms{job="healthy", instance="a", mirror="old"}', values: 500x40 }
+      - { series: 'weir_mirror_lag_ms{job="recent", instance="a", mirror="old"}', values: 0x25 90000x14 }
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirMirrorLagging", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad", mirror="old"}', value: 1 }

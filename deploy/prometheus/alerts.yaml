@@ -498,3 +498,25 @@ groups:
             {{ $labels.topic }}:{{ $labels.partition }} on {{ $labels.instance }} is not compacted, and keeps growing.
           next_step: Read the broker's log for the cause.
           runbook: docs/operations.md#log-compaction-and-tombstones
+
+  - name: weir-mirrors
+    rules:
+      - alert: WeirMirrorStopped
+        expr: sum by (job, mirror) (weir_mirror_partitions{state="stopped"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: A mirror has stopped copying a topic.
+          description: '{{ $value }} partitions of mirror {{ $labels.mirror }} are stopped until an operator acts.'
+          next_step: Run `weir mirror status NAME` for the reason.
+          runbook: docs/migration.md#if-a-mirror-stops
+
+      - alert: WeirMirrorLagging
+        expr: max by (job, mirror) (weir_mirror_lag_ms) > 60000
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A mirror is more than a minute behind its source, or cannot reach it.
+          description: 'A forced promotion of mirror {{ $labels.mirror }} may lose recent records.'
+          next_step: Run `weir mirror status NAME`. Lag is expected during the initial copy.
+          runbook: docs/migration.md#if-a-mirror-stops

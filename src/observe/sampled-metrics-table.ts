@@ -130,7 +130,26 @@ export const BROKER_METRICS: readonly MetricRow[] = [
     'topic'
   ]),
   gauge('weir_queue_paused', 'Whether a queue is paused.', ['group']),
-  gauge('weir_queue_workers', 'Number of workers and share consumers of a queue.', ['group'])
+  gauge('weir_queue_workers', 'Number of workers and share consumers of a queue.', ['group']),
+  gauge(
+    'weir_mirror_partitions',
+    'Number of mirrored partitions that this broker leads in the state connecting, copying, retrying, paused or stopped.',
+    ['mirror', 'state']
+  ),
+  gauge('weir_mirror_lag_offsets', 'Number of known source offsets that these partitions have not committed.', [
+    'mirror'
+  ]),
+  gauge(
+    'weir_mirror_lag_ms',
+    'The longest time by which one of these partitions is behind the source in milliseconds, unless paused or stopped.',
+    ['mirror']
+  ),
+  {
+    name: 'weir_mirror_copied_bytes_total',
+    kind: 'counter',
+    help: 'Total size of the batches that this broker has copied from the source of a mirror, in bytes.',
+    labels: ['mirror']
+  }
 ]
 
 export const SAMPLED_METRICS: readonly MetricRow[] = [...NODE_METRICS, ...ACTIVE_CONTROLLER_METRICS, ...BROKER_METRICS]
