@@ -16,6 +16,7 @@ import { asFault, callShard, callShardAsync, type ShardHandle } from '../coordin
 import { joinErrorResponse } from './classic/classic-join.ts'
 import { unknownGroup, type GroupShard } from './group-shard.ts'
 import type { GroupRecord } from './group-records.ts'
+import type { CopiedGroup, CopyOutcome, CopyRound } from './offsets/copy-requests.ts'
 import type {
   PartitionCommitResult,
   CommitRequest,
@@ -448,6 +449,21 @@ export class GroupCoordinator {
       this.#audit(principal, 'DeleteOffsets', groupId, failure, { topic, partition })
     }
     return deleted.ok ? ok(mergeDenials(partitions, faults, deleted.value, partitionError)) : deleted
+  }
+
+  /** Stores the offsets that a mirror has read from its source. The caller must be a broker. */
+  async copyGroup(round: CopyRound, copied: CopiedGroup): Promise<Result<CopyOutcome>> {
+    const found = this.#findShard(copied.group, !copied.isQueue)
+    const isLoading = !found.ok && found.fault.code === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
+    const shard = isLoading ? await this.#runtime.findLoaded(copied.group) : found
+    return callShardAsync(shard, ({ mirrored }) => mirrored.copy(round, copied), errFrom)
+  }
+
+  completeCopyRound(round: CopyRound): void {
+    this.#runtime.listAll(({ mirrored }) => {
+      mirrored.complete(round)
+      return []
+    })
   }
 
   // ---- administration ---------------------------------------------------------------------------------------

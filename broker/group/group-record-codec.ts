@@ -177,6 +177,9 @@ const RETENTION_VERSION = 1
 const TOPIC_ID_SUFFIX = { topicId: uuid }
 const OFFSET_WITH_SUFFIX = { ...byKind.get('offset')!.value, ...TOPIC_ID_SUFFIX }
 
+/** The byte that is appended to a committed offset if `isCopied` is set. */
+const COPIED_SUFFIX = 1
+
 /** The format in which `regexSubscriber` is appended to a member record. The suffix is versioned and uses UTF-8. */
 const SUBSCRIBER_SUFFIX = { type: bytes, name: bytes, host: bytes }
 const SUBSCRIBER_VERSION = 0
@@ -219,6 +222,9 @@ export const recordCodec: RecordCodec<GroupRecord> = {
     if (format.kind === 'offset' && version === RETENTION_VERSION && reader.remaining > 0) {
       Object.assign(value, readFields(TOPIC_ID_SUFFIX, version, false, reader))
     }
+    if (format.kind === 'offset' && version === format.written && reader.remaining === 1) {
+      if (reader.int8() === COPIED_SUFFIX) Object.assign(value, { isCopied: true })
+    }
     if (format.kind === 'member' && reader.remaining > 0 && reader.int16() === SUBSCRIBER_VERSION) {
       Object.assign(value, { regexSubscriber: readSubscriber(reader) })
     }
@@ -236,6 +242,7 @@ function encodeValue(
     return writeVersioned(RETENTION_VERSION, value['topicId'] === '' ? shape : OFFSET_WITH_SUFFIX, value, false)
   }
   const fields = writeVersioned(written, shape, withoutAbsent(kind, value), written >= flexibleFrom)
+  if (value['isCopied'] === true) return Buffer.concat([fields, Uint8Array.of(COPIED_SUFFIX)])
   const subscriber = value['regexSubscriber'] as Principal | undefined
   return subscriber === undefined ? fields : Buffer.concat([fields, writeSubscriber(subscriber)])
 }

@@ -25,6 +25,8 @@ export interface CommittedOffset {
    * and earlier Weir releases omitted the id from records that have a retention time.
    */
   readonly topicId: string
+  /** True if a mirror has copied the offset from its source. Needs feature level 3. */
+  readonly isCopied?: boolean
 }
 
 /** The state of a classic group at the end of a rebalance. */

@@ -16,6 +16,7 @@ import { STRING_BYTES_MAX } from './consumer/consumer-checks.ts'
 import { expiredOffsets } from './offsets/offset-expiration.ts'
 import { GroupRegistry } from './group-registry.ts'
 import { CommittedOffsets, offsetTombstone, type StoredOffset } from './offsets/committed-offsets.ts'
+import { MirroredOffsets } from './offsets/mirrored-offsets.ts'
 import { PendingOffsets } from './offsets/pending-offsets.ts'
 import type { CommittedOffset, GroupRecord } from './group-records.ts'
 import type {
@@ -48,6 +49,7 @@ export class GroupShard implements Shard<GroupRecord> {
   /** The groups of this shard. Member requests go directly to this registry. */
   readonly groups: GroupRegistry
   readonly shares: ShareGroups
+  readonly mirrored: MirroredOffsets
   readonly #offsets = new CommittedOffsets()
   readonly #pending = new PendingOffsets()
   #isStarted = false
@@ -67,6 +69,14 @@ export class GroupShard implements Shard<GroupRecord> {
     this.shares = new ShareGroups(context, settings, {
       has: (id) => this.groups.get(id) !== undefined,
       checkLimit
+    })
+    this.mirrored = new MirroredOffsets({
+      context,
+      groups: this.groups,
+      shares: this.shares,
+      offsets: this.#offsets,
+      pending: this.#pending,
+      checkMetadata: (metadata) => this.#checkMetadata(metadata)
     })
   }
 
@@ -167,16 +177,19 @@ export class GroupShard implements Shard<GroupRecord> {
   #expire(): void {
     this.#deleteOffsetsOfDeletedTopics()
     const nowMs = this.#context.clock.wallMs()
+    const retentionMs = this.#settings.offsetsRetentionMs
     for (const group of [...this.groups.all]) {
       const offsets = this.#offsets.of(group.id)
-      const expired = expiredOffsets(group, offsets, { nowMs, retentionMs: this.#settings.offsetsRetentionMs }).filter(
+      const due = expiredOffsets(group, offsets, { nowMs, retentionMs }).filter(
         (one) => !this.#hasPending(group.id, one)
       )
+      const expired = due.filter((one) => this.mirrored.mayExpire(one, retentionMs))
       // Keep the group if a pending member is about to join it.
       const awaitsMember = group instanceof ClassicGroup && group.members.pendingCount > 0
       const isExpired =
         group.state === 'Empty' && !awaitsMember && expired.length === offsets.length && !this.#pending.has(group.id)
       this.#writeInBatches([
+        ...this.mirrored.renewals(group.id, due),
         ...expired.map((one) => offsetTombstone(group.id, one)),
         ...(isExpired ? group.tombstones() : [])
       ])

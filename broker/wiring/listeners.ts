@@ -18,6 +18,7 @@ import { queueAdminService } from '../listener/grpc/queue-admin-service.ts'
 import { shareLinks } from '../share/queue/share-links.ts'
 import { listDelayingQueues } from '../share/schedule/delaying-queues.ts'
 import { replicaService } from '../listener/grpc/replica-service.ts'
+import { copyGroups } from '../listener/grpc/group-copy.ts'
 import { syncShareStates } from '../listener/grpc/share-state-sync.ts'
 import { transactionLinks } from '../listener/grpc/transaction-links.ts'
 import { transactionService } from '../listener/grpc/transaction-service.ts'
@@ -338,6 +339,7 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
     ...forNodesOnly('broker', ({ open }: Partial<ReplicaRequest>) => open?.replicaId, [
       ...replication,
       unary(methods.replica.syncShareStates, async (request) => valueOf(await syncShareStates(groups, request))),
+      unary(methods.replica.copyGroups, (request) => copyGroups(groups, request)),
       unary(methods.replica.requestPermits, async (request) =>
         valueOf(await groups.requestPermits(request.group, request))
       ),

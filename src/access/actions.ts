@@ -172,6 +172,7 @@ export const ACTIONS = {
     'Replica/RelayJobs',
     'Replica/WorkerHeartbeat',
     'Replica/RequestPermits',
+    'Replica/CopyGroups',
     'Replica/ReadCopy',
     'Replica/ReadProducers',
     'Replica/InspectShares',

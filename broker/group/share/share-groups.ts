@@ -3,12 +3,14 @@
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
+import { isMirrored } from '../../../src/metadata/mirror.ts'
 import { BATCH_HEADER_BYTES } from '../../../src/records/batch.ts'
 import { checkPartitionExists } from '../../coordinator/partition-check.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
 import { JOIN_EPOCH } from '../consumer/consumer-checks.ts'
 import type { GroupRecord } from '../group-records.ts'
 import type { GroupCoordinatorSettings } from '../group-settings.ts'
+import type { CopiedGroup, CopyOutcome } from '../offsets/copy-requests.ts'
 import type { ConsumerHeartbeatResponse, GroupClient, GroupListing, PartitionCommitResult } from '../requests.ts'
 import type { PermitRequest, Permits } from './rate-window.ts'
 import type { PositionRecord } from './redrive-position.ts'
@@ -191,8 +193,11 @@ export class ShareGroups {
       const before = changed.get(key)?.value ?? found.value.states.get(topicId, partition)
       const after = afterUpdate(before, update)
       if (!after.ok) return after
-      const { value } = after
-      if (value === before) return ok(NOT_OPENED)
+      if (after.value === before) return ok(NOT_OPENED)
+      // A leader also opens states to describe a queue or to clean its log, which does not move the queue.
+      const topic = topics.get(topicId)!
+      const hasMoved = isMirrored(topic) && found.value.subscribedTopics.includes(topic.name)
+      const value = hasMoved ? { ...after.value, hasMoved } : after.value
       changed.set(key, { kind: 'shareState', group: groupId, topicId, partition, value })
       const records = sequence === 0 ? [] : found.value.states.pages.recordsOf(update, before?.generation ?? 0)
       if (update.isStaged) for (const record of records) staged.push([record])
@@ -292,6 +297,27 @@ export class ShareGroups {
     const valid = positions.filter((_position, at) => results[at]!.fault === undefined)
     const written = await this.#replaceStates(group.states.resets(valid, image), group)
     return written.ok ? ok(results) : written
+  }
+
+  /** Sets the positions that a mirror has copied, except in the topics that the group has used here. */
+  async copy({ group: groupId, topics }: CopiedGroup): Promise<Result<CopyOutcome>> {
+    const found = this.#findOrPrepare(groupId)
+    if (!found.ok) return found
+    const { isEmpty, states, subscribedTopics } = found.value
+    const image = this.#context.image()
+    const movedTopicIds: string[] = []
+    const positions: SharePosition[] = []
+    for (const { offsets, topicId } of topics) {
+      const topic = image.topics.get(topicId)!.name
+      const changed = offsets.filter(({ offset, partition }) => states.positionOf(topicId, partition) !== offset)
+      if (states.hasMoved(topicId) || subscribedTopics.includes(topic)) movedTopicIds.push(topicId)
+      else for (const { offset, partition } of changed) positions.push({ topic, partition, offset })
+    }
+    const isInUse = !isEmpty || states.topicIds.some((id) => states.hasMoved(id) || !isMirrored(image.topics.get(id)))
+    const creation = this.has(groupId) || positions.length === 0 ? [] : [found.value.nextEpoch()]
+    // The pages of the replaced states have no effect, and are deleted when their state is opened.
+    const written = await this.#write(separately([...creation, ...states.resets(positions, image, true)]))
+    return written.ok ? ok({ movedTopicIds, isInUse }) : written
   }
 
   async deleteStates(groupId: string, topics: readonly string[]): Promise<Result<readonly ShareTopicResult[]>> {

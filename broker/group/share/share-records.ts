@@ -28,6 +28,8 @@ export interface ShareStateRecord {
   readonly state: Uint8Array
   /** The latest generation of pages that is in effect. It is 0 if absent. */
   readonly generation?: number
+  /** True if the state was used or reset here while the topic was mirrored, so the mirror no longer overwrites it. */
+  readonly hasMoved?: boolean
 }
 
 /** One copy of a page of a delivery state. See `StoredPages`. */
@@ -90,7 +92,8 @@ export const SHARE_RECORD_FORMATS = [
       formerOwners: list(int64),
       sequence: int64,
       state: bytes,
-      generation: int64.tagged(0)
+      generation: int64.tagged(0),
+      hasMoved: bool.tagged(1)
     }
   },
   {

@@ -2,11 +2,13 @@
 
 import { err, errFrom, fault, ok, type Result } from '../../../src/base/error-code.ts'
 import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
+import { isMirrored } from '../../../src/metadata/mirror.ts'
 import {
   decodeDeliveryState,
   encodeDeliveryState,
   PAGE_BYTES_MAX,
   PageKind,
+  startOffsetOf,
   stateStartingAt,
   type DeliveryState
 } from './delivery-state.ts'
@@ -57,6 +59,16 @@ export class StoredStates {
     return this.#byTopic.get(topicId)?.get(partition)
   }
 
+  /** Returns the first unfinished offset, or undefined if the group has no position in the partition. */
+  positionOf(topicId: string, partition: number): number | undefined {
+    const state = stateOf(this.get(topicId, partition))
+    return state && startOffsetOf(state)
+  }
+
+  hasMoved(topicId: string): boolean {
+    return [...(this.#byTopic.get(topicId)?.values() ?? [])].some(({ hasMoved }) => hasMoved === true)
+  }
+
   replay({ partition, topicId, value }: Extract<ShareRecord, { readonly kind: 'shareState' }>): void {
     const ofTopic = this.#byTopic.get(topicId) ?? new Map<number, ShareStateRecord>()
     if (value === null) ofTopic.delete(partition)
@@ -85,7 +97,7 @@ export class StoredStates {
   }
 
   /** Yields the records that set `positions`. Each is computed from the states at the time that it is taken. */
-  *resets(positions: readonly SharePosition[], image: MetadataImage): Generator<ShareRecord> {
+  *resets(positions: readonly SharePosition[], image: MetadataImage, isCopy = false): Generator<ShareRecord> {
     for (const name of new Set(positions.map(({ topic }) => topic))) {
       const { id, partitions } = topicByName(image, name)!
       for (const [partition, value] of this.missing(id, partitions.length).toReversed()) {
@@ -94,7 +106,9 @@ export class StoredStates {
     }
     for (const { offset, partition, topic } of positions) {
       const topicId = image.topicIdByName.get(topic)!
-      yield this.record(topicId, partition, afterReset(this.get(topicId, partition), offset))
+      const value = afterReset(this.get(topicId, partition), offset)
+      const hasMoved = !isCopy && isMirrored(image.topics.get(topicId))
+      yield this.record(topicId, partition, hasMoved ? { ...value, hasMoved } : value)
     }
   }
 

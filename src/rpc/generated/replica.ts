@@ -12,6 +12,8 @@ import type { CommitOffsetsResponse as _weir_v1_CommitOffsetsResponse, CommitOff
 import type { CommittedOffset as _weir_v1_CommittedOffset, CommittedOffset__Output as _weir_v1_CommittedOffset__Output } from './weir/v1/CommittedOffset.ts';
 import type { CommittedPartition as _weir_v1_CommittedPartition, CommittedPartition__Output as _weir_v1_CommittedPartition__Output } from './weir/v1/CommittedPartition.ts';
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from './weir/v1/ConfigEntry.ts';
+import type { CopyGroupsRequest as _weir_v1_CopyGroupsRequest, CopyGroupsRequest__Output as _weir_v1_CopyGroupsRequest__Output } from './weir/v1/CopyGroupsRequest.ts';
+import type { CopyGroupsResponse as _weir_v1_CopyGroupsResponse, CopyGroupsResponse__Output as _weir_v1_CopyGroupsResponse__Output } from './weir/v1/CopyGroupsResponse.ts';
 import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from './weir/v1/DamagedRange.ts';
 import type { DelayingQueue as _weir_v1_DelayingQueue, DelayingQueue__Output as _weir_v1_DelayingQueue__Output } from './weir/v1/DelayingQueue.ts';
 import type { DeleteGroupsRequest as _weir_v1_DeleteGroupsRequest, DeleteGroupsRequest__Output as _weir_v1_DeleteGroupsRequest__Output } from './weir/v1/DeleteGroupsRequest.ts';
@@ -29,6 +31,10 @@ import type { Divergence as _weir_v1_Divergence, Divergence__Output as _weir_v1_
 import type { FailedSettlement as _weir_v1_FailedSettlement, FailedSettlement__Output as _weir_v1_FailedSettlement__Output } from './weir/v1/FailedSettlement.ts';
 import type { FetchOffsetsRequest as _weir_v1_FetchOffsetsRequest, FetchOffsetsRequest__Output as _weir_v1_FetchOffsetsRequest__Output } from './weir/v1/FetchOffsetsRequest.ts';
 import type { FetchOffsetsResponse as _weir_v1_FetchOffsetsResponse, FetchOffsetsResponse__Output as _weir_v1_FetchOffsetsResponse__Output } from './weir/v1/FetchOffsetsResponse.ts';
+import type { GroupCopy as _weir_v1_GroupCopy, GroupCopy__Output as _weir_v1_GroupCopy__Output } from './weir/v1/GroupCopy.ts';
+import type { GroupCopyOffset as _weir_v1_GroupCopyOffset, GroupCopyOffset__Output as _weir_v1_GroupCopyOffset__Output } from './weir/v1/GroupCopyOffset.ts';
+import type { GroupCopyResult as _weir_v1_GroupCopyResult, GroupCopyResult__Output as _weir_v1_GroupCopyResult__Output } from './weir/v1/GroupCopyResult.ts';
+import type { GroupCopyTopic as _weir_v1_GroupCopyTopic, GroupCopyTopic__Output as _weir_v1_GroupCopyTopic__Output } from './weir/v1/GroupCopyTopic.ts';
 import type { GroupDescription as _weir_v1_GroupDescription, GroupDescription__Output as _weir_v1_GroupDescription__Output } from './weir/v1/GroupDescription.ts';
 import type { GroupLag as _weir_v1_GroupLag, GroupLag__Output as _weir_v1_GroupLag__Output } from './weir/v1/GroupLag.ts';
 import type { GroupListing as _weir_v1_GroupListing, GroupListing__Output as _weir_v1_GroupListing__Output } from './weir/v1/GroupListing.ts';
@@ -151,6 +157,8 @@ export interface ProtoGrpcType {
       CommittedOffset: MessageTypeDefinition<_weir_v1_CommittedOffset, _weir_v1_CommittedOffset__Output>
       CommittedPartition: MessageTypeDefinition<_weir_v1_CommittedPartition, _weir_v1_CommittedPartition__Output>
       ConfigEntry: MessageTypeDefinition<_weir_v1_ConfigEntry, _weir_v1_ConfigEntry__Output>
+      CopyGroupsRequest: MessageTypeDefinition<_weir_v1_CopyGroupsRequest, _weir_v1_CopyGroupsRequest__Output>
+      CopyGroupsResponse: MessageTypeDefinition<_weir_v1_CopyGroupsResponse, _weir_v1_CopyGroupsResponse__Output>
       DamagedRange: MessageTypeDefinition<_weir_v1_DamagedRange, _weir_v1_DamagedRange__Output>
       DelayingQueue: MessageTypeDefinition<_weir_v1_DelayingQueue, _weir_v1_DelayingQueue__Output>
       DeleteGroupsRequest: MessageTypeDefinition<_weir_v1_DeleteGroupsRequest, _weir_v1_DeleteGroupsRequest__Output>
@@ -168,6 +176,10 @@ export interface ProtoGrpcType {
       FailedSettlement: MessageTypeDefinition<_weir_v1_FailedSettlement, _weir_v1_FailedSettlement__Output>
       FetchOffsetsRequest: MessageTypeDefinition<_weir_v1_FetchOffsetsRequest, _weir_v1_FetchOffsetsRequest__Output>
       FetchOffsetsResponse: MessageTypeDefinition<_weir_v1_FetchOffsetsResponse, _weir_v1_FetchOffsetsResponse__Output>
+      GroupCopy: MessageTypeDefinition<_weir_v1_GroupCopy, _weir_v1_GroupCopy__Output>
+      GroupCopyOffset: MessageTypeDefinition<_weir_v1_GroupCopyOffset, _weir_v1_GroupCopyOffset__Output>
+      GroupCopyResult: MessageTypeDefinition<_weir_v1_GroupCopyResult, _weir_v1_GroupCopyResult__Output>
+      GroupCopyTopic: MessageTypeDefinition<_weir_v1_GroupCopyTopic, _weir_v1_GroupCopyTopic__Output>
       GroupDescription: MessageTypeDefinition<_weir_v1_GroupDescription, _weir_v1_GroupDescription__Output>
       GroupLag: MessageTypeDefinition<_weir_v1_GroupLag, _weir_v1_GroupLag__Output>
       GroupListing: MessageTypeDefinition<_weir_v1_GroupListing, _weir_v1_GroupListing__Output>

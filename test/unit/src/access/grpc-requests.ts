@@ -213,6 +213,14 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Replica/RequestPermits': of({ group: 'g', topicId: '', partition: 0, grant: 0, wanted: 0, used: 0 }),
   'Replica/WorkerHeartbeat': of({ memberEpoch: -1, topics: [], clientId: '', streamId: '' }),
   'Replica/Ping': of({ brokerId: 1 }),
+  'Replica/CopyGroups': of({
+    mirror: 'm',
+    managerEpoch: 0,
+    metadataOffset: 0,
+    startedMs: 0,
+    groups: [],
+    isComplete: false
+  }),
   'Replica/SyncShareStates': of({ group: 'g', partitions: [] }),
   'Replica/SuggestVoters': of({ clusterId: '', voters: [] }),
   'Replica/WriteMarkers': of({ partitions: [] }),

@@ -262,6 +262,7 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'Queues/Work',
   'Replica/Ping',
   'Replica/SuggestVoters',
+  'Replica/CopyGroups',
   'Replica/SyncShareStates',
   'Replica/WriteMarkers',
   'Replica/JoinTransaction',

@@ -6,6 +6,8 @@ import type { AllowCompactionRequest as _weir_v1_AllowCompactionRequest, AllowCo
 import type { AllowCompactionResponse as _weir_v1_AllowCompactionResponse, AllowCompactionResponse__Output as _weir_v1_AllowCompactionResponse__Output } from '../../weir/v1/AllowCompactionResponse.ts';
 import type { AlterJobResponse as _weir_v1_AlterJobResponse, AlterJobResponse__Output as _weir_v1_AlterJobResponse__Output } from '../../weir/v1/AlterJobResponse.ts';
 import type { AlterShareJobRequest as _weir_v1_AlterShareJobRequest, AlterShareJobRequest__Output as _weir_v1_AlterShareJobRequest__Output } from '../../weir/v1/AlterShareJobRequest.ts';
+import type { CopyGroupsRequest as _weir_v1_CopyGroupsRequest, CopyGroupsRequest__Output as _weir_v1_CopyGroupsRequest__Output } from '../../weir/v1/CopyGroupsRequest.ts';
+import type { CopyGroupsResponse as _weir_v1_CopyGroupsResponse, CopyGroupsResponse__Output as _weir_v1_CopyGroupsResponse__Output } from '../../weir/v1/CopyGroupsResponse.ts';
 import type { InspectSharesRequest as _weir_v1_InspectSharesRequest, InspectSharesRequest__Output as _weir_v1_InspectSharesRequest__Output } from '../../weir/v1/InspectSharesRequest.ts';
 import type { InspectSharesResponse as _weir_v1_InspectSharesResponse, InspectSharesResponse__Output as _weir_v1_InspectSharesResponse__Output } from '../../weir/v1/InspectSharesResponse.ts';
 import type { JoinTransactionRequest as _weir_v1_JoinTransactionRequest, JoinTransactionRequest__Output as _weir_v1_JoinTransactionRequest__Output } from '../../weir/v1/JoinTransactionRequest.ts';
@@ -57,6 +59,15 @@ export interface ReplicaClient extends grpc.Client {
   alterShareJob(argument: _weir_v1_AlterShareJobRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AlterJobResponse__Output>): grpc.ClientUnaryCall;
   alterShareJob(argument: _weir_v1_AlterShareJobRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AlterJobResponse__Output>): grpc.ClientUnaryCall;
   alterShareJob(argument: _weir_v1_AlterShareJobRequest, callback: grpc.requestCallback<_weir_v1_AlterJobResponse__Output>): grpc.ClientUnaryCall;
+  
+  CopyGroups(argument: _weir_v1_CopyGroupsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CopyGroupsResponse__Output>): grpc.ClientUnaryCall;
+  CopyGroups(argument: _weir_v1_CopyGroupsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_CopyGroupsResponse__Output>): grpc.ClientUnaryCall;
+  CopyGroups(argument: _weir_v1_CopyGroupsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CopyGroupsResponse__Output>): grpc.ClientUnaryCall;
+  CopyGroups(argument: _weir_v1_CopyGroupsRequest, callback: grpc.requestCallback<_weir_v1_CopyGroupsResponse__Output>): grpc.ClientUnaryCall;
+  copyGroups(argument: _weir_v1_CopyGroupsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CopyGroupsResponse__Output>): grpc.ClientUnaryCall;
+  copyGroups(argument: _weir_v1_CopyGroupsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_CopyGroupsResponse__Output>): grpc.ClientUnaryCall;
+  copyGroups(argument: _weir_v1_CopyGroupsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CopyGroupsResponse__Output>): grpc.ClientUnaryCall;
+  copyGroups(argument: _weir_v1_CopyGroupsRequest, callback: grpc.requestCallback<_weir_v1_CopyGroupsResponse__Output>): grpc.ClientUnaryCall;
   
   FetchStream(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse__Output>;
   FetchStream(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse__Output>;
@@ -197,6 +208,8 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
   
   AlterShareJob: grpc.handleUnaryCall<_weir_v1_AlterShareJobRequest__Output, _weir_v1_AlterJobResponse>;
   
+  CopyGroups: grpc.handleUnaryCall<_weir_v1_CopyGroupsRequest__Output, _weir_v1_CopyGroupsResponse>;
+  
   FetchStream: grpc.handleBidiStreamingCall<_weir_v1_ReplicaRequest__Output, _weir_v1_ReplicaResponse>;
   
   InspectShares: grpc.handleUnaryCall<_weir_v1_InspectSharesRequest__Output, _weir_v1_InspectSharesResponse>;
@@ -234,6 +247,7 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
 export interface ReplicaDefinition extends grpc.ServiceDefinition {
   AllowCompaction: MethodDefinition<_weir_v1_AllowCompactionRequest, _weir_v1_AllowCompactionResponse, _weir_v1_AllowCompactionRequest__Output, _weir_v1_AllowCompactionResponse__Output>
   AlterShareJob: MethodDefinition<_weir_v1_AlterShareJobRequest, _weir_v1_AlterJobResponse, _weir_v1_AlterShareJobRequest__Output, _weir_v1_AlterJobResponse__Output>
+  CopyGroups: MethodDefinition<_weir_v1_CopyGroupsRequest, _weir_v1_CopyGroupsResponse, _weir_v1_CopyGroupsRequest__Output, _weir_v1_CopyGroupsResponse__Output>
   FetchStream: MethodDefinition<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse, _weir_v1_ReplicaRequest__Output, _weir_v1_ReplicaResponse__Output>
   InspectShares: MethodDefinition<_weir_v1_InspectSharesRequest, _weir_v1_InspectSharesResponse, _weir_v1_InspectSharesRequest__Output, _weir_v1_InspectSharesResponse__Output>
   JoinTransaction: MethodDefinition<_weir_v1_JoinTransactionRequest, _weir_v1_JoinTransactionResponse, _weir_v1_JoinTransactionRequest__Output, _weir_v1_JoinTransactionResponse__Output>

@@ -1,0 +1,25 @@
+// The requests with which a mirror's manager stores the source's offsets. proto/replica.proto describes the fields.
+
+export interface CopyRound {
+  readonly mirror: string
+  readonly managerEpoch: number
+  readonly metadataOffset: number
+  readonly startedMs: number
+}
+
+export interface CopiedTopic {
+  readonly topicId: string
+  readonly offsets: readonly { readonly partition: number; readonly offset: number; readonly metadata: string }[]
+}
+
+export interface CopiedGroup {
+  readonly group: string
+  readonly isQueue: boolean
+  readonly coordinatorEpoch: number
+  readonly topics: readonly CopiedTopic[]
+}
+
+export interface CopyOutcome {
+  readonly movedTopicIds: readonly string[]
+  readonly isInUse: boolean
+}

@@ -1,0 +1,162 @@
+// Stores the offsets that mirrors copy into one shard, and decides when offsets in mirrored topics may expire.
+//
+// A group has moved here, as to one topic, if a member subscribes to the topic or if one of its offsets there is not a
+// copy. Its offsets in that topic are then left alone. Deleting the group or those offsets resumes the copying.
+
+import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
+import type { TopicImage } from '../../../src/metadata/image.ts'
+import { isMirrored } from '../../../src/metadata/mirror.ts'
+import type { ShardContext } from '../../coordinator/shard.ts'
+import type { CommittedOffset, GroupRecord } from '../group-records.ts'
+import type { GroupRegistry } from '../group-registry.ts'
+import { notConsumerGroup } from '../share/share-checks.ts'
+import type { ShareGroups } from '../share/share-groups.ts'
+import type { CommittedOffsets, StoredOffset } from './committed-offsets.ts'
+import type { CopiedGroup, CopiedTopic, CopyOutcome, CopyRound } from './copy-requests.ts'
+import type { OffsetRecord, PendingOffsets } from './pending-offsets.ts'
+
+export interface MirroredOffsetsDependencies {
+  readonly context: ShardContext<GroupRecord>
+  readonly groups: GroupRegistry
+  readonly shares: ShareGroups
+  readonly offsets: CommittedOffsets
+  readonly pending: PendingOffsets
+  checkMetadata(metadata: string): Fault | undefined
+}
+
+export class MirroredOffsets {
+  readonly #deps: MirroredOffsetsDependencies
+  /** The latest round of each mirror. It need not be durable, because a request is valid in one leader epoch. */
+  readonly #rounds = new Map<string, CopyRound>()
+  /** For each mirror, the monotonic time at which the latest complete round ended, and that round. */
+  readonly #completed = new Map<string, { readonly atMs: number; readonly round: CopyRound }>()
+  /** When the source last had offsets of the same group and topic. The default is `#loadedMs`. */
+  readonly #seen = new WeakMap<CommittedOffset, { readonly atMs: number; readonly round: CopyRound }>()
+  readonly #loadedMs: number
+
+  constructor(deps: MirroredOffsetsDependencies) {
+    this.#deps = deps
+    this.#loadedMs = deps.context.clock.monotonicMs()
+  }
+
+  /** Checks and appends synchronously, so that neither a commit nor a later round can come in between. */
+  async copy(round: CopyRound, request: CopiedGroup): Promise<Result<CopyOutcome>> {
+    const { context, shares } = this.#deps
+    if (request.coordinatorEpoch !== context.leaderEpoch) {
+      return err('NOT_COORDINATOR', `the coordinator epoch is ${context.leaderEpoch}, not ${request.coordinatorEpoch}`)
+    }
+    const error = this.#enter(round) ?? request.topics.map((one) => this.#checkTopic(round, one)).find(Boolean)
+    if (error !== undefined) return errFrom(error)
+    return request.isQueue ? shares.copy(request) : this.#copyOffsets(round, request)
+  }
+
+  /** Records that `round` has delivered every group that the source has. */
+  complete(round: CopyRound): void {
+    if (this.#enter(round) !== undefined) return
+    this.#completed.set(round.mirror, { atMs: this.#deps.context.clock.monotonicMs(), round })
+  }
+
+  /**
+   * An offset in a mirrored topic expires only if the source is known to have been without it for `retentionMs`. A copy
+   * in a promoted topic is renewed first, because its timestamp says nothing about when its group was last active.
+   */
+  mayExpire({ committed }: StoredOffset, retentionMs: number): boolean {
+    const topic = this.#topicOf(committed)
+    if (!isMirrored(topic)) return committed.isCopied !== true
+    const [completed, seen] = [this.#completed.get(topic!.mirror!.name), this.#seen.get(committed)]
+    if (topic!.mirror!.state !== 'copying' || completed === undefined) return false
+    if (seen !== undefined && !isBefore(seen.round, completed.round)) return false
+    return completed.atMs - (seen?.atMs ?? this.#loadedMs) >= retentionMs
+  }
+
+  /** Returns the records that turn the copies in promoted topics into offsets that were committed now. */
+  renewals(group: string, offsets: readonly StoredOffset[]): readonly OffsetRecord[] {
+    const commitTimestamp = this.#deps.context.clock.wallMs()
+    return offsets.flatMap(({ committed: { isCopied, ...value }, partition, topic }) =>
+      isCopied === true && this.#topicOf(value)?.mirror?.state === 'promoted'
+        ? [{ kind: 'offset' as const, group, topic, partition, value: { ...value, commitTimestamp } }]
+        : []
+    )
+  }
+
+  #topicOf({ topicId }: { readonly topicId: string }): TopicImage | undefined {
+    return this.#deps.context.image().topics.get(topicId)
+  }
+
+  #enter(round: CopyRound): Fault | undefined {
+    const { mirrors } = this.#deps.context.image()
+    const latest = this.#rounds.get(round.mirror)
+    if (mirrors.get(round.mirror)?.manager.epoch !== round.managerEpoch || (latest && isBefore(round, latest))) {
+      return fault('NOT_COORDINATOR', 'the offsets are not from the latest round of the current manager', 'retry')
+    }
+    for (const name of this.#rounds.keys()) {
+      if (!mirrors.has(name)) for (const byMirror of [this.#rounds, this.#completed]) byMirror.delete(name)
+    }
+    this.#rounds.set(round.mirror, round)
+    return undefined
+  }
+
+  #checkTopic({ mirror }: CopyRound, copied: CopiedTopic): Fault | undefined {
+    const topic = this.#topicOf(copied)
+    if (topic?.mirror?.name !== mirror || topic.mirror.state !== 'copying') {
+      return fault('UNKNOWN_TOPIC_ID', `mirror ${mirror} is not copying topic id ${copied.topicId.slice(0, 100)}`)
+    }
+    for (const { metadata, offset, partition } of copied.offsets) {
+      if (topic.partitions[partition] === undefined || !Number.isSafeInteger(offset) || offset < 0) {
+        return fault('UNKNOWN_TOPIC_OR_PARTITION', `offset ${offset} of ${topic.name}-${partition} does not exist`)
+      }
+      const error = this.#deps.checkMetadata(metadata)
+      if (error !== undefined) return error
+    }
+    return undefined
+  }
+
+  async #copyOffsets(round: CopyRound, { group, topics }: CopiedGroup): Promise<Result<CopyOutcome>> {
+    const { context, groups, shares } = this.#deps
+    if (shares.has(group)) return errFrom(notConsumerGroup(group))
+    const limit = groups.get(group) === undefined ? groups.checkLimit() : undefined
+    if (limit !== undefined) return errFrom(limit)
+    const moved = new Set(topics.filter((one) => this.#hasMoved(group, this.#topicOf(one)!)))
+    const records = topics.flatMap((one) => (moved.has(one) ? [] : this.#changes(group, one)))
+    if (records.length > 0) groups.getOrCreate(group)
+    const replication = records.length > 0 ? context.write(records).replication : context.readBarrier()
+    const seen = { atMs: context.clock.monotonicMs(), round }
+    for (const one of topics)
+      for (const stored of this.#stored(group, this.#topicOf(one)!)) this.#seen.set(stored, seen)
+    const written = await replication
+    return written.ok ? ok({ movedTopicIds: Array.from(moved, ({ topicId }) => topicId), isInUse: false }) : written
+  }
+
+  #stored(group: string, { id, name, partitions }: TopicImage): readonly CommittedOffset[] {
+    return partitions
+      .flatMap((_state, partition) => this.#deps.offsets.get(group, name, partition) ?? [])
+      .filter(({ topicId }) => topicId === id)
+  }
+
+  #hasMoved(groupId: string, topic: TopicImage): boolean {
+    const { groups, pending } = this.#deps
+    const group = groups.get(groupId)
+    if (group === undefined) return false
+    return (
+      (group.state !== 'Empty' && (group.subscribedTopics()?.has(topic.name) ?? true)) ||
+      this.#stored(groupId, topic).some(({ isCopied }) => isCopied !== true) ||
+      topic.partitions.some((_state, partition) => pending.get(groupId, topic.name, partition).length > 0)
+    )
+  }
+
+  #changes(group: string, { offsets, topicId }: CopiedTopic): readonly OffsetRecord[] {
+    const topic = this.#topicOf({ topicId })!.name
+    const copy = { topicId, commitTimestamp: this.#deps.context.clock.wallMs(), expireTimestamp: -1 }
+    return offsets.flatMap(({ metadata, offset, partition }): OffsetRecord[] => {
+      const stored = this.#deps.offsets.get(group, topic, partition)
+      if (stored?.topicId === topicId && stored.offset === offset && stored.metadata === metadata) return []
+      // Java's consumer would wait for this cluster to reach the source's leader epoch.
+      const value = { ...copy, offset, metadata, leaderEpoch: -1, isCopied: true }
+      return [{ kind: 'offset', group, topic, partition, value }]
+    })
+  }
+}
+
+function isBefore(a: CopyRound, b: CopyRound): boolean {
+  return (a.metadataOffset - b.metadataOffset || a.startedMs - b.startedMs) < 0
+}

@@ -1,0 +1,17 @@
+// Original file: proto/replica.proto
+
+import type { GroupCopyTopic as _weir_v1_GroupCopyTopic, GroupCopyTopic__Output as _weir_v1_GroupCopyTopic__Output } from '../../weir/v1/GroupCopyTopic.ts';
+
+export interface GroupCopy {
+  'group'?: (string);
+  'isQueue'?: (boolean);
+  'coordinatorEpoch'?: (number);
+  'topics'?: (_weir_v1_GroupCopyTopic)[];
+}
+
+export interface GroupCopy__Output {
+  'group': (string);
+  'isQueue': (boolean);
+  'coordinatorEpoch': (number);
+  'topics': (_weir_v1_GroupCopyTopic__Output)[];
+}

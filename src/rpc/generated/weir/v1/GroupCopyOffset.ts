@@ -1,0 +1,15 @@
+// Original file: proto/replica.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface GroupCopyOffset {
+  'partition'?: (number);
+  'offset'?: (number | string | Long);
+  'metadata'?: (string);
+}
+
+export interface GroupCopyOffset__Output {
+  'partition': (number);
+  'offset': (number);
+  'metadata': (string);
+}

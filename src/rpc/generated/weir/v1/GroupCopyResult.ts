@@ -1,0 +1,15 @@
+// Original file: proto/replica.proto
+
+import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from '../../weir/v1/Status.ts';
+
+export interface GroupCopyResult {
+  'status'?: (_weir_v1_Status | null);
+  'movedTopicIds'?: (string)[];
+  'isInUse'?: (boolean);
+}
+
+export interface GroupCopyResult__Output {
+  'status': (_weir_v1_Status__Output | null);
+  'movedTopicIds': (string)[];
+  'isInUse': (boolean);
+}
