@@ -7,6 +7,14 @@ export interface CompactionConfig extends CompactionRules {
   readonly deleteRetentionMs: number
 }
 
+/** Describes the part of a log that a mirror has copied from another cluster. */
+export interface CopyConfig {
+  /** The batches of earlier leader epochs are copies. It is Infinity until the topic is promoted. */
+  readonly firstLocalEpoch: number
+  /** A leader whose log ends before this offset empties the log and restarts it there. */
+  readonly startOffset: number
+}
+
 export interface LogConfig {
   readonly segmentBytes: number
   readonly segmentMs: number
@@ -28,4 +36,6 @@ export interface LogConfig {
   readonly flushMs: number
   readonly fileDeleteDelayMs: number
   readonly producerIdExpirationMs: number
+  /** Set if a mirror created the topic. */
+  readonly copy?: CopyConfig
 }

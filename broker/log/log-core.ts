@@ -78,6 +78,7 @@ export class LogCore {
     this.epochs = loaded.epochs
     this.epochFile = new EpochFile(deps, loaded.epochs)
     this.producers = loaded.producers
+    this.producers.firstLocalEpoch = config.copy?.firstLocalEpoch ?? 0
     this.flusher = new LogFlusher(this)
     const onFlushed = () => {
       this.flusher.schedule.offsetsChanged()

@@ -25,8 +25,13 @@ export class LogProducers {
   }
 
   /** The open transactions, which hold back the last stable offset. */
-  get transactions(): Pick<OpenTransactions, 'has' | 'firstOffset'> {
+  get transactions(): Pick<OpenTransactions, 'has' | 'firstOffset' | 'firstOffsetOf'> {
     return this.#core.producers.transactions
+  }
+
+  /** See `ProducerState.openCopies`. */
+  get openCopies(): readonly ActiveProducer[] {
+    return this.#core.producers.openCopies
   }
 
   get aborted(): Pick<AbortedTransactions, 'within' | 'generation'> {

@@ -7,6 +7,7 @@
 import { assert } from '../../src/base/assert.ts'
 import { err, errFrom, ok, type Result } from '../../src/base/error-code.ts'
 import {
+  baseOffset,
   batchBytes,
   lastOffset,
   lastOffsetDelta,
@@ -15,9 +16,12 @@ import {
   setLeaderEpoch,
   setLogAppendTime
 } from '../../src/records/batch.ts'
+import { PADDING_OFFSETS_MAX, paddingBatch } from '../../src/records/padding.ts'
+import { RELATIVE_OFFSET_MAX } from '../../src/storage/index-format.ts'
 import type { LogCompaction } from './compaction/log-compaction.ts'
+import { checkCopied, checkGap } from './copied-batches.ts'
 import { LogCheckpoint } from './log-checkpoint.ts'
-import type { LogConfig } from './log-config.ts'
+import type { CopyConfig, LogConfig } from './log-config.ts'
 import { LogCore, type PartitionLogDependencies } from './log-core.ts'
 import { LogEpochs } from './log-epochs.ts'
 import type { LogFlusher } from './log-flusher.ts'
@@ -127,10 +131,15 @@ export class PartitionLog {
   get corruptRanges(): readonly CorruptRange[] {
     return this.#core.corruptRanges
   }
+  /** Set if a mirror created the topic. */
+  get copy(): CopyConfig | undefined {
+    return this.#core.config.copy
+  }
 
   setConfig(config: LogConfig): void {
     const core = this.#core
     core.config = config
+    core.producers.firstLocalEpoch = config.copy?.firstLocalEpoch ?? 0
     core.compaction.configChanged()
     core.deps.onChange()
     if (core.state.isOpen) core.flusher.schedule.setConfig(config)
@@ -238,6 +247,63 @@ export class PartitionLog {
     }
     if (bytes.length > 0) core.flusher.schedule.appended()
     return ok(undefined)
+  }
+
+  /**
+   * Appends whole batches from a mirror's source as the leader. They keep their offsets, and get `leaderEpoch` in place.
+   * The rules of `appendReplicated` apply. If the batches are invalid, the error is CORRUPT_MESSAGE, MESSAGE_TOO_LARGE
+   * or OFFSET_OUT_OF_RANGE. Any other error is temporary.
+   */
+  appendCopied(bytes: Uint8Array, leaderEpoch: number): Result<undefined> {
+    const core = this.#core
+    const rejected = checkCopied(bytes, core.logEndOffset, core.segments.isEmpty)
+    if (rejected !== undefined) return rejected
+    return this.#copy(bytes.length, leaderEpoch, () => {
+      for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
+        const batch = bytes.subarray(at, at + batchBytes(bytes, at))
+        setLeaderEpoch(batch, 0, leaderEpoch)
+        // Followers derive the start of an epoch from its first batch. If a gap came before that batch, they would
+        // assign the gap to the previous epoch, and could not detect that another replica has records in it.
+        const beginsEpoch = core.epochs.latest?.startOffset === core.logEndOffset
+        if (beginsEpoch || lastOffset(batch) - core.logEndOffset > RELATIVE_OFFSET_MAX) {
+          this.#pad(baseOffset(batch), leaderEpoch)
+        }
+        this.#writeCopy(batch)
+      }
+    })
+  }
+
+  /** Moves the end of a copy to `offset`, because the source has no batches in between. Fails like `appendCopied`. */
+  padTo(offset: number, leaderEpoch: number): Result<undefined> {
+    return checkGap(this.logEndOffset, offset) ?? this.#copy(0, leaderEpoch, () => this.#pad(offset, leaderEpoch))
+  }
+
+  #copy(sizeBytes: number, leaderEpoch: number, write: () => void): Result<undefined> {
+    const core = this.#core
+    assert(leaderEpoch < (this.copy?.firstLocalEpoch ?? 0), 'copies must not be appended in an epoch of local writes')
+    if (!core.state.isOpen) return core.state.rejectAppend()
+    const full = this.health.admitProduced(sizeBytes)
+    if (full !== undefined) return errFrom(full)
+    try {
+      write()
+    } catch (error) {
+      core.state.failWrite(error)
+      return core.state.rejectAppend()
+    }
+    core.flusher.schedule.appended()
+    return ok(undefined)
+  }
+
+  #pad(endOffset: number, leaderEpoch: number): void {
+    for (let from = this.logEndOffset; from < endOffset; from = this.logEndOffset) {
+      this.#writeCopy(paddingBatch(from, Math.min(endOffset, from + PADDING_OFFSETS_MAX), leaderEpoch))
+    }
+  }
+
+  #writeCopy(batch: Uint8Array): void {
+    const from = this.logEndOffset
+    this.#write(batch, 0, batch.length, this.#writeMode(true))
+    this.#core.tail.append(batch, from, this.logEndOffset)
   }
 
   #writeMode(awaitsCommit: boolean): WriteMode {

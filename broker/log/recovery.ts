@@ -252,9 +252,10 @@ async function load(
     logEndOffset < hints.recoveryPoint
       ? incomplete(`the log ends at offset ${logEndOffset}, before its recovery point ${hints.recoveryPoint}`, hints)
       : undefined
+  const firstLocalEpoch = config.copy?.firstLocalEpoch ?? 0
   const producers = await recoverProducers(
     deps,
-    { segments, snapshots, logStartOffset, highWatermark: hints.highWatermark, purgedOffset },
+    { segments, snapshots, logStartOffset, highWatermark: hints.highWatermark, purgedOffset, firstLocalEpoch },
     names,
     hints
   )

@@ -6,7 +6,13 @@ import { err, errFrom, ok, type Err, type Result } from '../../src/base/error-co
 import { awaitParked } from '../../src/base/timed-wait.ts'
 import type { Caller, Timers } from '../../src/ports.ts'
 import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-name.ts'
-import { authorizeAndFindLeader, leadershipFault, type LookupDependencies, type RequestedPartition } from './lookup.ts'
+import {
+  authorizeAndFindLeader,
+  checkWritable,
+  leadershipFault,
+  type LookupDependencies,
+  type RequestedPartition
+} from './lookup.ts'
 import type { Partition } from './partition.ts'
 
 export interface DeleteRecordsDependencies extends LookupDependencies {
@@ -55,6 +61,8 @@ function deleteOnLeader(
   if (isInternalTopic(partition.topic)) return Promise.resolve(errFrom(internalTopicFault(partition.topic)))
   const { leader, log } = partition
   assert(leader !== undefined, 'the lookup must return a leader replica')
+  const readOnly = checkWritable(deps, partition)
+  if (readOnly !== undefined) return Promise.resolve(errFrom(readOnly))
   const offset = request.beforeOffset
   if (offset < 0 || offset > log.highWatermark) return Promise.resolve(outOfRange(partition, offset))
   return awaitParked(deps.timers, timeoutMs, (wake) => leader.deleteRecordsBefore(offset, wake), {

@@ -17,6 +17,7 @@ import {
 } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
+import { mirroredTopicFault } from '../../src/metadata/mirror.ts'
 import type { Partition } from './partition.ts'
 import type { ReplicaManager } from './replica-manager.ts'
 
@@ -55,6 +56,15 @@ export function authorizeAndFindLeader(
   requested: RequestedPartition
 ): Result<Partition> {
   return authorizeAndFind(deps, principal, action, requested, findLeader)
+}
+
+/** Returns an error if only a mirror may change the partition, which this broker must lead. */
+export function checkWritable(deps: LookupDependencies, partition: Partition): Fault | undefined {
+  if (!partition.leader!.isMirrored) return undefined
+  return (
+    mirroredTopicFault(deps.image().topics.get(partition.topicId)) ??
+    fault('LEADER_NOT_AVAILABLE', `${partition.topic}-${partition.index} is being promoted`, 'retry')
+  )
 }
 
 /** Checks that `reader` may fetch from the topic, and returns the local replica if it can serve reads in `scope`. */

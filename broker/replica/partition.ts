@@ -12,6 +12,7 @@ import type { TopicConfig } from '../../src/config/keys.ts'
 import type { PartitionImage } from '../../src/metadata/image.ts'
 import { replicationFactor } from '../../src/metadata/reassignment.ts'
 import type { MissingRecords } from '../../src/rpc/messages.ts'
+import { encodeProducers } from '../../src/storage/producer-snapshot.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { BatchRecompression, type RecompressBatch } from './produce/batch-recompression.ts'
 import { PartitionLeader, type PartitionLeaderDependencies } from './partition-leader.ts'
@@ -216,6 +217,9 @@ export class Partition {
     this.#leaveRole(image, image.leaderEpoch === this.#leaderEpoch + 1)
     return this.transitions.run(async () => {
       if (!this.#canTakeRole(image)) return
+      const copyStart = this.log.copy?.startOffset ?? 0
+      if (this.log.logEndOffset < copyStart) await this.#restartCopy(copyStart)
+      if (!this.#canTakeRole(image)) return
       this.log.beginEpoch(image.leaderEpoch)
       // A replica that was out of sync may have a high watermark beyond its flushed offset. Consumers will read up to
       // the high watermark, so those records must survive a crash.
@@ -240,6 +244,13 @@ export class Partition {
       // Wake the fetches that arrived before this replica became leader.
       this.watchers.highWatermarkMoved()
     })
+  }
+
+  /** Needs no acknowledgement from the followers, because `offset` is in the metadata, and binds every later leader. */
+  async #restartCopy(offset: number): Promise<void> {
+    await this.log.truncation.truncateFullyAndStartAt(offset)
+    // Without a snapshot at the start of the log, recovery would assume that producers were lost.
+    await this.log.producers.adopt(encodeProducers([]))
   }
 
   /** Becomes a follower, even if the partition has no leader yet. The caller starts replication once this resolves. */

@@ -365,13 +365,17 @@ export class ReplicaManager {
    */
   async #host(change: LocalChange, image: MetadataImage): Promise<Partition | undefined> {
     const known = this.partition(change.topicId, change.partition)
+    // A promotion or an accepted gap starts a leader epoch, and must be in effect before its first batch.
+    if (image.topics.get(change.topicId)?.mirror !== undefined) {
+      known?.log.setConfig(this.#configs.logOf(change.topicId, change.partition, image))
+    }
     if (known !== undefined) return known
     const log = await this.#guard(change, () => this.#openLog(change, image))
     if (log === undefined) return undefined
     const { topic, topicId, partition: index } = change
     const configs = this.#configs.of(topicId, image)
     // The configuration may have changed since `restore` reopened a failed log.
-    log.setConfig(configs.log)
+    log.setConfig(this.#configs.logOf(topicId, index, image))
     const partition = new Partition({
       topicId,
       topic,
@@ -392,7 +396,7 @@ export class ReplicaManager {
 
   #openLog(change: LocalChange, image: MetadataImage): Promise<PartitionLog> {
     const { topic, topicId, partition } = change
-    return this.#deps.logs.open({ topic, partition, topicId, config: this.#configs.of(topicId, image).log })
+    return this.#deps.logs.open({ topic, partition, topicId, config: this.#configs.logOf(topicId, partition, image) })
   }
 
   async #remove(change: LocalChange, image: MetadataImage, keepsFiles = false): Promise<void> {
@@ -439,7 +443,7 @@ export class ReplicaManager {
       const configs = this.#configs.of(partition.topicId, next)
       partition.needsKeys = configs.needsKeys
       partition.setConfig(configs.topic)
-      partition.log.setConfig(configs.log)
+      partition.log.setConfig(this.#configs.logOf(partition.topicId, partition.index, next))
     })
   }
 

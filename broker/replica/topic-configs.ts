@@ -12,6 +12,7 @@ import {
 } from '../../src/config/resolver.ts'
 import type { BrokerFile, Layer } from '../../src/config/resolver.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
+import { firstLocalEpoch, isMirrored } from '../../src/metadata/mirror.ts'
 import { DEAD_JOBS_TOPIC, isInternalTopic } from '../../src/metadata/topic-name.ts'
 import type { LogConfig } from '../log/log-config.ts'
 import { buildLogConfig } from './topic-log-config.ts'
@@ -60,6 +61,16 @@ export class TopicConfigs {
     let configs = this.#cache.get(entries)
     if (configs === undefined) this.#cache.set(entries, (configs = this.#resolve(name, entries)))
     return configs
+  }
+
+  /** Returns the configuration of one partition's log. While a topic is mirrored, only the source's retention applies. */
+  logOf(topicId: string, partition: number, image: MetadataImage): LogConfig {
+    const { log } = this.of(topicId, image)
+    const topic = image.topics.get(topicId)
+    if (topic?.mirror === undefined) return log
+    const startOffset = topic.mirror.startOffsets[partition] ?? 0
+    const copy = { firstLocalEpoch: firstLocalEpoch(topic, partition), startOffset }
+    return isMirrored(topic) ? { ...log, copy, retentionMs: -1, retentionBytes: -1 } : { ...log, copy }
   }
 
   #resolve(name: string, entries: ConfigEntries): ResolvedConfigs {

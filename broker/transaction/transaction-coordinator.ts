@@ -7,6 +7,7 @@ import { err, errFrom, ErrorCode, fault, ok, type Fault, type Result } from '../
 import type { Principal } from '../../src/base/principal.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
+import { mirroredTopicFault } from '../../src/metadata/mirror.ts'
 import { checkPartitionExists } from '../coordinator/partition-check.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import { asFault, callShard, callShardAsync, type ShardHandle } from '../coordinator/shard-calls.ts'
@@ -84,7 +85,8 @@ export class TransactionCoordinator {
     const faults = topicPartitions.map(
       (topicPartition) =>
         this.#access.authorize(principal, 'produce', topicPartition.topic) ??
-        checkPartitionExists(image, topicPartition)
+        checkPartitionExists(image, topicPartition) ??
+        mirroredTopicFault(image.topics.get(image.topicIdByName.get(topicPartition.topic)!))
     )
     if (faults.some((one) => one !== undefined)) return faults.map((one) => one ?? NOT_ATTEMPTED)
     const error = await callShardAsync(found, (shard) => shard.addPartitions(id, producer, topicPartitions), asFault)

@@ -29,11 +29,12 @@ interface ReplayedLog {
  */
 export async function recoverProducers(
   deps: SnapshotDependencies,
-  log: ReplayedLog,
+  log: ReplayedLog & Pick<ProducerState, 'firstLocalEpoch'>,
   names: readonly string[],
   stored: ReplicaRecord
 ): Promise<ProducerState> {
   const producers = new ProducerState()
+  producers.firstLocalEpoch = log.firstLocalEpoch
   producers.lacksDeletedBatches = names.includes(LOST_PRODUCERS_FILE)
   const active = log.segments.at(-1)!
   const snapshots = await loadAborted(deps, producers, log, names, stored)

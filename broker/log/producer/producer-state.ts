@@ -1,6 +1,9 @@
 // The idempotent producer state of one partition (KIP-98). It holds the latest batches of each producer, which are used
 // to detect retries, and the open transactions. The state is derived from the log by calling `update` for every
 // appended or replayed batch in offset order.
+//
+// The batches that a mirror has copied carry the producer ids of another cluster, which this cluster assigns too. Only
+// their transactions are tracked. No check ever sees their sequence numbers or epochs.
 
 import { err, ok, type Err, type Result } from '../../../src/base/error-code.ts'
 import {
@@ -11,12 +14,14 @@ import {
   lastOffset,
   lastOffsetDelta,
   maxTimestamp,
+  partitionLeaderEpoch,
   producerEpoch,
   producerId,
   sequenceAfter
 } from '../../../src/records/batch.ts'
 import { markerAt, type Marker } from '../../../src/records/record.ts'
 import {
+  COPIED_COORDINATOR_EPOCH,
   decodeProducers,
   encodeProducers,
   NO_COORDINATOR_EPOCH,
@@ -100,6 +105,8 @@ export class ProducerState {
   #awaited: Map<number, AwaitedBatch> | undefined
   readonly transactions = new OpenTransactions()
   readonly aborted = new AbortedTransactions()
+  /** See `CopyConfig.firstLocalEpoch`. It is 0 if no batch is a copy. */
+  firstLocalEpoch = 0
   /** The offset of the newest snapshot file, or 0 if there is none. */
   snapshotOffset = 0
   /** The checksum in that file, or -1 if it is unknown. */
@@ -142,7 +149,7 @@ export class ProducerState {
     return this.#unknownFrom !== undefined && this.hasMarkers ? Math.min(stable, this.#unknownFrom) : stable
   }
 
-  /** True if the log contains a transaction marker of a known producer. */
+  /** True if the log contains a transaction marker of a known producer, or a copied transaction. */
   get hasMarkers(): boolean {
     for (const producer of this.#producers.values()) if (producer.coordinatorEpoch !== NO_COORDINATOR_EPOCH) return true
     return false
@@ -150,7 +157,8 @@ export class ProducerState {
 
   /** The known producers, ordered from least to most recently active. */
   get active(): readonly ActiveProducer[] {
-    return [...this.#producers].map(([id, { epoch, batches, coordinatorEpoch, lastSeenMs }]) => {
+    const listed = [...this.#producers].filter(([id, producer]) => !isCopied(producer) || this.transactions.has(id))
+    return listed.map(([id, { epoch, batches, coordinatorEpoch, lastSeenMs }]) => {
       const newest = batches.at(-1)
       const endsWithMarker = coordinatorEpoch !== NO_COORDINATOR_EPOCH && !this.transactions.has(id)
       return {
@@ -158,14 +166,25 @@ export class ProducerState {
         producerEpoch: epoch,
         lastSequence: newest?.lastSequence ?? -1,
         lastTimestamp: newest === undefined || endsWithMarker ? lastSeenMs : newest.timestamp,
-        coordinatorEpoch,
+        coordinatorEpoch: Math.max(coordinatorEpoch, NO_COORDINATOR_EPOCH),
         currentTxnStartOffset: this.transactions.firstOffsetOf(id) ?? -1
       }
     })
   }
 
   find(id: number): ProducerView | undefined {
-    return this.#producers.get(id)
+    return this.#findLocal(id)
+  }
+
+  #findLocal(id: number): TrackedProducer | undefined {
+    const producer = this.#producers.get(id)
+    return producer === undefined || isCopied(producer) ? undefined : producer
+  }
+
+  /** The producers of the copied transactions that have no marker. */
+  get openCopies(): readonly ActiveProducer[] {
+    if (this.transactions.firstOffset === Infinity) return []
+    return this.active.filter((producer) => this.#findLocal(producer.producerId) === undefined)
   }
 
   /** The last offset of each producer's newest batch. That batch holds the producer's last sequence number. */
@@ -178,7 +197,7 @@ export class ProducerState {
    * log, such an epoch appears only in a transaction marker.
    */
   get markerEpochs(): ReadonlyMap<number, number> {
-    const marked = [...this.#producers].filter(([, { batches }]) => batches.length === 0)
+    const marked = [...this.#producers].filter(([, producer]) => producer.batches.length === 0 && !isCopied(producer))
     return new Map(marked.map(([id, { epoch }]) => [id, epoch]))
   }
 
@@ -200,7 +219,7 @@ export class ProducerState {
       this.expectRetry(bytes, at, nowMs)
       return err('KAFKA_STORAGE_ERROR', 'the producer state is being restored from another replica', 'retry')
     }
-    const known = this.#producers.get(id)
+    const known = this.#findLocal(id)
     const epoch = producerEpoch(bytes, at)
     if (known === undefined) {
       const awaited = this.#awaited?.get(id)
@@ -269,7 +288,7 @@ export class ProducerState {
    */
   expectRetry(bytes: Uint8Array, at: number, nowMs: number): void {
     const id = producerId(bytes, at)
-    if (id < 0 || this.#producers.has(id)) return
+    if (id < 0 || this.#findLocal(id) !== undefined) return
     const epoch = producerEpoch(bytes, at)
     const sequence = baseSequence(bytes, at)
     this.#awaited ??= new Map()
@@ -293,18 +312,22 @@ export class ProducerState {
   update(bytes: Uint8Array, at: number, seenMs = maxTimestamp(bytes, at)): void {
     const id = producerId(bytes, at)
     if (id < 0) return
+    const marker = isControl(bytes, at) ? markerAt(bytes, at) : undefined
+    if (this.#isCopy(bytes, at, marker)) return this.#updateCopied(bytes, at, marker, seenMs)
     const epoch = producerEpoch(bytes, at)
-    const known = this.#producers.get(id)
+    const known = this.#findLocal(id)
+    // The id passes to a local producer. A copied transaction is still open only if the leader had none of its batches.
+    if (known === undefined && this.#producers.delete(id)) this.transactions.end(id, baseOffset(bytes, at))
     const producer = known ?? { epoch, batches: [], lastSeenMs: seenMs, coordinatorEpoch: NO_COORDINATOR_EPOCH }
     if (producer.epoch !== epoch) {
       producer.epoch = epoch
       producer.batches = []
     }
     producer.lastSeenMs = Math.max(producer.lastSeenMs, seenMs)
-    if (isControl(bytes, at)) {
-      const marker = markerAt(bytes, at)
-      if (marker !== undefined) this.#endTransaction(id, producer, marker, lastOffset(bytes, at))
-    } else {
+    if (marker !== undefined) {
+      producer.coordinatorEpoch = marker.coordinatorEpoch
+      this.#endTransaction(id, marker, lastOffset(bytes, at))
+    } else if (!isControl(bytes, at)) {
       if (isTransactional(bytes, at)) this.transactions.begin(id, baseOffset(bytes, at))
       const offsetDelta = lastOffsetDelta(bytes, at)
       if (baseSequence(bytes, at) >= 0) {
@@ -323,8 +346,24 @@ export class ProducerState {
     this.#add(id, producer)
   }
 
-  #endTransaction(id: number, producer: TrackedProducer, marker: Marker, markerOffset: number): void {
-    producer.coordinatorEpoch = marker.coordinatorEpoch
+  /** The abort markers of a promotion identify themselves, because they can outlive the batches that they abort. */
+  #isCopy(bytes: Uint8Array, at: number, marker: Marker | undefined): boolean {
+    if (marker?.coordinatorEpoch === COPIED_COORDINATOR_EPOCH) return true
+    return this.firstLocalEpoch > 0 && partitionLeaderEpoch(bytes, at) < this.firstLocalEpoch
+  }
+
+  #updateCopied(bytes: Uint8Array, at: number, marker: Marker | undefined, lastSeenMs: number): void {
+    if (!isTransactional(bytes, at)) return
+    const id = producerId(bytes, at)
+    if (marker !== undefined) this.#endTransaction(id, marker, lastOffset(bytes, at))
+    else if (!isControl(bytes, at)) this.transactions.begin(id, baseOffset(bytes, at))
+    // Loading a snapshot skips an entry without an epoch, and its transaction could then never be aborted.
+    const epoch = Math.max(producerEpoch(bytes, at), 0)
+    this.#producers.delete(id)
+    this.#add(id, { epoch, batches: [], lastSeenMs, coordinatorEpoch: COPIED_COORDINATOR_EPOCH })
+  }
+
+  #endTransaction(id: number, marker: Marker, markerOffset: number): void {
     const firstOffset = this.transactions.end(id, markerOffset)
     if (firstOffset === undefined || marker.type === 'COMMIT') return
     this.aborted.add({
@@ -432,7 +471,7 @@ export class ProducerState {
     let hasChanged = false
     for (const [id, producer] of other.#producers) {
       if (other.transactions.has(id)) continue
-      const known = this.#producers.get(id)
+      const known = this.#findLocal(id)
       if (known === undefined || known.epoch < producer.epoch) {
         this.#producers.delete(id)
         this.#add(id, producer)
@@ -466,6 +505,10 @@ export class ProducerState {
     known.batches.push(batch)
     known.lastSeenMs = Math.max(known.lastSeenMs, batch.timestamp)
   }
+}
+
+function isCopied({ coordinatorEpoch }: TrackedProducer): boolean {
+  return coordinatorEpoch === COPIED_COORDINATOR_EPOCH
 }
 
 function noBatch(timestamp: number): StoredBatch {

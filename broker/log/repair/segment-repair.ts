@@ -5,15 +5,14 @@
 // bytes are missing, a sector is unreadable, or the copy does not match the indexes.
 
 import {
-  BATCH_HEADER_BYTES,
   baseOffset as batchBaseOffset,
   batchBytes,
   checkBatch,
   lastOffset,
   maxTimestamp,
-  recordCount,
-  writeBatchHeader
+  recordCount
 } from '../../../src/records/batch.ts'
+import { paddingBatch } from '../../../src/records/padding.ts'
 import { offsetFault } from '../../../src/storage/batch-format.ts'
 import { CleanedSegment, type CleanedSegmentOptions } from '../compaction/cleaned-segment.ts'
 import {
@@ -219,24 +218,7 @@ export class SegmentRepair {
       yield bytes
     }
     // Pad with an empty batch, because there must be no offset gap between two segments.
-    if (nextOffset < endOffset && endOffset === this.#segment.nextOffset) yield emptyBatch(endOffset - 1, leaderEpoch)
+    if (nextOffset < endOffset && endOffset === this.#segment.nextOffset)
+      yield paddingBatch(endOffset - 1, endOffset, leaderEpoch)
   }
-}
-
-function emptyBatch(baseOffset: number, leaderEpoch: number): Uint8Array {
-  const bytes = new Uint8Array(BATCH_HEADER_BYTES)
-  writeBatchHeader(bytes, 0, {
-    baseOffset,
-    leaderEpoch,
-    batchBytes: bytes.length,
-    attributes: 0,
-    lastOffsetDelta: 0,
-    baseTimestamp: -1,
-    maxTimestamp: -1,
-    producerId: -1,
-    producerEpoch: -1,
-    baseSequence: -1,
-    recordCount: 0
-  })
-  return bytes
 }

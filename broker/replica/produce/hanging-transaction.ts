@@ -3,7 +3,7 @@
 
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
-import { authorizeAndFindLeader } from '../lookup.ts'
+import { authorizeAndFindLeader, checkWritable } from '../lookup.ts'
 import type { Partition } from '../partition.ts'
 import { writeMarker, type MarkerDependencies } from './write-marker.ts'
 
@@ -30,7 +30,7 @@ export async function abortHangingTransaction(
   const { partition, producerId, topic } = transaction
   const found = authorizeAndFindLeader(deps, principal, 'writeMarkers', { topic, partition, leaderEpoch: -1 })
   if (!found.ok) return found.fault
-  const failure = await abortOnLeader(deps, found.value, transaction, timeoutMs)
+  const failure = checkWritable(deps, found.value) ?? (await abortOnLeader(deps, found.value, transaction, timeoutMs))
   deps.access.audit(principal, {
     method: 'AbortHangingTransaction',
     resource: `TOPIC:${topic}`,

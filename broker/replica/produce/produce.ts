@@ -21,7 +21,7 @@ import {
   type BatchLimits
 } from '../../../src/records/validate.ts'
 import { compressionLevel, RECOMPRESSION_QUEUE_MAX } from './batch-recompression.ts'
-import { authorizeAndFindLeader, leadershipFault, type LookupDependencies } from '../lookup.ts'
+import { authorizeAndFindLeader, checkWritable, leadershipFault, type LookupDependencies } from '../lookup.ts'
 import type { PartitionLeader } from '../partition-leader.ts'
 import type { Partition } from '../partition.ts'
 import type { Waiter } from '../purgatory.ts'
@@ -152,7 +152,7 @@ interface Append {
 type StageResult = 'next' | Fault | 'suspended' | 'reported'
 
 /** Each stage passes on a producer's batches for a partition in the order in which it received them. */
-const STAGES = [validate, markJobTopic, verifyTransaction, recompress, appendToLeader]
+const STAGES = [validate, rejectIfMirrored, markJobTopic, verifyTransaction, recompress, appendToLeader]
 
 function advance(append: Append): void {
   let result: StageResult = 'next'
@@ -217,6 +217,10 @@ function limitsOf(append: Append): BatchLimits {
     timestampType: config['message.timestamp.type'],
     needsKeys
   }
+}
+
+function rejectIfMirrored({ deps, partition }: Append): StageResult {
+  return checkWritable(deps, partition) ?? 'next'
 }
 
 /** Holds back the first delayed jobs of a topic, and the batches after them, until the topic is marked. */

@@ -7,7 +7,8 @@ import { NODE, type Principal } from '../../../src/base/principal.ts'
 import { awaitParked } from '../../../src/base/timed-wait.ts'
 import type { Clock, Timers } from '../../../src/ports.ts'
 import { buildControlBatch } from '../../../src/records/builder.ts'
-import { authorizeAndFindLeader, leadershipFault, type LookupDependencies } from '../lookup.ts'
+import { NO_COORDINATOR_EPOCH } from '../../../src/storage/producer-snapshot.ts'
+import { authorizeAndFindLeader, checkWritable, leadershipFault, type LookupDependencies } from '../lookup.ts'
 import type { Partition } from '../partition.ts'
 
 export interface MarkerDependencies extends LookupDependencies {
@@ -60,7 +61,7 @@ function appendMarker(
 ): Promise<Fault | undefined> {
   const { leader, log } = partition
   assert(leader !== undefined, 'the lookup must return a leader replica')
-  const error = checkMarker(partition, marker)
+  const error = checkWritable(deps, partition) ?? checkMarker(partition, marker)
   if (error !== undefined) return Promise.resolve(error)
   if (!isWritten(partition, marker)) {
     const { coordinatorEpoch, isCommitted, producerEpoch, producerId } = marker
@@ -71,7 +72,8 @@ function appendMarker(
           type: markerType(marker),
           producerId,
           producerEpoch,
-          coordinatorEpoch,
+          // A lower value would mark the producer as a copied one.
+          coordinatorEpoch: Math.max(coordinatorEpoch, NO_COORDINATOR_EPOCH),
           timestamp: deps.clock.wallMs()
         })
       )

@@ -1,0 +1,30 @@
+// A padding batch covers a range of offsets, but has no records and no producer. To a reader, it looks like a batch that
+// compaction has emptied.
+
+import { BATCH_HEADER_BYTES, maxTimestamp, producerId, recordCount, writeBatchHeader } from './batch.ts'
+
+/** The maximum number of offsets in one padding batch. */
+export const PADDING_OFFSETS_MAX = 2 ** 31 - 1
+
+/** Returns a batch for the offsets [baseOffset, endOffset). */
+export function paddingBatch(baseOffset: number, endOffset: number, leaderEpoch: number): Uint8Array {
+  const bytes = new Uint8Array(BATCH_HEADER_BYTES)
+  writeBatchHeader(bytes, 0, {
+    baseOffset,
+    leaderEpoch,
+    batchBytes: bytes.length,
+    attributes: 0,
+    lastOffsetDelta: endOffset - baseOffset - 1,
+    baseTimestamp: -1,
+    maxTimestamp: -1,
+    producerId: -1,
+    producerEpoch: -1,
+    baseSequence: -1,
+    recordCount: 0
+  })
+  return bytes
+}
+
+export function isPadding(bytes: Uint8Array, at = 0): boolean {
+  return recordCount(bytes, at) === 0 && producerId(bytes, at) < 0 && maxTimestamp(bytes, at) < 0
+}
