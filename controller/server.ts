@@ -48,6 +48,7 @@ import { dataLossService } from './service/data-loss-service.ts'
 import { historyService } from './service/history-service.ts'
 import { CancellableDelays } from './service/cancellable-delays.ts'
 import { membershipService } from './service/membership-service.ts'
+import { mirrorService } from './service/mirror-service.ts'
 import { nodeService } from './service/node-service.ts'
 import { raftService } from './service/raft-service.ts'
 import { StopService } from './service/stop-service.ts'
@@ -398,11 +399,10 @@ function createServices(ports: Ports, services: ServiceDependencies) {
   const stops = new StopService(cluster, new ErrorBoundary(ports, { task: 'stop reservation' }))
   const handlers: readonly Handler[] = [
     ...forNodesOnly('controller', ({ hello }: RaftEnvelope) => hello?.from, raftService(transport)),
-    ...forNodesOnly(
-      'broker',
-      ({ brokerId }: WatchRequest) => brokerId,
-      brokerService({ ...ports, ...services, clusterId, nodeId, stranded })
-    ),
+    ...forNodesOnly('broker', ({ brokerId }: WatchRequest) => brokerId, [
+      ...brokerService({ ...ports, ...services, clusterId, nodeId, stranded }),
+      ...mirrorService({ ...services, random })
+    ]),
     ...authenticateClients(ports, authenticator, config['tls.mode'], [
       ...topicService({ ...services, clock: ports.clock, network, random }),
       ...configService({ ...services, network }),

@@ -22,6 +22,7 @@ import type {
 } from '../../src/metadata/records.ts'
 import type { Change, Origin, SettingChange } from './events.ts'
 import { lossChange } from './loss-events.ts'
+import { copyChanges, mirrorChange } from './mirror-events.ts'
 import { PartitionChanges } from './partition-changes.ts'
 
 const VALUE_CHARS_MAX = 200
@@ -130,6 +131,18 @@ class ChangeList {
         this.list.push({ type: record.kind === 'acl' ? 'acl-added' : 'acl-removed', acl })
         return
       }
+      case 'mirror':
+        this.list.push(mirrorChange(before, record))
+        return
+      case 'removeMirror':
+        this.list.push({ type: 'mirror-changed', mirror: record.name, outcome: 'deleted' })
+        return
+      case 'topicMirror':
+        this.list.push(...copyChanges(before, record))
+        return
+      case 'mirrorManager':
+      case 'promotedName':
+      case 'copiedAcl':
       case 'partitionChange':
       case 'queueMove':
       case 'cancelQueuedMove':

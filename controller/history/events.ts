@@ -67,6 +67,9 @@ export interface Change {
   readonly acl?: Acl
   /** The key of a quota entity. */
   readonly entity?: string
+  readonly mirror?: string
+  /** What happened to a mirror or one of its topics, such as `paused`. */
+  readonly outcome?: string
 }
 
 export type HistoryEvent = Omit<Origin, 'change'> &

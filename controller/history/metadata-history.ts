@@ -58,7 +58,9 @@ const QUEUE_OF: Readonly<Record<HistoryType, QueueName>> = {
   'user-deleted': 'access',
   'acl-added': 'access',
   'acl-removed': 'access',
-  'quota-changed': 'access'
+  'quota-changed': 'access',
+  'mirror-changed': 'access',
+  'mirror-topic-changed': 'topics'
 }
 
 interface Queue {

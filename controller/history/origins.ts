@@ -43,6 +43,10 @@ function detailsOf(image: MetadataImage, command: Command): Partial<Origin> {
   if (command.kind === 'reportMissingRecords' && image.featureLevel >= DISK_FAULT_LEVEL) {
     return { cause: 'log-conflict', broker: command.brokerId }
   }
+  if (command.kind === 'alterMirror') {
+    const isAutomatic = ['syncTopics', 'syncAcls', 'stopTopics'].includes(command.change.action)
+    return isAutomatic ? { cause: 'mirror', detail: command.name } : {}
+  }
   if (command.kind === 'avoidFaultyDisks') return diskFaultOrigin(image, command)
   if (command.kind === 'avoidDisconnections') {
     const pairs = [...command.disconnections].flatMap(([id, peers]) =>

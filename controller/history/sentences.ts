@@ -55,6 +55,8 @@ const CHANGES: Readonly<Record<HistoryType, Phrase>> = {
   'user-deleted': ({ user }) => `User ${user} was deleted`,
   'acl-added': ({ acl }) => `${aclText(acl!)} was added`,
   'acl-removed': ({ acl }) => `${aclText(acl!)} was removed`,
+  'mirror-changed': ({ mirror, outcome }) => `Mirror ${mirror} was ${outcome}`,
+  'mirror-topic-changed': ({ mirror, outcome, topic }) => `Topic ${topic} of mirror ${mirror} was ${outcome}`,
   'quota-changed': (event) => {
     const parts = quotaParts(quotaEntity(event.entity!))
     const entity = parts.map(({ type, name }) => (name === null ? `the default ${type}` : `${type} ${name}`))
@@ -112,7 +114,8 @@ const REASONS: Readonly<Record<HistoryCause, Phrase>> = {
   'log-conflict': () => 'a follower had committed records that the leader lacked',
   'quorum-recovery': ({ type }) =>
     type === 'quorum-recovered' ? '' : 'the most recent log was elected after a quorum recovery',
-  'backup-restore': () => ''
+  'backup-restore': () => '',
+  mirror: ({ detail, type }) => (type === 'mirror-topic-changed' ? '' : `mirror ${detail} follows its source`)
 }
 
 export function sentenceOf(event: HistoryEvent): string {

@@ -7,6 +7,7 @@ import { BACKUP_BYTES_MAX } from '../../src/base/size-limits.ts'
 import type { ErrorBoundary } from '../../src/error-boundary.ts'
 import { encodeRecords, joinRecords } from '../../src/metadata/codec.ts'
 import { recordsOf } from '../../src/metadata/image.ts'
+import { withoutMirrorSecrets } from '../../src/metadata/mirror-records.ts'
 import type { Handler, Ports } from '../../src/ports.ts'
 import type { BackupQuorumRequest, BackupQuorumResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
@@ -102,7 +103,7 @@ export class QuorumBackups {
     const { clusterId, featureLevel, offset } = image
     if (clusterId === '') throw weirError('LEADER_NOT_AVAILABLE', 'the cluster is still being formed', 'retry')
     const header = { featureLevel, offset, term: controller.leadership.term, createdMs: Math.floor(clock.wallMs()) }
-    const records = [...recordsOf(image), ...controller.history.records()]
+    const records = [...recordsOf(image).map(withoutMirrorSecrets), ...controller.history.records()]
     const parts: Uint8Array[] = []
     for (let at = 0; at < records.length; at += RECORDS_PER_TICK) {
       await yieldToEventLoop(timers)

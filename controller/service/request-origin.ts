@@ -19,8 +19,16 @@ export function requestedBy(caller: Caller): Partial<Origin> {
   if (principal.type === 'Node' && via === 'auto-creation') return { cause: 'internal-topic' }
   return {
     ...(via === 'auto-creation' && { cause: via }),
-    principal: principalText(principal).slice(0, PRINCIPAL_CHARS_MAX),
-    ...(principal.host !== undefined && { host: principal.host.slice(0, HOST_CHARS_MAX) }),
-    protocol: via === undefined ? 'grpc' : 'kafka'
+    ...clientOrigin(principalText(principal), principal.host),
+    ...(via !== undefined && { protocol: 'kafka' })
+  }
+}
+
+/** Describes a client of the gRPC API. */
+export function clientOrigin(principal: string, host: string | undefined): Partial<Origin> {
+  return {
+    principal: principal.slice(0, PRINCIPAL_CHARS_MAX),
+    ...(host !== undefined && { host: host.slice(0, HOST_CHARS_MAX) }),
+    protocol: 'grpc'
   }
 }

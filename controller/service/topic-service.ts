@@ -10,9 +10,10 @@ import type { Principal } from '../../src/base/principal.ts'
 import type { ControllerConfig } from '../../src/config/keys.ts'
 import { checkItemCount, checkSettingCount } from '../../src/metadata/item-limit.ts'
 import { NO_CONFIGS, topicByName, type MetadataImage } from '../../src/metadata/image.ts'
+import { selectsTopic } from '../../src/metadata/mirror-filter.ts'
 import { replicationFactorRange } from '../../src/metadata/reassignment.ts'
-import { isInternalTopic } from '../../src/metadata/topic-name.ts'
-import type { Clock, Handler, Network, Random } from '../../src/ports.ts'
+import { isInternalTopic, topicNameFault } from '../../src/metadata/topic-name.ts'
+import type { Caller, Clock, Handler, Network, Random } from '../../src/ports.ts'
 import type {
   AddPartitionsRequest,
   CreateTopicsRequest,
@@ -26,6 +27,7 @@ import { topicMetadata } from '../../src/rpc/topic-metadata.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../failover/broker-sessions.ts'
 import type { Origin } from '../history/events.ts'
+import type { CommandOf } from '../state/commands.ts'
 import { AutoCreationPause } from './auto-creation-pause.ts'
 import type { Forwarder } from './forwarder.ts'
 import { checkAddedPartitions } from './ordering-guards.ts'
@@ -71,7 +73,10 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
       checkItemCount(request.topics)
       const topics = await runAuthorized(request.topics, {
         authorize: ({ name, configs }) =>
-          changeFault(principal, 'createTopic', name) ?? checkSettingCount(configs.length) ?? pause.check(caller),
+          changeFault(principal, 'createTopic', name) ??
+          checkSettingCount(configs.length) ??
+          pause.check(caller) ??
+          checkMirroredName(controller.latestImage, caller, name),
         denied: ({ name }, error) => ({
           name,
           status: statusOf(error),
@@ -160,6 +165,35 @@ export async function waitForBrokers({
   )
 }
 
+/** Returns the inputs for placing new topics that are not part of the metadata. */
+export function placementOptions(
+  deps: Pick<TopicServiceDependencies, 'config' | 'random' | 'sessions'>
+): CommandOf<'alterMirror'>['placement'] {
+  return {
+    seed: deps.random.uint32(),
+    partitionsMax: deps.config['max.partitions'],
+    limits: deps.sessions.limits(),
+    defaults: {
+      partitions: deps.config['num.partitions'],
+      replicationFactor: deps.config['default.replication.factor']
+    }
+  }
+}
+
+/** A client that arrives before the copy does must not cause a name clash. */
+function checkMirroredName(image: MetadataImage, caller: Caller, name: string): Fault | undefined {
+  if (viaOf(caller) !== 'auto-creation' || image.topicIdByName.has(name) || topicNameFault(name)) return undefined
+  const mirror = [...image.mirrors.values()].find((one) => selectsTopic(one, name))
+  return (
+    mirror &&
+    fault(
+      'POLICY_VIOLATION',
+      `topic ${name} is not created automatically, because mirror ${mirror.name} selects it`,
+      'create it explicitly'
+    )
+  )
+}
+
 async function createTopics(
   deps: TopicServiceDependencies,
   request: CreateTopicsRequest,
@@ -169,13 +203,7 @@ async function createTopics(
     {
       kind: 'createTopics',
       validateOnly: request.validateOnly,
-      seed: deps.random.uint32(),
-      partitionsMax: deps.config['max.partitions'],
-      limits: deps.sessions.limits(),
-      defaults: {
-        partitions: deps.config['num.partitions'],
-        replicationFactor: deps.config['default.replication.factor']
-      },
+      ...placementOptions(deps),
       topics: request.topics.map(({ name, partitions, replicationFactor, configs, assignment }) => ({
         name,
         topicId: deps.random.id(),

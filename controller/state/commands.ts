@@ -35,6 +35,8 @@ import { addPartitions, createTopics, deleteTopics } from './topic-commands.ts'
 import { withAbandonedRecords } from './abandoned-records.ts'
 import { createAcls, deleteAcls } from './acl-commands.ts'
 import { markJobTopic } from './job-topics.ts'
+import { alterMirror } from './mirror/alter-mirror.ts'
+import { withMirrorManagers } from './mirror/managers.ts'
 import { alterQuotas } from './quota-commands.ts'
 import { electNewestLogs } from './recovery-elections.ts'
 import { alterUsers } from './user-commands.ts'
@@ -85,6 +87,7 @@ const HANDLERS = {
   decommissionBroker,
   allocateProducerIds,
   markJobTopic,
+  alterMirror,
   failReplicas,
   alterUsers,
   createAcls,
@@ -121,7 +124,7 @@ export function handle<C extends Command>(
   const result = handler(image, command, keepAlive)
   if (!result.ok) return result
   const { reply } = result.value
-  const records = withAbandonedRecords(image, result.value.records)
+  const records = withMirrorManagers(image, withAbandonedRecords(image, result.value.records))
   if (tracksEligibility(image)) return accept(reply, withEligibility(image, records))
   return accept(reply, COMPARING_COMMANDS.has(command.kind) ? records : withUnknownLosses(image, records))
 }

@@ -4,6 +4,7 @@ import { ANY_NAME, withDeletedNames } from '../../src/metadata/deleted-topic-nam
 import type { MetadataImage, PartitionImage } from '../../src/metadata/image.ts'
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import { PRODUCER_ID_BLOCK } from './broker-commands.ts'
+import { withPausedMirrors } from './mirror/recovered-mirrors.ts'
 
 /**
  * Returns the metadata image that the recovered quorum starts from. `epoch` must exceed every metadata offset of the
@@ -20,7 +21,7 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
     // A partition that had lost its last in-sync replica still needs an unclean election.
     leaderRecovering: old.isr.length > 0 || eligible !== undefined || awaitsLogEnds(old)
   })
-  return {
+  return withPausedMirrors({
     ...image,
     offset: epoch,
     nextProducerId: epoch * PRODUCER_ID_BLOCK,
@@ -30,5 +31,5 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
     topics: new Map(
       [...image.topics].map(([id, topic]) => [id, { ...topic, partitions: topic.partitions.map(recovered) }])
     )
-  }
+  })
 }

@@ -6,6 +6,7 @@ import { mayHaveExisted } from '../../src/metadata/deleted-topic-names.ts'
 import { OLDEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
 import { topicByName, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { PARTITIONS_MAX } from '../../src/metadata/item-limit.ts'
+import { mirroredTopicFault } from '../../src/metadata/mirror.ts'
 import { targetReplicas } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord, PartitionRecord } from '../../src/metadata/records.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
@@ -318,6 +319,8 @@ export interface AddPartitions {
   readonly limits?: BrokerLimits
   readonly seed: number
   readonly validateOnly?: boolean
+  /** Only its mirror may add partitions to a mirrored topic. */
+  readonly isForMirror?: true
 }
 
 interface PartitionIncrease {
@@ -335,7 +338,9 @@ export function addPartitions(image: MetadataImage, command: AddPartitions): Com
     const invalid =
       topic === undefined
         ? fault('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
-        : (checkIncrease(batch, topic, total) ?? checkNewReplicas(batch, topic, total, assignment))
+        : ((command.isForMirror ? undefined : mirroredTopicFault(topic)) ??
+          checkIncrease(batch, topic, total) ??
+          checkNewReplicas(batch, topic, total, assignment))
     if (topic === undefined || invalid !== undefined) return { name, fault: invalid }
     batch.takenNames.add(name)
     batch.placement.startTopic(topic.partitions.map(targetReplicas))

@@ -166,6 +166,7 @@ export const ACTIONS = {
     'BrokerLink/AlterPartitions',
     'BrokerLink/AllocateProducerIds',
     'BrokerLink/MarkJobTopic',
+    'BrokerLink/AlterMirror',
     'BrokerLink/FailReplicas',
     'Replica/FetchStream',
     'Replica/KnownEpoch',

@@ -29,7 +29,9 @@ export const HISTORY_TYPES = [
   'user-deleted',
   'acl-added',
   'acl-removed',
-  'quota-changed'
+  'quota-changed',
+  'mirror-changed',
+  'mirror-topic-changed'
 ] as const
 
 /** What changed. Later releases may add types. */
@@ -72,6 +74,7 @@ export type HistoryCause =
   | 'log-conflict'
   | 'quorum-recovery'
   | 'backup-restore'
+  | 'mirror'
 
 /** The default and the maximum number of entries in one page of the history. */
 export const HISTORY_PAGE_DEFAULT = 100

@@ -10,6 +10,7 @@ import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { RELEASE_VERSION } from '../base/release.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES, type Acl } from './acl.ts'
 import { NEWEST_FEATURE_LEVEL } from './feature-level.ts'
+import type { MirrorSecrets, MirrorSettings, MirrorSource, MirrorStop, NameFilter } from './mirror.ts'
 import type {
   ConfigScope,
   MetadataRecord,
@@ -163,6 +164,28 @@ function optional<T>(field: MetadataFieldCodec<T>): MetadataFieldCodec<T | undef
   }
 }
 
+function listOf<T>(field: MetadataFieldCodec<T>): MetadataFieldCodec<readonly T[]> {
+  return {
+    write: (to, values) => {
+      to.uvarint(values.length)
+      for (const value of values) field.write(to, value)
+    },
+    read: (from) => Array.from({ length: from.count(from.uvarint(), 1) }, () => field.read(from))
+  }
+}
+
+/** Returns a field that consists of `fields`, in their order. It has no version of its own. */
+function struct<T>(fields: { readonly [Name in keyof T]: MetadataFieldCodec<T[Name]> }): MetadataFieldCodec<T> {
+  const names = Object.keys(fields) as (keyof T)[]
+  return {
+    write: (to, value) => {
+      for (const name of names) fields[name].write(to, value[name])
+    },
+    read: (from) => Object.fromEntries(names.map((name) => [name, fields[name].read(from)])) as T
+  }
+}
+const nameFilter = struct<NameFilter>({ include: listOf(text), exclude: listOf(text) })
+
 /** A finalized feature level. A node must not continue once the cluster uses a level that the node does not support. */
 const supportedLevel: MetadataFieldCodec<number> = {
   ...int,
@@ -304,6 +327,56 @@ const SCHEMAS: Schemas = {
   acl: { number: 14, version: 0, level: 1, fields: acl },
   removeAcl: { number: 15, version: 0, level: 1, fields: acl },
   quota: { number: 16, version: 0, level: 1, fields: { entity: text, key: text, value: nullableText } },
+  mirror: {
+    number: 27,
+    version: 0,
+    level: 3,
+    fields: {
+      name: text,
+      id: offset,
+      state: named({ active: 0, paused: 1, promoted: 2 }),
+      sourceClusterId: text,
+      source: struct<MirrorSource>({
+        addresses: listOf(text),
+        tls: flag,
+        ca: longText,
+        cert: longText,
+        skipHostnameCheck: flag,
+        mechanism: text,
+        username: longText,
+        tokenEndpoint: longText,
+        scope: longText
+      }),
+      secrets: struct<MirrorSecrets>({ password: longText, token: longText, key: longText }),
+      sourceVersion: int,
+      settings: struct<MirrorSettings>({
+        topics: nameFilter,
+        groups: nameFilter,
+        copyAcls: flag,
+        bytesPerSecond: offset,
+        replicationFactor: int
+      })
+    }
+  },
+  mirrorManager: { number: 28, version: 0, level: 3, fields: { name: text, brokerId: int, epoch: offset } },
+  promotedName: { number: 29, version: 0, level: 3, fields: { name: text, topic: text } },
+  copiedAcl: { number: 30, version: 0, level: 3, fields: { name: text, aclKey: longText } },
+  removeMirror: { number: 31, version: 0, level: 3, fields: { name: text } },
+  topicMirror: {
+    number: 32,
+    version: 0,
+    level: 3,
+    fields: {
+      topicId,
+      name: text,
+      sourceTopicId: text,
+      startOffsets: listOf(offset),
+      state: named({ copying: 0, stopped: 1, promoted: 2 }),
+      stop: optional(struct<MirrorStop>({ code: text, reason: text })),
+      generation: int,
+      promotedEpochs: ids
+    }
+  },
   origin: { number: 23, version: 0, level: 2, fields: { timeMs: offset, json: longText } },
   history: {
     number: 24,

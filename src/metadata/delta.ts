@@ -17,8 +17,11 @@ import {
   type TopicImage,
   type UserCredentials
 } from './image.ts'
+import { mirrorRecords, MirrorsDraft } from './mirror-records.ts'
+import type { TopicMirror } from './mirror.ts'
 import { moveQueueDifference, MoveQueueDraft } from './move-queue.ts'
 import type {
+  BrokerChangeRecord,
   BrokerFileRecord,
   ConfigRecord,
   GroupConfigRecord,
@@ -27,7 +30,8 @@ import type {
   PartitionImage,
   RegisterBrokerRecord,
   ScramCredential,
-  ScramMechanism
+  ScramMechanism,
+  TopicMirrorRecord
 } from './records.ts'
 
 /** Limits on the request deduplication cache: the number of requests, and the total length of their ids and replies. */
@@ -41,6 +45,7 @@ interface TopicDraft {
   readonly partitions: PartitionImage[]
   readonly touched: Set<number>
   hasJobs?: true
+  mirror?: TopicMirror
 }
 
 /**
@@ -56,6 +61,7 @@ export class MetadataDelta {
   /** The names of removed topics in record order, including topics that were not in `base`. */
   readonly #deletedNames: string[] = []
   readonly #moves: MoveQueueDraft
+  readonly #mirrors: MirrorsDraft
   readonly #brokers = new Map<number, BrokerImage | undefined>()
   readonly #topicConfigs = new Map<string, Map<string, string>>()
   readonly #brokerConfigs = new Map<number, Map<string, string>>()
@@ -73,6 +79,7 @@ export class MetadataDelta {
   constructor(base: MetadataImage) {
     this.base = base
     this.#moves = new MoveQueueDraft(base.moveQueue)
+    this.#mirrors = new MirrorsDraft(base.mirrors)
     this.#clusterId = base.clusterId
     this.#featureLevel = base.featureLevel
     this.#nextProducerId = base.nextProducerId
@@ -146,17 +153,8 @@ export class MetadataDelta {
         return this.#setConfig(record)
       case 'registerBroker':
         return this.#register(record)
-      case 'brokerChange': {
-        const { intent: before, ...broker } = this.#registered(record)
-        const intent = record.draining === false ? undefined : (record.intent ?? before)
-        this.#brokers.set(broker.id, {
-          ...broker,
-          ...(intent !== undefined && { intent }),
-          fenced: record.fenced ?? broker.fenced,
-          draining: record.draining ?? broker.draining
-        })
-        return
-      }
+      case 'brokerChange':
+        return this.#changeBroker(record)
       case 'brokerHost':
         this.#brokers.set(record.brokerId, { ...this.#registered(record), hostId: record.hostId })
         return
@@ -189,7 +187,7 @@ export class MetadataDelta {
       }
       case 'removeAcl':
         this.#acls.set(aclKey(record), undefined)
-        return
+        return this.#mirrors.forgetAcl(aclKey(record))
       case 'quota': {
         const { entity, key, value } = record
         const limits = draftOf(this.#quotas, entity, this.base.quotas.get(entity))
@@ -197,6 +195,14 @@ export class MetadataDelta {
         else limits.set(key, value)
         return
       }
+      case 'mirror':
+      case 'mirrorManager':
+      case 'promotedName':
+      case 'copiedAcl':
+      case 'removeMirror':
+        return this.#mirrors.replay(record)
+      case 'topicMirror':
+        return this.#setMirror(record)
       // The history is not part of the image.
       case 'origin':
       case 'history':
@@ -219,6 +225,7 @@ export class MetadataDelta {
       topics,
       topicIdByName,
       moveQueue: this.#moves.queue,
+      mirrors: this.#mirrors.mirrors,
       configs: this.#applyConfigs(),
       users: patched(this.base.users, emptyAsRemoved(this.#users)),
       acls: patched(this.base.acls, this.#acls),
@@ -253,6 +260,10 @@ export class MetadataDelta {
       this.#drafts.set(topicId, draft)
     }
     return draft
+  }
+
+  #setMirror({ kind: _kind, topicId, ...mirror }: TopicMirrorRecord): void {
+    this.#draft(topicId).mirror = mirror
   }
 
   #setPartition(topicId: string, partition: number, image: PartitionImage): void {
@@ -304,8 +315,10 @@ export class MetadataDelta {
     if (this.#drafts.size === 0 && this.#deletedTopics.size === 0) return { topics, topicIdByName }
     const nextTopics = new Map(topics)
     for (const topicId of this.#deletedTopics.keys()) nextTopics.delete(topicId)
-    for (const { hasJobs, id, name, partitions } of this.#drafts.values())
-      nextTopics.set(id, hasJobs ? { id, name, partitions, hasJobs } : { id, name, partitions })
+    for (const { hasJobs, id, mirror, name, partitions } of this.#drafts.values()) {
+      const topic = hasJobs ? { id, name, partitions, hasJobs } : { id, name, partitions }
+      nextTopics.set(id, mirror === undefined ? topic : { ...topic, mirror })
+    }
     const created = [...this.#drafts.values()].filter(({ id }) => !topics.has(id))
     if (created.length === 0 && this.#removedNames.size === 0) return { topics: nextTopics, topicIdByName }
     const nextNames = new Map(topicIdByName)
@@ -330,6 +343,17 @@ export class MetadataDelta {
       () => `broker ${record.brokerId} is not registered with epoch ${record.brokerEpoch}`
     )
     return broker
+  }
+
+  #changeBroker(record: BrokerChangeRecord): void {
+    const { intent: before, ...broker } = this.#registered(record)
+    const intent = record.draining === false ? undefined : (record.intent ?? before)
+    this.#brokers.set(broker.id, {
+      ...broker,
+      ...(intent !== undefined && { intent }),
+      fenced: record.fenced ?? broker.fenced,
+      draining: record.draining ?? broker.draining
+    })
   }
 
   #register(record: RegisterBrokerRecord): void {
@@ -470,6 +494,8 @@ function* difference(base: MetadataImage, next: MetadataImage): Generator<Metada
   for (const entity of new Set([...base.quotas.keys(), ...next.quotas.keys()])) {
     yield* quotaDifference(entity, base.quotas.get(entity), next.quotas.get(entity))
   }
+  for (const name of base.mirrors.keys()) yield { kind: 'removeMirror', name }
+  yield* mirrorRecords(next.mirrors)
   // Evicted requests need no record. `apply` enforces the size limits itself, so it evicts exactly the requests that
   // are missing from `next`.
   for (const [requestId, completed] of next.requests) {
@@ -481,6 +507,9 @@ function* topicDifference(old: TopicImage | undefined, next: TopicImage): Genera
   if (old === undefined) {
     yield* topicRecords(next)
     return
+  }
+  if (next.mirror && JSON.stringify(next.mirror) !== JSON.stringify(old.mirror)) {
+    yield { kind: 'topicMirror', topicId: next.id, ...next.mirror }
   }
   if (next.hasJobs && !old.hasJobs) yield { kind: 'jobTopic', topicId: next.id }
   for (const [partition, image] of next.partitions.entries()) {

@@ -7,6 +7,7 @@ import { encodeRecords } from './codec.ts'
 import { deletedNameRecords, type DeletedTopicNames } from './deleted-topic-names.ts'
 import { OLDEST_FEATURE_LEVEL } from './feature-level.ts'
 import { hashOf } from './hash.ts'
+import { mirrorRecords } from './mirror-records.ts'
 import type { MirrorImage, TopicMirror } from './mirror.ts'
 import { moveQueueRecords, type MoveQueue } from './move-queue.ts'
 import type { QuotaEntityKey } from './quota.ts'
@@ -224,6 +225,7 @@ export function recordsOf(image: MetadataImage): MetadataRecord[] {
   for (const [entity, limits] of sorted(image.quotas, byText)) {
     for (const [key, value] of sorted(limits, byText)) records.push({ kind: 'quota', entity, key, value })
   }
+  for (const record of mirrorRecords(image.mirrors)) records.push(record)
   for (const [requestId, completed] of image.requests) records.push({ kind: 'request', requestId, ...completed })
   return records
 }
@@ -249,6 +251,7 @@ export function topicRecords(topic: TopicImage): MetadataRecord[] {
   topic.partitions.forEach((image, partition) => {
     records.push({ kind: 'partition', topicId: topic.id, partition, ...image })
   })
+  if (topic.mirror) records.push({ kind: 'topicMirror', topicId: topic.id, ...topic.mirror })
   if (topic.hasJobs) records.push({ kind: 'jobTopic', topicId: topic.id })
   return records
 }

@@ -105,8 +105,6 @@ export interface TopicMirror {
   readonly stop?: MirrorStop
   /** Incremented whenever the topic is resumed, so that a delayed request cannot stop it again. */
   readonly generation: number
-  /** The time at which an operator last accepted a gap, or 0. */
-  readonly acceptedMs: number
   /** For each partition that existed at the promotion, the first leader epoch of local writes. Empty until then. */
   readonly promotedEpochs: readonly number[]
 }

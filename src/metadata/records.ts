@@ -3,6 +3,7 @@
 // Records are applied only by `MetadataDelta.replay`. Their order matters, but their offsets in the log do not.
 
 import type { Acl } from './acl.ts'
+import type { MirrorDefinition, MirrorManager, TopicMirror } from './mirror.ts'
 import type { QuotaEntityKey } from './quota.ts'
 
 /** The state of one partition. `replicas` is in order of preference, with the preferred leader first. */
@@ -282,6 +283,25 @@ export interface HistoryRecord {
   readonly json: string
 }
 
+/** Creates a mirror or replaces its definition. It contains secrets; see `withoutMirrorSecrets`. */
+export interface MirrorRecord extends MirrorDefinition {
+  readonly kind: 'mirror'
+}
+
+/** A change to the mirror `name`. Needs feature level 3. */
+export type MirrorChangeRecord =
+  | MirrorRecord
+  | ({ readonly kind: 'mirrorManager'; readonly name: string } & MirrorManager)
+  | { readonly kind: 'promotedName'; readonly name: string; readonly topic: string }
+  | { readonly kind: 'copiedAcl'; readonly name: string; readonly aclKey: string }
+  | { readonly kind: 'removeMirror'; readonly name: string }
+
+/** Sets `TopicImage.mirror`. Needs feature level 3. */
+export interface TopicMirrorRecord extends TopicMirror {
+  readonly kind: 'topicMirror'
+  readonly topicId: string
+}
+
 export type MetadataRecord =
   | ClusterIdRecord
   | FeatureLevelRecord
@@ -306,6 +326,8 @@ export type MetadataRecord =
   | AclRecord
   | RemoveAclRecord
   | QuotaRecord
+  | MirrorChangeRecord
+  | TopicMirrorRecord
   | OriginRecord
   | HistoryRecord
 

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 
 import { recordsOf as recordsOfImage } from '../../metadata/image.ts'
 import { MetadataCodecError } from '../../metadata/codec.ts'
+import { withoutMirrorSecrets } from '../../metadata/mirror-records.ts'
 import { decodeSnapshot as decodeImage } from '../../metadata/snapshot.ts'
 import * as batch from '../../records/batch.ts'
 import { codecById } from '../../records/compression.ts'
@@ -192,7 +193,8 @@ function* dumpMetadata(path: string, withRecords: boolean): Generator<DumpEntry,
   }
   if (!withRecords || problem !== undefined) return
   try {
-    for (const record of recordsOfImage(decodeImage(data, index))) yield { kind: 'metadata', record }
+    for (const record of recordsOfImage(decodeImage(data, index)))
+      yield { kind: 'metadata', record: withoutMirrorSecrets(record) }
   } catch (error) {
     if (!(error instanceof MetadataCodecError)) throw error
     yield { kind: 'damage', problem: error.message }

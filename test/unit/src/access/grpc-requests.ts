@@ -193,6 +193,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   }),
   'BrokerLink/Watch': of({ brokerId: 1, brokerEpoch: 0, metadataOffset: 0 }),
   'BrokerLink/AlterPartitions': of({ brokerId: 1, brokerEpoch: 0, partitions: [] }),
+  'BrokerLink/AlterMirror': of({ brokerId: 1, brokerEpoch: 0, name: 'm', requestId: '', validateOnly: false }),
   'BrokerLink/MarkJobTopic': of({ brokerId: 1, brokerEpoch: 0, topicId: '' }),
   'BrokerLink/AllocateProducerIds': of({ brokerId: 1, brokerEpoch: 0 }),
   'BrokerLink/ReportMissingRecords': of({ brokerId: 1, brokerEpoch: 0, reports: [] }),

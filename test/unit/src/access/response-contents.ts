@@ -239,6 +239,7 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'BrokerLink/AlterPartitions',
   'BrokerLink/AllocateProducerIds',
   'BrokerLink/MarkJobTopic',
+  'BrokerLink/AlterMirror',
   'BrokerLink/ReportLogEnds',
   'BrokerLink/ReportMissingRecords',
   'BrokerLink/ReportLoad',

@@ -4,6 +4,8 @@ import type * as grpc from '@grpc/grpc-js'
 import type { MethodDefinition } from '@grpc/proto-loader'
 import type { AllocateProducerIdsRequest as _weir_v1_AllocateProducerIdsRequest, AllocateProducerIdsRequest__Output as _weir_v1_AllocateProducerIdsRequest__Output } from '../../weir/v1/AllocateProducerIdsRequest.ts';
 import type { AllocateProducerIdsResponse as _weir_v1_AllocateProducerIdsResponse, AllocateProducerIdsResponse__Output as _weir_v1_AllocateProducerIdsResponse__Output } from '../../weir/v1/AllocateProducerIdsResponse.ts';
+import type { AlterMirrorRequest as _weir_v1_AlterMirrorRequest, AlterMirrorRequest__Output as _weir_v1_AlterMirrorRequest__Output } from '../../weir/v1/AlterMirrorRequest.ts';
+import type { AlterMirrorResponse as _weir_v1_AlterMirrorResponse, AlterMirrorResponse__Output as _weir_v1_AlterMirrorResponse__Output } from '../../weir/v1/AlterMirrorResponse.ts';
 import type { AlterPartitionsRequest as _weir_v1_AlterPartitionsRequest, AlterPartitionsRequest__Output as _weir_v1_AlterPartitionsRequest__Output } from '../../weir/v1/AlterPartitionsRequest.ts';
 import type { AlterPartitionsResponse as _weir_v1_AlterPartitionsResponse, AlterPartitionsResponse__Output as _weir_v1_AlterPartitionsResponse__Output } from '../../weir/v1/AlterPartitionsResponse.ts';
 import type { FailReplicasRequest as _weir_v1_FailReplicasRequest, FailReplicasRequest__Output as _weir_v1_FailReplicasRequest__Output } from '../../weir/v1/FailReplicasRequest.ts';
@@ -30,6 +32,15 @@ export interface BrokerLinkClient extends grpc.Client {
   allocateProducerIds(argument: _weir_v1_AllocateProducerIdsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AllocateProducerIdsResponse__Output>): grpc.ClientUnaryCall;
   allocateProducerIds(argument: _weir_v1_AllocateProducerIdsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AllocateProducerIdsResponse__Output>): grpc.ClientUnaryCall;
   allocateProducerIds(argument: _weir_v1_AllocateProducerIdsRequest, callback: grpc.requestCallback<_weir_v1_AllocateProducerIdsResponse__Output>): grpc.ClientUnaryCall;
+  
+  AlterMirror(argument: _weir_v1_AlterMirrorRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AlterMirrorResponse__Output>): grpc.ClientUnaryCall;
+  AlterMirror(argument: _weir_v1_AlterMirrorRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AlterMirrorResponse__Output>): grpc.ClientUnaryCall;
+  AlterMirror(argument: _weir_v1_AlterMirrorRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AlterMirrorResponse__Output>): grpc.ClientUnaryCall;
+  AlterMirror(argument: _weir_v1_AlterMirrorRequest, callback: grpc.requestCallback<_weir_v1_AlterMirrorResponse__Output>): grpc.ClientUnaryCall;
+  alterMirror(argument: _weir_v1_AlterMirrorRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AlterMirrorResponse__Output>): grpc.ClientUnaryCall;
+  alterMirror(argument: _weir_v1_AlterMirrorRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AlterMirrorResponse__Output>): grpc.ClientUnaryCall;
+  alterMirror(argument: _weir_v1_AlterMirrorRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AlterMirrorResponse__Output>): grpc.ClientUnaryCall;
+  alterMirror(argument: _weir_v1_AlterMirrorRequest, callback: grpc.requestCallback<_weir_v1_AlterMirrorResponse__Output>): grpc.ClientUnaryCall;
   
   AlterPartitions(argument: _weir_v1_AlterPartitionsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AlterPartitionsResponse__Output>): grpc.ClientUnaryCall;
   AlterPartitions(argument: _weir_v1_AlterPartitionsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AlterPartitionsResponse__Output>): grpc.ClientUnaryCall;
@@ -104,6 +115,8 @@ export interface BrokerLinkClient extends grpc.Client {
 export interface BrokerLinkHandlers extends grpc.UntypedServiceImplementation {
   AllocateProducerIds: grpc.handleUnaryCall<_weir_v1_AllocateProducerIdsRequest__Output, _weir_v1_AllocateProducerIdsResponse>;
   
+  AlterMirror: grpc.handleUnaryCall<_weir_v1_AlterMirrorRequest__Output, _weir_v1_AlterMirrorResponse>;
+  
   AlterPartitions: grpc.handleUnaryCall<_weir_v1_AlterPartitionsRequest__Output, _weir_v1_AlterPartitionsResponse>;
   
   FailReplicas: grpc.handleUnaryCall<_weir_v1_FailReplicasRequest__Output, _weir_v1_FailReplicasResponse>;
@@ -124,6 +137,7 @@ export interface BrokerLinkHandlers extends grpc.UntypedServiceImplementation {
 
 export interface BrokerLinkDefinition extends grpc.ServiceDefinition {
   AllocateProducerIds: MethodDefinition<_weir_v1_AllocateProducerIdsRequest, _weir_v1_AllocateProducerIdsResponse, _weir_v1_AllocateProducerIdsRequest__Output, _weir_v1_AllocateProducerIdsResponse__Output>
+  AlterMirror: MethodDefinition<_weir_v1_AlterMirrorRequest, _weir_v1_AlterMirrorResponse, _weir_v1_AlterMirrorRequest__Output, _weir_v1_AlterMirrorResponse__Output>
   AlterPartitions: MethodDefinition<_weir_v1_AlterPartitionsRequest, _weir_v1_AlterPartitionsResponse, _weir_v1_AlterPartitionsRequest__Output, _weir_v1_AlterPartitionsResponse__Output>
   FailReplicas: MethodDefinition<_weir_v1_FailReplicasRequest, _weir_v1_FailReplicasResponse, _weir_v1_FailReplicasRequest__Output, _weir_v1_FailReplicasResponse__Output>
   MarkJobTopic: MethodDefinition<_weir_v1_MarkJobTopicRequest, _weir_v1_MarkJobTopicResponse, _weir_v1_MarkJobTopicRequest__Output, _weir_v1_MarkJobTopicResponse__Output>

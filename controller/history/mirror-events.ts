@@ -1,0 +1,32 @@
+// Derives the history's changes from the records of mirrors. Only the addresses of a source are recorded.
+
+import type { MetadataImage } from '../../src/metadata/image.ts'
+import type { MirrorDefinition } from '../../src/metadata/mirror.ts'
+import type { MirrorRecord, TopicMirrorRecord } from '../../src/metadata/records.ts'
+import type { Change } from './events.ts'
+
+export function mirrorChange(before: MetadataImage, record: MirrorRecord): Change {
+  return { type: 'mirror-changed', mirror: record.name, outcome: outcomeOf(before.mirrors.get(record.name), record) }
+}
+
+function outcomeOf(old: MirrorDefinition | undefined, { source, sourceVersion, state }: MirrorDefinition): string {
+  if (old === undefined) return `created with the source ${source.addresses[0]}`
+  if (old.state !== state) return state === 'active' ? 'resumed' : state
+  return old.sourceVersion === sourceVersion
+    ? 'reconfigured'
+    : `given new settings for the source ${source.addresses[0]}`
+}
+
+/** New topics and partitions have events of their own. */
+export function copyChanges(before: MetadataImage, record: TopicMirrorRecord): readonly Change[] {
+  const { name: mirror, startOffsets, state, stop, topicId } = record
+  const topic = before.topics.get(topicId)
+  if (topic?.mirror === undefined || topic.mirror.state === state) return []
+  const skips = topic.mirror.startOffsets.some((offset, partition) => offset !== startOffsets[partition])
+  const outcomes = {
+    copying: skips ? 'resumed after a gap' : 'resumed',
+    stopped: `stopped (${stop?.code})`,
+    promoted: state
+  }
+  return [{ type: 'mirror-topic-changed', mirror, topic: topic.name, topicId, outcome: outcomes[state] }]
+}

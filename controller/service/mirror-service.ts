@@ -1,0 +1,79 @@
+// The RPC with which brokers change mirrors. The broker has already authorized the client, if there is one.
+
+import { weirError } from '../../src/base/error-code.ts'
+import { checkItemCount } from '../../src/metadata/item-limit.ts'
+import type { MirrorChanges, MirrorConnection } from '../../src/metadata/mirror-changes.ts'
+import type { MirrorSettings } from '../../src/metadata/mirror.ts'
+import { unary, type Handler } from '../../src/ports.ts'
+import type { AlterMirrorRequest, StoredMirrorConnection, StoredMirrorSettings } from '../../src/rpc/messages.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import { statusOf } from '../../src/rpc/status-codec.ts'
+import type { CommandOf } from '../state/commands.ts'
+import { clientOrigin } from './request-origin.ts'
+import { placementOptions, waitForBrokers, type TopicServiceDependencies } from './topic-service.ts'
+
+const REQUEST_ID_CHARS_MAX = 500
+
+export function mirrorService(
+  deps: Pick<TopicServiceDependencies, 'config' | 'controller' | 'random' | 'sessions'>
+): readonly Handler[] {
+  const { controller, random } = deps
+  return [
+    unary(methods.brokerLink.alterMirror, async (request) => {
+      const { brokerEpoch, brokerId, host, name, principal, requestId, validateOnly } = request
+      if (requestId.length > REQUEST_ID_CHARS_MAX) {
+        throw weirError('INVALID_REQUEST', `the request id is longer than ${REQUEST_ID_CHARS_MAX} characters`)
+      }
+      const change = changeOf(request)
+      const newTopicIds = request.syncTopics?.topics.map(() => random.id()) ?? []
+      const placement = placementOptions(deps)
+      const faults = await controller.submit(
+        { kind: 'alterMirror', brokerId, brokerEpoch, name, change, validateOnly, placement, newTopicIds },
+        requestId,
+        principal === undefined ? {} : clientOrigin(principal, host)
+      )
+      const metadataOffset = controller.image.offset
+      // After a promotion, the client expects every broker to accept writes.
+      if (requestId !== '') await waitForBrokers(deps)
+      return { statuses: faults.map((error) => statusOf(error ?? undefined)), metadataOffset }
+    })
+  ]
+}
+
+function changeOf(request: AlterMirrorRequest): CommandOf<'alterMirror'>['change'] {
+  const { create, promote, remove, resumeTopics, setPaused, stopTopics, syncAcls, syncTopics, update } = request
+  for (const items of [syncTopics?.topics, stopTopics?.topics, syncAcls?.add, syncAcls?.remove])
+    checkItemCount(items ?? [])
+  if (create) {
+    return { action: 'create', ...create, ...connectionOf(create), settings: settingsOf(required(create.settings)) }
+  }
+  if (update) {
+    return {
+      action: 'update',
+      ...(update.connection && { connection: connectionOf(update.connection) }),
+      ...(update.settings && { settings: settingsOf(update.settings) })
+    }
+  }
+  // The command validates each ACL.
+  if (syncAcls) return { action: 'syncAcls', ...(syncAcls as MirrorChanges['syncAcls']) }
+  if (setPaused) return { action: 'setPaused', ...setPaused }
+  if (remove) return { action: 'remove', ...remove }
+  if (syncTopics) return { action: 'syncTopics', ...syncTopics }
+  if (stopTopics) return { action: 'stopTopics', ...stopTopics }
+  if (resumeTopics) return { action: 'resumeTopics', ...resumeTopics }
+  return { action: 'promote', ...required(promote) }
+}
+
+function connectionOf({ secrets, source }: StoredMirrorConnection): MirrorConnection {
+  return { source: required(source), secrets: required(secrets) }
+}
+
+function settingsOf(settings: StoredMirrorSettings): MirrorSettings {
+  return { ...settings, topics: required(settings.topics), groups: required(settings.groups) }
+}
+
+function required<T>(field: T | null | undefined): T {
+  if (field === null || field === undefined)
+    throw weirError('INVALID_REQUEST', 'the change to the mirror is incomplete')
+  return field
+}

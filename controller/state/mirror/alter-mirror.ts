@@ -1,0 +1,146 @@
+// Fences and dispatches the changes to a mirror, and handles those that concern the mirror as a whole.
+
+import { err, errFrom, fault, valueOf, type Fault } from '../../../src/base/error-code.ts'
+import { aclKey, aclOf } from '../../../src/metadata/acl.ts'
+import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { MirrorChanges } from '../../../src/metadata/mirror-changes.ts'
+import {
+  checkMirrorConnection,
+  checkMirrorName,
+  checkMirrorSecrets,
+  checkMirrorSettings
+} from '../../../src/metadata/mirror-checks.ts'
+import { mirrorRecord } from '../../../src/metadata/mirror-records.ts'
+import { MIRROR_LEVEL, mirroredTopics, unknownMirror } from '../../../src/metadata/mirror.ts'
+import type { MetadataRecord } from '../../../src/metadata/records.ts'
+import { createAcls } from '../acl-commands.ts'
+import { checkBrokerEpoch } from '../broker-epoch.ts'
+import { accept } from '../command-result.ts'
+import { deleteTopics } from '../topic-commands.ts'
+import type { AlterMirror, MirrorContext, MirrorResult } from './mirror-request.ts'
+import { syncTopics } from './sync-topics.ts'
+import { promote, resumeTopics, stopTopics } from './topic-states.ts'
+
+const MIRRORS_MAX = 32
+const CLUSTER_ID_CHARS_MAX = 255
+
+export function alterMirror(image: MetadataImage, command: AlterMirror): MirrorResult {
+  const invalid =
+    checkBrokerEpoch(image, command.brokerId, command.brokerEpoch) ?? checkFeatureLevel(image, MIRROR_LEVEL, 'a mirror')
+  if (invalid !== undefined) return errFrom(invalid)
+  const result = dispatch(image, command)
+  return result.ok && command.validateOnly ? accept(result.value.reply, []) : result
+}
+
+function dispatch(image: MetadataImage, command: AlterMirror): MirrorResult {
+  const { change, name } = command
+  if (change.action === 'create') return create(image, name, change)
+  const mirror = image.mirrors.get(name)
+  if (mirror === undefined) return errFrom(unknownMirror(name))
+  const context = { image, mirror, command }
+  if (change.action === 'remove') return remove(context, change)
+  if (mirror.state === 'promoted') {
+    if (change.action === 'promote') return accept([], [])
+    return err('INVALID_REQUEST', `mirror ${name} has been promoted`, `remove it with \`weir mirror delete ${name}\``)
+  }
+  const stale = checkManager(context)
+  if (stale !== undefined) return errFrom(stale)
+  switch (change.action) {
+    case 'update':
+      return update(context, change)
+    case 'setPaused':
+      return setPaused(context, change)
+    case 'syncTopics':
+      return syncTopics(context, change)
+    case 'syncAcls':
+      return syncAcls(context, change)
+    case 'stopTopics':
+      return stopTopics(context, change)
+    case 'resumeTopics':
+      return resumeTopics(context, change)
+    case 'promote':
+      return promote(context, change)
+  }
+}
+
+function checkManager({ command: { brokerId, change }, mirror: { manager, name } }: MirrorContext): Fault | undefined {
+  if (!('managerEpoch' in change)) return undefined
+  // A partition leader is fenced by its leader epoch instead.
+  if (change.action === 'stopTopics' && change.managerEpoch === -1) return undefined
+  if (manager.brokerId === brokerId && manager.epoch === change.managerEpoch) return undefined
+  return fault(
+    'NOT_COORDINATOR',
+    `mirror ${name} is managed by broker ${manager.brokerId} in epoch ${manager.epoch}, ` +
+      `not by broker ${brokerId} in epoch ${change.managerEpoch}`,
+    'retry'
+  )
+}
+
+function create(image: MetadataImage, name: string, change: MirrorChanges['create']): MirrorResult {
+  const invalid = checkMirrorName(name) ?? checkMirrorConnection(change) ?? checkMirrorSettings(change.settings)
+  if (invalid !== undefined) return errFrom(invalid)
+  const { length } = change.sourceClusterId
+  if (length > CLUSTER_ID_CHARS_MAX) {
+    return err(
+      'INVALID_REQUEST',
+      `the source's cluster id has ${length} characters, the limit is ${CLUSTER_ID_CHARS_MAX}`
+    )
+  }
+  if (image.mirrors.has(name)) {
+    return err('DUPLICATE_RESOURCE', `mirror ${name} already exists`, `see \`weir mirror status ${name}\``)
+  }
+  if (image.mirrors.size >= MIRRORS_MAX) {
+    return err('POLICY_VIOLATION', `the cluster has reached the limit of ${MIRRORS_MAX} mirrors`, 'delete a mirror')
+  }
+  return accept([], [mirrorRecord({ ...change, name, id: image.offset + 1, state: 'active', sourceVersion: 0 })])
+}
+
+function update({ mirror }: MirrorContext, change: MirrorChanges['update']): MirrorResult {
+  const { connection, settings = mirror.settings } = change
+  const invalid = (connection && checkMirrorConnection(connection)) ?? checkMirrorSettings(settings)
+  if (invalid !== undefined) return errFrom(invalid)
+  const { secrets, source } = connection ?? mirror
+  const sourceVersion = mirror.sourceVersion + Number(connection !== undefined)
+  return accept([], [mirrorRecord({ ...mirror, source, secrets, sourceVersion, settings })])
+}
+
+function setPaused({ mirror }: MirrorContext, { paused }: MirrorChanges['setPaused']): MirrorResult {
+  const missing = paused ? undefined : checkMirrorSecrets(mirror)
+  if (missing !== undefined) return errFrom(missing)
+  const state = paused ? 'paused' : 'active'
+  return accept([], state === mirror.state ? [] : [mirrorRecord({ ...mirror, state })])
+}
+
+function remove({ image, mirror: { name } }: MirrorContext, change: MirrorChanges['remove']): MirrorResult {
+  const names = mirroredTopics(image, name).map((topic) => topic.name)
+  if (names.length > 0 && !change.deleteTopics) {
+    return err(
+      'INVALID_REQUEST',
+      `mirror ${name} still copies ${names.length === 1 ? 'one topic' : `${names.length} topics`}`,
+      `keep the copies with \`weir mirror promote ${name}\`, or delete them with --delete-topics`
+    )
+  }
+  const { records } = valueOf(deleteTopics(image, { kind: 'deleteTopics', names }))
+  return accept([], [...records, { kind: 'removeMirror', name }])
+}
+
+function syncAcls({ image, mirror }: MirrorContext, change: MirrorChanges['syncAcls']): MirrorResult {
+  const { copiedAcls, name, settings } = mirror
+  if (!settings.copyAcls) return err('INVALID_REQUEST', `mirror ${name} does not copy ACLs`)
+  const parsed = change.add.map(aclOf)
+  const acls = parsed.flatMap((acl) => (acl.ok ? [acl.value] : []))
+  const created = valueOf(createAcls(image, { kind: 'createAcls', acls }))
+  const records: MetadataRecord[] = []
+  for (const record of created.records) {
+    if (record.kind === 'acl') records.push(record, { kind: 'copiedAcl', name, aclKey: aclKey(record) })
+  }
+  for (const key of new Set(change.remove.map(aclKey))) {
+    if (copiedAcls.has(key)) records.push({ kind: 'removeAcl', ...image.acls.get(key)! })
+  }
+  let next = 0
+  return accept(
+    parsed.map((acl) => (acl.ok ? (created.reply[next++] ?? null) : acl.fault)),
+    records
+  )
+}

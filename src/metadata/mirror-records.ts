@@ -1,0 +1,81 @@
+// Converts between mirrors and their metadata records.
+
+import { assert } from '../base/assert.ts'
+import { byText } from '../base/compare.ts'
+import { getOrCreate } from '../base/maps.ts'
+import { NO_SECRETS, type MirrorDefinition, type MirrorImage } from './mirror.ts'
+import type { MetadataRecord, MirrorChangeRecord, MirrorRecord } from './records.ts'
+
+type Mirrors = ReadonlyMap<string, MirrorImage>
+
+export function mirrorRecord(mirror: MirrorDefinition): MirrorRecord {
+  const { id, name, secrets, settings, source, sourceClusterId, sourceVersion, state } = mirror
+  return { kind: 'mirror', name, id, state, sourceClusterId, source, secrets, sourceVersion, settings }
+}
+
+/** Yields the records that rebuild `mirrors`, in a deterministic order. */
+export function* mirrorRecords(mirrors: Mirrors): Generator<MetadataRecord> {
+  for (const name of [...mirrors.keys()].sort(byText)) {
+    const mirror = mirrors.get(name)!
+    yield mirrorRecord(mirror)
+    yield { kind: 'mirrorManager', name, ...mirror.manager }
+    for (const topic of [...mirror.promotedNames].sort(byText)) yield { kind: 'promotedName', name, topic }
+    for (const aclKey of [...mirror.copiedAcls].sort(byText)) yield { kind: 'copiedAcl', name, aclKey }
+  }
+}
+
+/** Returns a record that may leave the cluster's nodes, as in a backup or a dump. */
+export function withoutMirrorSecrets(record: MetadataRecord): MetadataRecord {
+  return record.kind === 'mirror' ? { ...record, secrets: NO_SECRETS } : record
+}
+
+/** The mirrors of a `MetadataDelta`. The map and each set are copied at most once, when they first change. */
+export class MirrorsDraft {
+  readonly #base: Mirrors
+  #changed: Map<string, MirrorImage> | undefined
+  #copies: Map<ReadonlySet<string>, Set<string>> | undefined
+
+  constructor(base: Mirrors) {
+    this.#base = base
+  }
+
+  get mirrors(): Mirrors {
+    return this.#changed ?? this.#base
+  }
+
+  replay(record: MirrorChangeRecord): void {
+    const { name } = record
+    const old = this.mirrors.get(name)
+    if (record.kind === 'mirror') {
+      const { kind: _kind, ...definition } = record
+      const manager = { brokerId: -1, epoch: 0 }
+      this.#writable().set(name, { manager, promotedNames: new Set(), copiedAcls: new Set(), ...old, ...definition })
+      return
+    }
+    assert(old !== undefined, () => `mirror ${name} does not exist`)
+    if (record.kind === 'removeMirror') this.#writable().delete(name)
+    else if (record.kind === 'promotedName') this.#writableSet(old, 'promotedNames').add(record.topic)
+    else if (record.kind === 'copiedAcl') this.#writableSet(old, 'copiedAcls').add(record.aclKey)
+    else this.#writable().set(name, { ...old, manager: { brokerId: record.brokerId, epoch: record.epoch } })
+  }
+
+  /** An ACL that is removed and later created by hand no longer belongs to a mirror. */
+  forgetAcl(key: string): void {
+    for (const mirror of this.mirrors.values()) {
+      if (mirror.copiedAcls.has(key)) this.#writableSet(mirror, 'copiedAcls').delete(key)
+    }
+  }
+
+  #writable(): Map<string, MirrorImage> {
+    this.#changed ??= new Map(this.#base)
+    return this.#changed
+  }
+
+  #writableSet(mirror: MirrorImage, field: 'promotedNames' | 'copiedAcls'): Set<string> {
+    this.#copies ??= new Map()
+    const copy = getOrCreate(this.#copies, mirror[field], () => new Set(mirror[field]))
+    this.#copies.set(copy, copy)
+    if (copy !== mirror[field]) this.#writable().set(mirror.name, { ...mirror, [field]: copy })
+    return copy
+  }
+}

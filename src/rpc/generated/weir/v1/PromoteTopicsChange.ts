@@ -1,0 +1,17 @@
+// Original file: proto/link.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface PromoteTopicsChange {
+  'managerEpoch'?: (number | string | Long);
+  'topicIds'?: (string)[];
+  'force'?: (boolean);
+  'finish'?: (boolean);
+}
+
+export interface PromoteTopicsChange__Output {
+  'managerEpoch': (number);
+  'topicIds': (string)[];
+  'force': (boolean);
+  'finish': (boolean);
+}

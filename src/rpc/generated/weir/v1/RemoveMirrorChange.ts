@@ -1,0 +1,10 @@
+// Original file: proto/link.proto
+
+
+export interface RemoveMirrorChange {
+  'deleteTopics'?: (boolean);
+}
+
+export interface RemoveMirrorChange__Output {
+  'deleteTopics': (boolean);
+}

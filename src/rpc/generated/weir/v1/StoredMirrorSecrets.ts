@@ -1,0 +1,14 @@
+// Original file: proto/link.proto
+
+
+export interface StoredMirrorSecrets {
+  'password'?: (string);
+  'token'?: (string);
+  'key'?: (string);
+}
+
+export interface StoredMirrorSecrets__Output {
+  'password': (string);
+  'token': (string);
+  'key': (string);
+}

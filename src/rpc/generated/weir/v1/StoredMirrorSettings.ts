@@ -1,0 +1,20 @@
+// Original file: proto/link.proto
+
+import type { StoredNameFilter as _weir_v1_StoredNameFilter, StoredNameFilter__Output as _weir_v1_StoredNameFilter__Output } from '../../weir/v1/StoredNameFilter.ts';
+import type { Long } from '@grpc/proto-loader';
+
+export interface StoredMirrorSettings {
+  'topics'?: (_weir_v1_StoredNameFilter | null);
+  'groups'?: (_weir_v1_StoredNameFilter | null);
+  'copyAcls'?: (boolean);
+  'bytesPerSecond'?: (number | string | Long);
+  'replicationFactor'?: (number);
+}
+
+export interface StoredMirrorSettings__Output {
+  'topics': (_weir_v1_StoredNameFilter__Output | null);
+  'groups': (_weir_v1_StoredNameFilter__Output | null);
+  'copyAcls': (boolean);
+  'bytesPerSecond': (number);
+  'replicationFactor': (number);
+}

@@ -1,0 +1,12 @@
+// Original file: proto/link.proto
+
+
+export interface StoredNameFilter {
+  'include'?: (string)[];
+  'exclude'?: (string)[];
+}
+
+export interface StoredNameFilter__Output {
+  'include': (string)[];
+  'exclude': (string)[];
+}

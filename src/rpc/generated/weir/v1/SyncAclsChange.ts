@@ -1,0 +1,16 @@
+// Original file: proto/link.proto
+
+import type { Acl as _weir_v1_Acl, Acl__Output as _weir_v1_Acl__Output } from '../../weir/v1/Acl.ts';
+import type { Long } from '@grpc/proto-loader';
+
+export interface SyncAclsChange {
+  'managerEpoch'?: (number | string | Long);
+  'add'?: (_weir_v1_Acl)[];
+  'remove'?: (_weir_v1_Acl)[];
+}
+
+export interface SyncAclsChange__Output {
+  'managerEpoch': (number);
+  'add': (_weir_v1_Acl__Output)[];
+  'remove': (_weir_v1_Acl__Output)[];
+}

@@ -1,0 +1,13 @@
+// Original file: proto/link.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface TopicToResume {
+  'topicId'?: (string);
+  'startOffsets'?: (number | string | Long)[];
+}
+
+export interface TopicToResume__Output {
+  'topicId': (string);
+  'startOffsets': (number)[];
+}

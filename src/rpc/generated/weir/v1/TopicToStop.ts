@@ -1,0 +1,20 @@
+// Original file: proto/link.proto
+
+
+export interface TopicToStop {
+  'topicId'?: (string);
+  'generation'?: (number);
+  'partition'?: (number);
+  'leaderEpoch'?: (number);
+  'code'?: (string);
+  'reason'?: (string);
+}
+
+export interface TopicToStop__Output {
+  'topicId': (string);
+  'generation': (number);
+  'partition': (number);
+  'leaderEpoch': (number);
+  'code': (string);
+  'reason': (string);
+}

@@ -1,0 +1,14 @@
+// Original file: proto/link.proto
+
+import type { StoredMirrorConnection as _weir_v1_StoredMirrorConnection, StoredMirrorConnection__Output as _weir_v1_StoredMirrorConnection__Output } from '../../weir/v1/StoredMirrorConnection.ts';
+import type { StoredMirrorSettings as _weir_v1_StoredMirrorSettings, StoredMirrorSettings__Output as _weir_v1_StoredMirrorSettings__Output } from '../../weir/v1/StoredMirrorSettings.ts';
+
+export interface UpdateMirrorChange {
+  'connection'?: (_weir_v1_StoredMirrorConnection | null);
+  'settings'?: (_weir_v1_StoredMirrorSettings | null);
+}
+
+export interface UpdateMirrorChange__Output {
+  'connection': (_weir_v1_StoredMirrorConnection__Output | null);
+  'settings': (_weir_v1_StoredMirrorSettings__Output | null);
+}
