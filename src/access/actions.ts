@@ -129,6 +129,8 @@ export const ACTIONS = {
     'DescribeAcls',
     'DescribeUserScramCredentials',
     'Data/DescribeLogDir',
+    'Mirrors/ListMirrors',
+    'Mirrors/DescribeMirror',
     'Node/DescribeNode'
   ),
   alterCluster: on(
@@ -140,7 +142,14 @@ export const ACTIONS = {
     'CreateAcls',
     'DeleteAcls',
     'AlterUserScramCredentials',
-    'UpdateFeatures'
+    'UpdateFeatures',
+    'Mirrors/CreateMirror',
+    'Mirrors/UpdateMirror',
+    'Mirrors/VerifyMirror',
+    'Mirrors/PauseMirror',
+    'Mirrors/ResumeMirror',
+    'Mirrors/PromoteMirror',
+    'Mirrors/DeleteMirror'
   ),
   /** A backup contains all metadata, including the credentials of every user. */
   backUpCluster: on('CLUSTER', 'ALL'),
@@ -177,6 +186,7 @@ export const ACTIONS = {
     'Replica/ReadCopy',
     'Replica/ReadProducers',
     'Replica/InspectShares',
+    'Replica/InspectCopies',
     'Replica/ListDelayingQueues',
     'Replica/AllowCompaction',
     'Replica/RequeueShares',

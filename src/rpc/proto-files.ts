@@ -14,6 +14,7 @@ export const PROTO_FILES = [
   'admin.proto',
   'queues.proto',
   'transactions.proto',
+  'mirrors.proto',
   'node.proto',
   'link.proto',
   'replica.proto',

@@ -11,6 +11,7 @@ import type { AdminDefinition } from './generated/weir/v1/Admin.ts'
 import type { BrokerLinkDefinition } from './generated/weir/v1/BrokerLink.ts'
 import type { DataDefinition } from './generated/weir/v1/Data.ts'
 import type { GroupsDefinition } from './generated/weir/v1/Groups.ts'
+import type { MirrorsDefinition } from './generated/weir/v1/Mirrors.ts'
 import type { NodeDefinition } from './generated/weir/v1/Node.ts'
 import type { QueuesDefinition } from './generated/weir/v1/Queues.ts'
 import type { RaftDefinition } from './generated/weir/v1/Raft.ts'
@@ -49,7 +50,7 @@ const CLAMPED: ReadonlySet<string> = new Set([
 ])
 
 /** The services whose requests a node may forward to a coordinator or to the active controller. */
-const FORWARDED: ReadonlySet<string> = new Set(['Admin', 'Groups', 'Transactions'])
+const FORWARDED: ReadonlySet<string> = new Set(['Admin', 'Groups', 'Mirrors', 'Transactions'])
 
 const codecs = new Map<protobuf.Type, Codec>()
 
@@ -119,6 +120,7 @@ export const methods = Object.freeze({
   groups: methodsOf<GroupsDefinition>('Groups'),
   queues: methodsOf<QueuesDefinition>('Queues'),
   admin: methodsOf<AdminDefinition>('Admin'),
+  mirrors: methodsOf<MirrorsDefinition>('Mirrors'),
   node: methodsOf<NodeDefinition>('Node'),
   transactions: methodsOf<TransactionsDefinition>('Transactions'),
   brokerLink: methodsOf<BrokerLinkDefinition>('BrokerLink'),

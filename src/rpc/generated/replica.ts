@@ -44,8 +44,11 @@ import type { GroupSelection as _weir_v1_GroupSelection, GroupSelection__Output 
 import type { GroupSummary as _weir_v1_GroupSummary, GroupSummary__Output as _weir_v1_GroupSummary__Output } from './weir/v1/GroupSummary.ts';
 import type { GroupsClient as _weir_v1_GroupsClient, GroupsDefinition as _weir_v1_GroupsDefinition } from './weir/v1/Groups.ts';
 import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Output } from './weir/v1/Header.ts';
+import type { InspectCopiesRequest as _weir_v1_InspectCopiesRequest, InspectCopiesRequest__Output as _weir_v1_InspectCopiesRequest__Output } from './weir/v1/InspectCopiesRequest.ts';
+import type { InspectCopiesResponse as _weir_v1_InspectCopiesResponse, InspectCopiesResponse__Output as _weir_v1_InspectCopiesResponse__Output } from './weir/v1/InspectCopiesResponse.ts';
 import type { InspectSharesRequest as _weir_v1_InspectSharesRequest, InspectSharesRequest__Output as _weir_v1_InspectSharesRequest__Output } from './weir/v1/InspectSharesRequest.ts';
 import type { InspectSharesResponse as _weir_v1_InspectSharesResponse, InspectSharesResponse__Output as _weir_v1_InspectSharesResponse__Output } from './weir/v1/InspectSharesResponse.ts';
+import type { InspectedCopy as _weir_v1_InspectedCopy, InspectedCopy__Output as _weir_v1_InspectedCopy__Output } from './weir/v1/InspectedCopy.ts';
 import type { InspectedShare as _weir_v1_InspectedShare, InspectedShare__Output as _weir_v1_InspectedShare__Output } from './weir/v1/InspectedShare.ts';
 import type { Job as _weir_v1_Job, Job__Output as _weir_v1_Job__Output } from './weir/v1/Job.ts';
 import type { JobClaim as _weir_v1_JobClaim, JobClaim__Output as _weir_v1_JobClaim__Output } from './weir/v1/JobClaim.ts';
@@ -189,8 +192,11 @@ export interface ProtoGrpcType {
       GroupSummary: MessageTypeDefinition<_weir_v1_GroupSummary, _weir_v1_GroupSummary__Output>
       Groups: SubtypeConstructor<typeof grpc.Client, _weir_v1_GroupsClient> & { service: _weir_v1_GroupsDefinition }
       Header: MessageTypeDefinition<_weir_v1_Header, _weir_v1_Header__Output>
+      InspectCopiesRequest: MessageTypeDefinition<_weir_v1_InspectCopiesRequest, _weir_v1_InspectCopiesRequest__Output>
+      InspectCopiesResponse: MessageTypeDefinition<_weir_v1_InspectCopiesResponse, _weir_v1_InspectCopiesResponse__Output>
       InspectSharesRequest: MessageTypeDefinition<_weir_v1_InspectSharesRequest, _weir_v1_InspectSharesRequest__Output>
       InspectSharesResponse: MessageTypeDefinition<_weir_v1_InspectSharesResponse, _weir_v1_InspectSharesResponse__Output>
+      InspectedCopy: MessageTypeDefinition<_weir_v1_InspectedCopy, _weir_v1_InspectedCopy__Output>
       InspectedShare: MessageTypeDefinition<_weir_v1_InspectedShare, _weir_v1_InspectedShare__Output>
       Isolation: EnumTypeDefinition
       Job: MessageTypeDefinition<_weir_v1_Job, _weir_v1_Job__Output>

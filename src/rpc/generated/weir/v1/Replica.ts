@@ -8,6 +8,8 @@ import type { AlterJobResponse as _weir_v1_AlterJobResponse, AlterJobResponse__O
 import type { AlterShareJobRequest as _weir_v1_AlterShareJobRequest, AlterShareJobRequest__Output as _weir_v1_AlterShareJobRequest__Output } from '../../weir/v1/AlterShareJobRequest.ts';
 import type { CopyGroupsRequest as _weir_v1_CopyGroupsRequest, CopyGroupsRequest__Output as _weir_v1_CopyGroupsRequest__Output } from '../../weir/v1/CopyGroupsRequest.ts';
 import type { CopyGroupsResponse as _weir_v1_CopyGroupsResponse, CopyGroupsResponse__Output as _weir_v1_CopyGroupsResponse__Output } from '../../weir/v1/CopyGroupsResponse.ts';
+import type { InspectCopiesRequest as _weir_v1_InspectCopiesRequest, InspectCopiesRequest__Output as _weir_v1_InspectCopiesRequest__Output } from '../../weir/v1/InspectCopiesRequest.ts';
+import type { InspectCopiesResponse as _weir_v1_InspectCopiesResponse, InspectCopiesResponse__Output as _weir_v1_InspectCopiesResponse__Output } from '../../weir/v1/InspectCopiesResponse.ts';
 import type { InspectSharesRequest as _weir_v1_InspectSharesRequest, InspectSharesRequest__Output as _weir_v1_InspectSharesRequest__Output } from '../../weir/v1/InspectSharesRequest.ts';
 import type { InspectSharesResponse as _weir_v1_InspectSharesResponse, InspectSharesResponse__Output as _weir_v1_InspectSharesResponse__Output } from '../../weir/v1/InspectSharesResponse.ts';
 import type { JoinTransactionRequest as _weir_v1_JoinTransactionRequest, JoinTransactionRequest__Output as _weir_v1_JoinTransactionRequest__Output } from '../../weir/v1/JoinTransactionRequest.ts';
@@ -73,6 +75,15 @@ export interface ReplicaClient extends grpc.Client {
   FetchStream(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse__Output>;
   fetchStream(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse__Output>;
   fetchStream(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse__Output>;
+  
+  InspectCopies(argument: _weir_v1_InspectCopiesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectCopiesResponse__Output>): grpc.ClientUnaryCall;
+  InspectCopies(argument: _weir_v1_InspectCopiesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_InspectCopiesResponse__Output>): grpc.ClientUnaryCall;
+  InspectCopies(argument: _weir_v1_InspectCopiesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectCopiesResponse__Output>): grpc.ClientUnaryCall;
+  InspectCopies(argument: _weir_v1_InspectCopiesRequest, callback: grpc.requestCallback<_weir_v1_InspectCopiesResponse__Output>): grpc.ClientUnaryCall;
+  inspectCopies(argument: _weir_v1_InspectCopiesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectCopiesResponse__Output>): grpc.ClientUnaryCall;
+  inspectCopies(argument: _weir_v1_InspectCopiesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_InspectCopiesResponse__Output>): grpc.ClientUnaryCall;
+  inspectCopies(argument: _weir_v1_InspectCopiesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectCopiesResponse__Output>): grpc.ClientUnaryCall;
+  inspectCopies(argument: _weir_v1_InspectCopiesRequest, callback: grpc.requestCallback<_weir_v1_InspectCopiesResponse__Output>): grpc.ClientUnaryCall;
   
   InspectShares(argument: _weir_v1_InspectSharesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectSharesResponse__Output>): grpc.ClientUnaryCall;
   InspectShares(argument: _weir_v1_InspectSharesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_InspectSharesResponse__Output>): grpc.ClientUnaryCall;
@@ -212,6 +223,8 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
   
   FetchStream: grpc.handleBidiStreamingCall<_weir_v1_ReplicaRequest__Output, _weir_v1_ReplicaResponse>;
   
+  InspectCopies: grpc.handleUnaryCall<_weir_v1_InspectCopiesRequest__Output, _weir_v1_InspectCopiesResponse>;
+  
   InspectShares: grpc.handleUnaryCall<_weir_v1_InspectSharesRequest__Output, _weir_v1_InspectSharesResponse>;
   
   JoinTransaction: grpc.handleUnaryCall<_weir_v1_JoinTransactionRequest__Output, _weir_v1_JoinTransactionResponse>;
@@ -249,6 +262,7 @@ export interface ReplicaDefinition extends grpc.ServiceDefinition {
   AlterShareJob: MethodDefinition<_weir_v1_AlterShareJobRequest, _weir_v1_AlterJobResponse, _weir_v1_AlterShareJobRequest__Output, _weir_v1_AlterJobResponse__Output>
   CopyGroups: MethodDefinition<_weir_v1_CopyGroupsRequest, _weir_v1_CopyGroupsResponse, _weir_v1_CopyGroupsRequest__Output, _weir_v1_CopyGroupsResponse__Output>
   FetchStream: MethodDefinition<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse, _weir_v1_ReplicaRequest__Output, _weir_v1_ReplicaResponse__Output>
+  InspectCopies: MethodDefinition<_weir_v1_InspectCopiesRequest, _weir_v1_InspectCopiesResponse, _weir_v1_InspectCopiesRequest__Output, _weir_v1_InspectCopiesResponse__Output>
   InspectShares: MethodDefinition<_weir_v1_InspectSharesRequest, _weir_v1_InspectSharesResponse, _weir_v1_InspectSharesRequest__Output, _weir_v1_InspectSharesResponse__Output>
   JoinTransaction: MethodDefinition<_weir_v1_JoinTransactionRequest, _weir_v1_JoinTransactionResponse, _weir_v1_JoinTransactionRequest__Output, _weir_v1_JoinTransactionResponse__Output>
   KnownEpoch: MethodDefinition<_weir_v1_KnownEpochRequest, _weir_v1_KnownEpochResponse, _weir_v1_KnownEpochRequest__Output, _weir_v1_KnownEpochResponse__Output>

@@ -1,0 +1,14 @@
+// Original file: proto/mirrors.proto
+
+
+export interface DeleteMirrorRequest {
+  'name'?: (string);
+  'deleteTopics'?: (boolean);
+  'requestId'?: (string);
+}
+
+export interface DeleteMirrorRequest__Output {
+  'name': (string);
+  'deleteTopics': (boolean);
+  'requestId': (string);
+}

@@ -1,0 +1,8 @@
+// Original file: proto/mirrors.proto
+
+
+export interface DeleteMirrorResponse {
+}
+
+export interface DeleteMirrorResponse__Output {
+}

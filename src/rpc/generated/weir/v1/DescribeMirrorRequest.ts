@@ -1,0 +1,12 @@
+// Original file: proto/mirrors.proto
+
+
+export interface DescribeMirrorRequest {
+  'name'?: (string);
+  'partitionsOf'?: (string)[];
+}
+
+export interface DescribeMirrorRequest__Output {
+  'name': (string);
+  'partitionsOf': (string)[];
+}

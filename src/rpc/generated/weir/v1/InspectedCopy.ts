@@ -1,0 +1,37 @@
+// Original file: proto/replica.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface InspectedCopy {
+  'topicId'?: (string);
+  'partition'?: (number);
+  'leaderEpoch'?: (number);
+  'state'?: (string);
+  'reason'?: (string);
+  'logStartOffset'?: (number | string | Long);
+  'logEndOffset'?: (number | string | Long);
+  'highWatermark'?: (number | string | Long);
+  'lastStableOffset'?: (number | string | Long);
+  'sizeBytes'?: (number | string | Long);
+  'sourceEndOffset'?: (number | string | Long);
+  'lagMs'?: (number | string | Long);
+  'bytesPerSecond'?: (number | string | Long);
+  'offsetsPerSecond'?: (number | string | Long);
+}
+
+export interface InspectedCopy__Output {
+  'topicId': (string);
+  'partition': (number);
+  'leaderEpoch': (number);
+  'state': (string);
+  'reason': (string);
+  'logStartOffset': (number);
+  'logEndOffset': (number);
+  'highWatermark': (number);
+  'lastStableOffset': (number);
+  'sizeBytes': (number);
+  'sourceEndOffset': (number);
+  'lagMs': (number);
+  'bytesPerSecond': (number);
+  'offsetsPerSecond': (number);
+}

@@ -1,0 +1,8 @@
+// Original file: proto/mirrors.proto
+
+
+export interface ListMirrorsRequest {
+}
+
+export interface ListMirrorsRequest__Output {
+}

@@ -1,0 +1,12 @@
+// Original file: proto/mirrors.proto
+
+
+export interface MirrorFilter {
+  'include'?: (string)[];
+  'exclude'?: (string)[];
+}
+
+export interface MirrorFilter__Output {
+  'include': (string)[];
+  'exclude': (string)[];
+}

@@ -1,0 +1,18 @@
+// Original file: proto/mirrors.proto
+
+
+export interface MirrorGroupStatus {
+  'group'?: (string);
+  'isQueue'?: (boolean);
+  'state'?: (string);
+  'reason'?: (string);
+  'isActive'?: (boolean);
+}
+
+export interface MirrorGroupStatus__Output {
+  'group': (string);
+  'isQueue': (boolean);
+  'state': (string);
+  'reason': (string);
+  'isActive': (boolean);
+}

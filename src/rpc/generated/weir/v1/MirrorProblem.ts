@@ -1,0 +1,18 @@
+// Original file: proto/mirrors.proto
+
+
+export interface MirrorProblem {
+  'code'?: (string);
+  'message'?: (string);
+  'topic'?: (string);
+  'group'?: (string);
+  'needsAction'?: (boolean);
+}
+
+export interface MirrorProblem__Output {
+  'code': (string);
+  'message': (string);
+  'topic': (string);
+  'group': (string);
+  'needsAction': (boolean);
+}

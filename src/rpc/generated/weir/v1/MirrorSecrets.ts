@@ -1,0 +1,14 @@
+// Original file: proto/mirrors.proto
+
+
+export interface MirrorSecrets {
+  'password'?: (string);
+  'token'?: (string);
+  'key'?: (string);
+}
+
+export interface MirrorSecrets__Output {
+  'password': (string);
+  'token': (string);
+  'key': (string);
+}

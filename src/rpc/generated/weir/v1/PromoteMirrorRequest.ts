@@ -1,0 +1,16 @@
+// Original file: proto/mirrors.proto
+
+
+export interface PromoteMirrorRequest {
+  'name'?: (string);
+  'topics'?: (string)[];
+  'force'?: (boolean);
+  'dryRun'?: (boolean);
+}
+
+export interface PromoteMirrorRequest__Output {
+  'name': (string);
+  'topics': (string)[];
+  'force': (boolean);
+  'dryRun': (boolean);
+}

@@ -1,0 +1,14 @@
+// Original file: proto/mirrors.proto
+
+
+export interface ResumeMirrorRequest {
+  'name'?: (string);
+  'topics'?: (string)[];
+  'acceptGap'?: (boolean);
+}
+
+export interface ResumeMirrorRequest__Output {
+  'name': (string);
+  'topics': (string)[];
+  'acceptGap': (boolean);
+}

@@ -1,0 +1,10 @@
+// Original file: proto/mirrors.proto
+
+
+export interface ResumeMirrorResponse {
+  'topics'?: (string)[];
+}
+
+export interface ResumeMirrorResponse__Output {
+  'topics': (string)[];
+}

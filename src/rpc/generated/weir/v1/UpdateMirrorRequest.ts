@@ -1,0 +1,34 @@
+// Original file: proto/mirrors.proto
+
+import type { MirrorSource as _weir_v1_MirrorSource, MirrorSource__Output as _weir_v1_MirrorSource__Output } from '../../weir/v1/MirrorSource.ts';
+import type { MirrorSecrets as _weir_v1_MirrorSecrets, MirrorSecrets__Output as _weir_v1_MirrorSecrets__Output } from '../../weir/v1/MirrorSecrets.ts';
+import type { MirrorFilter as _weir_v1_MirrorFilter, MirrorFilter__Output as _weir_v1_MirrorFilter__Output } from '../../weir/v1/MirrorFilter.ts';
+import type { Long } from '@grpc/proto-loader';
+
+export interface UpdateMirrorRequest {
+  'name'?: (string);
+  'source'?: (_weir_v1_MirrorSource | null);
+  'secrets'?: (_weir_v1_MirrorSecrets | null);
+  'topics'?: (_weir_v1_MirrorFilter | null);
+  'groups'?: (_weir_v1_MirrorFilter | null);
+  'copyAcls'?: (boolean);
+  'bytesPerSecond'?: (number | string | Long);
+  'replicationFactor'?: (number);
+  '_copyAcls'?: "copyAcls";
+  '_bytesPerSecond'?: "bytesPerSecond";
+  '_replicationFactor'?: "replicationFactor";
+}
+
+export interface UpdateMirrorRequest__Output {
+  'name': (string);
+  'source': (_weir_v1_MirrorSource__Output | null);
+  'secrets': (_weir_v1_MirrorSecrets__Output | null);
+  'topics': (_weir_v1_MirrorFilter__Output | null);
+  'groups': (_weir_v1_MirrorFilter__Output | null);
+  'copyAcls'?: (boolean);
+  'bytesPerSecond'?: (number);
+  'replicationFactor'?: (number);
+  '_copyAcls'?: "copyAcls";
+  '_bytesPerSecond'?: "bytesPerSecond";
+  '_replicationFactor'?: "replicationFactor";
+}

@@ -1,0 +1,8 @@
+// Original file: proto/mirrors.proto
+
+
+export interface UpdateMirrorResponse {
+}
+
+export interface UpdateMirrorResponse__Output {
+}

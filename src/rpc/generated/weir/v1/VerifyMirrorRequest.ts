@@ -1,0 +1,21 @@
+// Original file: proto/mirrors.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface VerifyMirrorRequest {
+  'name'?: (string);
+  'topic'?: (string);
+  'partition'?: (number);
+  'offset'?: (number | string | Long);
+  'endOffset'?: (number | string | Long);
+  '_endOffset'?: "endOffset";
+}
+
+export interface VerifyMirrorRequest__Output {
+  'name': (string);
+  'topic': (string);
+  'partition': (number);
+  'offset': (number);
+  'endOffset'?: (number);
+  '_endOffset'?: "endOffset";
+}
