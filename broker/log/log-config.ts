@@ -11,7 +11,7 @@ export interface CompactionConfig extends CompactionRules {
 export interface CopyConfig {
   /** The batches of earlier leader epochs are copies. It is Infinity until the topic is promoted. */
   readonly firstLocalEpoch: number
-  /** A leader whose log ends before this offset empties the log and restarts it there. */
+  /** A replica whose log ends before this offset empties the log and restarts it there. */
   readonly startOffset: number
 }
 

@@ -217,8 +217,7 @@ export class Partition {
     this.#leaveRole(image, image.leaderEpoch === this.#leaderEpoch + 1)
     return this.transitions.run(async () => {
       if (!this.#canTakeRole(image)) return
-      const copyStart = this.log.copy?.startOffset ?? 0
-      if (this.log.logEndOffset < copyStart) await this.#restartCopy(copyStart)
+      if (this.#endsBeforeCopy) await this.#restartCopy()
       if (!this.#canTakeRole(image)) return
       this.log.beginEpoch(image.leaderEpoch)
       // A replica that was out of sync may have a high watermark beyond its flushed offset. Consumers will read up to
@@ -246,9 +245,17 @@ export class Partition {
     })
   }
 
-  /** Needs no acknowledgement from the followers, because `offset` is in the metadata, and binds every later leader. */
-  async #restartCopy(offset: number): Promise<void> {
-    await this.log.truncation.truncateFullyAndStartAt(offset)
+  get #endsBeforeCopy(): boolean {
+    return this.log.logEndOffset < (this.log.copy?.startOffset ?? 0)
+  }
+
+  /**
+   * Raises the high watermark without replication. That is safe because the offset is in the metadata, so every replica
+   * does the same before it leads or reports its log for an election.
+   */
+  async #restartCopy(): Promise<void> {
+    const quarantine = this.conflict && 'the mirror skipped a gap during a conflict with the leader'
+    await this.log.truncation.truncateFullyAndStartAt(this.log.copy!.startOffset, { quarantine })
     // Without a snapshot at the start of the log, recovery would assume that producers were lost.
     await this.log.producers.adopt(encodeProducers([]))
   }
@@ -256,9 +263,9 @@ export class Partition {
   /** Becomes a follower, even if the partition has no leader yet. The caller starts replication once this resolves. */
   follow(image: PartitionImage): Promise<void> {
     this.#leaveRole(image)
-    return this.transitions.run(() => {
+    return this.transitions.run(async () => {
+      if (this.#endsBeforeCopy) await this.#restartCopy()
       if (this.#canTakeRole(image)) this.#isFollower = true
-      return Promise.resolve()
     })
   }
 

@@ -2,6 +2,7 @@
 
 import type { Fault } from '../../src/base/error-code.ts'
 import { baseOffset, lastOffset } from '../../src/records/batch.ts'
+import { isPadding } from '../../src/records/padding.ts'
 import {
   hasRecords,
   headerBytesOf,
@@ -100,6 +101,8 @@ export class AcquisitionBuilder<Holder> {
     let find = this.#finder()
     for (let batch of batches) {
       const header = headerBytesOf(batch)
+      // Padding can span billions of offsets, so it is skipped like a gap instead of being delivered.
+      if (isPadding(header)) continue
       this.#skipTo(baseOffset(header))
       if (extractsRecords && needsDecoding(batch) && (find(this.#position)?.first ?? Infinity) <= lastOffset(header)) {
         this.hasMore = this.count >= this.#limits.maxRecords || reader.decodedBytes >= decodedBytesMax

@@ -1,7 +1,7 @@
 // A padding batch covers a range of offsets, but has no records and no producer. To a reader, it looks like a batch that
 // compaction has emptied.
 
-import { BATCH_HEADER_BYTES, maxTimestamp, producerId, recordCount, writeBatchHeader } from './batch.ts'
+import { BATCH_HEADER_BYTES, batchBytes, maxTimestamp, producerId, recordCount, writeBatchHeader } from './batch.ts'
 
 /** The maximum number of offsets in one padding batch. */
 export const PADDING_OFFSETS_MAX = 2 ** 31 - 1
@@ -27,4 +27,10 @@ export function paddingBatch(baseOffset: number, endOffset: number, leaderEpoch:
 
 export function isPadding(bytes: Uint8Array, at = 0): boolean {
   return recordCount(bytes, at) === 0 && producerId(bytes, at) < 0 && maxTimestamp(bytes, at) < 0
+}
+
+/** Returns true if every batch in `bytes` is padding. */
+export function isOnlyPadding(bytes: Uint8Array): boolean {
+  for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) if (!isPadding(bytes, at)) return false
+  return true
 }

@@ -4,6 +4,7 @@ import { fault, type Fault } from '../../../src/base/error-code.ts'
 import type { FileRange } from '../../../src/base/file-range.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import type { Ports } from '../../../src/ports.ts'
+import { isOnlyPadding } from '../../../src/records/padding.ts'
 import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
 import type { LogRead } from '../../log/partition-log.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
@@ -177,7 +178,8 @@ class BatchCollector {
         offset: this.nextOffset,
         endOffset: this.endOffset,
         maxBytes: maxBytes - this.bytes,
-        atLeastOneBatch: atLeastOneBatch && this.bytes === 0,
+        // kafkajs does not advance after a response without records, so padding does not count as the first batch.
+        atLeastOneBatch: atLeastOneBatch && this.ranges === undefined && this.parts.every(isOnlyPadding),
         borrows,
         admit
       })
