@@ -110,6 +110,7 @@ module.exports = {
     only('src/storage/', ports, 'src/(base|records)/'),
     only('src/metadata/', 'src/base/'),
     only('src/kafka/', 'src/base/'),
+    only('src/kafka-client/', ports, 'src/os/(scram|token-request)[.]ts$', 'src/(base|kafka|metadata)/'),
     only('src/access/', ports, 'src/(base|metadata)/'),
     only('src/authentication/', ports, 'src/os/(scram|token-keys)[.]ts$', 'src/(access|base|metadata)/'),
     only('src/rpc/', ports, sockets, 'src/os/(host-resolver|system|thread)[.]ts$', 'src/base/'),
@@ -207,7 +208,7 @@ module.exports = {
       'broker/',
       'src/console/gateway/',
       ports,
-      'src/(access|base|storage|records|metadata|authentication|rpc|kafka|config|observe|os|node)/'
+      'src/(access|base|storage|records|metadata|authentication|rpc|kafka|kafka-client|config|observe|os|node)/'
     ),
     {
       name: 'only-entry-points-import-src-node',

@@ -418,6 +418,33 @@ export interface Tcp {
     tlsMode?: TlsMode,
     name?: string
   ): Promise<TcpListener>
+  /** Starts to connect to host:port, without a timeout. Never throws, and calls no handler before it has returned. */
+  connect(address: string, handlers: OutgoingHandlers, tls?: ClientTls): OutgoingConnection
+}
+
+/** Certificates and the key are in PEM format. An empty `ca` trusts the system's CAs, and an empty `cert` sends none. */
+export interface ClientTls {
+  readonly ca: string
+  readonly cert: string
+  readonly key: string
+  readonly skipHostnameCheck: boolean
+}
+
+export interface OutgoingConnection {
+  /** May be called only after the `open` event. */
+  write(parts: readonly Uint8Array[]): void
+  /** Closes the connection immediately, or abandons the attempt to connect. */
+  destroy(): void
+}
+
+export interface OutgoingHandlers {
+  open(): void
+  /** Offers memory for the next read. If it is used, `data` receives a view of its start. */
+  nextBuffer(): Uint8Array | undefined
+  /** Other than in offered memory, `bytes` is valid only during the call. */
+  data(bytes: Uint8Array): void
+  /** Called if the connection fails or the peer closes it. It may also be called after `destroy`. */
+  close(reason: string): void
 }
 
 /** Plaintext, TLS, or mutual TLS (the client must present a certificate). */

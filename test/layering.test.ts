@@ -40,6 +40,7 @@ const FORBIDDEN: readonly (readonly [string, string, string])[] = [
   ['src/records/p05.ts', 'src/metadata/image.ts', 'src/records/ imports only allowed layers'],
   ['src/storage/p62.ts', 'src/metadata/image.ts', 'src/storage/ imports only allowed layers'],
   ['src/metadata/p06.ts', 'src/records/batch.ts', 'src/metadata/ imports only allowed layers'],
+  ['src/kafka-client/p07.ts', 'src/records/batch.ts', 'src/kafka-client/ imports only allowed layers'],
   ['src/kafka/p07.ts', 'src/records/batch.ts', 'src/kafka/ imports only allowed layers'],
   ['src/authentication/p65.ts', 'src/rpc/protos.ts', 'src/authentication/ imports only allowed layers'],
   ['src/access/p67.ts', 'src/rpc/protos.ts', 'src/access/ imports only allowed layers'],

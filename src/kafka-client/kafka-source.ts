@@ -77,7 +77,7 @@ export interface KafkaSource {
   metadata(topics?: readonly string[], options?: { readonly withOperations?: boolean }): Promise<SourceMetadata>
   /** Returns the shared connection to a broker, or to any broker, and opens it if needed. Do not close it. */
   broker(brokerId: number | 'any'): Promise<SourceConnection>
-  /** Sends on a shared connection. If an old connection turns out to be broken, retries once on a new one. */
+  /** Sends on a shared connection. If that connection breaks, retries once on a new one. */
   send<Req extends Shape, Res extends Shape>(
     brokerId: number | 'any',
     api: Api<Req, Res>,

@@ -215,6 +215,23 @@ export function readResponse<Res extends Shape>(
   return { correlationId, response }
 }
 
+/** Enough for the metadata of 200,000 partitions with three replicas each. */
+const RESPONSE_ELEMENTS_MAX = 1_500_000
+
+/** Like `readResponse`, but limits the decoded size, yields after each slice, and returns a string if it is malformed. */
+export function* readUntrustedResponse<Res extends Shape>(
+  definition: Api<Shape, Res>,
+  { version, correlationId }: Pick<RequestHeader, 'version' | 'correlationId'>,
+  frame: Uint8Array
+): Sliced<Received<Res> | string> {
+  const reader = new ByteReader(frame)
+  const source = { ...startDecoding(reader), elementsMax: RESPONSE_ELEMENTS_MAX }
+  if (reader.int32() !== correlationId) return 'the correlation id does not match the request'
+  if (hasFlexibleResponseHeader(definition, version)) NO_FIELDS.read(source)
+  const response = (yield* readSliced(definition.codec('response', version), source)) as Received<Res>
+  return reader.fault ?? (reader.remaining > 0 ? `${reader.remaining} unexpected trailing bytes` : response)
+}
+
 /** A codec that skips the tagged fields of a header, none of which Weir uses. */
 const NO_FIELDS = compile({}, { version: 0, flexible: true })
 

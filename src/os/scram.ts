@@ -71,6 +71,13 @@ export function decoyCredential(
   return { iterations: ITERATIONS, salt, ...keysOf(mechanism, secret) }
 }
 
+/** Returns the proof with which a client shows that it knows the password. */
+export function clientProof(mechanism: ScramName, salted: Uint8Array, authMessage: string): Buffer {
+  const clientKey = hmac(mechanism, salted, 'Client Key')
+  const signature = hmac(mechanism, hash(mechanism, clientKey), authMessage)
+  return Buffer.from(signature.map((byte, index) => byte ^ clientKey[index]!))
+}
+
 /** True if `proof` shows that the client knows the password from which `storedKey` was derived. */
 export function verifyProof(
   mechanism: ScramName,

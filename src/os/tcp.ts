@@ -8,6 +8,7 @@ import { setReceiveBufferSize } from './receive-buffer.ts'
 import { onBorrowedData } from './socket-reads.ts'
 import { writeSmall } from './socket-writes.ts'
 import { listenForSockets, type Socket } from './sockets.ts'
+import { connectTcp } from './tcp-client.ts'
 import { verifiedName, type TlsAcceptance } from './tls-server.ts'
 import { RangeSender } from './zero-copy/range-sender.ts'
 import { IS_SUPPORTED_PLATFORM } from './zero-copy/system-calls.ts'
@@ -31,6 +32,7 @@ function closeEnded(): void {
 /** `listeners` has the certificates that replace those of `tls`, by listener name. */
 export function systemTcp(tls?: TlsAcceptance, listeners?: ReadonlyMap<string, Certificates>): Tcp {
   return {
+    connect: connectTcp,
     listen: async (address, accept, tlsMode, name = '') => {
       const own = tlsFor(tlsMode, tls && { ...tls, certificates: listeners?.get(name) ?? tls.certificates })
       const listener = await listenForSockets(

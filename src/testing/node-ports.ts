@@ -239,6 +239,7 @@ function guardedStore(store: KeyValueStore, faults: FaultState): KeyValueStore {
 
 function guardedTcp(tcp: Tcp, faults: FaultState): Tcp {
   return {
+    connect: guardedConnect(tcp, faults),
     listen: async (address, accept, ...options) => {
       const listener = await faults.guard(
         tcp.listen(address, (connection) => guardedConnection(connection, accept, faults), ...options)
@@ -252,6 +253,39 @@ function guardedTcp(tcp: Tcp, faults: FaultState): Tcp {
           return faults.guard(listener.close())
         }
       }
+    }
+  }
+}
+
+function guardedConnect(tcp: Tcp, faults: FaultState): Tcp['connect'] {
+  return (address, handlers, tls) => {
+    if (faults.crashed) return { write: noop, destroy: noop }
+    const destroy = (): void => connection.destroy()
+    const live = () => {
+      if (faults.isolated) faults.onHeal.add(destroy)
+      return !faults.crashed && !faults.isolated
+    }
+    const guarded: typeof handlers = {
+      open: () => {
+        if (live()) handlers.open()
+      },
+      nextBuffer: () => handlers.nextBuffer(),
+      data: (bytes) => {
+        if (live()) handlers.data(bytes)
+      },
+      close: (reason) => {
+        faults.onHeal.delete(destroy)
+        faults.onCrash.delete(destroy)
+        if (!faults.crashed) handlers.close(reason)
+      }
+    }
+    const connection = tcp.connect(address, guarded, tls)
+    faults.onCrash.add(destroy)
+    return {
+      write: (parts) => {
+        if (live()) connection.write(parts)
+      },
+      destroy
     }
   }
 }

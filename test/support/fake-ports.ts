@@ -104,7 +104,14 @@ export interface FakePorts extends Ports {
   captureInternalErrors(): unknown[]
 }
 
-const noTcp: Tcp = { listen: () => Promise.reject(new Error('the fake ports do not support TCP')) }
+const NO_TCP = 'the fake ports do not support TCP'
+const noTcp: Tcp = {
+  listen: () => Promise.reject(new Error(NO_TCP)),
+  connect: (_address, handlers) => {
+    queueMicrotask(() => handlers.close(NO_TCP))
+    return { write: () => {}, destroy: () => {} }
+  }
+}
 
 export function fakePorts(options: {
   readonly time: FakeTime

@@ -1,5 +1,6 @@
 // Simulates plain TCP between hosts, for the Kafka listener and its clients.
 
+import { noop } from '../../../src/base/async.ts'
 import { ANONYMOUS, userPrincipal, type Principal } from '../../../src/base/principal.ts'
 import { isInMemory, type ResponsePart } from '../../../src/base/file-range.ts'
 import {
@@ -20,7 +21,28 @@ import { beginSend, endSend, type SentBytes } from './sim-pages.ts'
 /** Returns the `Tcp` port for one process. */
 export function tcpPort(network: SimNetwork, host: string, lifetime: ProcessLifetime): Tcp {
   return {
-    listen: (address, accept): Promise<TcpListener> => network.listen(host, lifetime, { address, accept })
+    listen: (address, accept): Promise<TcpListener> => network.listen(host, lifetime, { address, accept }),
+    connect: (address, handlers) => {
+      let socket: Socket | undefined
+      let isAbandoned = false
+      const onConnected = (connected: Socket) => {
+        socket = connected
+        if (isAbandoned) connected.destroy()
+        else handlers.open()
+      }
+      dialTcp(network, { host, lifetime }, address, {
+        data: (bytes) => handlers.data(bytes),
+        drain: noop,
+        close: () => handlers.close('the connection was closed')
+      }).then(onConnected, (error: unknown) => handlers.close((error as Error).message))
+      return {
+        write: (parts) => void socket!.write(parts),
+        destroy: () => {
+          isAbandoned = true
+          socket?.destroy()
+        }
+      }
+    }
   }
 }
 

@@ -134,6 +134,9 @@ async function createFixture(
   ]
   let accept: ((connection: Connection) => ConnectionHandlers) | undefined
   const tcp: Tcp = {
+    connect: () => {
+      throw new Error('a listener opens no connections')
+    },
     listen: (address, given) => {
       accept = given
       return Promise.resolve({ address, close: () => Promise.resolve() })

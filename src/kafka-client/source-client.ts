@@ -1,0 +1,174 @@
+// Finds the brokers of a source cluster and keeps one shared connection to each.
+
+import { noop } from '../base/async.ts'
+import { weirError, WeirError } from '../base/error-code.ts'
+import type { Api } from '../kafka/api.ts'
+import { metadata } from '../kafka/messages/cluster-messages.ts'
+import type { Received, Sent, Shape } from '../kafka/schema.ts'
+import type { Timer, Timers } from '../ports.ts'
+import { BrokerConnection, METADATA_OPTIONS, type ConnectionContext } from './broker-connection.ts'
+import type {
+  KafkaSource,
+  SendOptions,
+  SourceConfig,
+  SourceConnection,
+  SourceMetadata,
+  SourcePorts
+} from './kafka-source.ts'
+import { SaslClient } from './sasl-client.ts'
+import { sourceMetadataOf } from './source-metadata.ts'
+
+/** Requests for any broker move to the next one after this long, because an isolated broker serves stale metadata. */
+const ROTATE_MS = 10_000
+/** How long a connection attempt runs alone before the next address is tried as well. */
+const STAGGER_MS = 1_000
+/** The number of advertised addresses that are tried before the configured ones. */
+const ADVERTISED_TRIES_MAX = 3
+const CONNECTIONS_MAX = 2_000
+
+/** Returns a client that connects on first use. */
+export function openKafkaSource(ports: SourcePorts, config: SourceConfig): KafkaSource {
+  return new SourceClient({ ports, config, sasl: new SaslClient(ports, config) })
+}
+
+class SourceClient implements KafkaSource {
+  readonly #context: ConnectionContext
+  readonly #open = new Set<SourceConnection>()
+  /** The shared connections that are open or being opened, by address. */
+  readonly #shared = new Map<string, Promise<SourceConnection>>()
+  #brokers: ReadonlyMap<number, string> = new Map()
+  #any: { readonly connection: SourceConnection; readonly untilMs: number } | undefined
+  #choosing: Promise<SourceConnection> | undefined
+  #rotations = 0
+  #isClosed = false
+
+  constructor(context: ConnectionContext) {
+    this.#context = context
+  }
+
+  async metadata(topics?: readonly string[], { withOperations = false } = {}): Promise<SourceMetadata> {
+    const request = {
+      topics: topics?.map((name) => ({ name })) ?? null,
+      allowAutoTopicCreation: false,
+      includeTopicAuthorizedOperations: withOperations
+    }
+    const found = sourceMetadataOf(await this.send('any', metadata, request, METADATA_OPTIONS))
+    // A broker that has just started lists no brokers and no topics, which must not be taken for their deletion.
+    if (found.brokers.size === 0) {
+      this.#any = undefined
+      throw weirError('BROKER_NOT_AVAILABLE', 'the source lists no live brokers')
+    }
+    this.#brokers = found.brokers
+    return found
+  }
+
+  async broker(brokerId: number | 'any'): Promise<SourceConnection> {
+    if (brokerId === 'any') return this.#anyBroker()
+    if (!this.#shared.has(this.#brokers.get(brokerId) ?? '')) await this.metadata([])
+    const address = this.#brokers.get(brokerId)
+    if (address === undefined) throw weirError('BROKER_NOT_AVAILABLE', `source broker ${brokerId} is not available`)
+    return this.#sharedTo(address)
+  }
+
+  async send<Req extends Shape, Res extends Shape>(
+    brokerId: number | 'any',
+    api: Api<Req, Res>,
+    request: Sent<Req>,
+    options?: SendOptions
+  ): Promise<Received<Res>> {
+    const connection = await this.broker(brokerId)
+    try {
+      return await connection.send(api, request, options)
+    } catch (error) {
+      if (!(error instanceof WeirError) || error.name !== 'NETWORK_EXCEPTION') throw error
+      return (await this.broker(brokerId)).send(api, request, options)
+    }
+  }
+
+  async connect(address: string): Promise<SourceConnection> {
+    this.#checkCanConnect()
+    return this.#connect(address, noop)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const connection of this.#open) connection.close()
+  }
+
+  #checkCanConnect(): void {
+    if (this.#isClosed) throw weirError('NETWORK_EXCEPTION', 'the client of the source is closed')
+    if (this.#open.size < CONNECTIONS_MAX) return
+    throw weirError('NETWORK_EXCEPTION', `the limit of ${CONNECTIONS_MAX} connections to the source is reached`)
+  }
+
+  async #connect(address: string, onClose: () => void): Promise<SourceConnection> {
+    const connection: BrokerConnection = new BrokerConnection(this.#context, address, () => {
+      this.#open.delete(connection)
+      onClose()
+    })
+    this.#open.add(connection)
+    await connection.handshake()
+    return connection
+  }
+
+  async #sharedTo(address: string): Promise<SourceConnection> {
+    const existing = this.#shared.get(address)
+    if (existing !== undefined) return existing
+    this.#checkCanConnect()
+    const opening = this.#connect(address, () => this.#shared.delete(address))
+    this.#shared.set(address, opening)
+    return opening
+  }
+
+  #anyBroker(): Promise<SourceConnection> {
+    const any = this.#any
+    if (any?.connection.isClosed === false && this.#context.ports.clock.monotonicMs() < any.untilMs) {
+      return Promise.resolve(any.connection)
+    }
+    return (this.#choosing ??= this.#chooseBroker().finally(() => (this.#choosing = undefined)))
+  }
+
+  async #chooseBroker(): Promise<SourceConnection> {
+    const { config, ports } = this.#context
+    const turn = this.#rotations++
+    const advertised = rotated([...this.#brokers.values()].sort(), turn).slice(0, ADVERTISED_TRIES_MAX)
+    const addresses = new Set([...advertised, ...rotated(config.source.addresses, turn)])
+    const connection = await firstToConnect(ports.timers, [...addresses], (address) => this.#sharedTo(address))
+    this.#any = { connection, untilMs: ports.clock.monotonicMs() + ROTATE_MS }
+    return connection
+  }
+}
+
+function rotated<T>(items: readonly T[], by: number): T[] {
+  return items.map((_, index) => items[(index + by) % items.length]!)
+}
+
+/** Tries the addresses in order. If all fail, prefers the error of a broker that responded, such as a rejected login. */
+function firstToConnect(
+  timers: Timers,
+  addresses: readonly string[],
+  connect: (address: string) => Promise<SourceConnection>
+): Promise<SourceConnection> {
+  return new Promise((resolve, reject) => {
+    const waiting = [...addresses]
+    const errors: WeirError[] = []
+    let timer: Timer | undefined
+    const onConnected = (connection: SourceConnection) => {
+      waiting.length = 0
+      if (timer !== undefined) timers.cancel(timer)
+      resolve(connection)
+    }
+    const onFailed = (error: unknown) => {
+      if (errors.push(error as WeirError) < addresses.length) tryNext()
+      else reject(errors.find(({ retriable }) => !retriable) ?? errors[0]!)
+    }
+    const tryNext = () => {
+      if (timer !== undefined) timers.cancel(timer)
+      const address = waiting.shift()
+      if (waiting.length > 0) timer = timers.after(STAGGER_MS, tryNext)
+      if (address !== undefined) connect(address).then(onConnected, onFailed)
+    }
+    if (addresses.length === 0) reject(weirError('NETWORK_EXCEPTION', 'the source has no address'))
+    tryNext()
+  })
+}
