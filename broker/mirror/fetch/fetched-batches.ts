@@ -6,6 +6,7 @@ import {
   BATCH_HEADER_BYTES,
   BATCH_MAGIC,
   batchBytes,
+  checkBatch,
   checkNumbers,
   crcOf,
   isControl,
@@ -22,7 +23,7 @@ import { RecordWalker } from '../../../src/records/record.ts'
 const MAGIC_END = 17
 
 export interface FetchedBatches {
-  /** The whole batches that end at or after the requested offset. Their checksums have not been verified. */
+  /** The whole batches that end at or after the requested offset. */
   readonly bytes: Uint8Array
   readonly nextOffset: number
   /** The source's leader epoch in the last batch, or -1. */
@@ -34,7 +35,7 @@ export interface FetchedBatches {
 }
 
 /** A response may begin before the requested `offset`, and may end with a part of a batch. Both are left out. */
-export function scanBatches(records: Uint8Array, offset: number): FetchedBatches {
+export function scanBatches(records: Uint8Array, offset: number, verifiesChecksums = false): FetchedBatches {
   let [from, at, nextOffset, lastEpoch, hasHoles] = [0, 0, offset, -1, false]
   const finish = (text?: string, isOldFormat = false): FetchedBatches => ({
     bytes: records.subarray(from, at),
@@ -49,7 +50,7 @@ export function scanBatches(records: Uint8Array, offset: number): FetchedBatches
     if (format !== BATCH_MAGIC) return finish(`message format ${format}`, format < BATCH_MAGIC && size >= MAGIC_END)
     if (size < BATCH_HEADER_BYTES) return finish(`batch size ${size} is smaller than a header`)
     if (size > records.length - at) break
-    const invalid = checkNumbers(records, at)
+    const invalid = verifiesChecksums ? checkBatch(records, at, records.length) : checkNumbers(records, at)
     if (invalid !== undefined) return finish(invalid)
     const first = baseOffset(records, at)
     const next = lastOffset(records, at) + 1

@@ -4,7 +4,7 @@
  * - `connecting`: the copy has not yet been matched with the current leader of the source partition.
  * - `copying`: the copy matches the source, and new records are fetched.
  * - `retrying`: a failure that may pass prevents copying.
- * - `paused`, `stopped`: the mirror is paused, or the topic is stopped or about to be.
+ * - `paused`, `stopped`: the mirror is paused, or the topic is stopped.
  */
 export type CopyState = 'connecting' | 'copying' | 'retrying' | 'paused' | 'stopped'
 

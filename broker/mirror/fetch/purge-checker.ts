@@ -1,0 +1,101 @@
+// Runs the purge checks of one mirror (see purge-check.ts). They read both logs, so they run one at a time, over a
+// separate connection, and count against the throttle.
+
+import { sleep, yieldToEventLoop } from '../../../src/base/async.ts'
+import { weirError } from '../../../src/base/error-code.ts'
+import type { KafkaSource, SourceConnection } from '../../../src/kafka-client/kafka-source.ts'
+import type { Ports } from '../../../src/ports.ts'
+import type { CopyThrottle } from './copy-throttle.ts'
+import { scanBatches } from './fetched-batches.ts'
+import { findPurged } from './purge-check.ts'
+import type { SourceLink } from './source-link.ts'
+import { failureReason, fetchPage, PAGE_BYTES } from './source-requests.ts'
+
+const RECHECK_MS = 100
+
+export interface PurgeCheckerDependencies extends Pick<Ports, 'clock' | 'random' | 'timers'> {
+  readonly throttle: CopyThrottle
+  readonly source: KafkaSource
+}
+
+export class PurgeChecker {
+  readonly #deps: PurgeCheckerDependencies
+  /** A partition has at most one entry. */
+  readonly #queue = new Map<object, SourceLink>()
+  #isRunning = false
+
+  constructor(deps: PurgeCheckerDependencies) {
+    this.#deps = deps
+  }
+
+  async add(added: SourceLink): Promise<void> {
+    this.#queue.set(added.copy.partition, added)
+    if (this.#isRunning) return
+    this.#isRunning = true
+    try {
+      for (const [partition, link] of this.#queue) {
+        this.#queue.delete(partition)
+        if (link.isCurrent) await this.#connectAndCheck(link)
+      }
+    } finally {
+      this.#isRunning = false
+    }
+  }
+
+  async #connectAndCheck(link: SourceLink): Promise<void> {
+    let connection
+    try {
+      connection = await this.#deps.source.connect(link.source.address)
+      await this.#check(link, connection)
+    } catch (error) {
+      link.retry(failureReason(error))
+    } finally {
+      connection?.close()
+    }
+  }
+
+  async #check(link: SourceLink, connection: SourceConnection): Promise<void> {
+    const { clock, random, timers } = this.#deps
+    const { config, log } = link.copy.partition
+    const endOffset = log.logEndOffset
+    const sentMs = clock.monotonicMs()
+    // These batches are fetched first, so they include everything in their range that the check finds at the source.
+    const next = await this.#read(link, connection, endOffset)
+    if (next === undefined) throw weirError('OFFSET_NOT_AVAILABLE', `the source has no stable offset ${endOffset}`)
+    const purged = await findPurged({
+      startOffset: Math.max(log.logStartOffset, next.logStartOffset),
+      endOffset,
+      openTransactions: new Map(log.producers.openCopies.map((one) => [one.producerId, one.currentTxnStartOffset])),
+      secret: Uint32Array.from({ length: 4 }, () => random.uint32()),
+      readSource: (offset) => this.#read(link, connection, offset),
+      readCopy: async (offset) => {
+        await yieldToEventLoop(timers)
+        if (offset >= endOffset || !link.isCurrent) return undefined
+        const { bytes, nextOffset } = await link.readCopy(offset, PAGE_BYTES)
+        // The bytes may belong to the tail cache, which reuses its buffers.
+        return { bytes: Buffer.from(bytes), aborted: log.producers.aborted.within(offset, nextOffset) }
+      }
+    })
+    if (purged === undefined) return link.finishCheck(next, next.highWatermark, sentMs)
+    const setting = `delete.retention.ms=${config['delete.retention.ms']}`
+    link.suspect('purged', `compaction at the source removed ${purged} before it was copied (${setting})`)
+  }
+
+  /** Reads validated batches from the source. Resolves with undefined at its last stable offset. */
+  async #read(link: SourceLink, connection: SourceConnection, offset: number) {
+    const { throttle, timers } = this.#deps
+    while (link.isCurrent) {
+      const page = await fetchPage(connection, link, offset)
+      if (page === 'throttled') continue
+      if (offset >= page.lastStableOffset) return undefined
+      const batches = scanBatches(page.records ?? new Uint8Array(0), offset, true)
+      const { bytes, defect } = batches
+      link.rejectDefect(batches)
+      if (defect !== undefined || bytes.length === 0) break
+      const ticket = throttle.charge(bytes.length)
+      while (throttle.delayMs(ticket) > 0 && link.isCurrent) await sleep(timers, RECHECK_MS)
+      return { ...page, ...batches, aborted: page.abortedTransactions ?? [] }
+    }
+    throw weirError('OFFSET_NOT_AVAILABLE', `the source returns no records for offset ${offset}`)
+  }
+}

@@ -1,0 +1,233 @@
+// Copies one partition from one source leader over one connection. Any failure ends the link, and a new link appends
+// nothing until it has found that the source's log still continues the copy.
+
+import { ErrorCode, weirError, WeirError } from '../../../src/base/error-code.ts'
+import type { SourceConnection } from '../../../src/kafka-client/kafka-source.ts'
+import type { Clock } from '../../../src/ports.ts'
+import { maxTimestamp, partitionLeaderEpoch, recordCount } from '../../../src/records/batch.ts'
+import { CorruptRangeError } from '../../log/segment/corruption.ts'
+import { compareBatches, scanBatches, type FetchedBatches } from './fetched-batches.ts'
+import type { PartitionCopy, StopCode } from './partition-copy.ts'
+import type { SourceLeader } from './source-leaders.ts'
+import { findEpochEnd, rejection, type FetchedPartition } from './source-requests.ts'
+import type { FetchPosition } from './source-session.ts'
+
+/** A compaction pass computes its delete horizon when it starts, so part of delete.retention.ms may have passed. */
+const RETENTION_FRACTION = 0.9
+/** How long the source may withhold records that it has, before that is reported. */
+const EMPTY_MS = 5_000
+const NO_BYTES = new Uint8Array(0)
+
+export interface LinkDependencies {
+  readonly clock: Clock
+  /** Must end with `SourceLink.finishCheck`, or with a failure of the link. */
+  checkPurges(link: SourceLink): void
+}
+
+export class SourceLink implements FetchPosition {
+  readonly copy: PartitionCopy
+  readonly source: SourceLeader
+  readonly topic: string
+  readonly index: number
+  readonly sourceTopicId: string
+  readonly sourceLeaderEpoch: number
+  readonly #deps: LinkDependencies
+  /**
+   * - `matching`: fetches the last copied batch again.
+   * - `waiting`: the source's high watermark is below the end of the copy, as is usual after a failover. A fetch at
+   *   that end is out of range only if the source has lost records.
+   * - `checking`: a purge check is queued or running.
+   */
+  #step: 'matching' | 'waiting' | 'copying' | 'checking'
+  #sourceStart = -1
+  #sourceEnd = -1
+  #emptySinceMs: number | undefined
+
+  constructor(deps: LinkDependencies, copy: PartitionCopy, source: SourceLeader) {
+    this.#deps = deps
+    this.copy = copy
+    this.source = source
+    this.topic = copy.partition.topic
+    this.index = copy.partition.index
+    this.sourceTopicId = source.topicId
+    this.sourceLeaderEpoch = source.epoch
+    this.#step = this.#isEmpty ? 'waiting' : 'matching'
+  }
+
+  get isCurrent(): boolean {
+    return this.copy.link === this && this.copy.isActive
+  }
+  get isMatched(): boolean {
+    return this.#step === 'copying' || this.#step === 'checking'
+  }
+  get canFetch(): boolean {
+    return this.#step !== 'checking' && !this.copy.isStalled
+  }
+  get fetchOffset(): number {
+    return this.#step === 'matching' ? this.#end - 1 : this.#end
+  }
+  get #end(): number {
+    return this.copy.partition.log.logEndOffset
+  }
+  get #isEmpty(): boolean {
+    return this.copy.partition.log.logStartOffset === this.#end
+  }
+
+  retry(reason: string): void {
+    if (this.isCurrent) this.copy.retry(reason)
+  }
+
+  suspect(code: StopCode, problem: string): void {
+    if (this.isCurrent) this.copy.suspect(code, this.source, problem)
+  }
+
+  /** Handles the partition's part of the response to a fetch at `fetchOffset` that was sent at `sentMs`. */
+  async receive(fetched: FetchedPartition, sentMs: number, connection: SourceConnection): Promise<void> {
+    const { errorCode, highWatermark, logStartOffset } = fetched
+    const records = fetched.records ?? NO_BYTES
+    if (errorCode !== 0) return this.retry(rejection(connection, 'Fetch', errorCode).fault.message)
+    if (records.length > 0) this.#emptySinceMs = undefined
+    this.#sourceStart = logStartOffset
+    this.#sourceEnd = highWatermark
+    if (this.#step !== 'copying' && highWatermark < this.#end) {
+      this.#step = 'waiting'
+      return this.copy.wait(`waiting for the source's high watermark ${highWatermark} to reach ${this.#end}`)
+    }
+    if (this.#step === 'waiting') this.#step = this.#isEmpty ? 'copying' : 'matching'
+    else if (this.#step === 'matching') await this.#match(scanBatches(records, this.#end - 1, true), connection)
+    if (this.#step !== 'copying' || !this.isCurrent) return
+    const batches = scanBatches(records, this.#end)
+    if (this.#isEmpty) this.copy.completeMs = sentMs
+    else if (batches.hasHoles && this.#mayMissPurges) {
+      this.#step = 'checking'
+      return this.#deps.checkPurges(this)
+    }
+    this.#append(batches)
+  }
+
+  /** Handles OFFSET_OUT_OF_RANGE. `sourceStart` is the log start offset that the same leader has reported since. */
+  async receiveOutOfRange(sourceStart: number, connection: SourceConnection): Promise<void> {
+    const end = this.#end
+    if (sourceStart > end) {
+      this.suspect('gap', `the source deleted offsets ${end} to ${sourceStart - 1} before they were copied`)
+    } else if (sourceStart <= this.fetchOffset) {
+      this.suspect('truncated', `the source's log was truncated, and ends before the copy does at offset ${end}`)
+    } else if (await this.#hasSameEpoch(connection)) this.#step = 'copying'
+  }
+
+  /**
+   * Called after each response that the source did not throttle, even if it omitted this partition as unchanged.
+   * `isEmpty` is true if the response had no records at all, so none were left out for lack of space.
+   */
+  finishRound(sentMs: number, isEmpty: boolean): void {
+    if (this.#sourceEnd < 0) return
+    if (isEmpty && this.fetchOffset < this.#sourceEnd && sentMs - (this.#emptySinceMs ??= sentMs) >= EMPTY_MS) {
+      this.copy.wait(`the source returns no records for offsets ${this.fetchOffset} to ${this.#sourceEnd - 1}`)
+    }
+    if (!this.isMatched) return
+    this.copy.recordSourceEnd(this.#sourceEnd, sentMs)
+    this.copy.leader.followSourceStart(this.#sourceStart)
+  }
+
+  /** Appends the batches that were fetched at `sentMs`, before a purge check that found nothing missing. */
+  finishCheck(batches: FetchedBatches, highWatermark: number, sentMs: number): void {
+    if (!this.isCurrent) return
+    this.#step = 'copying'
+    this.#sourceEnd = highWatermark
+    this.copy.completeMs = sentMs
+    this.#append(batches)
+  }
+
+  /** Reads at least one batch of the copy. Rejects with WeirError if that is not possible now. */
+  async readCopy(offset: number, maxBytes: number) {
+    try {
+      const read = await this.copy.partition.log.read({ offset, endOffset: this.#end, maxBytes, atLeastOneBatch: true })
+      if (read.bytes.length > 0) return read
+    } catch (error) {
+      if (!(error instanceof CorruptRangeError)) throw error
+    }
+    throw weirError('KAFKA_STORAGE_ERROR', `cannot read the copy at offset ${offset} to compare it with the source`)
+  }
+
+  get #mayMissPurges(): boolean {
+    const { config, log } = this.copy.partition
+    const behindMs = this.#deps.clock.monotonicMs() - this.copy.completeMs
+    return log.retention.isCompacted && behindMs >= config['delete.retention.ms'] * RETENTION_FRACTION
+  }
+
+  async #match(batches: FetchedBatches, connection: SourceConnection): Promise<void> {
+    const { bytes } = batches
+    if (bytes.length === 0) return this.rejectDefect(batches)
+    let result
+    try {
+      const last = (await this.readCopy(this.#end - 1, 1)).bytes
+      result = compareBatches(last, bytes)
+      this.#estimateCompleteness(last)
+    } catch (error) {
+      if (!(error instanceof WeirError)) throw error
+      return this.retry(error.message)
+    }
+    if (result === 'different') {
+      return this.suspect(
+        'truncated',
+        `the source has replaced the records that were copied up to offset ${this.#end - 1}`
+      )
+    }
+    if (result === 'same') this.copy.lastSourceEpoch = partitionLeaderEpoch(bytes)
+    if (result === 'same' || (await this.#hasSameEpoch(connection))) this.#step = 'copying'
+  }
+
+  /** A new local leader only knows that whatever the copy lacks was written after its last batch. */
+  #estimateCompleteness(last: Uint8Array): void {
+    const { clock } = this.#deps
+    const ageMs = clock.wallMs() - maxTimestamp(last)
+    if (this.copy.completeMs > -Infinity || ageMs < 0 || recordCount(last) === 0) return
+    this.copy.completeMs = clock.monotonicMs() - ageMs
+  }
+
+  /** Checks for a truncation if the source no longer has the last copied batch. */
+  async #hasSameEpoch(connection: SourceConnection): Promise<boolean> {
+    const epoch = this.copy.lastSourceEpoch
+    if (epoch < 0 || epoch >= this.sourceLeaderEpoch) return true
+    const end = await findEpochEnd(connection, this, epoch)
+    if (!end.ok) this.retry(end.fault.message)
+    else if (end.value >= 0 && end.value < this.#end) {
+      this.suspect(
+        'truncated',
+        `the source's log was truncated to offset ${end.value}, but the copy ends at ${this.#end}`
+      )
+    }
+    return this.isCurrent
+  }
+
+  #append(batches: FetchedBatches): void {
+    const end = this.#end
+    // The checksum does not cover the base offset. Kafka may return newer batches than its high watermark shows.
+    if (batches.hasHoles && batches.nextOffset > this.#sourceEnd) {
+      return this.suspect(
+        'corrupt',
+        `the source sent offset ${batches.nextOffset - 1}, beyond its end ${this.#sourceEnd}`
+      )
+    }
+    if (batches.bytes.length === 0) return this.rejectDefect(batches)
+    const appended = this.copy.leader.appendCopied(batches.bytes)
+    if (appended.ok) {
+      this.copy.recordAppend(batches, end)
+      return this.rejectDefect(batches)
+    }
+    const { code, message } = appended.fault
+    if (code === ErrorCode.OFFSET_OUT_OF_RANGE) return this.suspect('truncated', message)
+    if (code !== ErrorCode.CORRUPT_MESSAGE && code !== ErrorCode.MESSAGE_TOO_LARGE) return this.retry(message)
+    const intact = scanBatches(batches.bytes, end, true)
+    if (intact.defect === undefined) this.suspect('corrupt', message)
+    else this.#append(intact)
+  }
+
+  /** Ends the link if unusable data follows the batches. */
+  rejectDefect({ defect, nextOffset }: FetchedBatches): void {
+    if (defect === undefined) return
+    const batch = `the source's batch at offset ${nextOffset}`
+    if (defect.isOldFormat) this.suspect('old-format', `${batch} has ${defect.text}, but only format 2 can be copied`)
+    else this.suspect('corrupt', `${batch} is corrupt: ${defect.text}`)
+  }
+}
