@@ -16,6 +16,7 @@ import { dueTimeHeader } from '../../../../../src/base/due-time.ts'
 import { ok, valueOf, WeirError } from '../../../../../src/base/error-code.ts'
 import { NODE } from '../../../../../src/base/principal.ts'
 import { buildBatch } from '../../../../../src/records/builder.ts'
+import { paddingBatch } from '../../../../../src/records/padding.ts'
 import { recordsIn } from '../../../../../src/records/record.ts'
 import { fakeData } from '../../../../support/fake-ports.ts'
 import { FakeTime } from '../../../../support/fake-time.ts'
@@ -98,6 +99,10 @@ export class VirtualQueue implements AsyncDisposable {
 
   view(): ReturnType<ShareManager['openView']> {
     return this.time.result(this.#shares.openView('g', ID))
+  }
+
+  pad(offsets: number): void {
+    this.#partition.leader!.append(paddingBatch(0, offsets, 0))
   }
 
   /** Appends the jobs as one batch. */
