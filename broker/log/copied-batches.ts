@@ -28,7 +28,7 @@ export function checkCopied(bytes: Uint8Array, logEndOffset: number, isEmpty: bo
 }
 
 /** Returns an error unless a copy that ends at `end` can continue at `offset`. */
-export function checkGap(end: number, offset: number): Err | undefined {
+function checkGap(end: number, offset: number): Err | undefined {
   if (offset >= end && offset - end <= GAP_MAX) return undefined
   const relation = offset < end ? 'before' : `more than ${GAP_MAX} offsets after`
   return err('OFFSET_OUT_OF_RANGE', `the source continues at offset ${offset}, ${relation} the end of the copy, ${end}`)

@@ -19,7 +19,7 @@ import {
 import { PADDING_OFFSETS_MAX, paddingBatch } from '../../src/records/padding.ts'
 import { RELATIVE_OFFSET_MAX } from '../../src/storage/index-format.ts'
 import type { LogCompaction } from './compaction/log-compaction.ts'
-import { checkCopied, checkGap } from './copied-batches.ts'
+import { checkCopied } from './copied-batches.ts'
 import { LogCheckpoint } from './log-checkpoint.ts'
 import type { CopyConfig, LogConfig } from './log-config.ts'
 import { LogCore, type PartitionLogDependencies } from './log-core.ts'
@@ -256,42 +256,34 @@ export class PartitionLog {
    */
   appendCopied(bytes: Uint8Array, leaderEpoch: number): Result<undefined> {
     const core = this.#core
+    assert(leaderEpoch < (this.copy?.firstLocalEpoch ?? 0), 'copies must not be appended in an epoch of local writes')
+    if (!core.state.isOpen) return core.state.rejectAppend()
     const rejected = checkCopied(bytes, core.logEndOffset, core.segments.isEmpty)
     if (rejected !== undefined) return rejected
-    return this.#copy(bytes.length, leaderEpoch, () => {
+    const full = this.health.admitProduced(bytes.length)
+    if (full !== undefined) return errFrom(full)
+    try {
       for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
         const batch = bytes.subarray(at, at + batchBytes(bytes, at))
         setLeaderEpoch(batch, 0, leaderEpoch)
-        // Followers derive the start of an epoch from its first batch. If a gap came before that batch, they would
-        // assign the gap to the previous epoch, and could not detect that another replica has records in it.
-        const beginsEpoch = core.epochs.latest?.startOffset === core.logEndOffset
-        if (beginsEpoch || lastOffset(batch) - core.logEndOffset > RELATIVE_OFFSET_MAX) {
-          this.#pad(baseOffset(batch), leaderEpoch)
-        }
+        if (this.#mustPadBefore(batch)) this.#pad(baseOffset(batch), leaderEpoch)
         this.#writeCopy(batch)
       }
-    })
-  }
-
-  /** Moves the end of a copy to `offset`, because the source has no batches in between. Fails like `appendCopied`. */
-  padTo(offset: number, leaderEpoch: number): Result<undefined> {
-    return checkGap(this.logEndOffset, offset) ?? this.#copy(0, leaderEpoch, () => this.#pad(offset, leaderEpoch))
-  }
-
-  #copy(sizeBytes: number, leaderEpoch: number, write: () => void): Result<undefined> {
-    const core = this.#core
-    assert(leaderEpoch < (this.copy?.firstLocalEpoch ?? 0), 'copies must not be appended in an epoch of local writes')
-    if (!core.state.isOpen) return core.state.rejectAppend()
-    const full = this.health.admitProduced(sizeBytes)
-    if (full !== undefined) return errFrom(full)
-    try {
-      write()
     } catch (error) {
       core.state.failWrite(error)
       return core.state.rejectAppend()
     }
     core.flusher.schedule.appended()
     return ok(undefined)
+  }
+
+  /**
+   * Followers derive the start of an epoch from its first batch. They would assign a gap before that batch to the
+   * previous epoch, and could not detect that another replica has records in it. A gap must also fit in one segment.
+   */
+  #mustPadBefore(batch: Uint8Array): boolean {
+    const { epochs, logEndOffset } = this.#core
+    return epochs.latest?.startOffset === logEndOffset || lastOffset(batch) - logEndOffset > RELATIVE_OFFSET_MAX
   }
 
   #pad(endOffset: number, leaderEpoch: number): void {

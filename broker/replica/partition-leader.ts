@@ -389,20 +389,11 @@ export class PartitionLeader {
 
   /** See `PartitionLog.appendCopied`. Fails with NOT_LEADER_OR_FOLLOWER after this epoch, or after a promotion. */
   appendCopied(bytes: Uint8Array): Result<undefined> {
-    return this.#copy(bytes.length, ({ leaderEpoch, log }) => log.appendCopied(bytes, leaderEpoch))
-  }
-
-  /** See `PartitionLog.padTo` and `appendCopied`. */
-  padTo(offset: number): Result<undefined> {
-    return this.#copy(0, ({ leaderEpoch, log }) => log.padTo(offset, leaderEpoch))
-  }
-
-  #copy(bytes: number, write: (partition: LeaderView) => Result<undefined>): Result<undefined> {
     if (this.#hasResigned || !this.isMirrored) return NOT_COPYING
-    const { log } = this.#partition
+    const { leaderEpoch, log } = this.#partition
     const endBefore = log.logEndOffset
-    const result = write(this.#partition)
-    if (result.ok && log.logEndOffset !== endBefore) this.#appended(endBefore, bytes)
+    const result = log.appendCopied(bytes, leaderEpoch)
+    if (result.ok && log.logEndOffset !== endBefore) this.#appended(endBefore, bytes.length)
     return result
   }
 

@@ -166,7 +166,7 @@ describe('a log with copied batches', () => {
     const log = await fixture.open({}, { ...MIRRORED, compaction: COMPACTION })
     const tombstone = filterBatch(record('a', null), 0, { keeps: () => true, horizonMs: 2 })!
     copy(log, record('first', ''), record('a', '1'), record('b', '1', inTransaction(0, 0)))
-    valueOf(log.padTo(FAR, 0))
+    valueOf(log.appendCopied(record('filler', '', { baseOffset: FAR }), 0))
     copy(log, withDeleteHorizon(marker('ABORT', 0), 0, 2), tombstone)
     const compact = async () => {
       copy(log, record('filler', ''))

@@ -58,10 +58,8 @@ describe('a mirrored partition', () => {
   it("starts at the source's offset, even within a batch, and replicates gaps of any size", async () => {
     for (const log of logs()) expect([log.logStartOffset, log.highWatermark]).to.deep.equal([40, 40])
     await copy(batch(38, { records: 4 }), batch(50), batch(2 ** 33))
-    valueOf(pair.replica(1).leader!.padTo(2 ** 33 + 7))
-    await pair.agree(2 ** 33 + 7)
     const [leader, follower] = await pair.time.result(Promise.all(logs().map((log) => readAll(log))))
-    expect(outline(leader!)).to.match(/^38-41@0 50-50@0 .* 8589934592-8589934592@0 /)
+    expect(outline(leader!)).to.match(/^38-41@0 50-50@0 .* 8589934592-8589934592@0$/)
     expect(follower).to.deep.equal(leader)
   })
 

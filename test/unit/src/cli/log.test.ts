@@ -4,6 +4,7 @@ import { expect } from 'chai'
 import { cpSync, readdirSync, readFileSync, truncateSync, writeFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 
+import type { LogConfig } from '../../../../broker/log/log-config.ts'
 import { LogManager } from '../../../../broker/log/log-manager.ts'
 import type { PartitionLog } from '../../../../broker/log/partition-log.ts'
 import { noop } from '../../../../src/base/async.ts'
@@ -40,7 +41,8 @@ type DumpLine = Readonly<Record<string, unknown>>
 
 async function openLog(
   dir: string,
-  hasReplicaState = false
+  hasReplicaState = false,
+  more: Partial<LogConfig> = {}
 ): Promise<{ readonly logs: LogManager; readonly log: PartitionLog }> {
   const ports = { disk: nodeDisk(), clock: systemClock(), timers: systemTimers() }
   const logs = await LogManager.open({
@@ -80,7 +82,8 @@ async function openLog(
       producerIdExpirationMs: 1e9,
       segmentJitterMs: 0,
       flushMessages: 1,
-      flushMs: 0
+      flushMs: 0,
+      ...more
     }
   })
   return { logs, log }
@@ -151,6 +154,16 @@ describe('weir log', () => {
     bytes[at]! ^= 1
     writeFileSync(path, bytes)
   }
+
+  it("verifies a mirror's copy that starts within a batch and has gaps", async () => {
+    const broker = dir()
+    const { log, logs } = await openLog(broker, true, { copy: { firstLocalEpoch: Infinity, startOffset: 40 } })
+    await log.truncation.truncateFullyAndStartAt(40)
+    for (const baseOffset of [39, 50, 2 ** 32]) log.appendCopied(buildBatch([record(0), record(1)], { baseOffset }), 0)
+    await logs.close(9)
+    const { verdict } = await verify(broker)
+    expect(verdict.partitions[0]).to.deep.include({ problems: [], warnings: [], endOffset: 2 ** 32 + 2 })
+  })
 
   describe('at feature level 3', () => {
     const FIRST = 'a-b-2/00000000000000000000'
