@@ -15,7 +15,7 @@ export interface GroupProgress {
   /** True for a queue (share group). */
   readonly isQueue: boolean
   readonly state: GroupCopyState
-  /** Explains any state other than `copied`. */
+  /** Explains the state. For `copied`, it is empty or a warning. */
   readonly reason: string
   /** True if the group had members at the source before its offsets were read, so it may commit again. */
   readonly isActive: boolean

@@ -1,0 +1,178 @@
+// Copies the offsets of a mirror's consumer groups and queues, one round at a time.
+
+import { SerialQueue } from '../../../src/base/async.ts'
+import { errFrom, ErrorCode, fault, type Fault } from '../../../src/base/error-code.ts'
+import { groupByKey } from '../../../src/base/maps.ts'
+import { StringMap, StringSet } from '../../../src/base/string-map.ts'
+import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
+import type { TopicImage } from '../../../src/metadata/image.ts'
+import { matchesFilter } from '../../../src/metadata/mirror-filter.ts'
+import { mirroredTopics, type NameFilter } from '../../../src/metadata/mirror.ts'
+import type { Clock, Logger } from '../../../src/ports.ts'
+import { resultOf } from '../../cluster/admin-calls.ts'
+import type { CopyRound } from '../../group/offsets/copy-requests.ts'
+import { readCopiedEnds } from './copied-ends.ts'
+import { failureOf, offsetsToStore, progressOf } from './group-plan.ts'
+import type { GroupProgress, GroupReport } from './group-report.ts'
+import { completeRound, storeGroups, type GroupStoreDependencies } from './group-store.ts'
+import { copyQueueSettings, type QueueSettingsDependencies } from './queue-settings.ts'
+import { findSourceCoordinator, GROUPS_PER_REQUEST, listSourceGroups, type SourceGroup } from './source-groups.ts'
+import { readSourceOffsets } from './source-offsets.ts'
+
+export interface GroupCopierDependencies extends GroupStoreDependencies, QueueSettingsDependencies {
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+export interface GroupCopyOptions {
+  /** The names of the topics whose offsets are copied. Default: all that the mirror is copying. */
+  readonly topics?: ReadonlySet<string> | undefined
+  readonly signal?: { readonly aborted: boolean } | undefined
+}
+
+interface RunningRound {
+  readonly id: CopyRound
+  readonly source: KafkaSource
+  /** By name. */
+  readonly topics: ReadonlyMap<string, TopicImage>
+  readonly groups: GroupProgress[]
+  /** True if an offset of the source was not sent to its coordinator. */
+  hasOmitted: boolean
+  isCanceled(): boolean
+}
+
+const CANCELED = fault('NOT_COORDINATOR', 'the copying of groups was interrupted', 'retry')
+
+export class GroupCopier {
+  readonly #deps: GroupCopierDependencies
+  readonly #name: string
+  readonly #managerEpoch: number
+  readonly #rounds = new SerialQueue()
+  /** The latest report on each group. */
+  #known = new StringMap<GroupProgress>()
+
+  constructor(deps: GroupCopierDependencies, mirrorName: string, managerEpoch: number) {
+    this.#deps = deps
+    this.#name = mirrorName
+    this.#managerEpoch = managerEpoch
+  }
+
+  /** Reads the source after the call. The errors of both clusters are in the report. */
+  copy(source: KafkaSource, options: GroupCopyOptions = {}): Promise<GroupReport> {
+    return this.#rounds.run(() => this.#run(source, options))
+  }
+
+  async #run(source: KafkaSource, { signal, topics }: GroupCopyOptions): Promise<GroupReport> {
+    const [image, mirror, managerEpoch] = [this.#deps.image(), this.#name, this.#managerEpoch]
+    const copies = mirroredTopics(image, mirror).filter(
+      (topic) => topic.mirror.state === 'copying' && topics?.has(topic.name) !== false
+    )
+    const round: RunningRound = {
+      id: { mirror, managerEpoch, metadataOffset: image.offset, startedMs: Math.floor(this.#deps.clock.monotonicMs()) },
+      source,
+      topics: new Map(copies.map((topic) => [topic.name, topic])),
+      groups: [],
+      hasOmitted: false,
+      isCanceled: () =>
+        signal?.aborted === true || this.#deps.image().mirrors.get(mirror)?.manager.epoch !== managerEpoch
+    }
+    if (round.isCanceled()) return { groups: [], fault: CANCELED }
+    if (copies.length === 0) return { groups: [], fault: undefined }
+    const filter = image.mirrors.get(mirror)!.settings.groups
+    const listed = await listSourceGroups(source, filter)
+    const unlisted = await this.#findUnlisted(round, filter, listed.groups, listed.fault)
+    const lists = groupByKey([...listed.groups, ...unlisted], ({ brokerId, isQueue }) => `${brokerId} ${isQueue}`)
+    await Promise.all(Array.from(lists.values(), (groups) => this.#copyAll(round, groups)))
+    const groups = round.groups.sort((a, b) => (a.group < b.group ? -1 : 1))
+    if (round.isCanceled()) return { groups, fault: CANCELED }
+    if (topics === undefined) {
+      this.#remember(groups)
+      const isComplete = !listed.fault && !round.hasOmitted && groups.every(({ state }) => state !== 'failed')
+      if (isComplete) await completeRound(this.#deps, round.id)
+    }
+    return { groups, fault: listed.fault }
+  }
+
+  /** A known group is not taken as deleted until its coordinator says so. A failover or an ACL can hide it as well. */
+  async #findUnlisted(
+    round: RunningRound,
+    filter: NameFilter,
+    listed: readonly SourceGroup[],
+    listingError: Fault | undefined
+  ): Promise<readonly SourceGroup[]> {
+    const names = new StringSet(listed.map(({ group }) => group))
+    const found: SourceGroup[] = []
+    let error = listingError
+    for (const known of this.#known.values()) {
+      const { group, isQueue, topics } = known
+      if (names.has(group) || !matchesFilter(filter, group) || round.isCanceled()) continue
+      const located = error === undefined ? await resultOf(findSourceCoordinator(round.source, group)) : errFrom(error)
+      if (located.ok) found.push({ group, isQueue, isActive: true, brokerId: located.value })
+      else round.groups.push({ ...failureOf(known, located.fault), topics })
+      if (!located.ok && located.fault.code !== ErrorCode.GROUP_AUTHORIZATION_FAILED) error = located.fault
+    }
+    return found
+  }
+
+  /** After a failed request, the remaining groups of the coordinator fail too, instead of each waiting for a timeout. */
+  async #copyAll(round: RunningRound, groups: readonly SourceGroup[]): Promise<void> {
+    for (let at = 0; at < groups.length && !round.isCanceled(); at += GROUPS_PER_REQUEST) {
+      const copied = await resultOf(this.#copySome(round, groups.slice(at, at + GROUPS_PER_REQUEST)))
+      const reports = copied.ok ? copied.value : groups.slice(at).map((group) => failureOf(group, copied.fault))
+      for (const report of reports) round.groups.push(report)
+      if (!copied.ok) return
+    }
+  }
+
+  async #copySome(round: RunningRound, groups: readonly SourceGroup[]): Promise<readonly GroupProgress[]> {
+    const { id, source, topics } = round
+    const results = await readSourceOffsets(source, groups)
+    const unread = results.flatMap((result, at) => (result.ok ? [] : [failureOf(groups[at]!, result.fault)]))
+    const found = results.flatMap((result, at) => {
+      const read = result.ok ? result.value.filter(({ topic }) => topics.has(topic)) : []
+      return read.length === 0 ? [] : [{ ...groups[at]!, read }]
+    })
+    const ends = await readCopiedEnds(
+      this.#deps.brokerCalls,
+      source,
+      topics,
+      found.flatMap(({ read }) => read)
+    )
+    if (round.isCanceled()) return []
+    const plans = found.map((one) => ({ ...one, offsets: offsetsToStore(one.read, ends) }))
+    round.hasOmitted ||= plans.some(({ offsets, read }) => offsets.length < read.length)
+    const outcomes = await storeGroups(this.#deps, id, plans)
+    const unused = plans.filter(({ isQueue, offsets }, at) => {
+      const outcome = outcomes[at]!
+      return isQueue && offsets.length > 0 && outcome.ok && !outcome.value.isInUse
+    })
+    const settingErrors = await copyQueueSettings(
+      this.#deps,
+      source,
+      unused.map(({ group }) => group)
+    )
+    const reports = plans.map((plan, at) => {
+      const [outcome, error] = [outcomes[at]!, settingErrors[unused.indexOf(plan)]]
+      if (!outcome.ok) return failureOf(plan, outcome.fault, plan.read)
+      if (error !== undefined) return failureOf(plan, error, plan.read)
+      const moved = new Set(outcome.value.movedTopicIds)
+      return progressOf(plan, plan.read, ends, (topic) => moved.has(topics.get(topic)!.id))
+    })
+    return [...unread, ...reports]
+  }
+
+  #remember(groups: readonly GroupProgress[]): void {
+    const failed = groups.filter(({ group, state }) => state === 'failed' && this.#known.get(group)?.state !== state)
+    if (failed.length > 0) {
+      const { group, reason } = failed[0]!
+      this.#deps.logger.warn('failed to copy groups, retrying', {
+        mirror: this.#name,
+        count: failed.length,
+        group,
+        reason
+      })
+    }
+    this.#known = new StringMap()
+    for (const one of groups) this.#known.set(one.group, one)
+  }
+}

@@ -1,0 +1,90 @@
+// Reads one page of a partition from its leader in this cluster, and from its leader at the source.
+
+import { ErrorCode, throwIf, weirError } from '../../../src/base/error-code.ts'
+import { NODE } from '../../../src/base/principal.ts'
+import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
+import { fetch, listOffsets } from '../../../src/kafka/messages/record-messages.ts'
+import { NO_UUID } from '../../../src/kafka/schema.ts'
+import type { TopicImage } from '../../../src/metadata/image.ts'
+import { methods } from '../../../src/rpc/protos.ts'
+import { faultOf } from '../../../src/rpc/status-codec.ts'
+import type { BrokerCalls } from '../../cluster/broker-calls.ts'
+import { sourceFault } from '../groups/source-groups.ts'
+
+/** One side of the comparison. The methods reject with a WeirError. */
+export interface PageReader {
+  startOffset(): Promise<number>
+  /** Returns the high watermark. */
+  endOffset(): Promise<number>
+  /** The last batch may be incomplete. The result is empty if there is no batch from `offset` on. */
+  read(offset: number): Promise<Uint8Array>
+}
+
+const PAGE_BYTES = 4 * 1024 * 1024
+const CALLER = { principal: NODE, timeoutMs: 10_000 }
+const [LATEST, EARLIEST] = [-1, -2]
+const FORM_BATCHES = 1
+const READ_UNCOMMITTED = 0
+/** Later versions of Fetch need a topic id. */
+const NAMED_VERSION = 12
+
+export function copyReader(calls: Pick<BrokerCalls, 'call'>, topic: TopicImage, partition: number): PageReader {
+  const { leader } = topic.partitions[partition]!
+  if (leader < 0) throw weirError('LEADER_NOT_AVAILABLE', `${topic.name}-${partition} currently has no leader`, 'retry')
+  const id = { topic: topic.name, topicId: topic.id, partition }
+  const list = async (timestamp: number) => {
+    const { partitions } = await calls.call(
+      leader,
+      methods.data.listOffsets,
+      { partitions: [{ ...id, timestamp }] },
+      CALLER
+    )
+    throwIf(faultOf(partitions[0]!.status))
+    return partitions[0]!.offset
+  }
+  const read = async (offset: number) => {
+    const limits = { maxWaitMs: 0, minBytes: 0, maxBytes: PAGE_BYTES }
+    const requested = [{ ...id, offset, maxBytes: PAGE_BYTES }]
+    const request = { ...limits, form: FORM_BATCHES, isolation: READ_UNCOMMITTED, partitions: requested } as const
+    const { partitions } = await calls.call(leader, methods.data.fetch, request, CALLER)
+    throwIf(faultOf(partitions[0]!.status))
+    return partitions[0]!.batches
+  }
+  return { startOffset: () => list(EARLIEST), endOffset: () => list(LATEST), read }
+}
+
+/** Resolves with undefined if the topic has been deleted or re-created at the source. */
+export async function sourceReader(
+  source: KafkaSource,
+  topic: TopicImage,
+  partition: number
+): Promise<PageReader | undefined> {
+  const { name } = topic
+  const check = (code: number = ErrorCode.LEADER_NOT_AVAILABLE) =>
+    throwIf(sourceFault(code, `read ${name}-${partition}`))
+  const original = (await source.metadata([name])).topics.get(name)
+  if (original === undefined || original.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return undefined
+  check(original.errorCode)
+  if (!['', original.topicId].includes(topic.mirror!.sourceTopicId)) return undefined
+  const leader = original.partitions[partition]?.leaderId ?? -1
+  if (leader < 0) check(ErrorCode.LEADER_NOT_AVAILABLE)
+  const list = async (timestamp: number) => {
+    const topics = [{ name, partitions: [{ partitionIndex: partition, timestamp }] }]
+    const result = (await source.send(leader, listOffsets, { replicaId: -1, topics })).topics[0]?.partitions[0]
+    check(result?.errorCode)
+    return result!.offset
+  }
+  const read = async (fetchOffset: number) => {
+    const partitions = [{ partition, fetchOffset, partitionMaxBytes: PAGE_BYTES }]
+    const topics = [{ topic: name, topicId: original.topicId || NO_UUID, partitions }]
+    const request = { maxWaitMs: 0, minBytes: 0, maxBytes: PAGE_BYTES, topics }
+    const response = await source.send(leader, fetch, request, original.topicId ? {} : { maxVersion: NAMED_VERSION })
+    check(response.errorCode)
+    const result = response.responses[0]?.partitions[0]
+    // Kafka responds without records while it throttles a client, which must not be taken for a gap.
+    if (response.throttleTimeMs > 0 && !result?.records?.length) check(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
+    check(result?.errorCode)
+    return result!.records ?? new Uint8Array(0)
+  }
+  return { startOffset: () => list(EARLIEST), endOffset: () => list(LATEST), read }
+}
