@@ -28,6 +28,7 @@ import type {
   ResetTarget
 } from './group/group-types.ts'
 import type { JobAdmin } from './admin/job-types.ts'
+import type { MirrorAdmin } from './admin/mirror-types.ts'
 import type { QueueAdmin } from './admin/queue-types.ts'
 import type { DiagnosisAdmin } from './diagnosis/diagnosis-types.ts'
 import type {
@@ -76,6 +77,7 @@ export type * from './admin/election-types.ts'
 export type * from './admin/health-types.ts'
 export type * from './admin/history-types.ts'
 export type * from './admin/job-types.ts'
+export type * from './admin/mirror-types.ts'
 export type * from './admin/queue-types.ts'
 export type * from './admin/move-types.ts'
 export type * from './admin/replica-types.ts'
@@ -370,6 +372,7 @@ export interface Admin
     HostAdmin,
     DiagnosisAdmin,
     HistoryAdmin,
+    MirrorAdmin,
     QueueAdmin,
     JobAdmin {
   /** Creates a topic. Rejects with TOPIC_ALREADY_EXISTS if the topic exists, unless `ifNotExists` is set. */

@@ -47,6 +47,7 @@ import type {
   TopicPartition,
   DecommissionOptions
 } from '../types.ts'
+import { MIRROR_PARAMETERS } from './mirror-arguments.ts'
 
 const NAME = required(STRING)
 const ID = required(INTEGER)
@@ -454,6 +455,7 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
     ['group', NAME],
     ['job', required(JOB)]
   ],
+  ...MIRROR_PARAMETERS,
   listTransactions: [],
   describeTransaction: [['transactionalId', NAME]],
   abortTransaction: [['transactionalId', NAME]],

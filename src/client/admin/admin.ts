@@ -21,6 +21,7 @@ import { assessHealth } from './health-assessment.ts'
 import { HealthObserver } from './health-observer.ts'
 import { listHistory } from './history-admin.ts'
 import { hostAdmin } from './host-admin.ts'
+import { mirrorAdmin } from './mirror-admin.ts'
 import { toMovePlan } from './move-plan.ts'
 import { callLeader } from '../cluster/leader-call.ts'
 import { resolvePositions } from '../consumer/offset-lookup.ts'
@@ -68,6 +69,7 @@ export function createAdmin(cluster: ClusterClient, diagnosis: DiagnosisAdmin): 
     ...quorumAdmin(cluster),
     ...transactionAdmin(cluster),
     ...accessAdmin(cluster),
+    ...mirrorAdmin(cluster),
     ...diagnosis,
     pauseQueue: (group) => setPaused(cluster, group, true),
     resumeQueue: (group) => setPaused(cluster, group, false),

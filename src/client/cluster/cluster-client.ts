@@ -329,8 +329,8 @@ export class ClusterClient {
   }
 
   /** Calls any broker. After a retriable error, retries on the healthiest broker until the deadline. */
-  callBroker<Req, Res>(method: Method<Req, Res>, request: Req, deadlineMs: number): Promise<Res> {
-    return this.#call(method, request, deadlineMs, 'brokers')
+  callBroker<Req, Res>(method: Method<Req, Res>, request: Req, deadlineMs: number, attemptMs?: number): Promise<Res> {
+    return this.#call(method, request, deadlineMs, 'brokers', attemptMs)
   }
 
   /** Like `callBroker`, but may also call controllers. `attemptMs` is the timeout of each attempt. */

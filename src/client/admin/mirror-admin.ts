@@ -1,0 +1,139 @@
+// The admin operations for mirrors. A request can go to any broker, which forwards it to the mirror's manager.
+
+import { weirError } from '../../base/error-code.ts'
+import type { Method } from '../../ports.ts'
+import { methods } from '../../rpc/protos.ts'
+import { integerOption } from '../arguments/numeric-options.ts'
+import type { ClusterClient } from '../cluster/cluster-client.ts'
+import { isRetriableError } from '../errors.ts'
+import { callBroker, deadlineOf } from './admin-caller.ts'
+import { toConnection, toFilter, toMirrorListing, toMirrorStatus } from './mirror-messages.ts'
+import type {
+  DescribeMirrorOptions,
+  MirrorAdmin,
+  MirrorPromotion,
+  MirrorStatus,
+  PromoteMirrorOptions,
+  WaitForMirrorOptions
+} from './mirror-types.ts'
+import { verifyMirror } from './mirror-verification.ts'
+
+/** The timeout of one attempt of a call for which the broker contacts the source. */
+const SOURCE_ATTEMPT_MS = 25_000
+const POLL_FIRST_MS = 100
+/** Each poll reads the offsets of all partitions and groups at the source. */
+const POLL_MAX_MS = 2_000
+
+export function mirrorAdmin(cluster: ClusterClient): MirrorAdmin {
+  const { mirrors } = methods
+  return {
+    createMirror: (mirror) =>
+      callWithSource(cluster, mirrors.createMirror, {
+        name: mirror.name,
+        ...toConnection(mirror.source),
+        settings: {
+          topics: toFilter(mirror.topics),
+          groups: toFilter(mirror.groups),
+          copyAcls: mirror.copyAcls ?? false,
+          bytesPerSecond: mirror.bytesPerSecond ?? 0,
+          replicationFactor: mirror.replicationFactor ?? 0
+        },
+        dryRun: mirror.validateOnly ?? false,
+        requestId: cluster.ports.random.id()
+      }),
+    updateMirror: async (name, { bytesPerSecond, copyAcls, groups, replicationFactor, source, topics }) => {
+      await callWithSource(cluster, mirrors.updateMirror, {
+        name,
+        ...(source ? toConnection(source) : { source: null, secrets: null }),
+        topics: topics ? toFilter(topics) : null,
+        groups: groups ? toFilter(groups) : null,
+        copyAcls,
+        bytesPerSecond,
+        replicationFactor
+      })
+    },
+    listMirrors: async () => (await callBroker(cluster, mirrors.listMirrors, {})).mirrors.map(toMirrorListing),
+    describeMirror: (name, options = {}) => describeMirror(cluster, name, options),
+    waitForMirror: (name, options = {}) => waitForMirror(cluster, name, options),
+    verifyMirror: async (name, options = {}) =>
+      verifyMirror(await describeMirror(cluster, name, {}), options, (request) =>
+        callWithSource(cluster, mirrors.verifyMirror, request)
+      ),
+    pauseMirror: async (name) => {
+      await callBroker(cluster, mirrors.pauseMirror, { name })
+    },
+    resumeMirror: (name, { acceptGap = false, topics } = {}) =>
+      callWithSource(cluster, mirrors.resumeMirror, { name, topics: topics ?? [], acceptGap }),
+    promoteMirror: (name, options = {}) => promoteMirror(cluster, name, options),
+    deleteMirror: async (name, { deleteTopics = false } = {}) => {
+      await callBroker(cluster, mirrors.deleteMirror, { name, deleteTopics, requestId: cluster.ports.random.id() })
+    }
+  }
+}
+
+function callWithSource<Req, Res>(cluster: ClusterClient, method: Method<Req, Res>, request: Req): Promise<Res> {
+  return cluster.callBroker(method, request, deadlineOf(cluster), SOURCE_ATTEMPT_MS)
+}
+
+async function describeMirror(cluster: ClusterClient, name: string, options: DescribeMirrorOptions) {
+  const request = { name, partitionsOf: [...(options.partitionsOf ?? [])] }
+  return toMirrorStatus(await callWithSource(cluster, methods.mirrors.describeMirror, request))
+}
+
+async function waitForMirror(
+  cluster: ClusterClient,
+  name: string,
+  options: WaitForMirrorOptions
+): Promise<MirrorStatus> {
+  const timeoutMs = durationOption(cluster, 'timeoutMs', options.timeoutMs)
+  let failure: unknown
+  for await (const _ of attempts(cluster, timeoutMs)) {
+    const status = await describeMirror(cluster, name, options).catch((error: unknown) => {
+      if (!isRetriableError(error)) throw error
+      failure = error
+    })
+    if (status === undefined) continue
+    options.onProgress?.(status)
+    if (status.caughtUp) return status
+    const problem = status.problems.find(({ needsAction }) => needsAction)
+    if (problem !== undefined) throw weirError('POLICY_VIOLATION', `mirror ${name} cannot catch up: ${problem.message}`)
+    failure = weirError('REQUEST_TIMED_OUT', `mirror ${name} did not catch up within ${timeoutMs} ms: ${status.reason}`)
+  }
+  throw failure
+}
+
+async function promoteMirror(
+  cluster: ClusterClient,
+  name: string,
+  { force = false, onBlocked, topics, validateOnly = false, waitMs }: PromoteMirrorOptions
+): Promise<MirrorPromotion> {
+  const request = { name, topics: topics ?? [], force, dryRun: validateOnly }
+  let reason: string | undefined
+  for await (const _ of attempts(cluster, durationOption(cluster, 'waitMs', waitMs))) {
+    const promotion = await callWithSource(cluster, methods.mirrors.promoteMirror, request)
+    if (promotion.promoted || validateOnly) return promotion
+    onBlocked?.(promotion.blockers)
+    const permanent = promotion.blockers.find(({ needsAction }) => needsAction)
+    reason = (permanent ?? promotion.blockers[0])?.message
+    if (permanent !== undefined) break
+  }
+  throw weirError(
+    'POLICY_VIOLATION',
+    `mirror ${name} was not promoted: ${reason}`,
+    'resolve this and try again; force the promotion only if the source is lost'
+  )
+}
+
+function durationOption(cluster: ClusterClient, name: string, value: number | undefined): number {
+  return integerOption(value, { name, min: 0, max: Number.MAX_SAFE_INTEGER, defaultValue: cluster.timeoutMs })
+}
+
+/** Yields immediately, then after growing pauses, and for the last time when `durationMs` has passed. */
+async function* attempts(cluster: ClusterClient, durationMs: number): AsyncGenerator<void> {
+  const deadlineMs = cluster.nowMs + durationMs
+  yield
+  for (let pauseMs = POLL_FIRST_MS; cluster.nowMs < deadlineMs; pauseMs = Math.min(2 * pauseMs, POLL_MAX_MS)) {
+    await cluster.lifetime.sleep(Math.max(Math.min(pauseMs, deadlineMs - cluster.nowMs), 1))
+    yield
+  }
+}
