@@ -9,7 +9,7 @@ import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { ControllerConfig } from '../../src/config/keys.ts'
 import { checkItemCount, checkSettingCount } from '../../src/metadata/item-limit.ts'
-import { NO_CONFIGS, topicByName, type MetadataImage } from '../../src/metadata/image.ts'
+import { NO_CONFIGS, topicByName, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { selectsTopic } from '../../src/metadata/mirror-filter.ts'
 import { replicationFactorRange } from '../../src/metadata/reassignment.ts'
 import { isInternalTopic, topicNameFault } from '../../src/metadata/topic-name.ts'
@@ -271,6 +271,13 @@ function describeTopic(access: Access, principal: Principal, image: MetadataImag
   const configs = (showsConfigs ? image.configs.topics.get(topic.id) : undefined) ?? NO_CONFIGS
   return {
     topic: topicMetadata(topic, isInternalTopic(name)),
-    configs: [...configs].map(([key, value]) => ({ key, value }))
+    configs: [...configs].map(([key, value]) => ({ key, value })),
+    ...describeCopy(image, topic)
   }
+}
+
+function describeCopy(image: MetadataImage, { mirror }: TopicImage): Partial<TopicDescription> {
+  if (mirror === undefined || mirror.state === 'promoted') return {}
+  const isPaused = mirror.state === 'copying' && image.mirrors.get(mirror.name)?.state === 'paused'
+  return { mirror: mirror.name, mirrorState: isPaused ? 'paused' : mirror.state }
 }

@@ -226,6 +226,8 @@ export interface TopicDescription {
   readonly partitions: readonly PartitionDescription[]
   /** The configuration overrides of this topic. Default values are not included. */
   readonly configs: Readonly<Record<string, string>>
+  /** Set while a mirror copies the topic, which is read-only until it is promoted. */
+  readonly mirror?: { readonly name: string; readonly state: 'copying' | 'paused' | 'stopped' }
 }
 
 /** Identifies a topic by name, or a group or broker by id. An empty broker name selects the cluster-wide defaults. */

@@ -190,6 +190,7 @@ function textOf(topic: TopicDescription): string {
       ['name', name],
       ['topic id', topic.topicId],
       ['partitions', topic.partitions.length],
+      ...(topic.mirror ? [['mirror', `${topic.mirror.name} (${topic.mirror.state}, read-only)`] as const] : []),
       ...configs.map(([key, value]) => [key, value] as const)
     ]) +
     '\n' +

@@ -127,7 +127,7 @@ function topicAdmin(cluster: ClusterClient) {
     },
 
     async describeTopic(name) {
-      const { topic, configs } = singleResult(
+      const { topic, configs, mirror, mirrorState } = singleResult(
         (await call(cluster, methods.admin.describeTopics, { names: [name] })).topics
       )
       if (topic === null)
@@ -138,7 +138,10 @@ function topicAdmin(cluster: ClusterClient) {
         topicId: topic.topicId,
         internal: topic.internal,
         partitions: topic.partitions.map(describePartition),
-        configs: Object.fromEntries(configs.map(({ key, value }) => [key, value]))
+        configs: Object.fromEntries(configs.map(({ key, value }) => [key, value])),
+        ...(mirror !== undefined && {
+          mirror: { name: mirror, state: mirrorState as 'copying' | 'paused' | 'stopped' }
+        })
       }
     },
 

@@ -1,6 +1,6 @@
 // The JSON types of the routes for topics and partitions.
 
-import type { PartitionReplicas, ReplicaDescription, TopicListing } from '../../client/types.ts'
+import type { PartitionReplicas, ReplicaDescription, TopicDescription, TopicListing } from '../../client/types.ts'
 import type { Page } from './responses.ts'
 
 export interface TopicCondition {
@@ -29,6 +29,7 @@ export interface TopicSummary extends TopicCondition {
   readonly internal: boolean
   readonly partitions: number
   readonly replicationFactor: number
+  readonly mirror?: TopicDescription['mirror']
 }
 
 export interface ReplicaRow extends Omit<ReplicaDescription, 'error'> {

@@ -8,6 +8,7 @@ import { QuorumBackups } from '../../../controller/service/backup-service.ts'
 import { CancellableDelays } from '../../../controller/service/cancellable-delays.ts'
 import { handle } from '../../../controller/state/commands.ts'
 import { LOG } from './state/cluster.ts'
+import { MirrorCluster, sourceTopic } from './state/mirror-cluster.ts'
 import { downloadBackup } from '../../../src/client/admin/backup-download.ts'
 import { MetadataDelta } from '../../../src/metadata/delta.ts'
 import { NEWEST_FEATURE_LEVEL } from '../../../src/metadata/feature-level.ts'
@@ -44,10 +45,10 @@ function imageWith(assignment: readonly (readonly number[])[]): MetadataImage {
 
 describe('downloading a quorum backup', () => {
   const image = imageWith(Array.from({ length: 12_000 }, () => [1, 2, 3]))
-  const controller = (time = new FakeTime()) =>
+  const controller = (time = new FakeTime(), metadata = image) =>
     new QuorumBackups({
       controller: {
-        read: () => Promise.resolve(image),
+        read: () => Promise.resolve(metadata),
         leadership: { leaderId: 1, term: 3 },
         history: new MetadataHistory()
       },
@@ -68,6 +69,17 @@ describe('downloading a quorum backup', () => {
     )
     expect(positions).to.deep.equal([0, 524_288, 0, 524_288])
     expect(imageHash(decodeBackup(data, 'f').image)).to.equal(imageHash(image))
+  })
+
+  it("omits a mirror's secrets, so that it stays paused until it gets them again", async () => {
+    const cluster = MirrorCluster.with(sourceTopic('t'))
+    const connection = cluster.mirror
+    const { data } = await controller(new FakeTime(), cluster.image).page({ backupId: '', position: 0 })
+    expect(['kafka:9092', 'hunter2'].map((text) => Buffer.from(data).includes(text))).to.deep.equal([true, false])
+    cluster.image = planRestore(decodeBackup(data, 'f'), undefined, NOW_MS).image
+    expect(cluster.alter({ action: 'setPaused', paused: false })).to.equal('INVALID_REQUEST')
+    cluster.alter({ action: 'update', connection })
+    expect(cluster.alter({ action: 'setPaused', paused: false })).to.equal('')
   })
 
   it('discards a download after a minute without a request', async () => {

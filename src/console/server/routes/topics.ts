@@ -65,7 +65,7 @@ export const topicRoutes = new Hono<ConsoleEnv>()
     const { admin } = c.var.weir
     const name = nameOf(c)
     const [topic, sizes] = await Promise.all([admin.describeTopic(name), recentTopicSizes(c)])
-    const { internal, partitions, topicId } = topic
+    const { internal, mirror, partitions, topicId } = topic
     // During a move, the replicas include the new ones, which do not count toward the replication factor.
     const listed = partitions.every(isFullyInSync) ? [] : await admin.listTopics()
     const [records] = await recentRecordCounts(c, [topic])
@@ -73,6 +73,7 @@ export const topicRoutes = new Hono<ConsoleEnv>()
       topicId,
       records,
       internal,
+      mirror,
       partitions: partitions.length,
       replicationFactor:
         listed.find((one) => one.topicId === topicId)?.replicationFactor ??

@@ -1,7 +1,15 @@
 // Random metadata records of every kind, and a small fixed image, for tests of metadata and controllers.
 
 import type { MetadataRecord, RecordKind } from '../../../../src/metadata/records.ts'
-import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES, type Acl } from '../../../../src/metadata/acl.ts'
+import type { MirrorDefinition } from '../../../../src/metadata/mirror.ts'
+import {
+  aclKey,
+  OPERATIONS,
+  PATTERN_TYPES,
+  PERMISSIONS,
+  RESOURCE_TYPES,
+  type Acl
+} from '../../../../src/metadata/acl.ts'
 import { RECORD_KINDS } from '../../../../src/metadata/codec.ts'
 import { NEWEST_FEATURE_LEVEL } from '../../../../src/metadata/feature-level.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/metadata/image.ts'
@@ -10,6 +18,34 @@ import { MetadataDelta } from '../../../../src/metadata/delta.ts'
 type Body<K extends RecordKind> = Omit<Extract<MetadataRecord, { kind: K }>, 'kind'>
 
 const TEXTS = ['', 'a', '__proto__', 'constructor', 'ünïcode ✓', '\u{feff}x', 'x'.repeat(300)]
+
+/** Each of its secrets contains `hunter2`. */
+export const MIRROR: MirrorDefinition = {
+  name: 'm',
+  id: 9,
+  state: 'active',
+  sourceClusterId: 'source',
+  source: {
+    addresses: ['kafka:9092'],
+    tls: true,
+    ca: 'ca',
+    cert: 'cert',
+    skipHostnameCheck: false,
+    mechanism: 'PLAIN',
+    username: 'alice',
+    tokenEndpoint: '',
+    scope: ''
+  },
+  secrets: { password: 'hunter2 p', token: 'hunter2 t', key: 'hunter2 k' },
+  sourceVersion: 0,
+  settings: {
+    topics: { include: [], exclude: ['skip-*'] },
+    groups: { include: ['g'], exclude: [] },
+    copyAcls: true,
+    bytesPerSecond: 0,
+    replicationFactor: 0
+  }
+}
 
 /** Returns generators of field values. The generators favor edge cases. */
 export function samplesFor(random: () => number) {
@@ -104,6 +140,21 @@ export function samplesFor(random: () => number) {
     brokerFile: () => ({ brokerId: int(), key: text(), value: flag() ? null : text() }),
     jobTopic: () => ({ topicId: text() }),
     groupConfig: () => ({ group: text(), key: text(), value: flag() ? null : text() }),
+    mirror: () => ({ ...MIRROR, name: text(), id: offset(), source: { ...MIRROR.source, ca: text().repeat(200) } }),
+    mirrorManager: () => ({ name: text(), brokerId: int(), epoch: offset() }),
+    promotedName: () => ({ name: text(), topic: text() }),
+    copiedAcl: () => ({ name: text(), aclKey: text() }),
+    removeMirror: () => ({ name: text() }),
+    topicMirror: () => ({
+      topicId: text(),
+      name: text(),
+      sourceTopicId: text(),
+      startOffsets: ids().map(offset),
+      state: oneOf({ copying: 0, stopped: 1, promoted: 2 }),
+      ...maybe({ stop: { code: text(), reason: text() } }),
+      generation: int(),
+      promotedEpochs: ids()
+    }),
     origin: () => ({ timeMs: 1_800_000_000_000, json: text() }),
     history: () => ({ id: 2 ** 40, ordinal: 3, timeMs: 1_800_000_000_000, type: text(), json: text() }),
     quota: () => ({ entity: text(), key: text(), value: flag() ? null : text() })
@@ -111,7 +162,7 @@ export function samplesFor(random: () => number) {
   return { record: (kind: RecordKind) => ({ kind, ...bodies[kind]() }) as MetadataRecord }
 }
 
-const READS: Acl = {
+export const READS: Acl = {
   resourceType: 'TOPIC',
   resourceName: '*',
   patternType: 'LITERAL',
@@ -232,6 +283,22 @@ export const EACH_KIND: readonly MetadataRecord[] = [
   { kind: 'quota', entity: '{"user":"gone"}', key: 'k', value: '1' },
   { kind: 'quota', entity: '{"user":"gone"}', key: 'k', value: null },
   { kind: 'quota', entity: '{"user":null}', key: 'k', value: '1.5' },
+  { kind: 'mirror', ...MIRROR },
+  { kind: 'mirrorManager', name: 'm', brokerId: 1, epoch: 9 },
+  { kind: 'promotedName', name: 'm', topic: '__proto__' },
+  { kind: 'copiedAcl', name: 'm', aclKey: aclKey(READS) },
+  {
+    kind: 'topicMirror',
+    topicId: 't1',
+    name: 'm',
+    sourceTopicId: 's',
+    startOffsets: [0, 2 ** 40],
+    state: 'promoted',
+    generation: 1,
+    promotedEpochs: [1, 0]
+  },
+  { kind: 'mirror', ...MIRROR, name: 'gone' },
+  { kind: 'removeMirror', name: 'gone' },
   { kind: 'origin', timeMs: 1_800_000_000_000, json: '{"cause":"admin-request"}' },
   { kind: 'history', id: 7, ordinal: 2, timeMs: 1_800_000_000_000, type: 'topic-deleted', json: '{"topic":"a"}' },
   { kind: 'request', requestId: 'r1', command: 'createTopics', reply: '[]' }
