@@ -46,7 +46,7 @@ DRILLS := kill-leader kill-follower kill-controller kill-leader-and-controller p
 TRIALS ?= 3
 WEIR := node dist/src/cli/main.js
 
-.PHONY: build test test-slow e2e lint verify fix proto proto-check demo bench bench-kafka profile cluster fuzz clean test-nodes drill-smoke interop \
+.PHONY: build test test-slow e2e lint verify fix proto proto-check demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
 	bad-network pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
 	drill-upgrade drill-disk-fault test-console test-deploy test-kubernetes test-memory help coverage soak
 
@@ -143,6 +143,10 @@ bench: build
 # options.
 bench-kafka: build
 	@node dist/test/tools/bench/peers/kafka/main.js
+
+# Copies from Kafka with a mirror and with MirrorMaker 2, and compares them.
+bench-mirror: build
+	@node dist/test/tools/bench/mirror/main.js
 
 # Records CPU profiles of a broker under Kafka clients in .cache/profiles. NAME=before adds a prefix to the file names.
 profile: build

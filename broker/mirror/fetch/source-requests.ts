@@ -19,8 +19,8 @@ export type FetchedPartition = FetchResult['response']['responses'][number]['par
 
 /** Returns the message of an expected failure, and rethrows any other error. */
 export function failureReason(error: unknown): string {
-  if (error instanceof WeirError) return error.message
-  throw error
+  if (!(error instanceof WeirError)) throw error
+  return error.hint === undefined ? error.message : `${error.message} (${error.hint})`
 }
 
 export function rejection({ address }: SourceConnection, api: string, errorCode = -1): Err {

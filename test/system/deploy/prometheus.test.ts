@@ -31,6 +31,7 @@ describe('Prometheus', () => {
   const stop = new AbortController()
   let dir: ReturnType<typeof makeTempDir> | undefined
   let cluster: LocalCluster | undefined
+  let source: LocalCluster | undefined
   let weir: Weir | undefined
   let prometheus: ChildProcess | undefined
   let load: Promise<void> | undefined
@@ -73,6 +74,11 @@ describe('Prometheus', () => {
     await weir.admin.createTopic({ name: 'orders', partitions: 3, replicationFactor: 3 })
     await weir.admin.createTopic({ name: 'strict', assignment: [[1, 2, 3]], configs })
     await weir.admin.createTopic({ name: 'single', assignment: [[3]] })
+    source = await LocalCluster.start({ controllers: 1, brokers: 1, port: 'free' })
+    const sourceClient = await connect({ bootstrap: source.bootstrap })
+    await sourceClient.admin.createTopic({ name: 'mirrored', partitions: 1, replicationFactor: 1 })
+    await sourceClient.close()
+    await weir.admin.createMirror({ name: 'old', source: { bootstrap: source.kafkaBootstrap }, replicationFactor: 3 })
     load = runLoad(weir, cluster.kafkaBootstrap[0]!, stop.signal)
     await until(() => query('up').then(() => undefined, String), WAIT_MS)
   })
@@ -83,6 +89,7 @@ describe('Prometheus', () => {
     await weir?.close()
     if (prometheus?.kill('SIGKILL') === true) await once(prometheus, 'exit')
     await cluster?.close()
+    await source?.close()
     await ports.release()
     dir?.remove()
   })

@@ -24,8 +24,16 @@ export interface Copier {
   stop(): Promise<void>
 }
 
-export async function startMirror({ source, weir: { admin } }: MirrorBench, topics: readonly string[]): Promise<Copier> {
-  await admin.createMirror({ name: 'bench', source: { bootstrap: [source] }, topics: { include: topics }, replicationFactor: 3 })
+export async function startMirror(
+  { source, weir: { admin } }: MirrorBench,
+  topics: readonly string[]
+): Promise<Copier> {
+  await admin.createMirror({
+    name: 'bench',
+    source: { bootstrap: [source] },
+    topics: { include: topics },
+    replicationFactor: 3
+  })
   return { pids: [], stop: () => admin.pauseMirror('bench') }
 }
 
@@ -55,7 +63,12 @@ export function startMirrorMaker(
     'weir.producer.batch.size': 262_144,
     'weir.producer.compression.type': compression
   }
-  writeFileSync(file, Object.entries(properties).map((entry) => `${entry.join('=')}\n`).join(''))
+  writeFileSync(
+    file,
+    Object.entries(properties)
+      .map((entry) => `${entry.join('=')}\n`)
+      .join('')
+  )
   const flags = ['-Xms1g', '-Xmx1g', '-XX:+UseParallelGC', '-Dorg.slf4j.simpleLogger.defaultLogLevel=error']
   const child = startChild('java', [...flags, '-cp', classpath, 'org.apache.kafka.connect.mirror.MirrorMaker', file], {
     stdio: ['ignore', 'ignore', 'inherit']

@@ -67,12 +67,20 @@ async function compare(side: SourceSide, topic: keyof typeof BACKLOGS): Promise<
     await clients.client('await', source, name)
     return name
   }
-  await clients.client('fill', source, await create(topic), String(records), `bytes=${bytes}`, `compression.type=${compression}`)
+  await clients.client(
+    'fill',
+    source,
+    await create(topic),
+    String(records),
+    `bytes=${bytes}`,
+    `compression.type=${compression}`
+  )
   const run = (name: 'mm2' | 'mirror') =>
     withWeir(side, `${title}, ${name}`, async (bench) => {
       const live = topic === 'plain' ? await create(`live-${name}`) : undefined
       const topics = live === undefined ? [topic] : [topic, live]
-      const copier = name === 'mirror' ? await startMirror(bench, topics) : startMirrorMaker(bench, classpath, topics, compression)
+      const copier =
+        name === 'mirror' ? await startMirror(bench, topics) : startMirrorMaker(bench, classpath, topics, compression)
       try {
         const backlog = await measureBacklog(bench, copier, topic, records)
         return { ...backlog, lagMs: live === undefined ? NaN : await measureLag(bench, live) }
@@ -94,7 +102,11 @@ async function compare(side: SourceSide, topic: keyof typeof BACKLOGS): Promise<
 }
 
 async function manyTopics(side: SourceSide): Promise<string[][]> {
-  const { copySeconds, peakMib, promoted, promoteSeconds, topics } = await withWeir(side, 'many topics', measureManyTopics)
+  const { copySeconds, peakMib, promoted, promoteSeconds, topics } = await withWeir(
+    side,
+    'many topics',
+    measureManyTopics
+  )
   const row = (label: string, value: number, goal = '') => [label, '', formatNumber(value), '', goal]
   return [
     row(`copying ${topics} topics, s`, copySeconds),

@@ -20,7 +20,12 @@ const TIMEOUT_MS = 180_000
 const LIVE_RATE = 5_000
 
 /** The first quarter is left out, because it includes the startup and warm-up of the copier. */
-export async function measureBacklog({ cluster, weir: { admin } }: MirrorBench, copier: Copier, topic: string, records: number) {
+export async function measureBacklog(
+  { cluster, weir: { admin } }: MirrorBench,
+  copier: Copier,
+  topic: string,
+  records: number
+) {
   const pids = [...pidsOf(cluster), ...copier.pids]
   const reach = async (wanted: number) => {
     let copied = 0
@@ -78,7 +83,8 @@ export async function measureManyTopics(bench: MirrorBench) {
   const copiedMs = performance.now()
   const promotion = await admin.promoteMirror('bench', { topics: names.slice(0, names.length / 3), waitMs: TIMEOUT_MS })
   const promotedMs = performance.now()
-  const peakKib = ({ pid }: { pid: number }) => Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1])
+  const peakKib = ({ pid }: { pid: number }) =>
+    Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1])
   return {
     topics: names.length,
     promoted: promotion.topics.length,
