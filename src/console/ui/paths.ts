@@ -41,6 +41,8 @@ export const paths = {
   transactions: `${BASE}/transactions`,
   transaction: (id: string) => `${BASE}/transactions/${toSegment(id)}`,
   moves: `${BASE}/moves`,
+  mirrors: `${BASE}/mirrors`,
+  mirror: (name: string, tab?: string) => tabPath(`${BASE}/mirrors/${toSegment(name)}`, tab),
   access: `${BASE}/access`,
   history: `${BASE}/history`
 }

@@ -10,6 +10,7 @@ import { groupRoutes } from './groups.ts'
 import { historyRoutes } from './history.ts'
 import { jobRoutes } from './jobs.ts'
 import { lossRoutes } from './losses.ts'
+import { mirrorRoutes } from './mirrors.ts'
 import { moveRoutes } from './moves.ts'
 import { queueRoutes } from './queues.ts'
 import { recordRoutes } from './records.ts'
@@ -24,6 +25,7 @@ export const AREAS: readonly Hono<ConsoleEnv>[] = [
   groupRoutes,
   historyRoutes,
   lossRoutes,
+  mirrorRoutes,
   moveRoutes,
   queueRoutes,
   jobRoutes,

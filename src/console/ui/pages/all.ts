@@ -9,6 +9,8 @@ import { BrokerPage } from './broker/broker-page.tsx'
 import { GroupsPage } from './groups/group-list.tsx'
 import { GroupPage } from './groups/group-page.tsx'
 import { HistoryPage } from './history/history-page.tsx'
+import { MirrorsPage } from './mirrors/mirror-list.tsx'
+import { MirrorPage } from './mirrors/mirror-page.tsx'
 import { MovesPage } from './moves/moves-page.tsx'
 import { OverviewPage } from './overview/overview-page.tsx'
 import { QueuesPage } from './queues/queue-list.tsx'
@@ -39,6 +41,8 @@ export const PAGES: readonly PageRoute[] = [
   { path: '/transactions', component: TransactionsPage },
   { path: '/transactions/:id', component: TransactionPage },
   { path: '/moves/:tab?', component: MovesPage },
+  { path: '/mirrors', component: MirrorsPage },
+  { path: '/mirrors/:name/:tab?', component: MirrorPage },
   { path: '/access/:tab?', component: AccessPage }
 ]
 
@@ -49,6 +53,7 @@ export const NAVIGATION: readonly { readonly label: string; readonly href: strin
   { label: 'Queues', href: paths.queues, icon: 'queue' },
   { label: 'Transactions', href: paths.transactions, icon: 'transaction' },
   { label: 'Moves', href: paths.moves, icon: 'move' },
+  { label: 'Mirrors', href: paths.mirrors, icon: 'copy' },
   { label: 'Access', href: paths.access, icon: 'lock' },
   { label: 'History', href: paths.history, icon: 'history' }
 ]

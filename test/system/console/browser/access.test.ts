@@ -28,6 +28,7 @@ const CHANGES = [
   ['DELETE', 'group', { id: 'payroll' }],
   ['POST', 'transaction/abort', { id: 'pay', startTime: 1 }],
   ['POST', 'moves/cancel', { topic: 'orders', partition: 0 }],
+  ['POST', 'mirror/pause', { name: 'old', paused: true }],
   ['POST', 'balance', {}],
   ['POST', 'users', { name: 'x', password: 'a long password' }],
   ['PUT', 'users', { name: 'admin', password: 'a long password' }],
@@ -176,7 +177,14 @@ describe('console in a browser: access', () => {
     expect(await page.getByRole('button', { name: 'Delete' }).count()).to.equal(0)
     await page.goto(`${fixture.url}transactions`)
     await page.getByText('No transactional producers').waitFor()
-    const forbidden = ['groups/payroll', 'topics/salaries/groups', 'transactions/pay', 'moves', 'moves/balance']
+    const forbidden = [
+      'groups/payroll',
+      'topics/salaries/groups',
+      'transactions/pay',
+      'moves',
+      'moves/balance',
+      'mirrors'
+    ]
     for (const path of [...forbidden, 'access/acls', 'access/quotas', 'access']) {
       await page.goto(fixture.url + path)
       await page.getByText('You do not have permission').first().waitFor()

@@ -35,6 +35,7 @@ const KINDS = {
     ]
   },
   moves: { label: 'Moves', icon: 'move', types: ['move-queued', 'move-started', 'move-completed', 'move-canceled'] },
+  mirrors: { label: 'Mirrors', icon: 'copy', types: ['mirror-changed', 'mirror-topic-changed'] },
   access: {
     label: 'Access',
     icon: 'lock',

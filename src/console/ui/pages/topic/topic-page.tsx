@@ -6,7 +6,7 @@ import type { TopicSummary } from '../../../api/topics.ts'
 import { Badge } from '../../components/badge.tsx'
 import { Button, LinkButton } from '../../components/button.tsx'
 import { Card, Page, Tabs } from '../../components/page.tsx'
-import { Empty, Failure } from '../../components/states.tsx'
+import { Empty, Failure, Notice } from '../../components/states.tsx'
 import { useQuery } from '../../data/use-query.ts'
 import { formatBytes, formatCount } from '../../format.ts'
 import { paths } from '../../paths.ts'
@@ -69,7 +69,13 @@ export function TopicPage({ name, tab = '' }: { readonly name: string; readonly 
       actions={
         topic?.internal === false && (
           <>
-            <Button icon="plus" writes needs="addPartitions" onClick={() => setDialog({ kind: 'add', topic })}>
+            <Button
+              icon="plus"
+              writes
+              needs="addPartitions"
+              disabled={topic.mirror !== undefined}
+              onClick={() => setDialog({ kind: 'add', topic })}
+            >
               Add partitions
             </Button>
             <Button icon="trash" writes needs="deleteTopic" onClick={() => setDialog({ kind: 'delete', topic })}>
@@ -79,6 +85,12 @@ export function TopicPage({ name, tab = '' }: { readonly name: string; readonly 
         )
       }
     >
+      {topic?.mirror && (
+        <Notice tone={topic.mirror.state === 'copying' ? 'info' : 'warn'} title="This topic is read-only.">
+          It belongs to mirror <a href={paths.mirror(topic.mirror.name)}>{topic.mirror.name}</a> ({topic.mirror.state})
+          until it is promoted.
+        </Notice>
+      )}
       <Tabs
         label="Topic"
         current={tab}
