@@ -87,8 +87,8 @@ export interface Disk {
    */
   modifiedMs?(path: string): Promise<number>
   setModifiedMs?(path: string, ms: number): Promise<void>
-  /** Creates `dir` and its missing parents. */
-  makeDir(dir: string): Promise<void>
+  /** Creates `dir` and its missing parents. `isPrivate` limits `dir` to its owner and group, even if it exists. */
+  makeDir(dir: string, options?: { readonly isPrivate: boolean }): Promise<void>
   rename(from: string, to: string): Promise<void>
   /** Creates the hard link `to`, which is durable after `syncDir`. Omitted by implementations without hard links. */
   link?(from: string, to: string): Promise<void>

@@ -16,6 +16,16 @@ const open = promisify(fs.open)
 const readdir = promisify(fs.readdir)
 const fsync = promisify(fs.fsync)
 
+/** Removes the permissions of users other than the owner and the group. */
+export function denyOtherUsers(dir: string): void {
+  try {
+    const { mode } = fs.statSync(dir)
+    if ((mode & 0o007) !== 0) fs.chmodSync(dir, mode & 0o7770)
+  } catch {
+    // Only the owner may change a mode, and some volumes have none. The operator controls access to those.
+  }
+}
+
 export function nodeDisk(): Disk {
   reserveWatcherDescriptor()
   const measureVolume = volumeMeter()
@@ -48,9 +58,10 @@ export function nodeDisk(): Disk {
     modifiedMs: (path) => attempt(path, 'look up', async () => Math.ceil((await fs.promises.stat(path)).mtimeMs)),
     setModifiedMs: (path, ms) =>
       attempt(path, 'set the modification time', () => fs.promises.utimes(path, ms / 1000, ms / 1000)),
-    makeDir: (dir) =>
+    makeDir: (dir, options) =>
       attempt(dir, 'create directory', async () => {
         await fs.promises.mkdir(dir, { recursive: true })
+        if (options?.isPrivate === true) denyOtherUsers(dir)
       }),
     rename: (from, to) => attempt(from, `rename to ${to}`, () => fs.promises.rename(from, to)),
     link: (from, to) => attempt(from, `link to ${to}`, () => fs.promises.link(from, to)),

@@ -168,7 +168,7 @@ function guardedDisk(disk: Disk, faults: FaultState): Disk {
           modifiedMs: (path) => guard(disk.modifiedMs!(path)),
           setModifiedMs: (path, ms) => faults.changeDisk(() => disk.setModifiedMs!(path, ms))
         }),
-    makeDir: (dir) => faults.changeDisk(() => disk.makeDir(dir)),
+    makeDir: (dir, options) => faults.changeDisk(() => disk.makeDir(dir, options)),
     rename: (from, to) => faults.changeDisk(() => disk.rename(from, to)),
     ...(disk.link === undefined ? {} : { link: (from, to) => faults.changeDisk(() => disk.link!(from, to)) }),
     remove: (path) => faults.changeDisk(() => disk.remove(path)),
