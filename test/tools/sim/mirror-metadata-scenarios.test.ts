@@ -13,7 +13,7 @@ describe('simulated mirrors: metadata', () => {
         const { admin } = target.weir
         const client = await kafka(target.cluster.brokers[0]!)
         const use = async (...names: readonly string[]) => {
-          await client.send(metadata, { topics: names.map((name) => ({ name })), allowAutoTopicCreation: true })
+          await client.send(metadata, { topics: names.map((name) => ({ name })), allowAutoTopicCreation: true }, 10_000)
           return (await admin.listTopics()).map(({ name }) => name).filter((name) => names.includes(name))
         }
         await admin.createMirror({ name: 'm', source: { bootstrap: from }, topics: { include: ['app-*'] } })
