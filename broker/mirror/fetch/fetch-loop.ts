@@ -13,7 +13,7 @@ import type { CopyThrottle } from './copy-throttle.ts'
 import { Sleeper } from './sleeper.ts'
 import type { SourceLeader } from './source-leaders.ts'
 import type { SourceLink } from './source-link.ts'
-import { failureReason, listStartOffsets, rejection, sendFetch } from './source-requests.ts'
+import { failureReason, listBounds, rejection, sendFetch } from './source-requests.ts'
 import { SourceSession } from './source-session.ts'
 
 const FETCH_BYTES_MAX = 8 * 1024 * 1024
@@ -184,7 +184,7 @@ export class FetchLoop {
       }
     }
     if (outOfRange.size === 0) return
-    for (const [link, start] of await listStartOffsets(connection, [...outOfRange])) {
+    for (const [link, start] of await listBounds(connection, [...outOfRange], 'start')) {
       if (!start.ok) link.retry(start.fault.message)
       else if (link.isCurrent) await link.receiveOutOfRange(start.value, connection)
     }

@@ -46,8 +46,13 @@ export class PartitionCopy {
   retryAtMs = 0
   /** The source's leader epoch in the last batch, or -1 if it is unknown. */
   lastSourceEpoch = -1
-  /** The source cannot have started the delete horizon of a needed tombstone or marker before this monotonic time. */
+  /** Everything that the copy lacks was written after this monotonic time. */
   completeMs = -Infinity
+  /**
+   * The time at which the copy was empty or passed a purge check. It holds for one source broker only, because replicas
+   * are compacted independently.
+   */
+  checked: { readonly brokerId: number; readonly atMs: number } | undefined
   readonly #deps: CopyDependencies
   #halt: Halt
   #failures = 0

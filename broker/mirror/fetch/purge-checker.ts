@@ -2,14 +2,14 @@
 // separate connection, and count against the throttle.
 
 import { sleep, yieldToEventLoop } from '../../../src/base/async.ts'
-import { weirError } from '../../../src/base/error-code.ts'
+import { valueOf, weirError } from '../../../src/base/error-code.ts'
 import type { KafkaSource, SourceConnection } from '../../../src/kafka-client/kafka-source.ts'
 import type { Ports } from '../../../src/ports.ts'
 import type { CopyThrottle } from './copy-throttle.ts'
 import { scanBatches } from './fetched-batches.ts'
 import { findPurged } from './purge-check.ts'
 import type { SourceLink } from './source-link.ts'
-import { failureReason, fetchPage, PAGE_BYTES } from './source-requests.ts'
+import { failureReason, fetchPage, listBounds, PAGE_BYTES } from './source-requests.ts'
 
 const RECHECK_MS = 100
 
@@ -58,6 +58,8 @@ export class PurgeChecker {
     const { clock, random, timers } = this.#deps
     const { config, log } = link.copy.partition
     const endOffset = log.logEndOffset
+    // This fails while a new leader's high watermark is too low, which could hide the latest record of a key.
+    valueOf((await listBounds(connection, [link], 'end'))[0]![1])
     const sentMs = clock.monotonicMs()
     // These batches are fetched first, so they include everything in their range that the check finds at the source.
     const next = await this.#read(link, connection, endOffset)

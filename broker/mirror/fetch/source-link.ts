@@ -52,6 +52,7 @@ export class SourceLink implements FetchPosition {
     this.sourceTopicId = source.topicId
     this.sourceLeaderEpoch = source.epoch
     this.#step = this.#isEmpty ? 'waiting' : 'matching'
+    if (copy.checked?.brokerId !== source.id) copy.checked = undefined
   }
 
   get isCurrent(): boolean {
@@ -97,7 +98,7 @@ export class SourceLink implements FetchPosition {
     else if (this.#step === 'matching') await this.#match(scanBatches(records, this.#end - 1, true), connection)
     if (this.#step !== 'copying' || !this.isCurrent) return
     const batches = scanBatches(records, this.#end)
-    if (this.#isEmpty) this.copy.completeMs = sentMs
+    if (this.#isEmpty) this.copy.checked = { brokerId: this.source.id, atMs: sentMs }
     else if (batches.hasHoles && this.#mayMissPurges) {
       this.#step = 'checking'
       return this.#deps.checkPurges(this)
@@ -134,7 +135,7 @@ export class SourceLink implements FetchPosition {
     if (!this.isCurrent) return
     this.#step = 'copying'
     this.#sourceEnd = highWatermark
-    this.copy.completeMs = sentMs
+    this.copy.checked = { brokerId: this.source.id, atMs: sentMs }
     this.#append(batches)
   }
 
@@ -151,7 +152,8 @@ export class SourceLink implements FetchPosition {
 
   get #mayMissPurges(): boolean {
     const { config, log } = this.copy.partition
-    const behindMs = this.#deps.clock.monotonicMs() - this.copy.completeMs
+    const behindMs =
+      this.#deps.clock.monotonicMs() - Math.max(this.copy.completeMs, this.copy.checked?.atMs ?? -Infinity)
     return log.retention.isCompacted && behindMs >= config['delete.retention.ms'] * RETENTION_FRACTION
   }
 

@@ -12,7 +12,7 @@ export const PAGE_BYTES = 512 * 1024
 /** The last version of Fetch that identifies topics by name. */
 const BY_NAME_VERSION = 12
 const CONSUMER = -1
-const EARLIEST = -2
+const TIMESTAMPS = { start: -2, end: -1 }
 const READ_COMMITTED = 1
 
 export type FetchedPartition = FetchResult['response']['responses'][number]['partitions'][number]
@@ -52,9 +52,10 @@ export async function fetchPage(
   throw new WeirError(rejection(connection, 'Fetch', fetched?.errorCode ?? response.errorCode).fault)
 }
 
-export async function listStartOffsets<P extends FetchPosition>(
+export async function listBounds<P extends FetchPosition>(
   connection: SourceConnection,
-  positions: readonly P[]
+  positions: readonly P[],
+  bound: keyof typeof TIMESTAMPS
 ): Promise<[P, Result<number>][]> {
   const { topics } = await connection.send(listOffsets, {
     replicaId: CONSUMER,
@@ -65,7 +66,7 @@ export async function listStartOffsets<P extends FetchPosition>(
         partitions: ofTopic.map((one) => ({
           partitionIndex: one.index,
           currentLeaderEpoch: one.sourceLeaderEpoch,
-          timestamp: EARLIEST
+          timestamp: TIMESTAMPS[bound]
         }))
       })
     )

@@ -167,6 +167,15 @@ describe('mirror fetchers', () => {
       })
     }
 
+    it('if the initial copy moves to a replica that has already purged a tombstone', async () => {
+      const { stops, time, view } = await startFetcher({ configs: { 'cleanup.policy': 'compact' } })
+      Object.assign(view, { batches: [batch(0, 'a=1')], highWatermark: 3 })
+      await time.advance(1_000)
+      Object.assign(view, { leader: 2, epoch: 1, batches: [batch(2, 'b=1')] })
+      await time.advance(SETTLE_MS)
+      expect(stops[0]?.code).to.equal('purged')
+    })
+
     it('if only the leader epoch shows a truncation', async () => {
       const { expectCopy, meanwhile } = await caughtUp()
       await meanwhile({ epoch: 1, epochEnd: 1, start: 3, batches: [batch(3, 'd=1')] })
