@@ -67,6 +67,7 @@ const PACKAGE_IMPORTERS = {
   commander: ['src/cli/'],
   'csv-parse': ['src/cli/records/csv-rows[.]ts$'],
   'lossless-json': ['src/cli/records/key-field[.]ts$'],
+  'node-forge': ['src/cli/mirror/pkcs12[.]ts$'],
   'cli-progress': ['src/cli/'],
   'string-width': ['src/cli/output/table[.]ts$'],
   '@peculiar/x509|reflect-metadata': ['src/cli/'],

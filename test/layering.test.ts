@@ -108,6 +108,7 @@ const FORBIDDEN: readonly (readonly [string, string, string])[] = [
   ['broker/p131.ts', 'preact', 'preact|preact-iso|uplot is restricted to listed importers'],
   ['broker/p132.ts', 'csv-parse', 'csv-parse is restricted to listed importers'],
   ['broker/p133.ts', 'lossless-json', 'lossless-json is restricted to listed importers'],
+  ['broker/p190.ts', 'node-forge', 'node-forge is restricted to listed importers'],
   ['controller/history/p134.ts', 'src/ports.ts', 'controller/history/ imports only allowed layers'],
   ['broker/p49.ts', 'yaml', 'yaml is restricted to listed importers'],
   ['broker/p50.ts', 'commander', 'commander is restricted to listed importers'],
