@@ -131,6 +131,7 @@ export function describeCluster(
   const unavailableInternal = new Set<string>()
   const isColocated = colocatedIn(image)
   let colocated = 0
+  let stoppedMirrorTopics = 0
   const health = {
     topics: image.topics.size,
     partitions: 0,
@@ -142,6 +143,7 @@ export function describeCluster(
     open: deps.isOpen && [...deps.controllers(), ...image.brokers.values()].some(({ address }) => !isLoopback(address))
   }
   for (const topic of image.topics.values()) {
+    if (topic.mirror?.state === 'stopped') stoppedMirrorTopics++
     const minIsr = topicSetting(image, topic.id, 'min.insync.replicas')
     for (const partition of topic.partitions) {
       health.partitions++
@@ -180,6 +182,7 @@ export function describeCluster(
     health: {
       ...health,
       ...(colocated > 0 && { colocated }),
+      ...(stoppedMirrorTopics > 0 && { stoppedMirrorTopics }),
       ...lossesAndConflicts(deps, principal, image),
       unavailableInternalTopics: [...unavailableInternal],
       stalledMoves: deps.sessions.moves.stalled(image)

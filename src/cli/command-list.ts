@@ -13,6 +13,7 @@ const LOADERS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   group: async () => (await import('./commands/group.ts')).addGroup,
   queue: async () => (await import('./commands/queue.ts')).addQueue,
   transaction: async () => (await import('./commands/transaction.ts')).addTransaction,
+  mirror: async () => (await import('./commands/mirror.ts')).addMirror,
   cluster: async () => (await import('./commands/cluster.ts')).addCluster,
   history: async () => (await import('./commands/history.ts')).addHistory,
   explain: async () => (await import('./commands/explain.ts')).addExplain,

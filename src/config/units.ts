@@ -28,14 +28,18 @@ const QUANTITY = /^(\d{1,16})(?:\.(\d{1,6}))? ?([A-Za-z/]{1,5})$/
 export function withoutUnit(key: Key, text: string): string {
   const [, whole, fraction = '', unit] = QUANTITY.exec(text) ?? []
   if (key.type !== 'int' || unit === undefined) return text
-  if (key.unit.startsWith('bytes')) {
-    const bytes = sizeBytes(unit)
-    return bytes === undefined ? text : String(Math.floor(Number(`${whole}.${fraction}`) * bytes))
-  }
+  if (key.unit.startsWith('bytes')) return String(parseSize(text) ?? text)
   // Scale the digits to an integer, because 1.1 * 60_000 is not exact. An unsuitable unit results in NaN.
   const amount = Number(`${whole}${fraction}`) * (DURATION_MS.get(unit) ?? NaN)
   const divisor = 10 ** fraction.length * (SETTING_UNIT_MS.get(key.unit) ?? NaN)
   return amount % divisor === 0 ? String(amount / divisor) : text
+}
+
+/** Returns the bytes of a size with a unit, rounded down, or undefined for any other text. */
+export function parseSize(text: string): number | undefined {
+  const [, whole, fraction = '', unit = ''] = QUANTITY.exec(text) ?? []
+  const bytes = sizeBytes(unit)
+  return bytes === undefined ? undefined : Math.floor(Number(`${whole}.${fraction}`) * bytes)
 }
 
 function sizeBytes(unit: string): number | undefined {

@@ -257,8 +257,15 @@ const LOSS_SELECTION = shape<{ all?: boolean; topic?: string; partition?: number
   { unknownKeys: 'reject', ignored: ['topicId', 'fromOffset', 'toOffset', 'brokerId', 'cause', 'acknowledged'] }
 )
 
-const EXPLAIN_SUBJECT = shape<{ topic?: string; partition?: number; group?: string; queue?: string; broker?: number }>(
-  { topic: STRING, partition: INTEGER, group: STRING, queue: STRING, broker: INTEGER },
+const EXPLAIN_SUBJECT = shape<{
+  topic?: string
+  partition?: number
+  group?: string
+  queue?: string
+  mirror?: string
+  broker?: number
+}>(
+  { topic: STRING, partition: INTEGER, group: STRING, queue: STRING, mirror: STRING, broker: INTEGER },
   { unknownKeys: 'ignore' }
 )
 

@@ -63,6 +63,8 @@ export interface ClusterHealth {
   readonly open?: boolean
   /** True if `log.cleanup.paused` suspends retention and compaction, as it does after a restore from a backup. */
   readonly cleanupPaused?: boolean | undefined
+  /** The number of topics that their mirror has stopped copying, if there are any. */
+  readonly stoppedMirrorTopics?: number | undefined
   /** Describes the settings that delete data and on which the brokers disagree, if there are any. */
   readonly retentionMismatches?: { readonly messages: readonly string[] } | null | undefined
   readonly topics: number

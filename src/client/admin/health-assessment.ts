@@ -41,6 +41,12 @@ export function assessHealth(observation: ClusterObservation): HealthReport {
   for (const message of metadata?.cluster.health.retentionMismatches?.messages ?? []) {
     notices.push({ code: 'retention-mismatch', message })
   }
+  const stopped = metadata?.cluster.health.stoppedMirrorTopics ?? 0
+  if (stopped > 0) {
+    const subject = pluralize(stopped, 'mirrored topic is', 'mirrored topics are')
+    const message = `${subject} no longer copied: run \`weir mirror list\` and \`weir mirror status NAME\``
+    notices.push({ code: 'mirror-stopped', message })
+  }
   return {
     healthy: problems.length === 0,
     problems,

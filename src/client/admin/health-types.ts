@@ -111,7 +111,7 @@ export type HealthWarningCode =
   | 'upgrade-not-finalized'
 
 /** Identifies a warning in `HealthReport.notices`. Future releases may add codes. */
-export type HealthNoticeCode = 'colocated-replicas' | 'retention-mismatch' | 'stray-replicas'
+export type HealthNoticeCode = 'colocated-replicas' | 'mirror-stopped' | 'retention-mismatch' | 'stray-replicas'
 
 export interface HealthFinding<Code> {
   readonly code: Code

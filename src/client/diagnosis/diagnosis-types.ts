@@ -4,11 +4,11 @@ import type { HealthNoticeCode, HealthProblemCode, HealthWarningCode } from '../
 
 export interface DiagnosisAdmin {
   /**
-   * Explains the state of a topic, partition, group, queue or broker: why it takes no writes, lags or keeps old data. It works
-   * without a quorum, and lists the checks for which the caller lacks a permission in `skipped`. A subject that does
-   * not exist is a finding. Rejects if no broker responds.
+   * Explains the state of a topic, partition, group, queue, mirror or broker: why it takes no writes, lags or keeps old
+   * data. It works without a quorum, and lists the checks for which the caller lacks a permission in `skipped`. A
+   * subject that does not exist is a finding. Rejects if no broker responds.
    */
-  explain(subject: ExplainSubject, options?: ExplainOptions): Promise<Diagnosis>
+  explain(subject: ExplainSubject | { readonly mirror: string }, options?: ExplainOptions): Promise<Diagnosis>
   /**
    * Checks the cluster from where this client runs: every advertised address, TLS, the login, clocks, versions, health
    * and risky settings. To diagnose a connection that fails, call it after `connect` with `lazy: true`.
@@ -100,6 +100,12 @@ export type FindingCode =
   | 'console-exposed'
   | 'listener-missing'
   | 'connection-limit'
+  | 'topic-mirrored'
+  | 'mirror-behind'
+  | 'mirror-blocked'
+  | 'mirror-difference'
+  | 'mirror-paused'
+  | 'mirror-retrying'
 
 export type PartitionFindingCode =
   | 'not-found'

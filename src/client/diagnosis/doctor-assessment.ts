@@ -8,6 +8,7 @@ import type { SetupObservation } from './doctor-observer.ts'
 import { assessEndpoints, replyOf } from './endpoint-assessment.ts'
 import { conclude, groupBy, noProblemText, type Assessment } from './findings.ts'
 import { problemFinding, warningFinding } from './health-findings.ts'
+import { mirrorFindings } from './mirror-assessment.ts'
 import { assessSettings } from './settings-assessment.ts'
 import { count, durationText, list, named } from './wording.ts'
 
@@ -25,6 +26,7 @@ export function assessSetup(observation: SetupObservation): DoctorReport {
     assessClocks,
     assessVersions,
     assessHealthReport,
+    assessMirrors,
     assessSettings
   ].map((assess): Assessment => assess(observation))
   const findings = parts.flatMap((part) => part.findings)
@@ -116,6 +118,11 @@ function assessVersions({ health }: SetupObservation): Assessment {
   const message = `The nodes run different versions: ${parts.join('; ')}. ${client}`
   const nextStep = 'Complete the rolling upgrade. `weir cluster upgrade status` shows its progress.'
   return { findings: [{ code: 'mixed-versions', severity: 'warning', message, nextStep }], passed: [] }
+}
+
+function assessMirrors({ mirrors = [] }: SetupObservation): Assessment {
+  // The health report already includes the stopped topics.
+  return { findings: mirrors.flatMap(mirrorFindings).filter(({ code }) => code !== 'mirror-stopped'), passed: [] }
 }
 
 function assessHealthReport({ health }: SetupObservation): Assessment {

@@ -11,7 +11,16 @@ import type { BrokerAddress, ConfigValue } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
 import { errorOf } from '../../rpc/status-codec.ts'
 import { NO_TOPIC, type ClusterClient } from '../cluster/cluster-client.ts'
-import type { Admin, BrokerDescription, ClientTls, HealthReport, SkippedCheck, TopicListing } from '../types.ts'
+import type {
+  Admin,
+  BrokerDescription,
+  ClientTls,
+  HealthReport,
+  MirrorStatus,
+  SkippedCheck,
+  TopicListing
+} from '../types.ts'
+import { observeMirrors } from './mirror-observer.ts'
 import { OptionalChecks } from './optional-checks.ts'
 
 const ADDRESS_TIMEOUT_MS = 3_000
@@ -73,6 +82,7 @@ export interface SetupObservation {
   readonly health: HealthReport | undefined
   readonly brokerSettings: ReadonlyMap<number, Settings>
   readonly topics: readonly (TopicListing & { readonly settings: Settings })[]
+  readonly mirrors?: readonly MirrorStatus[]
   readonly skipped: readonly SkippedCheck[]
 }
 
@@ -121,7 +131,8 @@ export class SetupObserver {
       this.#checks.skip('the Kafka and HTTP addresses, versions and settings', reason)
     }
     const running = cluster?.brokers.filter(({ state }) => state === 'active' || state === 'draining') ?? []
-    const [others, controllers, brokerSettings, topics] = await Promise.all([
+    const [mirrors, others, controllers, brokerSettings, topics] = await Promise.all([
+      observeMirrors(this.#checks, this.#admin, cluster),
       Promise.all(running.flatMap((broker) => this.#examineListeners(broker))),
       Promise.all(
         (tls === undefined ? [] : (cluster?.controllers ?? [])).map(({ address, id }) =>
@@ -140,6 +151,7 @@ export class SetupObserver {
       health,
       brokerSettings,
       topics,
+      mirrors,
       skipped: this.#checks.skipped
     }
   }

@@ -9,6 +9,7 @@ import type { Diagnosis, Finding, SkippedCheck } from '../types.ts'
 import { conclude, mergePartitions } from './findings.ts'
 import { hasQuorum, quorumFindings } from './health-findings.ts'
 import { assessLosses } from './loss-assessment.ts'
+import { assessCopy } from './mirror-assessment.ts'
 import { assessReplication } from './replication-assessment.ts'
 import { assessStorage } from './storage-assessment.ts'
 import type { BlockingTransaction, TopicObservation } from './topic-observer.ts'
@@ -18,7 +19,7 @@ import { command, count, durationText, named, sentence, timeText } from './wordi
 const LONG_TRANSACTION_MS = 30_000
 
 export function assessTopic(observation: TopicObservation): Diagnosis {
-  const { health, lastChange, nowMs, partition, replicas, topic } = observation
+  const { copy, health, lastChange, nowMs, partition, replicas, topic } = observation
   const subject = partition === undefined ? `topic ${topic}` : `partition ${topic}:${partition}`
   const losses = mergePartitions(assessLosses(observation))
   if (replicas instanceof WeirError) {
@@ -33,13 +34,15 @@ export function assessTopic(observation: TopicObservation): Diagnosis {
     [
       ...assessReplication(observation, replicas, observed),
       ...assessStableOffset(observation, observed),
-      ...assessStorage(replicas, observed)
+      // The retention settings of a copy apply only after its promotion.
+      ...assessStorage(replicas, observed).filter(({ code }) => copy === undefined || !code.startsWith('retention-'))
     ].map((finding) => ({ ...finding, topic, partitions: [observed.partition] }))
   )
   // Put the partitions with a known transaction first, because a merged finding describes its first partition.
   const isKnown = ({ partitions }: Finding) => Number(observation.transactions.has(partitions![0]!))
   const findings = [
     ...losses,
+    ...(copy === undefined ? [] : assessCopy(topic, copy)),
     ...mergePartitions(perPartition.sort((a, b) => isKnown(b) - isKnown(a))),
     ...quorumFindings(health),
     ...accessFindings(replicas)
@@ -88,7 +91,8 @@ function accessFindings({ brokers, topic }: ReplicaObservation): Finding[] {
 
 // ---- transactions -------------------------------------------------------------------------------------------
 
-function assessStableOffset({ nowMs, topic, transactions }: TopicObservation, observed: ObservedPartition): Finding[] {
+function assessStableOffset(observation: TopicObservation, observed: ObservedPartition): Finding[] {
+  const { copy, nowMs, topic, transactions } = observation
   const leader = leaderReport(observed)
   if (leader === undefined || leader.lastStableOffset >= leader.highWatermark) return []
   const name = `${topic}:${observed.partition}`
@@ -96,6 +100,7 @@ function assessStableOffset({ nowMs, topic, transactions }: TopicObservation, ob
   const effect =
     `An open transaction holds the last stable offset of ${name} at ${lastStableOffset}, so read_committed ` +
     `consumers cannot read the last ${count(highWatermark - lastStableOffset, 'record')}.`
+  if (copy !== undefined) return [{ code: 'open-transaction', severity: 'info', message: effect }]
   return assessTransaction(name, effect, transactions.get(observed.partition), nowMs)
 }
 

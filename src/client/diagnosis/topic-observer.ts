@@ -18,6 +18,7 @@ import type {
   TransactionListing
 } from '../types.ts'
 import { lastDeletion, lastLeaderChange, type PastChange } from './history-lookup.ts'
+import { observeCopy, type CopyObservation } from './mirror-observer.ts'
 import { OptionalChecks } from './optional-checks.ts'
 
 /** Open transactions are looked up in at most this many partitions, because each needs its own requests. */
@@ -47,6 +48,8 @@ export interface TopicObservation {
   readonly transactions: ReadonlyMap<number, BlockingTransaction>
   /** The last leader change or, if the topic does not exist, its deletion. */
   readonly lastChange: PastChange | undefined
+  /** Set if a mirror copies the topic. */
+  readonly copy?: CopyObservation | undefined
   readonly skipped: readonly SkippedCheck[]
 }
 
@@ -85,17 +88,18 @@ export async function observeTopic(
     }
   }
   const isInSync = replicas.partitions.every(({ isr, replicas: assigned }) => isr.length === assigned.length)
-  const [listed = [], listings = [], transactions, lastChange] = await Promise.all([
+  const [listed = [], listings = [], transactions, lastChange, copy] = await Promise.all([
     isInSync ? [] : checks.askController('partition moves', () => admin.listMoves([topic])),
     isInSync && !health?.observation.metadata?.cluster.health.logConflicts
       ? []
       : checks.askController('the comparison of the logs', () => admin.listPartitions([topic], true)),
     findBlockingTransactions(checks, admin, replicas),
-    lastLeaderChange(checks, admin, topic, partition)
+    lastLeaderChange(checks, admin, topic, partition),
+    observeCopy(checks, admin, topic)
   ])
   const moves = new Map(listed.map((move) => [move.partition, move]))
   const unhealthy = new Map(listings.map((listing) => [listing.partition, listing]))
-  return { ...observed, nowMs: client.ports.clock.wallMs(), moves, unhealthy, transactions, lastChange }
+  return { ...observed, nowMs: client.ports.clock.wallMs(), moves, unhealthy, transactions, lastChange, copy }
 }
 
 async function findLosses(

@@ -18,7 +18,7 @@ import { LogPosition } from './program.ts'
 import { findRealKafka, startRealKafka } from './real-kafka.ts'
 import { within } from './within.ts'
 
-const PAGE = 'docs/migration.md'
+const PAGE = 'docs/mirrormaker.md'
 const MIRROR_MS = 180_000
 const MONTH_MS = 30 * 86_400_000
 const topic = 'orders'

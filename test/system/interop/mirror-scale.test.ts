@@ -117,7 +117,7 @@ describe('interop: MirrorMaker 2 with 3,000 topics', function () {
     writeFileSync(
       properties,
       [
-        blocksUnder('docs/migration.md', 'Starting MirrorMaker', 'properties')[0],
+        blocksUnder('docs/mirrormaker.md', 'Starting MirrorMaker', 'properties')[0],
         `kafka.bootstrap.servers=${kafka.bootstrap}`,
         `weir.bootstrap.servers=${weir.kafkaBootstrap.join()}`,
         'sync.topic.configs.interval.seconds=20',

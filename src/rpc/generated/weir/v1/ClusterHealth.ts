@@ -20,12 +20,14 @@ export interface ClusterHealth {
   'colocated'?: (number);
   'cleanupPaused'?: (boolean);
   'retentionMismatches'?: (_weir_v1_WarningList | null);
+  'stoppedMirrorTopics'?: (number);
   '_cleanupPaused'?: "cleanupPaused";
   '_retentionMismatches'?: "retentionMismatches";
   '_imbalance'?: "imbalance";
   '_dataLosses'?: "dataLosses";
   '_logConflicts'?: "logConflicts";
   '_colocated'?: "colocated";
+  '_stoppedMirrorTopics'?: "stoppedMirrorTopics";
 }
 
 export interface ClusterHealth__Output {
@@ -43,10 +45,12 @@ export interface ClusterHealth__Output {
   'colocated'?: (number);
   'cleanupPaused'?: (boolean);
   'retentionMismatches'?: (_weir_v1_WarningList__Output | null);
+  'stoppedMirrorTopics'?: (number);
   '_cleanupPaused'?: "cleanupPaused";
   '_retentionMismatches'?: "retentionMismatches";
   '_imbalance'?: "imbalance";
   '_dataLosses'?: "dataLosses";
   '_logConflicts'?: "logConflicts";
   '_colocated'?: "colocated";
+  '_stoppedMirrorTopics'?: "stoppedMirrorTopics";
 }
