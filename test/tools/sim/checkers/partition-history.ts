@@ -40,6 +40,8 @@ export interface PartitionHistory {
   /** The latest leader epoch whose election waited for leader.recovery.timeout.ms, or -1. */
   timedOutEpoch: number
   hadUncleanElection: boolean
+  /** The last result of `copyStartOf`, which still applies after the topic is deleted. */
+  copyStart: number
   /** True once an internal topic has a sealed segment, which takes a repair or a busy queue. */
   hasCompactableSegment: boolean
   /** True if a leader had to assume a loss, whether or not committed records were affected. */
@@ -86,6 +88,7 @@ export class PartitionHistories {
         leaderlessSinceMs: undefined,
         timedOutEpoch: -1,
         hadUncleanElection: false,
+        copyStart: 0,
         hasCompactableSegment: false,
         mayReportLoss: false,
         visibleHighWatermark: 0,
@@ -98,6 +101,13 @@ export class PartitionHistories {
 
   mayBeCompacted(partition: PartitionName): boolean {
     return mayBeCompacted(partition.topic) || this.of(partition).hasCompactableSegment
+  }
+
+  /** Returns the offset at which a mirror begins to copy. It is in the metadata, so no replica has to store it. */
+  copyStartOf({ index, topicId }: PartitionName): number {
+    const history = this.of({ index, topicId })
+    history.copyStart = this.#cluster.image?.topics.get(topicId)?.mirror?.startOffsets[index] ?? history.copyStart
+    return history.copyStart
   }
 
   #journalOf({ dir, disk, id }: BrokerNode): DurableJournal {
@@ -130,7 +140,7 @@ export class PartitionHistories {
       scanners.set(node.id, durable)
     }
     durable.advance(offset)
-    if (durable.next >= offset) return
+    if (Math.max(durable.next, this.copyStartOf(partition)) >= offset) return
     this.fail(
       `${node.name} ${claim} ${topic}-${index} up to ${offset}, but its log is durable only up to ${durable.next}`
     )

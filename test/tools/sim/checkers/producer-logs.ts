@@ -38,7 +38,8 @@ export class ProducerLogs {
   check(node: BrokerNode, partitions: Iterable<Partition>): void {
     for (const partition of partitions) {
       const { log, role, topic } = partition
-      if (role !== 'leader' || log.offline) continue
+      // The producers of copied batches belong to another cluster. `CopiedLog` and the readers check such a log.
+      if (role !== 'leader' || log.offline || log.copy !== undefined) continue
       // Skip trimmed and compacted logs, because their producer state includes batches that are no longer on disk.
       const isReadable =
         log.logStartOffset === 0 && !this.#replication.mayBeCompacted(partition) && !isDamaged(node, partition)

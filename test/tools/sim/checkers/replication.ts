@@ -105,7 +105,8 @@ export class Replication implements GroundTruth {
     const isMoved = highWatermark > seen.highWatermark || seen.role !== role
     this.#checkOffsets(node, partition, seen, history)
     if (logEndOffset < (history.held.get(node.id)?.offset ?? 0)) history.held.delete(node.id)
-    if (logEndOffset < history.committed.offset && role !== 'offline') {
+    const covered = Math.max(logEndOffset, this.#histories.copyStartOf(partition))
+    if (covered < history.committed.offset && role !== 'offline') {
       this.#checkCandidate(node, partition, history)
     }
     if (role === 'leader') this.#checkLeader(node, partition, seen, history)
@@ -165,7 +166,8 @@ export class Replication implements GroundTruth {
     const wasRemoved = (removalEpochs.get(node.id) ?? -1) >= partitionEpoch
     const { offline, logEndOffset } = partition.log
     const isExcused = isDamaged(node, partition) && (!node.disk.hasLostWrites || node.loggedProblems.has(LOST))
-    if (!offline && logEndOffset < promised && !wasRemoved && !isExcused) {
+    const covered = Math.max(logEndOffset, this.#histories.copyStartOf(partition))
+    if (!offline && covered < promised && !wasRemoved && !isExcused) {
       this.#fail(
         `${name}: restarted with log end offset ${logEndOffset}, but had flushed up to ${promised}` +
           (node.disk.hasLostWrites ? ', and did not log the data loss' : '')
