@@ -17,6 +17,7 @@ import { withDrillCluster } from './drill-cluster.ts'
 import type { LocalCluster } from './local/local-cluster.ts'
 import { UsageError } from './parse.ts'
 import { diskFaultText, runDiskFaultDrill } from './run-disk-fault-drill.ts'
+import { mirrorDrillText, runMirrorDrill } from './run-mirror-drill.ts'
 import { olderRelease, runSeparateTrials, upgradableNodes, UPGRADE_CONTROLLER_CONFIG } from './run-upgrade-drill.ts'
 import { startProgress } from './output/progress-bar.ts'
 import { EXIT, type ExitCode, type CommandRun } from './command-run.ts'
@@ -54,14 +55,18 @@ export async function drill(run: CommandRun, name: string, options: DrillCommand
   if (options.from !== undefined && script.upgrades !== true) {
     throw new UsageError(`--from does not apply to ${script.name}`, 'use it only with the rolling-upgrade drill')
   }
-  const report =
-    script.changesFiles === true
-      ? await runDiskFaultDrill(run, script, {
-          seed: options.seed,
-          trials: options.hasTrials ? options.trials : undefined
-        })
-      : await runScript(run, script, options)
-  await run.print(report, () => ('cells' in report ? diskFaultText(report) : reportText(report)))
+  if (script.mirrors === true) return conclude(run, await runMirrorDrill(run, script, options), mirrorDrillText)
+  if (script.changesFiles !== true) return conclude(run, await runScript(run, script, options), reportText)
+  const trials = options.hasTrials ? options.trials : undefined
+  return conclude(run, await runDiskFaultDrill(run, script, { seed: options.seed, trials }), diskFaultText)
+}
+
+async function conclude<Report extends Pick<DrillReport, 'verdict' | 'reason'>>(
+  run: CommandRun,
+  report: Report,
+  textOf: (report: Report) => string
+): Promise<ExitCode> {
+  await run.print(report, () => textOf(report))
   if (report.verdict === 'red') run.note(`drill failed: ${report.reason}`)
   return report.verdict === 'green' ? EXIT.success : EXIT.checkFailed
 }

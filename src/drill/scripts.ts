@@ -53,6 +53,8 @@ export interface DrillScript {
   readonly replacesControllers?: true
   /** Upgrades a cluster of an older release, rolls it back, upgrades it again and finalizes the upgrade. */
   readonly upgrades?: true
+  /** Mirrors to a second cluster, and measures the time from the loss of the source until the standby accepts writes. */
+  readonly mirrors?: true
   /** The number of additional brokers that each trial adds to the cluster and then decommissions. */
   readonly spareBrokers?: number
   faults(roles: ClusterRoles): readonly FaultAction[]
@@ -183,6 +185,13 @@ export const DRILLS: readonly DrillScript[] = [
     about: 'stop all nodes, then flip, truncate, delete or roll back each kind of file of one broker',
     limitMs: 30_000,
     changesFiles: true,
+    faults: () => []
+  },
+  {
+    name: 'mirror',
+    about: 'mirror to a standby cluster with kills on both sides, then kill -9 the source and force the promotion',
+    limitMs: 5_000,
+    mirrors: true,
     faults: () => []
   }
 ]

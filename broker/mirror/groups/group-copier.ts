@@ -11,10 +11,12 @@ import { mirroredTopics, type NameFilter } from '../../../src/metadata/mirror.ts
 import type { Clock, Logger } from '../../../src/ports.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { CopyRound } from '../../group/offsets/copy-requests.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { readCopiedEnds } from './copied-ends.ts'
 import { failureOf, offsetsToStore, progressOf } from './group-plan.ts'
 import type { GroupProgress, GroupReport } from './group-report.ts'
 import { completeRound, storeGroups, type GroupStoreDependencies } from './group-store.ts'
+import { markJobTopics } from './job-topics.ts'
 import { copyQueueSettings, type QueueSettingsDependencies } from './queue-settings.ts'
 import { findSourceCoordinator, GROUPS_PER_REQUEST, listSourceGroups, type SourceGroup } from './source-groups.ts'
 import { readSourceOffsets } from './source-offsets.ts'
@@ -22,6 +24,7 @@ import { readSourceOffsets } from './source-offsets.ts'
 export interface GroupCopierDependencies extends GroupStoreDependencies, QueueSettingsDependencies {
   readonly clock: Clock
   readonly logger: Logger
+  readonly replicas: Pick<ReplicaManager, 'jobTopics'>
 }
 
 export interface GroupCopyOptions {
@@ -83,6 +86,7 @@ export class GroupCopier {
     const unlisted = await this.#findUnlisted(round, filter, listed.groups, listed.fault)
     const lists = groupByKey([...listed.groups, ...unlisted], ({ brokerId, isQueue }) => `${brokerId} ${isQueue}`)
     await Promise.all(Array.from(lists.values(), (groups) => this.#copyAll(round, groups)))
+    const error = listed.fault ?? (await this.#markJobTopics(source, copies))
     const groups = round.groups.sort((a, b) => (a.group < b.group ? -1 : 1))
     if (round.isCanceled()) return { groups, fault: CANCELED }
     if (topics === undefined) {
@@ -90,7 +94,13 @@ export class GroupCopier {
       const isComplete = !listed.fault && !round.hasOmitted && groups.every(({ state }) => state !== 'failed')
       if (isComplete) await completeRound(this.#deps, round.id)
     }
-    return { groups, fault: listed.fault }
+    return { groups, fault: error }
+  }
+
+  async #markJobTopics(source: KafkaSource, copies: readonly TopicImage[]): Promise<Fault | undefined> {
+    const { jobTopics } = this.#deps.replicas
+    const marked = jobTopics && (await resultOf(markJobTopics(jobTopics, source, copies)))
+    return marked?.ok === false ? marked.fault : undefined
   }
 
   /** A known group is not taken as deleted until its coordinator says so. A failover or an ACL can hide it as well. */

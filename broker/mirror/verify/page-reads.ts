@@ -16,7 +16,7 @@ export interface PageReader {
   startOffset(): Promise<number>
   /** Returns the high watermark. */
   endOffset(): Promise<number>
-  /** The last batch may be incomplete. The result is empty if there is no batch from `offset` on. */
+  /** The last batch may be incomplete. */
   read(offset: number): Promise<Uint8Array>
 }
 
@@ -81,7 +81,7 @@ export async function sourceReader(
     const response = await source.send(leader, fetch, request, original.topicId ? {} : { maxVersion: NAMED_VERSION })
     check(response.errorCode)
     const result = response.responses[0]?.partitions[0]
-    // Kafka responds without records while it throttles a client, which must not be taken for a gap.
+    // Kafka responds without records while it throttles a client.
     if (response.throttleTimeMs > 0 && !result?.records?.length) check(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
     check(result?.errorCode)
     return result!.records ?? new Uint8Array(0)

@@ -110,7 +110,8 @@ async function readBatches(reader: PageReader, offset: number, endOffset: number
     batches.push(bytes.subarray(at, at + batch.batchBytes(bytes, at)))
     nextOffset = batch.lastOffset(bytes, at) + 1
   }
-  return { batches, nextOffset: batches.length === 0 ? endOffset : nextOffset }
+  if (batches.length > 0 || offset >= endOffset) return { batches, nextOffset }
+  throw weirError('OFFSET_NOT_AVAILABLE', `a leader returned no records at offset ${offset} of ${endOffset}`, 'retry')
 }
 
 function differs(offset: number, reason: string): VerifiedPage {
