@@ -37,6 +37,7 @@ import { followFeatureLevel } from './wiring/feature-level.ts'
 import { createLoadReporter } from './wiring/create-load-reporter.ts'
 import { openLogs } from './wiring/logs.ts'
 import { createMembership, type ClusterMembership } from './wiring/membership.ts'
+import { createMirrors, type Mirrors } from './wiring/mirrors.ts'
 import { VotersFile } from './wiring/voters-file.ts'
 import { createReplication, type Replication } from './wiring/replication.ts'
 import { sampleBrokerMetrics } from './wiring/sampled-metrics.ts'
@@ -117,6 +118,7 @@ interface BrokerComponents {
   readonly security: Security
   readonly replication: Replication
   readonly coordinators: Coordinators
+  readonly mirrors: Mirrors
   readonly logEndReports: LogEndReports
   readonly loadReporter: LoadReporter
   readonly groupLag: GroupLagMetrics
@@ -194,7 +196,8 @@ async function createComponents(
   const coordinators = createCoordinators(config, ports, membership, replicas, security.access)
   const logEndReports = new LogEndReports({ brokerId, timers, logger, link, metadata, replicas, brokerEpoch })
   const loadReporter = createLoadReporter(config, ports, membership, logs, replicas)
-  const { groups, shares } = coordinators
+  const { groups, internalTopics, shares } = coordinators
+  const mirrors = createMirrors(ports, membership, { access: security.access, internalTopics, memory, replicas })
   logs.guardCleanup(() => coordinators.jobGuard.startCheck())
   const queues = createQueueMetrics(config, ports, membership, security.access, groups)
   const groupLag = new GroupLagMetrics({ clock, timers, metrics, onInternalError, groups, brokerCalls, queues })
@@ -215,7 +218,7 @@ async function createComponents(
     const listeners = await openListeners(
       config,
       ports,
-      { membership, security, replicas, coordinators, logs, memory, usage: new UsageMeter(clock, logs) },
+      { membership, security, replicas, coordinators, mirrors, logs, memory, usage: new UsageMeter(clock, logs) },
       {
         httpAddress: options.httpAddress ?? '',
         findLocalHost: options.findLocalHost ?? (() => Promise.resolve(undefined))
@@ -228,6 +231,7 @@ async function createComponents(
       security,
       replication,
       coordinators,
+      mirrors,
       logEndReports,
       loadReporter,
       groupLag,
@@ -270,6 +274,7 @@ function startupOrder(hooks: BrokerLifecycleHooks, components: BrokerComponents)
 function shutdownOrder(components: BrokerComponents): readonly Closeable[] {
   const { coordinators, groupLag, listeners, logEndReports, membership, replication } = components
   return [
+    components.mirrors,
     replication.isrUpdates,
     replication.failedReplicas,
     replication.repairs,

@@ -88,27 +88,32 @@ export class CoordinatorRouting {
     return brokerId === this.#deps.brokerId ? local() : this.#deps.brokerCalls.call(brokerId, method, request, callFor)
   }
 
-  /**
-   * Retries `attempt` after coordinator errors until the caller's deadline. A request may therefore be executed twice.
-   */
-  async retry<T>(caller: Caller, attempt: (callFor: BrokerCaller) => Promise<T>): Promise<T> {
-    const { clock, random, timers } = this.#deps
-    const { principal, signal, timeoutMs } = caller
-    const deadlineMs = clock.monotonicMs() + timeoutMs
-    for (let failures = 0; ; failures++) {
-      try {
-        return await attempt({ principal, timeoutMs: deadlineMs - clock.monotonicMs() })
-      } catch (error) {
-        if (!(error instanceof WeirError) || !COORDINATOR_ERRORS.has(error.code)) throw error
-        const waitMs = backoffMs({
-          attempt: failures,
-          firstMs: RETRY_FIRST_MS,
-          maxMs: RETRY_MAX_MS,
-          unit: random.uint32() / 2 ** 32
-        })
-        if (signal.aborted || clock.monotonicMs() + waitMs + RETRY_MAX_MS > deadlineMs) throw error
-        await sleep(timers, waitMs)
-      }
+  retry<T>(caller: Caller, attempt: (callFor: BrokerCaller) => Promise<T>): Promise<T> {
+    return retryAtCoordinator(this.#deps, caller, attempt)
+  }
+}
+
+/** Retries `attempt` after coordinator errors until the caller's deadline. A request may therefore be executed twice. */
+export async function retryAtCoordinator<T>(
+  { clock, random, timers }: Pick<CoordinatorRoutingDependencies, 'clock' | 'random' | 'timers'>,
+  caller: Caller,
+  attempt: (callFor: BrokerCaller) => Promise<T>
+): Promise<T> {
+  const { principal, signal, timeoutMs } = caller
+  const deadlineMs = clock.monotonicMs() + timeoutMs
+  for (let failures = 0; ; failures++) {
+    try {
+      return await attempt({ principal, timeoutMs: deadlineMs - clock.monotonicMs() })
+    } catch (error) {
+      if (!(error instanceof WeirError) || !COORDINATOR_ERRORS.has(error.code)) throw error
+      const waitMs = backoffMs({
+        attempt: failures,
+        firstMs: RETRY_FIRST_MS,
+        maxMs: RETRY_MAX_MS,
+        unit: random.uint32() / 2 ** 32
+      })
+      if (signal.aborted || clock.monotonicMs() + waitMs + RETRY_MAX_MS > deadlineMs) throw error
+      await sleep(timers, waitMs)
     }
   }
 }

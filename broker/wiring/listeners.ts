@@ -32,6 +32,7 @@ import { advertisedAddresses, type BrokerAddresses, type FindLocalHost } from '.
 import type { Coordinators } from './coordinators.ts'
 import { measureRequests } from './grpc-request-metrics.ts'
 import type { ClusterMembership } from './membership.ts'
+import type { Mirrors } from './mirrors.ts'
 import type { Security } from './security.ts'
 import { createShareSettings } from './share-settings.ts'
 import type { LogManager } from '../log/log-manager.ts'
@@ -54,6 +55,7 @@ export interface RequestBackends {
   readonly security: Security
   readonly replicas: ReplicaManager
   readonly coordinators: Coordinators
+  readonly mirrors: Mirrors
   readonly usage: UsageMeter
   readonly logs: LogManager
   readonly memory: MemoryBudget
@@ -80,6 +82,7 @@ export async function openListeners(
   const work = createWorkService(ports, backends)
   const clientHandlers = measureRequests(ports, [
     ...createClientHandlers(config, ports, backends, kafka),
+    ...backends.mirrors.forClients,
     work.forClients
   ])
   const grpc = await ports.network.listen(
@@ -87,7 +90,7 @@ export async function openListeners(
     [
       ...authenticateClients(ports, authenticator, config['tls.mode'], clientHandlers),
       ...createInterBrokerHandlers(config, ports, backends),
-      ...forNodesOnly('broker', () => undefined, work.forBrokers)
+      ...forNodesOnly('broker', () => undefined, [...work.forBrokers, ...backends.mirrors.forBrokers])
     ],
     backends.memory
   )

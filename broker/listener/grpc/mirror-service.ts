@@ -1,0 +1,153 @@
+// The gRPC Mirrors service: authorization, auditing and routing.
+
+import { NO_METADATA, type Access } from '../../../src/access/authorizer.ts'
+import { fault, isRetriable, throwIf, valueOf, weirError, type Fault } from '../../../src/base/error-code.ts'
+import { NODE } from '../../../src/base/principal.ts'
+import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
+import { topicByName } from '../../../src/metadata/image.ts'
+import { MIRROR_LEVEL } from '../../../src/metadata/mirror.ts'
+import { unary, type Caller, type Handler, type Method } from '../../../src/ports.ts'
+import type {
+  CreateMirrorRequest,
+  DescribeMirrorRequest,
+  DescribeMirrorResponse,
+  PromoteMirrorRequest,
+  PromoteMirrorResponse,
+  VerifyMirrorRequest,
+  VerifyMirrorResponse
+} from '../../../src/rpc/messages.ts'
+import { methods } from '../../../src/rpc/protos.ts'
+import { MetadataBarrier } from '../../cluster/metadata-barrier.ts'
+import { createMirror, mirrorOf, resumeMirror, sourceWaitMs, updateMirror } from '../../mirror/admin/definition.ts'
+import { atManager } from '../../mirror/admin/manager-routing.ts'
+import { promote, repeatedPromotion, unknownCopy } from '../../mirror/admin/promotion.ts'
+import { listingOf, NOTHING_TO_COPY, observe, statusOf } from '../../mirror/admin/status.ts'
+import type { MirrorDependencies } from '../../mirror/manager/managed-mirror.ts'
+import type { MirrorManagers } from '../../mirror/manager/mirror-managers.ts'
+import { attempt, problem } from '../../mirror/manager/problems.ts'
+import { verifyPartition } from '../../mirror/verify/verify-partition.ts'
+
+const NO_CONTROLLER = problem('controller', 'no active controller responds, so this status may be outdated')
+
+export interface MirrorServiceDependencies extends MirrorDependencies {
+  readonly access: Access
+  readonly managers: MirrorManagers
+}
+
+type Handle<Req, Res> = (request: Req, caller: Caller) => Promise<Res>
+type Change = { readonly name: string } & Partial<Pick<CreateMirrorRequest, 'dryRun' | 'secrets' | 'source'>>
+
+export function mirrorService(deps: MirrorServiceDependencies): readonly Handler[] {
+  const { access, calls, image } = deps
+  const { mirrors } = methods
+  const barrier = new MetadataBarrier({ ...deps, calls: deps.adminCalls })
+  const serve = <Req, Res>(
+    action: 'describeCluster' | 'alterCluster',
+    method: Method<Req, Res>,
+    handle: Handle<Req, Res>
+  ) =>
+    unary(method, async (request, caller) => {
+      throwIf(access.authorize(caller.principal, action) ?? (image().offset < 0 ? NO_METADATA : undefined))
+      return await handle(request, caller)
+    })
+  const audited =
+    <Req extends Change, Res>(
+      { path }: Method<Req, Res>,
+      handle: Handle<Req, Res>,
+      refusalOf?: (response: Res) => Fault | undefined
+    ): Handle<Req, Res> =>
+    async (request, caller) => {
+      await barrier.catchUp(NODE)
+      throwIf(checkFeatureLevel(image(), MIRROR_LEVEL, 'a mirror'))
+      const result = await attempt(handle(request, caller))
+      const { dryRun, name, secrets: _secrets, source, ...rest } = request
+      if (dryRun === true) return valueOf(result)
+      access.audit(caller.principal, {
+        method: path.slice(path.lastIndexOf('/') + 1),
+        resource: `MIRROR:${name.slice(0, 100)}`,
+        // An invalid address could be a URL with a password.
+        request: { ...rest, ...(source && result.ok && { addresses: source.addresses }) },
+        fault: result.ok ? refusalOf?.(result.value) : result.fault
+      })
+      return valueOf(result)
+    }
+  const change = <Req extends Change, Res>(method: Method<Req, Res>, handle: Handle<Req, Res>) =>
+    serve('alterCluster', method, audited(method, handle))
+  const promoteHere = audited(
+    mirrors.promoteMirror,
+    (request, caller) => promoteMirror(deps, request, caller),
+    ({ blockers: [first] }) => first && fault('POLICY_VIOLATION', first.message)
+  )
+  const describe = atManager(deps, mirrors.describeMirror, (request, caller) =>
+    describeMirror(deps, barrier, request, caller)
+  )
+  const verify = atManager(deps, mirrors.verifyMirror, (request) => verifyMirror(deps, request))
+  return [
+    serve('describeCluster', mirrors.listMirrors, () => {
+      const listings = [...image().mirrors.values()].map((mirror) => listingOf(image(), mirror))
+      return Promise.resolve({ mirrors: listings.sort((a, b) => (a.name < b.name ? -1 : 1)) })
+    }),
+    serve('describeCluster', mirrors.describeMirror, describe),
+    serve('alterCluster', mirrors.verifyMirror, verify),
+    serve('alterCluster', mirrors.promoteMirror, atManager(deps, mirrors.promoteMirror, promoteHere)),
+    change(mirrors.createMirror, (request, caller) => createMirror(deps, request, caller)),
+    change(mirrors.resumeMirror, (request, caller) => resumeMirror(deps, request, caller)),
+    change(mirrors.updateMirror, async (request, caller) => {
+      await updateMirror(deps, request, caller)
+      return {}
+    }),
+    change(mirrors.pauseMirror, async ({ name }, caller) => {
+      await calls.setPaused(name, { paused: true }, caller)
+      return {}
+    }),
+    change(mirrors.deleteMirror, async ({ deleteTopics, name, requestId }, { principal, timeoutMs }) => {
+      await calls.remove(name, { deleteTopics }, { principal, timeoutMs, requestId })
+      return {}
+    })
+  ]
+}
+
+async function describeMirror(
+  { access, clock, image, managers }: MirrorServiceDependencies,
+  barrier: MetadataBarrier,
+  { name, partitionsOf }: DescribeMirrorRequest,
+  caller: Caller
+): Promise<DescribeMirrorResponse> {
+  const deadlineMs = clock.monotonicMs() + sourceWaitMs(caller)
+  const viewer = { access, principal: caller.principal, partitionsOf: new Set(partitionsOf) }
+  const isCurrent = await barrier.catchUp(NODE)
+  const mirror = mirrorOf(image(), name)
+  if (mirror.state === 'promoted') return statusOf(image(), mirror, NOTHING_TO_COPY, viewer)
+  const manager = managers.get(name)
+  const observed = await observe({ manager, names: undefined, deadlineMs })
+  const problems = isCurrent ? observed.problems : [...observed.problems, NO_CONTROLLER]
+  return statusOf(image(), manager.mirror(), { ...observed, problems }, viewer)
+}
+
+async function promoteMirror(
+  { clock, image, managers }: MirrorServiceDependencies,
+  request: PromoteMirrorRequest,
+  caller: Caller
+): Promise<PromoteMirrorResponse> {
+  return (
+    repeatedPromotion(image(), mirrorOf(image(), request.name), request) ??
+    (await promote(managers.get(request.name), request, caller, clock.monotonicMs() + sourceWaitMs(caller)))
+  )
+}
+
+async function verifyMirror(
+  deps: MirrorServiceDependencies,
+  request: VerifyMirrorRequest
+): Promise<VerifyMirrorResponse> {
+  const { endOffset = -1, name, offset, partition, topic } = request
+  if (mirrorOf(deps.image(), name).state === 'promoted') {
+    throw weirError('INVALID_REQUEST', `mirror ${name} has been promoted and no longer connects to its source`)
+  }
+  if (topicByName(deps.image(), topic)?.mirror?.name !== name) throw unknownCopy(name, topic)
+  const { source } = deps.managers.get(name)
+  const page = await attempt(verifyPartition(deps, source, { topic, partition, offset, endOffset }))
+  // The client would take a login that the source refuses for its own.
+  if (!page.ok && !isRetriable(page.fault.code)) throw weirError('INVALID_CONFIG', page.fault.message, page.fault.hint)
+  const { difference = null, ...counts } = valueOf(page)
+  return { ...counts, difference }
+}

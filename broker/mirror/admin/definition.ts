@@ -1,0 +1,162 @@
+// Creates, updates and resumes mirrors. Any broker can do this, with a connection that lasts for one request.
+
+import { withTimeout } from '../../../src/base/async.ts'
+import { throwIf, valueOf, weirError, WeirError } from '../../../src/base/error-code.ts'
+import type { KafkaSource, SourceConfig } from '../../../src/kafka-client/kafka-source.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { MirrorConnection, TopicResumption } from '../../../src/metadata/mirror-changes.ts'
+import { checkMirrorConnection, checkMirrorName, checkMirrorSettings } from '../../../src/metadata/mirror-checks.ts'
+import {
+  mirroredTopics,
+  NO_SECRETS,
+  unknownMirror,
+  type MirrorImage,
+  type MirrorSettings
+} from '../../../src/metadata/mirror.ts'
+import type {
+  CreateMirrorRequest,
+  CreateMirrorResponse,
+  ResumeMirrorRequest,
+  ResumeMirrorResponse,
+  UpdateMirrorRequest
+} from '../../../src/rpc/messages.ts'
+import type { BrokerCaller } from '../../cluster/broker-calls.ts'
+import type { MirrorDependencies } from '../manager/managed-mirror.ts'
+import { attempt } from '../manager/problems.ts'
+import { readOffsets } from '../manager/source-offsets.ts'
+import { selectTopics, type Copy } from '../manager/topic-selection.ts'
+import { preview } from './preview.ts'
+import { unknownCopy } from './promotion.ts'
+
+const SOURCE_WAIT_MS_MAX = 120_000
+const EVERYTHING = { include: [], exclude: [] }
+const DEFAULT_SETTINGS: MirrorSettings = {
+  topics: EVERYTHING,
+  groups: EVERYTHING,
+  copyAcls: false,
+  bytesPerSecond: 0,
+  replicationFactor: 0
+}
+
+export function mirrorOf(image: MetadataImage, name: string): MirrorImage {
+  const mirror = image.mirrors.get(name)
+  if (mirror === undefined) throw new WeirError(unknownMirror(name))
+  return mirror
+}
+
+/** Returns how long a request waits for the source. The rest of its time is for the controller and the response. */
+export function sourceWaitMs({ timeoutMs }: BrokerCaller): number {
+  return Math.min(Math.floor(timeoutMs * 0.6), SOURCE_WAIT_MS_MAX)
+}
+
+export async function createMirror(
+  deps: MirrorDependencies,
+  request: CreateMirrorRequest,
+  caller: BrokerCaller
+): Promise<CreateMirrorResponse> {
+  const { dryRun, name, requestId } = request
+  throwIf(checkMirrorName(name))
+  const connection = connectionOf(request)
+  const settings = settingsOf(DEFAULT_SETTINGS, request.settings ?? DEFAULT_SETTINGS)
+  const plan = await withSource(deps, { name, ...connection }, caller, (source) =>
+    preview(deps, source, name, settings)
+  )
+  const change = { ...connection, settings, sourceClusterId: plan.sourceClusterId }
+  await deps.calls.create(name, change, { ...caller, requestId, validateOnly: dryRun })
+  return plan
+}
+
+export async function updateMirror(
+  deps: MirrorDependencies,
+  request: UpdateMirrorRequest,
+  caller: BrokerCaller
+): Promise<void> {
+  const { name, sourceClusterId } = mirrorOf(deps.image(), request.name)
+  const connection = (request.source ?? request.secrets) ? connectionOf(request) : undefined
+  if (connection)
+    await withSource(deps, { name, sourceClusterId, ...connection }, caller, (source) => source.metadata([]))
+  const settings = settingsOf(mirrorOf(deps.image(), name).settings, request)
+  await deps.calls.update(name, { ...(connection && { connection }), settings }, caller)
+}
+
+export async function resumeMirror(
+  deps: MirrorDependencies,
+  { acceptGap, name, topics: requested }: ResumeMirrorRequest,
+  caller: BrokerCaller
+): Promise<ResumeMirrorResponse> {
+  const mirror = mirrorOf(deps.image(), name)
+  const copies = new Map(mirroredTopics(deps.image(), name).map((copy) => [copy.name, copy]))
+  const unknown = requested.find((topic) => !copies.has(topic))
+  if (unknown !== undefined) throw unknownCopy(name, unknown)
+  if (acceptGap && requested.length === 0) {
+    throw weirError('INVALID_REQUEST', 'a gap can only be accepted for named topics', 'name them with --topic')
+  }
+  const stopped = [...new Set(requested.length === 0 ? copies.keys() : requested)]
+    .map((topic) => copies.get(topic)!)
+    .filter((copy) => copy.mirror.state === 'stopped')
+  const other = stopped.find((copy) => copy.mirror.stop?.code !== 'gap')
+  if (acceptGap && other !== undefined) {
+    throw weirError('INVALID_REQUEST', `topic ${other.name} did not stop at a gap: ${other.mirror.stop?.reason}`)
+  }
+  if (requested.length === 0) await deps.calls.setPaused(name, { paused: false }, caller)
+  if (stopped.length > 0) {
+    const topics = acceptGap
+      ? await withSource(deps, mirror, caller, (source) => skipGaps(deps.image(), mirror, source, stopped))
+      : stopped.map(({ id }) => ({ topicId: id, startOffsets: [] }))
+    await deps.calls.resumeTopics(name, { topics }, caller)
+  }
+  return { topics: stopped.map((copy) => copy.name).sort() }
+}
+
+/** Skipping a gap empties the copy, so the start offsets must be those of the original topic. */
+async function skipGaps(
+  image: MetadataImage,
+  mirror: MirrorImage,
+  source: KafkaSource,
+  stopped: readonly Copy[]
+): Promise<readonly TopicResumption[]> {
+  const catalog = await source.metadata(stopped.map(({ name }) => name))
+  const originals = selectTopics(image, mirror, catalog).flatMap(({ original }) => original ?? [])
+  const allStarts = await readOffsets(source, originals, 'start')
+  return stopped.map(({ id, name }) => {
+    const starts = allStarts.get(name)
+    if (starts === undefined) throw weirError('INVALID_CONFIG', `the source no longer offers the original of ${name}`)
+    return { topicId: id, startOffsets: valueOf(starts) }
+  })
+}
+
+function connectionOf({ secrets, source }: Pick<CreateMirrorRequest, 'secrets' | 'source'>): MirrorConnection {
+  if (!source) throw weirError('INVALID_REQUEST', 'the request has no source', 'pass its address with --from')
+  const connection = { source, secrets: secrets ?? NO_SECRETS }
+  throwIf(checkMirrorConnection(connection))
+  return connection
+}
+
+function settingsOf(old: MirrorSettings, given: Pick<UpdateMirrorRequest, keyof MirrorSettings>): MirrorSettings {
+  const settings = {
+    topics: given.topics ?? old.topics,
+    groups: given.groups ?? old.groups,
+    copyAcls: given.copyAcls ?? old.copyAcls,
+    bytesPerSecond: given.bytesPerSecond ?? old.bytesPerSecond,
+    replicationFactor: given.replicationFactor ?? old.replicationFactor
+  }
+  throwIf(checkMirrorSettings(settings))
+  return settings
+}
+
+/** Every failure becomes INVALID_CONFIG. A client would take the original code for a failure of this cluster. */
+async function withSource<T>(
+  deps: MirrorDependencies,
+  config: SourceConfig,
+  caller: BrokerCaller,
+  read: (source: KafkaSource) => Promise<T>
+): Promise<T> {
+  const source = deps.openSource(config)
+  const waitMs = sourceWaitMs(caller)
+  const late = () =>
+    weirError('REQUEST_TIMED_OUT', `the source at ${config.source.addresses[0]} could not be read within ${waitMs} ms`)
+  const result = await attempt(withTimeout(deps.timers, read(source), waitMs, late)).finally(() => source.close())
+  if (result.ok) return result.value
+  const { hint = 'check that the brokers of this cluster can reach those of the source', message } = result.fault
+  throw weirError('INVALID_CONFIG', message, hint)
+}

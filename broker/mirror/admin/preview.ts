@@ -1,0 +1,96 @@
+// Reports what a new mirror would copy, using the rules that its manager applies.
+
+import { weirError } from '../../../src/base/error-code.ts'
+import type { KafkaSource, SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
+import { describeLogDirs } from '../../../src/kafka/messages/cluster-messages.ts'
+import type { MirrorSettings } from '../../../src/metadata/mirror.ts'
+import type { CreateMirrorResponse } from '../../../src/rpc/messages.ts'
+import { listSourceGroups } from '../groups/source-groups.ts'
+import { NO_AUTHORIZER, planAcls, readAcls, type AclPlan, type AclScope } from '../manager/acl-plan.ts'
+import type { MirrorDependencies } from '../manager/managed-mirror.ts'
+import { attempt, problem, problemOf } from '../manager/problems.ts'
+import { readCatalog } from '../manager/source-catalog.ts'
+import { readOffsets } from '../manager/source-offsets.ts'
+import { expectedNames, selectTopics, unusedPatterns } from '../manager/topic-selection.ts'
+import { readSettings } from '../manager/topic-settings.ts'
+
+/** Rejects with a WeirError if the source cannot be read at all, or is this cluster. */
+export async function preview(
+  deps: MirrorDependencies,
+  source: KafkaSource,
+  name: string,
+  settings: MirrorSettings
+): Promise<CreateMirrorResponse> {
+  const image = deps.image()
+  const mirror = { name, settings, state: 'active', promotedNames: new Set<string>() } as const
+  const catalog = await readCatalog(deps, source, expectedNames(image, mirror))
+  if (catalog.clusterId === image.clusterId) {
+    throw weirError(
+      'INVALID_CONFIG',
+      `a cluster cannot mirror itself: the source also has the cluster id ${image.clusterId}`,
+      'pass the Kafka address of a cluster with a different cluster.id'
+    )
+  }
+  const selected = selectTopics(image, mirror, catalog)
+  const usable = selected.flatMap(({ obstacle, original }) => (obstacle === undefined ? (original ?? []) : []))
+  const [allSettings, starts, ends, sizes, listed] = await Promise.all([
+    readSettings(source, image, usable),
+    readOffsets(source, usable, 'start'),
+    readOffsets(source, usable, 'end'),
+    readSizes(source, usable),
+    listSourceGroups(source, settings.groups)
+  ])
+  const groups = listed.groups.map(({ group }) => group).sort()
+  const scope = { topics: new Set(allSettings.keys()), groups: new Set(groups), aclDefault: deps.aclDefault }
+  const acls = settings.copyAcls ? await previewAcls(source, scope) : undefined
+  const problems = [...(acls?.problems ?? []), ...(listed.fault ? [problemOf('groups', listed.fault)] : [])]
+  const warnings = [...unusedPatterns(mirror, selected), ...(acls?.warnings ?? [])]
+  if (settings.replicationFactor > image.brokers.size) {
+    const text = `the replication factor ${settings.replicationFactor} exceeds the ${image.brokers.size} brokers here`
+    problems.push(problem('rejected', text, { needsAction: true }))
+  }
+  const topics = selected.map(({ name: topic, obstacle, original }) => {
+    const [configs, start, end] = [allSettings.get(topic), starts.get(topic), ends.get(topic)]
+    const failed = [configs, start, end].find((result) => result?.ok === false)
+    if (obstacle !== undefined) problems.push(obstacle)
+    if (failed?.ok === false) problems.push(problemOf('source', failed.fault, topic))
+    if (configs?.ok) warnings.push(...configs.value.warnings)
+    return {
+      name: topic,
+      partitions: original?.partitions.length ?? 0,
+      offsets: start?.ok && end?.ok ? sum(end.value.map((offset, index) => offset - start.value[index]!)) : -1,
+      sizeBytes: sizes.get(topic) ?? -1
+    }
+  })
+  return { sourceClusterId: catalog.clusterId, topics, groups, acls: acls?.acls.size ?? 0, problems, warnings }
+}
+
+/** Returns -1 if any value is unknown. */
+function sum(values: readonly number[]): number {
+  return values.some((value) => value < 0) ? -1 : values.reduce((total, value) => total + value, 0)
+}
+
+async function previewAcls(source: KafkaSource, scope: AclScope): Promise<AclPlan> {
+  const read = await attempt(readAcls(source))
+  if (!read.ok) return { acls: new Map(), problems: [problemOf('acls', read.fault)], warnings: [] }
+  return read.value ? planAcls(read.value, scope) : { acls: new Map(), problems: [], warnings: [NO_AUTHORIZER] }
+}
+
+/** Sizes need DESCRIBE on the source cluster, which copying does not, so a failure only leaves them unknown. */
+async function readSizes(source: KafkaSource, topics: readonly SourceTopic[]): Promise<ReadonlyMap<string, number>> {
+  const leaders = new Set(topics.flatMap(({ partitions }) => partitions.map(({ leaderId }) => leaderId)))
+  leaders.delete(-1)
+  const sizes = new Map<string, number>()
+  const readFrom = async (id: number) => {
+    const { results } = await source.send(id, describeLogDirs, { topics: null })
+    for (const { name, partitions } of results.flatMap((directory) => directory.topics)) {
+      for (const { isFutureKey, partitionIndex, partitionSize } of partitions) {
+        if (!isFutureKey) sizes.set(`${id} ${partitionIndex} ${name}`, partitionSize)
+      }
+    }
+  }
+  await Promise.all([...leaders].map((id) => attempt(readFrom(id))))
+  const sizeOf = ({ name, partitions }: SourceTopic) =>
+    sum(partitions.map(({ leaderId }, index) => sizes.get(`${leaderId} ${index} ${name}`) ?? -1))
+  return new Map(topics.map((topic) => [topic.name, sizeOf(topic)]))
+}

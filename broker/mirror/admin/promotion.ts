@@ -1,0 +1,185 @@
+// Decides whether copies can be promoted without loss, and promotes them.
+
+import { sleep } from '../../../src/base/async.ts'
+import { ErrorCode, valueOf, weirError } from '../../../src/base/error-code.ts'
+import { durationText } from '../../../src/base/quantities.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { MirrorImage } from '../../../src/metadata/mirror.ts'
+import type { Caller } from '../../../src/ports.ts'
+import type { MirrorProblem, PromoteMirrorRequest, PromoteMirrorResponse } from '../../../src/rpc/messages.ts'
+import type { GroupReport } from '../groups/group-report.ts'
+import { CONTROLLER_CALL } from '../manager/managed-mirror.ts'
+import type { MirrorManager } from '../manager/mirror-manager.ts'
+import { attempt, distinct, problem, problemOf } from '../manager/problems.ts'
+import { readOffsets, type TopicOffsets } from '../manager/source-offsets.ts'
+import {
+  copyGroups,
+  groupProblems,
+  inTime,
+  isHalted,
+  lagOf,
+  measure,
+  type Inquiry,
+  type MeasuredTopic,
+  type Measurement
+} from './measurement.ts'
+import { promotedTopics } from './status.ts'
+
+/** How long the source's end offsets must stay the same. */
+const QUIET_MS = 1_000
+/** How long a forced promotion waits for the source. */
+const FORCED_WAIT_MS = 3_000
+
+/** Returns the response to a request that has nothing left to do, or undefined. */
+export function repeatedPromotion(
+  image: MetadataImage,
+  mirror: MirrorImage,
+  { force, topics }: PromoteMirrorRequest
+): PromoteMirrorResponse | undefined {
+  const remaining = topics.find((name) => !mirror.promotedNames.has(name))
+  if (mirror.state !== 'promoted' && (topics.length === 0 || remaining !== undefined)) return undefined
+  if (remaining !== undefined) throw unknownCopy(mirror.name, remaining)
+  const text = 'an earlier request promoted the topics; if it was forced, a broker logged what may be missing'
+  return {
+    promoted: true,
+    topics: (topics.length > 0 ? [...new Set(topics)] : promotedTopics(image, mirror).map(({ name }) => name)).sort(),
+    blockers: [],
+    warnings: force ? [problem('repeated', text)] : []
+  }
+}
+
+export function unknownCopy(mirror: string, topic: string): Error {
+  const message = `mirror ${mirror} has no copy of topic ${topic.slice(0, 249)}`
+  return weirError('RESOURCE_NOT_FOUND', message, `see \`weir mirror status ${mirror}\``)
+}
+
+export async function promote(
+  manager: MirrorManager,
+  { dryRun, force, name, topics: requested }: PromoteMirrorRequest,
+  { principal, signal }: Caller,
+  deadlineMs: number
+): Promise<PromoteMirrorResponse> {
+  const { calls, clock, image, logger } = manager.deps
+  const names = requested.length === 0 ? undefined : new Set(requested)
+  const checked = force
+    ? await assessLoss({ manager, names, deadlineMs: Math.min(deadlineMs, clock.monotonicMs() + FORCED_WAIT_MS) })
+    : await checkComplete({ manager, names, deadlineMs })
+  const mirror = manager.mirror()
+  const copies = checked.topics.flatMap(({ copy }) => copy ?? [])
+  const known = new Set((force ? copies : checked.topics).map((topic) => topic.name))
+  const unknown = requested.find((topic) => !known.has(topic) && !mirror.promotedNames.has(topic))
+  if (unknown !== undefined && (force || !isHalted(checked))) throw unknownCopy(name, unknown)
+
+  const problems = distinct(checked.problems)
+  const topics = [
+    ...(names ?? new Set([...known, ...promotedTopics(image(), mirror).map((topic) => topic.name)]))
+  ].sort()
+  const response = { promoted: false, topics, blockers: force ? [] : problems, warnings: force ? problems : [] }
+  if (dryRun || response.blockers.length > 0) return response
+  if (signal.aborted) throw weirError('REQUEST_TIMED_OUT', 'the request ended before the promotion', 'retry')
+  const topicIds = copies.map(({ id }) => id)
+  const change = { managerEpoch: mirror.manager.epoch, topicIds, force, finish: names === undefined }
+  for (const { message } of response.warnings) {
+    logger.warn('forcing the promotion of a copy that may be incomplete', { mirror: name, reason: message })
+  }
+  const result = await attempt(calls.promote(name, change, { ...CONTROLLER_CALL, principal }))
+  // A copy was created after the checks, so the request starts again.
+  if (!result.ok && result.fault.code === ErrorCode.INVALID_UPDATE_VERSION) {
+    throw weirError('COORDINATOR_LOAD_IN_PROGRESS', result.fault.message, 'retry')
+  }
+  valueOf(result)
+  return { ...response, promoted: true }
+}
+
+/** Copies the groups between two measurements. If both find the same ends, the offsets belong to the final records. */
+async function checkComplete(inquiry: Inquiry): Promise<Measurement> {
+  const { manager } = inquiry
+  manager.topics.expireSettings()
+  const first = await measure(inquiry)
+  const early = [...first.problems, ...first.topics.flatMap(checkLag)]
+  if (early.length > 0) return { ...first, problems: early }
+  const originals = first.topics.flatMap(({ original }) => original ?? [])
+  const [starts] = await Promise.all([
+    inTime(inquiry, readOffsets(manager.source, originals, 'start')),
+    sleep(manager.deps.timers, QUIET_MS)
+  ])
+  if (!starts.ok) return { ...first, problems: [problemOf('source', starts.fault)] }
+  const groups = await copyGroups(inquiry)
+  const last = await measure(inquiry)
+  const earlier = new Map(first.topics.map((topic) => [topic.copy?.id, topic]))
+  const unsettled =
+    last.problems.length > 0
+      ? last.problems
+      : last.topics.flatMap((topic) => checkSettled(topic, earlier.get(topic.copy?.id), starts.value))
+  return { ...last, problems: [...unsettled, ...checkGroups(groups)] }
+}
+
+function checkLag(topic: MeasuredTopic): MirrorProblem[] {
+  const lag = lagOf(topic)
+  return lag > 0 ? [problem('lag', `${lag} offsets have not been copied`, { topic: topic.name })] : []
+}
+
+/** `topic` comes from a measurement without problems. */
+function checkSettled(
+  topic: MeasuredTopic,
+  earlier: MeasuredTopic | undefined,
+  allStarts: TopicOffsets
+): MirrorProblem[] {
+  const { ends, name, partitions } = topic
+  const found = (code: string, text: string) => [problem(code, text, { topic: name })]
+  if (earlier === undefined) return found('pending', 'the copy was created during the checks')
+  if (ends!.join() !== earlier.ends!.join() || partitions.some((one, index) => one!.logEndOffset > ends![index]!)) {
+    return found('producing', 'the source is still receiving records; stop its producers')
+  }
+  if (hasOpenTransaction(topic)) return found('transaction', 'a transaction is still open at the source')
+  const starts = allStarts.get(name)!
+  if (!starts.ok) return [problemOf('source', starts.fault, name)]
+  if (partitions.some((one, index) => one!.logStartOffset < starts.value[index]!)) {
+    return found('lag', 'records that the source has deleted are not deleted here yet')
+  }
+  return checkLag(topic)
+}
+
+function hasOpenTransaction({ partitions }: MeasuredTopic): boolean {
+  return partitions.some((one) => one !== undefined && one.lastStableOffset < one.highWatermark)
+}
+
+function checkGroups(report: GroupReport): MirrorProblem[] {
+  const active = report.groups.filter(({ isActive, state }) => isActive && state === 'copied')
+  const text = 'it still has members at the source, whose later commits are not copied; stop its consumers'
+  return [...groupProblems(report), ...active.map(({ group }) => problem('consuming', text, { group }))]
+}
+
+/** Takes what the source still provides. The problems of the result describe what may be missing. */
+async function assessLoss(inquiry: Inquiry): Promise<Measurement> {
+  const { manager } = inquiry
+  const measured = await measure(inquiry)
+  const problems = [...measured.problems, ...measured.topics.flatMap(lossesOf)]
+  const groups = isHalted(measured) ? undefined : await copyGroups(inquiry)
+  if (groups !== undefined && groups.fault === undefined) {
+    return { ...measured, problems: [...problems, ...checkGroups(groups)] }
+  }
+  const { deps, lastGroups } = manager
+  const period = lastGroups ? `in the last ${durationText(deps.clock.monotonicMs() - lastGroups.atMs)}` : 'recently'
+  const text = `offsets that groups committed ${period} may be missing, so consumers may receive records again`
+  const earlier = lastGroups === undefined ? [] : groupProblems(lastGroups.report)
+  return { ...measured, problems: [...problems, problem('groups', text), ...earlier] }
+}
+
+function lossesOf(topic: MeasuredTopic): MirrorProblem[] {
+  const { copy, name, partitions } = topic
+  if (copy === undefined) return [problem('pending', 'it has not been copied at all', { topic: name })]
+  const losses = checkLag(topic)
+  if (lagOf(topic) < 0) {
+    const reports = partitions.flatMap((one) => (one === undefined || one.sourceEndOffset < 0 ? [] : [one]))
+    const lag = reports.reduce((sum, one) => sum + Math.max(one.sourceEndOffset - one.logEndOffset, 0), 0)
+    const known = lag > 0 ? `at least ${lag} offsets have not been copied, and ` : ''
+    const text = `${known}any records that the source received after the last fetch are missing`
+    losses.push(problem('lag', text, { topic: name }))
+  }
+  if (hasOpenTransaction(topic)) {
+    const text = 'open transactions are aborted, although they may have committed in other partitions'
+    losses.push(problem('transaction', text, { topic: name }))
+  }
+  return losses
+}

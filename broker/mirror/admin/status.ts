@@ -1,0 +1,175 @@
+// Builds the listing and the status of a mirror.
+
+import type { Access } from '../../../src/access/authorizer.ts'
+import { groupByKey } from '../../../src/base/maps.ts'
+import type { Principal } from '../../../src/base/principal.ts'
+import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
+import { mirroredTopics, type MirrorImage } from '../../../src/metadata/mirror.ts'
+import type {
+  DescribeMirrorResponse,
+  MirrorListing,
+  MirrorPartitionStatus,
+  MirrorProblem,
+  MirrorProgress,
+  MirrorTopicStatus
+} from '../../../src/rpc/messages.ts'
+import type { GroupProgress } from '../groups/group-report.ts'
+import { distinct } from '../manager/problems.ts'
+import {
+  copyGroups,
+  groupProblems,
+  isHalted,
+  lagOf,
+  measure,
+  syncTopics,
+  type Inquiry,
+  type MeasuredTopic,
+  type Measurement
+} from './measurement.ts'
+
+export interface Observation extends Measurement {
+  readonly groups: readonly GroupProgress[]
+}
+
+export const NOTHING_TO_COPY: Observation = { topics: [], groups: [], problems: [], warnings: [] }
+
+export interface Viewer {
+  readonly access: Pick<Access, 'isAuthorized'>
+  readonly principal: Principal
+  readonly partitionsOf: ReadonlySet<string>
+}
+
+export function promotedTopics(image: MetadataImage, { name, promotedNames }: MirrorImage): readonly TopicImage[] {
+  return [...image.topics.values()].filter((topic) => topic.mirror?.name === name && promotedNames.has(topic.name))
+}
+
+export function listingOf(image: MetadataImage, mirror: MirrorImage): MirrorListing {
+  const { manager, name, settings, source, sourceClusterId, state } = mirror
+  const copies = mirroredTopics(image, name)
+  const stoppedTopics = copies.filter((copy) => copy.mirror.state === 'stopped').length
+  return {
+    name,
+    state,
+    sourceClusterId,
+    source,
+    settings,
+    managerId: manager.brokerId,
+    copyingTopics: copies.length - stoppedTopics,
+    stoppedTopics,
+    promotedTopics: promotedTopics(image, mirror).length
+  }
+}
+
+export async function observe(inquiry: Inquiry): Promise<Observation> {
+  const { manager } = inquiry
+  const measured = await measure(inquiry)
+  if (isHalted(measured)) return { ...measured, groups: manager.lastGroups?.report.groups ?? [] }
+  const { fault, groups } = await copyGroups(inquiry)
+  // A running group may always have a commit in flight, and any group may be ahead of records that are still copied.
+  const isLagging = measured.topics.some((topic) => lagOf(topic) !== 0)
+  const relevant = groups.filter(({ isActive, state }) => state !== 'behind' || !(isActive || isLagging))
+  const problems = [...measured.problems, ...groupProblems({ fault, groups: relevant })]
+  // The groups that were just found need their ACLs.
+  if (manager.mirror().settings.copyAcls && !isLagging) problems.push(...(await syncTopics(inquiry)).problems)
+  return { ...measured, groups, problems: distinct(problems) }
+}
+
+export function statusOf(
+  image: MetadataImage,
+  mirror: MirrorImage,
+  { groups, problems, topics, warnings }: Observation,
+  { access, partitionsOf, principal }: Viewer
+): DescribeMirrorResponse {
+  // Whoever may create a mirror gets the same names from a dry run.
+  const seesAll = access.isAuthorized(principal, 'alterCluster')
+  const sees = (action: 'describeTopic' | 'describeTopicConfigs' | 'describeGroup', name: string) =>
+    seesAll || name === '' || access.isAuthorized(principal, action, name)
+  const visibleGroups = groups.filter(
+    (one) => sees('describeGroup', one.group) && one.topics.every((topic) => sees('describeTopic', topic))
+  )
+  const groupNames = new Set(['', ...visibleGroups.map(({ group }) => group)])
+  const isVisible = ({ code, group, topic }: MirrorProblem) =>
+    groupNames.has(group) && sees(code === 'setting' ? 'describeTopicConfigs' : 'describeTopic', topic)
+
+  const byTopic = groupByKey(problems, ({ topic }) => topic)
+  const statuses = [
+    ...topics.map((topic) => topicStatus(mirror, topic, byTopic.get(topic.name)?.[0], partitionsOf.has(topic.name))),
+    ...promotedTopics(image, mirror).map(promotedStatus)
+  ]
+  const progress = progressOf(topics)
+  const shown = problems.filter(isVisible).sort((a, b) => Number(b.needsAction) - Number(a.needsAction))
+  const caughtUp = problems.length === 0 && progress.lagOffsets === 0
+  const reason =
+    problems.length === 0
+      ? `${progress.lagOffsets} offsets remain to be copied`
+      : (shown[0]?.message ?? 'a topic or group that you may not describe has a problem')
+  return {
+    mirror: listingOf(image, mirror),
+    caughtUp,
+    reason: caughtUp ? '' : reason,
+    progress,
+    topics: statuses.filter(({ name }) => sees('describeTopic', name)).sort((a, b) => (a.name < b.name ? -1 : 1)),
+    groups: visibleGroups.map(({ topics: _topics, ...group }) => group),
+    problems: shown,
+    warnings: warnings.filter(isVisible)
+  }
+}
+
+function topicStatus(
+  mirror: MirrorImage,
+  topic: MeasuredTopic,
+  first: MirrorProblem | undefined,
+  withPartitions: boolean
+): MirrorTopicStatus {
+  const { copy, name, original } = topic
+  return {
+    name,
+    state: topicState(mirror, topic, first),
+    code: first?.code ?? '',
+    reason: first?.message.replace(`topic ${name}: `, '') ?? '',
+    partitionCount: (copy ?? original)?.partitions.length ?? 0,
+    progress: progressOf([topic]),
+    partitions: withPartitions ? partitionStatuses(topic) : []
+  }
+}
+
+function topicState(mirror: MirrorImage, { copy, ends }: MeasuredTopic, first: MirrorProblem | undefined): string {
+  if (copy === undefined) return first?.needsAction === true ? 'blocked' : 'pending'
+  if (copy.mirror.state === 'stopped') return 'stopped'
+  if (mirror.state === 'paused') return 'paused'
+  return ends !== undefined && (first === undefined || first.code === 'connecting') ? 'copying' : 'retrying'
+}
+
+function promotedStatus({ name, partitions }: TopicImage): MirrorTopicStatus {
+  const partitionCount = partitions.length
+  return { name, state: 'promoted', code: '', reason: '', partitionCount, progress: progressOf([]), partitions: [] }
+}
+
+function partitionStatuses({ ends, partitions }: MeasuredTopic): MirrorPartitionStatus[] {
+  return partitions.map((report, partition) => ({
+    partition,
+    state: report?.state ?? 'unavailable',
+    reason: report?.reason ?? '',
+    startOffset: report?.logStartOffset ?? -1,
+    endOffset: report?.highWatermark ?? -1,
+    sourceEndOffset: ends?.[partition] ?? -1
+  }))
+}
+
+function progressOf(topics: readonly MeasuredTopic[]): MirrorProgress {
+  const sums = { copiedOffsets: 0, lagMs: 0, sizeBytes: 0, bytesPerSecond: 0 }
+  let offsetsPerSecond = 0
+  for (const report of topics.flatMap(({ partitions }) => partitions)) {
+    if (report === undefined) continue
+    sums.copiedOffsets += report.highWatermark - report.logStartOffset
+    sums.lagMs = Math.max(sums.lagMs, report.lagMs)
+    sums.sizeBytes += report.sizeBytes
+    sums.bytesPerSecond += report.bytesPerSecond
+    offsetsPerSecond += report.offsetsPerSecond
+  }
+  const lags = topics.map(lagOf)
+  const lagOffsets = lags.includes(-1) ? -1 : lags.reduce((sum, lag) => sum + lag, 0)
+  if (lagOffsets <= 0) return { ...sums, lagOffsets, etaMs: lagOffsets }
+  const etaMs = Math.ceil((lagOffsets * 1000) / offsetsPerSecond)
+  return { ...sums, lagOffsets, etaMs: Number.isSafeInteger(etaMs) ? etaMs : -1 }
+}

@@ -1,0 +1,32 @@
+// What the parts of a mirror's manager have in common.
+
+import type { KafkaSource, SourceConfig } from '../../../src/kafka-client/kafka-source.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { MirrorImage } from '../../../src/metadata/mirror.ts'
+import type { Ports } from '../../../src/ports.ts'
+import type { AdminCalls } from '../../cluster/admin-calls.ts'
+import type { BrokerCalls } from '../../cluster/broker-calls.ts'
+import type { InternalTopics } from '../../cluster/internal-topic-creator.ts'
+import type { MirrorCalls } from '../../cluster/mirror-calls.ts'
+import type { AclDefault } from './acl-plan.ts'
+
+export const CONTROLLER_CALL = { timeoutMs: 15_000 }
+
+export interface MirrorDependencies extends Pick<Ports, 'clock' | 'timers' | 'random' | 'logger' | 'onInternalError'> {
+  readonly brokerId: number
+  readonly brokerCalls: BrokerCalls
+  readonly adminCalls: AdminCalls
+  readonly calls: MirrorCalls
+  readonly internalTopics: InternalTopics
+  readonly aclDefault: AclDefault
+  readonly image: () => MetadataImage
+  /** Returns a new client, which the caller closes. */
+  readonly openSource: (config: SourceConfig) => KafkaSource
+}
+
+export interface ManagedMirror {
+  readonly deps: MirrorDependencies
+  readonly source: KafkaSource
+  /** Returns the current metadata. Throws NOT_COORDINATOR once this manager has been replaced. */
+  mirror(): MirrorImage
+}

@@ -1,0 +1,110 @@
+// The manager of one mirror. It is replaced whenever the mirror's manager epoch, state, source or settings change, so
+// no result that it returns rests on an earlier definition.
+
+import { weirError } from '../../../src/base/error-code.ts'
+import { ErrorBoundary } from '../../../src/error-boundary.ts'
+import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
+import type { MirrorImage } from '../../../src/metadata/mirror.ts'
+import { GroupCopier } from '../groups/group-copier.ts'
+import type { GroupReport } from '../groups/group-report.ts'
+import type { ManagedMirror, MirrorDependencies } from './managed-mirror.ts'
+import { Rounds } from './rounds.ts'
+import { selectTopics } from './topic-selection.ts'
+import { TopicSync, type TopicRound } from './topic-sync.ts'
+
+const TOPIC_PAUSE_MS = 5_000
+const GROUP_PAUSE_MS = 1_000
+
+export class MirrorManager implements ManagedMirror {
+  readonly deps: MirrorDependencies
+  readonly source: KafkaSource
+  readonly topics: TopicSync
+  /** The latest round that found all groups, and its start on the monotonic clock. */
+  lastGroups: { readonly report: GroupReport; readonly atMs: number } | undefined
+  /** The number of problems that the latest round of topics and ACLs has left. */
+  problemCount = 0
+  readonly #initial: MirrorImage
+  readonly #copier: GroupCopier
+  readonly #topicRounds: Rounds<TopicRound>
+  readonly #groupRounds: Rounds<GroupReport>
+  readonly #closing = new AbortController()
+  /** The groups that have offsets in the copies. */
+  #groupNames = new Set<string>()
+  #loggedProblem: string | undefined
+
+  constructor(deps: MirrorDependencies, mirror: MirrorImage) {
+    this.deps = deps
+    this.#initial = mirror
+    this.source = deps.openSource(mirror)
+    this.topics = new TopicSync(this)
+    this.#copier = new GroupCopier(deps, mirror.name, mirror.manager.epoch)
+    const boundary = new ErrorBoundary(deps, { task: 'mirror manager', mirror: mirror.name })
+    this.#topicRounds = new Rounds(deps.clock, boundary, TOPIC_PAUSE_MS, () => this.#syncTopics())
+    this.#groupRounds = new Rounds(deps.clock, boundary, GROUP_PAUSE_MS, () => this.#copyGroups())
+    if (mirror.state !== 'active') return
+    this.#topicRounds.start()
+    this.#groupRounds.start()
+  }
+
+  get isCurrent(): boolean {
+    const { manager, name, settings, sourceVersion, state } = this.#initial
+    const now = this.deps.image().mirrors.get(name)
+    return (
+      !this.#closing.signal.aborted &&
+      now?.manager.brokerId === manager.brokerId &&
+      now.manager.epoch === manager.epoch &&
+      now.state === state &&
+      now.sourceVersion === sourceVersion &&
+      (now.settings === settings || JSON.stringify(now.settings) === JSON.stringify(settings))
+    )
+  }
+
+  mirror(): MirrorImage {
+    const { name } = this.#initial
+    if (!this.isCurrent) throw weirError('NOT_COORDINATOR', `mirror ${name} or its manager has changed`, 'retry')
+    return this.deps.image().mirrors.get(name)!
+  }
+
+  /** Runs a round that reads the source after this call. */
+  syncTopics(): Promise<TopicRound> {
+    return this.#topicRounds.run()
+  }
+
+  /** Copies the offsets that groups have after this call, in the given topics or in all. */
+  copyGroups(topics?: ReadonlySet<string>): Promise<GroupReport> {
+    return topics === undefined ? this.#groupRounds.run() : this.#copyGroups(topics)
+  }
+
+  close(): void {
+    this.#closing.abort()
+    this.#topicRounds.stop()
+    this.#groupRounds.stop()
+    this.source.close()
+  }
+
+  async #syncTopics(): Promise<TopicRound> {
+    const round = await this.topics.run(this.#groupNames)
+    if (!this.isCurrent) return round
+    const uncopied = selectTopics(this.deps.image(), this.mirror(), round.catalog).filter(({ copy }) => !copy)
+    const problems = [...round.problems, ...uncopied.flatMap(({ obstacle }) => obstacle ?? [])]
+    const reason = problems[0]?.message
+    if (reason !== undefined && reason !== this.#loggedProblem) {
+      const fields = { mirror: this.#initial.name, problems: problems.length, reason }
+      this.deps.logger.warn('mirror cannot follow its source completely, retrying', fields)
+    }
+    this.#loggedProblem = reason
+    this.problemCount = problems.length
+    return round
+  }
+
+  async #copyGroups(topics?: ReadonlySet<string>): Promise<GroupReport> {
+    const atMs = this.deps.clock.monotonicMs()
+    const report = await this.#copier.copy(this.source, { ...(topics && { topics }), signal: this.#closing.signal })
+    if (topics === undefined && report.fault === undefined) {
+      this.lastGroups = { report, atMs }
+      this.#groupNames = new Set()
+    }
+    for (const progress of report.groups) if (progress.topics.length > 0) this.#groupNames.add(progress.group)
+    return report
+  }
+}

@@ -1,0 +1,60 @@
+// The problems and warnings that a mirror reports to its operator.
+
+import { errFrom, ErrorCode, ok, WeirError, type Fault, type Result } from '../../../src/base/error-code.ts'
+import { printable } from '../../../src/base/printable.ts'
+import type { MirrorProblem } from '../../../src/rpc/messages.ts'
+
+const MESSAGE_CHARS_MAX = 1_500
+
+const DENIED: ReadonlySet<number> = new Set([
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  ErrorCode.GROUP_AUTHORIZATION_FAILED,
+  ErrorCode.CLUSTER_AUTHORIZATION_FAILED
+])
+const PERMANENT: ReadonlySet<number> = new Set([
+  ...DENIED,
+  ErrorCode.SASL_AUTHENTICATION_FAILED,
+  ErrorCode.UNSUPPORTED_VERSION,
+  ErrorCode.INCONSISTENT_CLUSTER_ID,
+  ErrorCode.INVALID_CONFIG,
+  ErrorCode.INVALID_TOPIC_EXCEPTION,
+  ErrorCode.POLICY_VIOLATION
+])
+
+export interface Findings {
+  /** Each of these keeps the mirror from catching up. */
+  readonly problems: readonly MirrorProblem[]
+  readonly warnings: readonly MirrorProblem[]
+}
+
+export const NO_FINDINGS: Findings = { problems: [], warnings: [] }
+
+type Details = Partial<Pick<MirrorProblem, 'topic' | 'group' | 'needsAction'>>
+
+/** Prefixes `text`, which may come from the source, with the name of the topic or group. */
+export function problem(code: string, text: string, details: Details = {}): MirrorProblem {
+  const { group = '', needsAction = false, topic = '' } = details
+  const subject = topic === '' ? (group === '' ? '' : `group ${group}: `) : `topic ${topic}: `
+  return { code, message: printable((subject + text).slice(0, MESSAGE_CHARS_MAX)), topic, group, needsAction }
+}
+
+export function problemOf(code: string, error: Fault, topic = ''): MirrorProblem {
+  const text = error.hint === undefined || error.hint === 'retry' ? error.message : `${error.message}; ${error.hint}`
+  return problem(DENIED.has(error.code) ? 'denied' : code, text, { topic, needsAction: PERMANENT.has(error.code) })
+}
+
+export function distinct(problems: readonly MirrorProblem[]): MirrorProblem[] {
+  return [...new Map(problems.map((one) => [one.message, one])).values()]
+}
+
+export function mergeFindings(all: readonly Findings[]): Findings {
+  return { problems: all.flatMap(({ problems }) => problems), warnings: all.flatMap(({ warnings }) => warnings) }
+}
+
+/** Turns a WeirError into a result. */
+export function attempt<T>(task: Promise<T>): Promise<Result<T>> {
+  return task.then(ok, (error: unknown) => {
+    if (!(error instanceof WeirError)) throw error
+    return errFrom(error.fault())
+  })
+}

@@ -1,0 +1,63 @@
+// Reads the start or end offsets of topics from their leaders at the source.
+
+import { err, errFrom, errorName, ok, type Result } from '../../../src/base/error-code.ts'
+import { groupByKey } from '../../../src/base/maps.ts'
+import type { KafkaSource, SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
+import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
+import { attempt } from './problems.ts'
+
+const PARTITIONS_PER_REQUEST = 1_000
+const TIMESTAMPS = { start: -2, end: -1 }
+
+/** For each topic name, the offset of every partition, or the first error. */
+export type TopicOffsets = ReadonlyMap<string, Result<readonly number[]>>
+
+export async function readOffsets(
+  source: KafkaSource,
+  topics: readonly SourceTopic[],
+  which: keyof typeof TIMESTAMPS
+): Promise<TopicOffsets> {
+  const found = new Map<string, Result<number>>()
+  const all = topics.flatMap(({ name, partitions }) => partitions.map((partition) => ({ name, ...partition })))
+  const readFrom = async (leaderId: number, led: typeof all) => {
+    for (let start = 0; start < led.length; start += PARTITIONS_PER_REQUEST) {
+      const byTopic = groupByKey(led.slice(start, start + PARTITIONS_PER_REQUEST), ({ name }) => name)
+      const requested = [...byTopic].map(([name, partitions]) => ({
+        name,
+        partitions: partitions.map(({ leaderEpoch, partitionIndex }) => ({
+          partitionIndex,
+          currentLeaderEpoch: leaderEpoch,
+          timestamp: TIMESTAMPS[which]
+        }))
+      }))
+      const response = await attempt(source.send(leaderId, listOffsets, { replicaId: -1, topics: requested }))
+      if (!response.ok) {
+        for (const { name, partitionIndex } of led.slice(start)) found.set(`${partitionIndex} ${name}`, response)
+        return
+      }
+      for (const { name, partitions } of response.value.topics) {
+        for (const { errorCode, offset, partitionIndex } of partitions) {
+          const error = errorName(errorCode)
+          if (errorCode !== 0) found.set(`${partitionIndex} ${name}`, err(error, error))
+          else if (offset >= 0) found.set(`${partitionIndex} ${name}`, ok(offset))
+        }
+      }
+    }
+  }
+  const byLeader = [...groupByKey(all, ({ leaderId }) => leaderId)].filter(([leaderId]) => leaderId >= 0)
+  await Promise.all(byLeader.map(([leaderId, led]) => readFrom(leaderId, led)))
+
+  const offsetsOf = ({ name, partitions }: SourceTopic): Result<readonly number[]> => {
+    const offsets: number[] = []
+    for (const index of partitions.keys()) {
+      const offset = found.get(`${index} ${name}`) ?? err('LEADER_NOT_AVAILABLE', 'no leader reported it')
+      if (!offset.ok) {
+        const message = `cannot read the ${which} of partition ${index} at the source: ${offset.fault.message}`
+        return errFrom({ ...offset.fault, message })
+      }
+      offsets.push(offset.value)
+    }
+    return ok(offsets)
+  }
+  return new Map(topics.map((topic) => [topic.name, offsetsOf(topic)]))
+}

@@ -1,0 +1,73 @@
+// Creates the components that copy from other clusters. They are idle until the metadata has a mirror.
+
+import type { Access } from '../../src/access/authorizer.ts'
+import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
+import { ErrorBoundary } from '../../src/error-boundary.ts'
+import { openKafkaSource } from '../../src/kafka-client/source-client.ts'
+import { unary, type Handler, type Ports } from '../../src/ports.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import type { InternalTopics } from '../cluster/internal-topic-creator.ts'
+import { mirrorCalls } from '../cluster/mirror-calls.ts'
+import { mirrorService } from '../listener/grpc/mirror-service.ts'
+import { MirrorFetchers } from '../mirror/fetch/mirror-fetchers.ts'
+import type { MirrorDependencies } from '../mirror/manager/managed-mirror.ts'
+import { MirrorManagers } from '../mirror/manager/mirror-managers.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
+import type { ClusterMembership } from './membership.ts'
+
+export interface Mirrors {
+  readonly forClients: readonly Handler[]
+  readonly forBrokers: readonly Handler[]
+  close(): void
+}
+
+interface MirrorBackends {
+  readonly access: Access
+  readonly internalTopics: InternalTopics
+  readonly memory: MemoryBudget
+  readonly replicas: ReplicaManager
+}
+
+export function createMirrors(
+  ports: Ports,
+  { adminCalls, brokerCalls, brokerEpoch, brokerId, image, link, live, metadata }: ClusterMembership,
+  { access, internalTopics, memory, replicas }: MirrorBackends
+): Mirrors {
+  const { clock, logger, metrics, onInternalError, random, timers } = ports
+  const calls = mirrorCalls({ link, brokerId, brokerEpoch, random, clock, timers, image })
+  const enforcedDefault = live.values['allow.everyone.if.no.acl.found'] ? 'open' : 'denied'
+  const deps: MirrorDependencies = {
+    clock,
+    timers,
+    random,
+    logger,
+    onInternalError,
+    brokerId,
+    brokerCalls,
+    adminCalls,
+    calls,
+    internalTopics,
+    image,
+    aclDefault: access.isEnforced ? enforcedDefault : 'unenforced',
+    openSource: (config) => openKafkaSource(ports, config)
+  }
+  const fetchers = new MirrorFetchers({ brokerId, ports, replicas, memory, calls, openSource: deps.openSource })
+  const managers = new MirrorManagers(deps)
+  const boundary = new ErrorBoundary(ports, { task: 'mirrors' })
+  metadata.subscribe((_delta, _previous, next) => {
+    boundary.run(() => fetchers.apply(next))
+    boundary.run(() => managers.refresh())
+    return Promise.resolve()
+  })
+  metrics.onScrape((samples) => managers.sample(samples))
+  return {
+    forClients: mirrorService({ ...deps, access, managers }),
+    forBrokers: [
+      unary(methods.replica.inspectCopies, ({ mirror }) => Promise.resolve({ partitions: fetchers.progress(mirror) }))
+    ],
+    close: () => {
+      managers.close()
+      fetchers.close()
+    }
+  }
+}
