@@ -47,7 +47,7 @@ TRIALS ?= 3
 WEIR := node dist/src/cli/main.js
 
 .PHONY: build test test-slow e2e lint verify fix proto proto-check demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
-	bad-network pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
+	interop-mirrors bad-network pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
 	drill-upgrade drill-disk-fault test-console test-deploy test-kubernetes test-memory help coverage soak
 
 # Installs when node_modules is missing or older than the lock file.
@@ -221,6 +221,11 @@ soak: build
 # Tests third-party clients and tools against Weir. Each is installed into .cache, or skipped with a reason.
 interop: build
 	@$(MOCHA) --exit 'dist/test/system/interop/**/*.test.js'
+
+# Migrates from Kafka 4.4 and 3.4 with `weir mirror`. Requires Java 17 or newer, Maven and Python. SHORT=1 omits the tests
+# with `@slow` in their title.
+interop-mirrors: build
+	@$(MOCHA) --exit $(if $(SHORT),--grep @slow --invert) dist/test/system/interop/mirrors/mirrors.test.js
 
 # Tests deploy/ with Prometheus, Helm, Compose and network namespaces. A test is skipped, with the reason, if it lacks a
 # program or root privileges. SHORT=1 omits the tests with `@slow` in their title.

@@ -120,7 +120,7 @@ export class BrokerConnection implements SourceConnection {
     request: Sent<Req>,
     options: SendOptions = {}
   ): Promise<Decoded<Res>> {
-    assert(READ_ONLY_API.test(api.name), 'a mirror must not change its source')
+    assert(isReadOnly(api), 'a mirror must not change its source')
     if (++this.#queued > QUEUED_MAX) this.#socket.fail('REQUEST_TIMED_OUT', `more than ${QUEUED_MAX} requests wait`)
     return this.#queue.run(async () => {
       this.#queued--
@@ -189,9 +189,13 @@ export class BrokerConnection implements SourceConnection {
   }
 }
 
-function responseBytesMax({ key, name }: Api): number {
-  if (key === fetch.key) return STORED_BATCH_BYTES_MAX + RESPONSE_BYTES_MAX
-  return READ_ONLY_API.test(name) ? RESPONSE_BYTES_MAX : HANDSHAKE_BYTES_MAX
+export function isReadOnly({ name }: Api): boolean {
+  return READ_ONLY_API.test(name)
+}
+
+function responseBytesMax(api: Api): number {
+  if (api.key === fetch.key) return STORED_BATCH_BYTES_MAX + RESPONSE_BYTES_MAX
+  return isReadOnly(api) ? RESPONSE_BYTES_MAX : HANDSHAKE_BYTES_MAX
 }
 
 /** Makes text from the source safe to include in a message. */

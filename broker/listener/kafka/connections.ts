@@ -85,7 +85,7 @@ export interface KafkaLimits {
 }
 
 export interface KafkaListenerDependencies extends BoundaryDependencies {
-  readonly tcp: Tcp
+  readonly tcp: Pick<Tcp, 'listen'>
   readonly clock: Clock
   readonly logger: Logger
   readonly metrics: Metrics

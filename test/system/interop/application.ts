@@ -40,6 +40,10 @@ export class Application {
     ])
   }
 
+  get isRunning(): boolean {
+    return isRunning(this.#child)
+  }
+
   /** The process status and the tail of its output, for use in failure messages. */
   get state(): string {
     return `${isRunning(this.#child) ? 'running' : 'exited'}: ${this.#output.trim()}`

@@ -1,5 +1,7 @@
 // Installs Java libraries into .cache with Maven.
 
+import { delimiter } from 'node:path'
+
 import { repoPath } from '../../support/paths.ts'
 import { installOnce } from './installed.ts'
 import { run, versionOf } from './external-program.ts'
@@ -8,6 +10,7 @@ import { run, versionOf } from './external-program.ts'
 export const APPS_POM = 'test/system/interop/clients/java-apps/pom.xml'
 
 const JAVA_MIN = 17
+const COMPILE_MS = 120_000
 const INSTALL_MS = 300_000
 
 export type ClasspathLookup = { readonly classpath: string } | { readonly missing: string }
@@ -49,3 +52,18 @@ export async function findJars(pom: string): Promise<ClasspathLookup> {
   })
   return 'missing' in installed ? installed : { classpath: `${installed.directory}/*` }
 }
+
+/** Like `findJars`, but also compiles the Java file `source` and adds it to the class path. */
+export async function compileJava(pom: string, source: string): Promise<ClasspathLookup> {
+  const jars = await findJars(pom)
+  if ('missing' in jars) return jars
+  const compiled = await installOnce({
+    kind: 'java',
+    inputs: [pom, source],
+    fill: (directory) =>
+      run('javac', ['-cp', jars.classpath, '-d', directory, repoPath(source)], { timeoutMs: COMPILE_MS })
+  })
+  return 'missing' in compiled ? compiled : { classpath: [jars.classpath, compiled.directory].join(delimiter) }
+}
+
+export const findWordCount = () => compileJava(APPS_POM, 'test/system/interop/clients/java-apps/WordCount.java')

@@ -4,17 +4,13 @@
 import { expect } from 'chai'
 
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
-import { repoPath } from '../../support/paths.ts'
 import { scratch } from '../../support/scratch.ts'
 import { Application } from './application.ts'
 import { isSelected } from './clients.ts'
-import { run, skip } from './external-program.ts'
-import { installOnce } from './installed.ts'
-import { APPS_POM, findJars } from './jars.ts'
+import { skip } from './external-program.ts'
+import { findWordCount } from './jars.ts'
 import { within } from './within.ts'
 
-const SOURCE = 'test/system/interop/clients/java-apps/WordCount.java'
-const COMPILE_MS = 120_000
 const PARTITIONS = 3
 const COUNT_MS = 120_000
 
@@ -26,16 +22,9 @@ describe('interop: Kafka Streams', function () {
 
   before(async function () {
     this.timeout(400_000)
-    const jars = await findJars(APPS_POM)
-    if ('missing' in jars) return skip(this, jars.missing)
-    const compiled = await installOnce({
-      kind: 'java',
-      inputs: [APPS_POM, SOURCE],
-      fill: (directory) =>
-        run('javac', ['-cp', jars.classpath, '-d', directory, repoPath(SOURCE)], { timeoutMs: COMPILE_MS })
-    })
-    if ('missing' in compiled) return skip(this, compiled.missing)
-    classpath = `${jars.classpath}:${compiled.directory}`
+    const found = await findWordCount()
+    if ('missing' in found) return skip(this, found.missing)
+    classpath = found.classpath
   })
 
   for (const guarantee of ['at_least_once', 'exactly_once_v2'] as const) {

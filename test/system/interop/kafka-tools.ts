@@ -1,31 +1,16 @@
 // Installs and runs Kafka's command-line tools.
 
-import { delimiter } from 'node:path'
-
-import { repoPath } from '../../support/paths.ts'
-import { run, type ProgramResult } from './external-program.ts'
-import { installOnce } from './installed.ts'
-import { findJars, type ClasspathLookup } from './jars.ts'
+import type { ProgramResult } from './external-program.ts'
+import { compileJava, type ClasspathLookup } from './jars.ts'
 import { LineProcess } from './line-process.ts'
 
 const POM = 'test/system/interop/clients/java-tools/pom.xml'
 const SOURCE = 'test/system/interop/clients/java-tools/Tools.java'
-const COMPILE_MS = 120_000
 const TOOL_MS = 120_000
 const PACKAGE = 'org.apache.kafka.tools'
 
 /** Returns the class path of Kafka's tools and of the Tools.java runner, or the reason why they are unavailable. */
-export async function findKafka(): Promise<ClasspathLookup> {
-  const jars = await findJars(POM)
-  if ('missing' in jars) return jars
-  const compiled = await installOnce({
-    kind: 'java',
-    inputs: [POM, SOURCE],
-    fill: (directory) =>
-      run('javac', ['-cp', jars.classpath, '-d', directory, repoPath(SOURCE)], { timeoutMs: COMPILE_MS })
-  })
-  return 'missing' in compiled ? compiled : { classpath: [jars.classpath, compiled.directory].join(delimiter) }
-}
+export const findKafka = (): Promise<ClasspathLookup> => compileJava(POM, SOURCE)
 
 /**
  * Returns the `java` arguments that run a tool in its own process. `name` is its class name within

@@ -10,7 +10,7 @@ import { findJars, type ClasspathLookup } from './jars.ts'
 const FIRST_PORT = 14_000
 const LAST_PORT = 14_980
 /** The number that `KafkaCluster` adds to the broker port to get the controller port. */
-const CONTROLLER_DISTANCE = 10
+export const CONTROLLER_DISTANCE = 10
 
 export const findRealKafka = (): Promise<ClasspathLookup> => findJars('test/tools/bench/peers/kafka/pom.xml')
 
@@ -31,7 +31,7 @@ export async function startRealKafka(
  * Finds a free port. Kafka does not bind the port until many seconds later, so concurrent tests could pick the same
  * one. To make that unlikely, the search starts at a random port number.
  */
-async function freePort(): Promise<number> {
+export async function freePort(): Promise<number> {
   const count = LAST_PORT - FIRST_PORT + 1
   const start = randomInt(count)
   for (let tried = 0; tried < count; tried++) {

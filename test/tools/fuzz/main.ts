@@ -8,7 +8,10 @@ import { startProgress } from '../../../src/cli/output/progress-bar.ts'
 import { longKeyConversations } from './conversation.ts'
 import { Fuzzer, type FuzzFinding, type ListenerReport } from './fuzzer.ts'
 import { LISTENERS, type FuzzListener } from './listeners.ts'
+import { fuzzSource } from './source-responses.ts'
 
+/** The name under which LISTENER selects the responses of a mirror's source. */
+const SOURCE = 'source'
 const useLongKeys = process.env.LONG_KEYS === '1'
 
 function setting(name: string, byDefault: number): number {
@@ -18,14 +21,12 @@ function setting(name: string, byDefault: number): number {
   throw new Error(`invalid ${name}=${process.env[name]}: expected an integer from 0 to 10^9`)
 }
 
-function selectedListeners(): readonly FuzzListener[] {
-  return (
-    process.env.LISTENER?.split(',').map((name) => {
-      const listener = LISTENERS.find((one) => one.name === name)
-      if (listener !== undefined) return listener
-      throw new Error(`invalid LISTENER=${name}: expected one of ${LISTENERS.map((one) => one.name).join(', ')}`)
-    }) ?? LISTENERS
-  )
+function selectedNames(): readonly string[] {
+  const known = [...LISTENERS.map(({ name }) => name), SOURCE]
+  const names = process.env.LISTENER?.split(',') ?? known
+  const unknown = names.find((name) => !known.includes(name))
+  if (unknown !== undefined) throw new Error(`invalid LISTENER=${unknown}: expected one of ${known.join(', ')}`)
+  return names
 }
 
 async function fuzz(fuzzer: Fuzzer, listener: FuzzListener): Promise<void> {
@@ -82,7 +83,8 @@ function summary(
 }
 
 async function main(): Promise<void> {
-  const listeners = selectedListeners()
+  const names = selectedNames()
+  const listeners = names.flatMap((name) => LISTENERS.filter((one) => one.name === name))
   const fuzzer = new Fuzzer({
     sizes: process.env.SIZES === 'small' ? 'small' : 'all',
     shrinkMs: setting('SHRINK', 20) * 1000
@@ -93,6 +95,12 @@ async function main(): Promise<void> {
     await fuzzer.close()
   }
   const reports = [...fuzzer.reports]
+  if (names.includes(SOURCE) && !useLongKeys) {
+    const runs = setting('RUNS', Infinity)
+    const report = await fuzzSource(setting('SEED', 1), runs, setting('DURATION', runs === Infinity ? 60 : Infinity))
+    for (const finding of report.findings) console.error(describeFinding(finding))
+    reports.push([SOURCE, report])
+  }
   console.log(
     process.env.FORMAT === 'json'
       ? JSON.stringify(Object.fromEntries(reports))

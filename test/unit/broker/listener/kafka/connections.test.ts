@@ -133,10 +133,7 @@ async function createFixture(
     handler(initProducerId, () => ({ errorCode: 0, producerEpoch: 0 }))
   ]
   let accept: ((connection: Connection) => ConnectionHandlers) | undefined
-  const tcp: Tcp = {
-    connect: () => {
-      throw new Error('a listener opens no connections')
-    },
+  const tcp: Pick<Tcp, 'listen'> = {
     listen: (address, given) => {
       accept = given
       return Promise.resolve({ address, close: () => Promise.resolve() })
