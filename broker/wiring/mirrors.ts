@@ -47,6 +47,7 @@ export function createMirrors(
     adminCalls,
     calls,
     internalTopics,
+    replicas,
     image,
     aclDefault: access.isEnforced ? enforcedDefault : 'unenforced',
     openSource: (config) => openKafkaSource(ports, config)

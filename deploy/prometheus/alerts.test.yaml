@@ -652,6 +652,17 @@ tests:
         exp_samples:
           - { labels: '{job="bad", mirror="old"}', value: 1 }
 
+  - name: WeirMirrorIncomplete
+    interval: 1m
+    input_series:
+      - { series: 'weir_mirror_problems{job="bad", instance="a", mirror="old"}', values: 1x40 }
+      - { series: 'weir_mirror_problems{job="healthy", instance="a", mirror="old"}', values: 0x40 }
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirMirrorIncomplete", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad", mirror="old"}', value: 1 }
+
   - name: WeirMirrorLagging
     interval: 1m
     input_series:

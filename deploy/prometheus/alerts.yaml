@@ -511,6 +511,16 @@ groups:
           next_step: Run `weir mirror status NAME` for the reason.
           runbook: docs/migration.md#if-a-mirror-stops
 
+      - alert: WeirMirrorIncomplete
+        expr: max by (job, mirror) (weir_mirror_problems) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A mirror cannot copy some topics, settings, ACLs or groups.
+          description: 'Mirror {{ $labels.mirror }} has {{ $value }} problems, such as a name clash or a missing permission.'
+          next_step: Run `weir mirror status NAME` for the list.
+          runbook: docs/migration.md#if-a-mirror-stops
+
       - alert: WeirMirrorLagging
         expr: max by (job, mirror) (weir_mirror_lag_ms) > 60000
         for: 10m

@@ -144,6 +144,11 @@ export const BROKER_METRICS: readonly MetricRow[] = [
     'The longest time by which one of these partitions is behind the source in milliseconds, unless paused or stopped.',
     ['mirror']
   ),
+  gauge(
+    'weir_mirror_problems',
+    'The problems that keep a mirror that this broker manages from following topics, settings, ACLs or groups.',
+    ['mirror']
+  ),
   {
     name: 'weir_mirror_copied_bytes_total',
     kind: 'counter',

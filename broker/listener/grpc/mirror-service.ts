@@ -17,6 +17,7 @@ import type {
   VerifyMirrorResponse
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
+import { resultOf } from '../../cluster/admin-calls.ts'
 import { MetadataBarrier } from '../../cluster/metadata-barrier.ts'
 import { createMirror, mirrorOf, resumeMirror, sourceWaitMs, updateMirror } from '../../mirror/admin/definition.ts'
 import { atManager } from '../../mirror/admin/manager-routing.ts'
@@ -24,7 +25,7 @@ import { promote, repeatedPromotion, unknownCopy } from '../../mirror/admin/prom
 import { listingOf, NOTHING_TO_COPY, observe, statusOf } from '../../mirror/admin/status.ts'
 import type { MirrorDependencies } from '../../mirror/manager/managed-mirror.ts'
 import type { MirrorManagers } from '../../mirror/manager/mirror-managers.ts'
-import { attempt, problem } from '../../mirror/manager/problems.ts'
+import { problem } from '../../mirror/manager/problems.ts'
 import { verifyPartition } from '../../mirror/verify/verify-partition.ts'
 
 const NO_CONTROLLER = problem('controller', 'no active controller responds, so this status may be outdated')
@@ -59,7 +60,7 @@ export function mirrorService(deps: MirrorServiceDependencies): readonly Handler
     async (request, caller) => {
       await barrier.catchUp(NODE)
       throwIf(checkFeatureLevel(image(), MIRROR_LEVEL, 'a mirror'))
-      const result = await attempt(handle(request, caller))
+      const result = await resultOf(handle(request, caller))
       const { dryRun, name, secrets: _secrets, source, ...rest } = request
       if (dryRun === true) return valueOf(result)
       access.audit(caller.principal, {
@@ -145,7 +146,7 @@ async function verifyMirror(
   }
   if (topicByName(deps.image(), topic)?.mirror?.name !== name) throw unknownCopy(name, topic)
   const { source } = deps.managers.get(name)
-  const page = await attempt(verifyPartition(deps, source, { topic, partition, offset, endOffset }))
+  const page = await resultOf(verifyPartition(deps, source, { topic, partition, offset, endOffset }))
   // The client would take a login that the source refuses for its own.
   if (!page.ok && !isRetriable(page.fault.code)) throw weirError('INVALID_CONFIG', page.fault.message, page.fault.hint)
   const { difference = null, ...counts } = valueOf(page)

@@ -20,9 +20,9 @@ import type {
   ResumeMirrorResponse,
   UpdateMirrorRequest
 } from '../../../src/rpc/messages.ts'
+import { resultOf } from '../../cluster/admin-calls.ts'
 import type { BrokerCaller } from '../../cluster/broker-calls.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'
-import { attempt } from '../manager/problems.ts'
 import { readOffsets } from '../manager/source-offsets.ts'
 import { selectTopics, type Copy } from '../manager/topic-selection.ts'
 import { preview } from './preview.ts'
@@ -155,7 +155,7 @@ async function withSource<T>(
   const waitMs = sourceWaitMs(caller)
   const late = () =>
     weirError('REQUEST_TIMED_OUT', `the source at ${config.source.addresses[0]} could not be read within ${waitMs} ms`)
-  const result = await attempt(withTimeout(deps.timers, read(source), waitMs, late)).finally(() => source.close())
+  const result = await resultOf(withTimeout(deps.timers, read(source), waitMs, late)).finally(() => source.close())
   if (result.ok) return result.value
   const { hint = 'check that the brokers of this cluster can reach those of the source', message } = result.fault
   throw weirError('INVALID_CONFIG', message, hint)

@@ -7,10 +7,11 @@ import { partitionOf } from '../../../src/metadata/image.ts'
 import { mirroredTopics } from '../../../src/metadata/mirror.ts'
 import type { InspectedCopy, MirrorProblem } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
+import { resultOf } from '../../cluster/admin-calls.ts'
 import type { GroupReport } from '../groups/group-report.ts'
 import type { ManagedMirror } from '../manager/managed-mirror.ts'
 import type { MirrorManager } from '../manager/mirror-manager.ts'
-import { attempt, problem, problemOf, type Findings } from '../manager/problems.ts'
+import { problem, problemOf, type Findings } from '../manager/problems.ts'
 import { readOffsets } from '../manager/source-offsets.ts'
 import { selectTopics, unusedPatterns, type SelectedTopic } from '../manager/topic-selection.ts'
 import type { TopicRound } from '../manager/topic-sync.ts'
@@ -90,7 +91,7 @@ export function lagOf({ ends, partitions }: MeasuredTopic): number {
 export function inTime<T>({ deadlineMs, manager }: Inquiry, task: Promise<T>): Promise<Result<T>> {
   const { clock, timers } = manager.deps
   const late = () => weirError('REQUEST_TIMED_OUT', 'the source could not be read in time; it is unreachable or slow')
-  return attempt(withTimeout(timers, task, Math.max(deadlineMs - clock.monotonicMs(), 0), late))
+  return resultOf(withTimeout(timers, task, Math.max(deadlineMs - clock.monotonicMs(), 0), late))
 }
 
 export async function syncTopics(inquiry: Inquiry): Promise<TopicRound> {
@@ -110,6 +111,12 @@ export function groupProblems({ fault, groups }: GroupReport): MirrorProblem[] {
       .filter(({ state }) => state === 'behind' || state === 'failed')
       .map(({ group, reason, state }) => problem(state, reason, { group }))
   ]
+}
+
+export function groupWarnings({ groups }: Pick<GroupReport, 'groups'>): MirrorProblem[] {
+  return groups
+    .filter(({ reason, state }) => state === 'copied' && reason !== '')
+    .map(({ group, reason }) => problem('groups', reason, { group }))
 }
 
 /** True if the mirror is paused or its source cannot be read, so that groups cannot be copied either. */
@@ -146,7 +153,7 @@ async function inspectCopies(managed: ManagedMirror): Promise<(topic: SelectedTo
   leaders.delete(-1)
   const caller = { principal: NODE, timeoutMs: LEADER_TIMEOUT_MS }
   const responses = await Promise.all(
-    [...leaders].map((id) => attempt(brokerCalls.call(id, methods.replica.inspectCopies, { mirror }, caller)))
+    [...leaders].map((id) => resultOf(brokerCalls.call(id, methods.replica.inspectCopies, { mirror }, caller)))
   )
   const reports = new Map(
     responses

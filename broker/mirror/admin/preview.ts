@@ -1,14 +1,17 @@
 // Reports what a new mirror would copy, using the rules that its manager applies.
 
 import { weirError } from '../../../src/base/error-code.ts'
-import type { KafkaSource, SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
+import { readListeners } from '../../../src/base/listeners.ts'
+import type { KafkaSource, SourceMetadata, SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
 import { describeLogDirs } from '../../../src/kafka/messages/cluster-messages.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { MirrorSettings } from '../../../src/metadata/mirror.ts'
 import type { CreateMirrorResponse } from '../../../src/rpc/messages.ts'
+import { resultOf } from '../../cluster/admin-calls.ts'
 import { listSourceGroups } from '../groups/source-groups.ts'
 import { NO_AUTHORIZER, planAcls, readAcls, type AclPlan, type AclScope } from '../manager/acl-plan.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'
-import { attempt, problem, problemOf } from '../manager/problems.ts'
+import { problem, problemOf } from '../manager/problems.ts'
 import { readCatalog } from '../manager/source-catalog.ts'
 import { readOffsets } from '../manager/source-offsets.ts'
 import { expectedNames, selectTopics, unusedPatterns } from '../manager/topic-selection.ts'
@@ -24,11 +27,11 @@ export async function preview(
   const image = deps.image()
   const mirror = { name, settings, state: 'active', promotedNames: new Set<string>() } as const
   const catalog = await readCatalog(deps, source, expectedNames(image, mirror))
-  if (catalog.clusterId === image.clusterId) {
+  if (isThisCluster(image, catalog)) {
     throw weirError(
       'INVALID_CONFIG',
-      `a cluster cannot mirror itself: the source also has the cluster id ${image.clusterId}`,
-      'pass the Kafka address of a cluster with a different cluster.id'
+      `a cluster cannot mirror itself: the source is this cluster, ${image.clusterId}`,
+      'pass the Kafka address of the cluster to copy from'
     )
   }
   const selected = selectTopics(image, mirror, catalog)
@@ -42,7 +45,7 @@ export async function preview(
   ])
   const groups = listed.groups.map(({ group }) => group).sort()
   const scope = { topics: new Set(allSettings.keys()), groups: new Set(groups), aclDefault: deps.aclDefault }
-  const acls = settings.copyAcls ? await previewAcls(source, scope) : undefined
+  const acls = settings.copyAcls ? await previewAcls(deps, source, scope) : undefined
   const problems = [...(acls?.problems ?? []), ...(listed.fault ? [problemOf('groups', listed.fault)] : [])]
   const warnings = [...unusedPatterns(mirror, selected), ...(acls?.warnings ?? [])]
   if (settings.replicationFactor > image.brokers.size) {
@@ -65,13 +68,23 @@ export async function preview(
   return { sourceClusterId: catalog.clusterId, topics, groups, acls: acls?.acls.size ?? 0, problems, warnings }
 }
 
+/** Operators choose cluster ids, so a standby cluster may have the same one as its source. */
+function isThisCluster(image: MetadataImage, { brokers, clusterId, topics }: SourceMetadata): boolean {
+  if (clusterId !== image.clusterId) return false
+  const addressesOf = (id: number) => [...(readListeners(image.brokers.get(id)?.kafkaAddress ?? '')?.values() ?? [])]
+  return (
+    [...brokers].some(([id, address]) => addressesOf(id).includes(address)) ||
+    [...topics.values()].some(({ topicId }) => image.topics.has(topicId))
+  )
+}
+
 /** Returns -1 if any value is unknown. */
 function sum(values: readonly number[]): number {
   return values.some((value) => value < 0) ? -1 : values.reduce((total, value) => total + value, 0)
 }
 
-async function previewAcls(source: KafkaSource, scope: AclScope): Promise<AclPlan> {
-  const read = await attempt(readAcls(source))
+async function previewAcls(deps: MirrorDependencies, source: KafkaSource, scope: AclScope): Promise<AclPlan> {
+  const read = await resultOf(readAcls(deps, source))
   if (!read.ok) return { acls: new Map(), problems: [problemOf('acls', read.fault)], warnings: [] }
   return read.value ? planAcls(read.value, scope) : { acls: new Map(), problems: [], warnings: [NO_AUTHORIZER] }
 }
@@ -89,7 +102,7 @@ async function readSizes(source: KafkaSource, topics: readonly SourceTopic[]): P
       }
     }
   }
-  await Promise.all([...leaders].map((id) => attempt(readFrom(id))))
+  await Promise.all([...leaders].map((id) => resultOf(readFrom(id))))
   const sizeOf = ({ name, partitions }: SourceTopic) =>
     sum(partitions.map(({ leaderId }, index) => sizes.get(`${leaderId} ${index} ${name}`) ?? -1))
   return new Map(topics.map((topic) => [topic.name, sizeOf(topic)]))

@@ -7,14 +7,16 @@ import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { MirrorImage } from '../../../src/metadata/mirror.ts'
 import type { Caller } from '../../../src/ports.ts'
 import type { MirrorProblem, PromoteMirrorRequest, PromoteMirrorResponse } from '../../../src/rpc/messages.ts'
+import { resultOf } from '../../cluster/admin-calls.ts'
 import type { GroupReport } from '../groups/group-report.ts'
 import { CONTROLLER_CALL } from '../manager/managed-mirror.ts'
 import type { MirrorManager } from '../manager/mirror-manager.ts'
-import { attempt, distinct, problem, problemOf } from '../manager/problems.ts'
+import { distinct, problem, problemOf } from '../manager/problems.ts'
 import { readOffsets, type TopicOffsets } from '../manager/source-offsets.ts'
 import {
   copyGroups,
   groupProblems,
+  groupWarnings,
   inTime,
   isHalted,
   lagOf,
@@ -74,15 +76,16 @@ export async function promote(
   const topics = [
     ...(names ?? new Set([...known, ...promotedTopics(image(), mirror).map((topic) => topic.name)]))
   ].sort()
-  const response = { promoted: false, topics, blockers: force ? [] : problems, warnings: force ? problems : [] }
+  const warnings = [...(force ? problems : []), ...checked.warnings.filter(({ code }) => code !== 'setting')]
+  const response = { promoted: false, topics, blockers: force ? [] : problems, warnings }
   if (dryRun || response.blockers.length > 0) return response
   if (signal.aborted) throw weirError('REQUEST_TIMED_OUT', 'the request ended before the promotion', 'retry')
   const topicIds = copies.map(({ id }) => id)
   const change = { managerEpoch: mirror.manager.epoch, topicIds, force, finish: names === undefined }
-  for (const { message } of response.warnings) {
+  for (const { message } of force ? problems : []) {
     logger.warn('forcing the promotion of a copy that may be incomplete', { mirror: name, reason: message })
   }
-  const result = await attempt(calls.promote(name, change, { ...CONTROLLER_CALL, principal }))
+  const result = await resultOf(calls.promote(name, change, { ...CONTROLLER_CALL, principal }))
   // A copy was created after the checks, so the request starts again.
   if (!result.ok && result.fault.code === ErrorCode.INVALID_UPDATE_VERSION) {
     throw weirError('COORDINATOR_LOAD_IN_PROGRESS', result.fault.message, 'retry')
@@ -104,14 +107,23 @@ async function checkComplete(inquiry: Inquiry): Promise<Measurement> {
     sleep(manager.deps.timers, QUIET_MS)
   ])
   if (!starts.ok) return { ...first, problems: [problemOf('source', starts.fault)] }
-  const groups = await copyGroups(inquiry)
+  const groups = await copyFinalGroups(inquiry, first)
   const last = await measure(inquiry)
   const earlier = new Map(first.topics.map((topic) => [topic.copy?.id, topic]))
   const unsettled =
     last.problems.length > 0
       ? last.problems
       : last.topics.flatMap((topic) => checkSettled(topic, earlier.get(topic.copy?.id), starts.value))
-  return { ...last, problems: [...unsettled, ...checkGroups(groups)] }
+  return {
+    ...last,
+    problems: [...unsettled, ...checkGroups(groups)],
+    warnings: [...last.warnings, ...groupWarnings(groups)]
+  }
+}
+
+/** A round for named topics also refreshes what the copier otherwise reads only from time to time. */
+function copyFinalGroups(inquiry: Inquiry, { topics }: Measurement): Promise<GroupReport> {
+  return copyGroups({ ...inquiry, names: new Set(topics.map(({ name }) => name)) })
 }
 
 function checkLag(topic: MeasuredTopic): MirrorProblem[] {
@@ -155,14 +167,14 @@ async function assessLoss(inquiry: Inquiry): Promise<Measurement> {
   const { manager } = inquiry
   const measured = await measure(inquiry)
   const problems = [...measured.problems, ...measured.topics.flatMap(lossesOf)]
-  const groups = isHalted(measured) ? undefined : await copyGroups(inquiry)
+  const groups = isHalted(measured) ? undefined : await copyFinalGroups(inquiry, measured)
   if (groups !== undefined && groups.fault === undefined) {
-    return { ...measured, problems: [...problems, ...checkGroups(groups)] }
+    return { ...measured, problems: [...problems, ...checkGroups(groups), ...groupWarnings(groups)] }
   }
   const { deps, lastGroups } = manager
   const period = lastGroups ? `in the last ${durationText(deps.clock.monotonicMs() - lastGroups.atMs)}` : 'recently'
   const text = `offsets that groups committed ${period} may be missing, so consumers may receive records again`
-  const earlier = lastGroups === undefined ? [] : groupProblems(lastGroups.report)
+  const earlier = lastGroups ? [...groupProblems(lastGroups.report), ...groupWarnings(lastGroups.report)] : []
   return { ...measured, problems: [...problems, problem('groups', text), ...earlier] }
 }
 

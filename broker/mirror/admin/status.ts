@@ -18,6 +18,7 @@ import { distinct } from '../manager/problems.ts'
 import {
   copyGroups,
   groupProblems,
+  groupWarnings,
   isHalted,
   lagOf,
   measure,
@@ -111,7 +112,7 @@ export function statusOf(
     topics: statuses.filter(({ name }) => sees('describeTopic', name)).sort((a, b) => (a.name < b.name ? -1 : 1)),
     groups: visibleGroups.map(({ topics: _topics, ...group }) => group),
     problems: shown,
-    warnings: warnings.filter(isVisible)
+    warnings: [...warnings, ...groupWarnings({ groups })].filter(isVisible)
   }
 }
 

@@ -2,6 +2,7 @@
 // prefix or wildcard would also apply to this cluster's own resources, including those that are created later.
 
 import { ErrorCode, errorName, weirError } from '../../../src/base/error-code.ts'
+import { groupByKey } from '../../../src/base/maps.ts'
 import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
 import { describeAcls } from '../../../src/kafka/messages/access-messages.ts'
 import {
@@ -16,6 +17,7 @@ import {
 } from '../../../src/metadata/acl.ts'
 import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 import { distinct, problem, type Findings } from './problems.ts'
+import { askSeveral, type SamplingPorts } from './several-brokers.ts'
 
 const ANY = 1
 const COPIED_ACLS_MAX = 100_000
@@ -38,9 +40,21 @@ export interface AclPlan extends Findings {
   readonly acls: ReadonlyMap<string, Acl>
 }
 
-/** Resolves with undefined if the source has no authorizer. Rejects with a WeirError. */
-export async function readAcls(source: KafkaSource): Promise<readonly SourceAcl[] | undefined> {
-  const { errorCode, resources } = await source.send('any', describeAcls, {
+/**
+ * Resolves with the ALLOWs that several brokers all have, and the DENYs that any of them has, so that a stale broker
+ * cannot undo a revocation. Resolves with undefined if the source has no authorizer. Rejects with a WeirError.
+ */
+export async function readAcls(ports: SamplingPorts, source: KafkaSource): Promise<readonly SourceAcl[] | undefined> {
+  const { brokers } = await source.metadata([])
+  const views = (await askSeveral(ports, brokers, (id) => readAclsAt(source, id))).filter((acls) => acls !== undefined)
+  if (views.length === 0) return undefined
+  return [...groupByKey(views.flat(), (acl) => JSON.stringify(acl)).values()]
+    .filter((same) => same.length >= views.length || same[0]!.permission !== 'ALLOW')
+    .map((same) => same[0]!)
+}
+
+async function readAclsAt(source: KafkaSource, brokerId: number): Promise<readonly SourceAcl[] | undefined> {
+  const { errorCode, resources } = await source.send(brokerId, describeAcls, {
     resourceTypeFilter: ANY,
     resourceNameFilter: null,
     patternTypeFilter: ANY,

@@ -3,9 +3,10 @@
 import { throwIf } from '../../../src/base/error-code.ts'
 import { aclKey, type Acl } from '../../../src/metadata/acl.ts'
 import { mirroredTopics } from '../../../src/metadata/mirror.ts'
+import { resultOf } from '../../cluster/admin-calls.ts'
 import { NO_AUTHORIZER, planAcls, readAcls } from './acl-plan.ts'
 import { CONTROLLER_CALL, type ManagedMirror } from './managed-mirror.ts'
-import { attempt, NO_FINDINGS, problemOf, type Findings } from './problems.ts'
+import { NO_FINDINGS, problemOf, type Findings } from './problems.ts'
 
 /** `upcoming` names the topics that are about to be created. They get their restrictions before they get any record. */
 export async function syncAcls(
@@ -14,7 +15,7 @@ export async function syncAcls(
   upcoming: ReadonlySet<string>
 ): Promise<Findings> {
   if (!managed.mirror().settings.copyAcls) return NO_FINDINGS
-  const result = await attempt(copyAcls(managed, groups, upcoming))
+  const result = await resultOf(copyAcls(managed, groups, upcoming))
   return result.ok ? result.value : { problems: [problemOf('acls', result.fault)], warnings: [] }
 }
 
@@ -23,7 +24,7 @@ async function copyAcls(
   groups: ReadonlySet<string>,
   upcoming: ReadonlySet<string>
 ): Promise<Findings> {
-  const sourceAcls = await readAcls(managed.source)
+  const sourceAcls = await readAcls(managed.deps, managed.source)
   if (sourceAcls === undefined) return { problems: [], warnings: [NO_AUTHORIZER] }
   const { aclDefault, calls } = managed.deps
   const image = managed.deps.image()

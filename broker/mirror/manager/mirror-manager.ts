@@ -21,8 +21,8 @@ export class MirrorManager implements ManagedMirror {
   readonly topics: TopicSync
   /** The latest round that found all groups, and its start on the monotonic clock. */
   lastGroups: { readonly report: GroupReport; readonly atMs: number } | undefined
-  /** The number of problems that the latest round of topics and ACLs has left. */
-  problemCount = 0
+  /** The number of problems that the latest rounds have left. */
+  readonly problemCounts = { topics: 0, groups: 0 }
   readonly #initial: MirrorImage
   readonly #copier: GroupCopier
   readonly #topicRounds: Rounds<TopicRound>
@@ -84,7 +84,7 @@ export class MirrorManager implements ManagedMirror {
 
   async #syncTopics(): Promise<TopicRound> {
     const round = await this.topics.run(this.#groupNames)
-    if (!this.isCurrent) return round
+    if (!this.isCurrent || this.#initial.state === 'paused') return round
     const uncopied = selectTopics(this.deps.image(), this.mirror(), round.catalog).filter(({ copy }) => !copy)
     const problems = [...round.problems, ...uncopied.flatMap(({ obstacle }) => obstacle ?? [])]
     const reason = problems[0]?.message
@@ -93,13 +93,14 @@ export class MirrorManager implements ManagedMirror {
       this.deps.logger.warn('mirror cannot follow its source completely, retrying', fields)
     }
     this.#loggedProblem = reason
-    this.problemCount = problems.length
+    this.problemCounts.topics = problems.length
     return round
   }
 
   async #copyGroups(topics?: ReadonlySet<string>): Promise<GroupReport> {
     const atMs = this.deps.clock.monotonicMs()
     const report = await this.#copier.copy(this.source, { ...(topics && { topics }), signal: this.#closing.signal })
+    this.problemCounts.groups = report.groups.filter(({ state }) => state === 'failed').length + (report.fault ? 1 : 0)
     if (topics === undefined && report.fault === undefined) {
       this.lastGroups = { report, atMs }
       this.#groupNames = new Set()

@@ -36,8 +36,8 @@ export class MirrorManagers {
   }
 
   sample(samples: MetricSamples): void {
-    for (const [mirror, { problemCount }] of this.#managers)
-      samples.add('weir_mirror_problems', problemCount, { mirror })
+    for (const [mirror, { problemCounts }] of this.#managers)
+      samples.add('weir_mirror_problems', problemCounts.topics + problemCounts.groups, { mirror })
   }
 
   close(): void {

@@ -1,6 +1,6 @@
 // The problems and warnings that a mirror reports to its operator.
 
-import { errFrom, ErrorCode, ok, WeirError, type Fault, type Result } from '../../../src/base/error-code.ts'
+import { ErrorCode, type Fault } from '../../../src/base/error-code.ts'
 import { printable } from '../../../src/base/printable.ts'
 import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 
@@ -49,12 +49,4 @@ export function distinct(problems: readonly MirrorProblem[]): MirrorProblem[] {
 
 export function mergeFindings(all: readonly Findings[]): Findings {
   return { problems: all.flatMap(({ problems }) => problems), warnings: all.flatMap(({ warnings }) => warnings) }
-}
-
-/** Turns a WeirError into a result. */
-export function attempt<T>(task: Promise<T>): Promise<Result<T>> {
-  return task.then(ok, (error: unknown) => {
-    if (!(error instanceof WeirError)) throw error
-    return errFrom(error.fault())
-  })
 }

@@ -4,7 +4,7 @@ import { err, errFrom, errorName, ok, type Result } from '../../../src/base/erro
 import { groupByKey } from '../../../src/base/maps.ts'
 import type { KafkaSource, SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
 import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
-import { attempt } from './problems.ts'
+import { resultOf } from '../../cluster/admin-calls.ts'
 
 const PARTITIONS_PER_REQUEST = 1_000
 const TIMESTAMPS = { start: -2, end: -1 }
@@ -30,7 +30,7 @@ export async function readOffsets(
           timestamp: TIMESTAMPS[which]
         }))
       }))
-      const response = await attempt(source.send(leaderId, listOffsets, { replicaId: -1, topics: requested }))
+      const response = await resultOf(source.send(leaderId, listOffsets, { replicaId: -1, topics: requested }))
       if (!response.ok) {
         for (const { name, partitionIndex } of led.slice(start)) found.set(`${partitionIndex} ${name}`, response)
         return

@@ -11,7 +11,8 @@ import type { KafkaSource, SourceTopic } from '../../../src/kafka-client/kafka-s
 import { describeConfigs } from '../../../src/kafka/messages/config-messages.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { MirrorProblem } from '../../../src/rpc/messages.ts'
-import { attempt, problem } from './problems.ts'
+import { resultOf } from '../../cluster/admin-calls.ts'
+import { problem } from './problems.ts'
 
 const TOPICS_PER_REQUEST = 50
 const TOPIC_RESOURCE = 2
@@ -55,7 +56,7 @@ export async function readSettings(
       const resources = led
         .slice(start, start + TOPICS_PER_REQUEST)
         .map(({ name }) => ({ resourceType: TOPIC_RESOURCE, resourceName: name, configurationKeys: null }))
-      const response = await attempt(source.send(leaderId < 0 ? 'any' : leaderId, describeConfigs, { resources }))
+      const response = await resultOf(source.send(leaderId < 0 ? 'any' : leaderId, describeConfigs, { resources }))
       if (!response.ok) {
         for (const { name } of led.slice(start)) results.set(name, response)
         return

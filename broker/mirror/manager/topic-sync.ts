@@ -3,9 +3,10 @@
 import type { SourceMetadata, SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
 import type { MirrorChanges, TopicStop } from '../../../src/metadata/mirror-changes.ts'
 import type { MirrorProblem } from '../../../src/rpc/messages.ts'
+import { resultOf } from '../../cluster/admin-calls.ts'
 import { syncAcls } from './acl-sync.ts'
 import { CONTROLLER_CALL, type ManagedMirror } from './managed-mirror.ts'
-import { attempt, mergeFindings, NO_FINDINGS, problemOf, type Findings } from './problems.ts'
+import { mergeFindings, NO_FINDINGS, problemOf, type Findings } from './problems.ts'
 import { readCatalog } from './source-catalog.ts'
 import { readOffsets } from './source-offsets.ts'
 import { expectedNames, selectTopics, type Copy, type SelectedTopic } from './topic-selection.ts'
@@ -46,10 +47,10 @@ export class TopicSync {
   async run(groups: ReadonlySet<string>): Promise<TopicRound> {
     if (this.#areSettingsStale) this.#settings.clear()
     this.#areSettingsStale = false
-    const catalog = await attempt(this.#readCatalog())
+    const catalog = await resultOf(this.#readCatalog())
     if (!catalog.ok) return { catalog: undefined, problems: [problemOf('source', catalog.fault)], warnings: [] }
     this.catalog = catalog.value
-    const followed = await attempt(this.#follow(catalog.value, groups))
+    const followed = await resultOf(this.#follow(catalog.value, groups))
     if (followed.ok) return { catalog: catalog.value, ...followed.value }
     this.#settings.clear()
     return { catalog: catalog.value, problems: [problemOf('controller', followed.fault)], warnings: [] }

@@ -204,6 +204,16 @@ const TRANSACTION_STEPS: readonly Step[] = [
 ]
 
 const CLUSTER_STEPS: readonly Step[] = [
+  [
+    'Mirrors/CreateMirror',
+    { name: 'm', secrets: { password: PASSWORD, token: '', key: '' }, dryRun: false, ...id },
+    'failed CreateMirror MIRROR:m INVALID_REQUEST'
+  ],
+  ['Mirrors/CreateMirror', { name: 'm', dryRun: true, ...id }],
+  ['Mirrors/VerifyMirror', { name: 'm', ...partition, offset: 0 }],
+  ...['Update', 'Pause', 'Resume', 'Promote', 'Delete'].map(
+    (verb): Step => [`Mirrors/${verb}Mirror`, { name: 'm' }, `failed ${verb}Mirror MIRROR:m RESOURCE_NOT_FOUND`]
+  ),
   ['Admin/CreateAcls', { acls: [acl('a')], ...id }, 'changed CreateAcls TOPIC:a'],
   ['Admin/CreateAcls', { acls: [acl('a'), acl('b')], ...id }, 'changed CreateAcls TOPIC:b'],
   [
