@@ -51,6 +51,7 @@ export function addMirror(program: Command, cli: CommandLine): void {
     .description('resume a paused mirror, and retry its stopped topics')
     .option('--topic <name>', 'retry only this topic (repeatable)', option(collectTopics))
     .option('--accept-gap', 'with --topic, skip what the source has deleted, and delete the older copied records too')
+    .option(...YES)
     .action(cli.action(resume))
   mirror
     .command('promote <name>')
@@ -164,9 +165,11 @@ async function resume(
   name: string,
   options: Options & { readonly acceptGap?: boolean }
 ): Promise<void> {
-  const { acceptGap, topic } = options
+  const { acceptGap, topic, yes } = options
   if (acceptGap === true && topic === undefined) throw new UsageError('--accept-gap requires --topic')
   const { admin } = await run.connect()
+  const question = 'this deletes the copied records of each partition with a gap, which the source no longer has either'
+  if (acceptGap === true && !(await run.confirm(question, yes))) return
   const { topics } = await admin.resumeMirror(name, { topics: topic, acceptGap })
   const retried = topics.length === 0 ? 'no topic was stopped' : `retrying ${named('topic', topics)}`
   await run.print({ name, topics }, () => `${topic === undefined ? `resumed mirror ${name}; ` : ''}${retried}\n`)

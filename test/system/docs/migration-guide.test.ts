@@ -87,12 +87,15 @@ describe('the manual: the migration guide', function () {
     await old.producer().send({ topic: 'orders', value: 'never copied' })
     await old.admin.trimPartition({ topic: 'orders', partition: 0 }, 4)
     await weir('weir mirror resume old')
-    await until(async () => (await here.admin.listMirrors())[0]!.stoppedTopics === 1, 60_000)
+    await until(
+      async () => ((await here.admin.listMirrors())[0]!.stoppedTopics === 1 ? undefined : 'not stopped'),
+      60_000
+    )
     expect(await follow('If a mirror stops'))
       .to.contain('stopped (gap)')
       .and.to.contain('[mirror-stopped]')
     expect(await weir('weir cluster health')).to.contain('1 mirrored topic is no longer copied')
-    await weir('weir mirror resume old --topic orders --accept-gap')
+    await weir('weir mirror resume old --topic orders --accept-gap --yes')
     await weir('weir mirror status old --wait')
 
     await source.broker(1).kill()

@@ -77,7 +77,8 @@ describe('weir mirror', () => {
       'create old --from a:1 --rate fast',
       'update old',
       'update old --from b:1',
-      'resume old --accept-gap',
+      'resume old --accept-gap --yes',
+      'resume old --accept-gap --topic a',
       'promote old --topic= --yes',
       'delete old --delete-topics'
     ]) {
