@@ -193,7 +193,7 @@ module.exports = {
     ),
     only(
       'broker/listener/grpc/',
-      'broker/(replica|group|share|transaction|coordinator|cluster)/',
+      'broker/(replica|group|share|transaction|coordinator|cluster|mirror)/',
       ports,
       'src/(access|base|records|metadata|rpc)/'
     ),

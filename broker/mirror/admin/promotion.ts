@@ -121,7 +121,7 @@ async function checkComplete(inquiry: Inquiry): Promise<Measurement> {
   }
 }
 
-/** A round for named topics also refreshes what the copier otherwise reads only from time to time. */
+/** A round for named topics skips the bookkeeping of a complete round, for which a promotion need not wait. */
 function copyFinalGroups(inquiry: Inquiry, { topics }: Measurement): Promise<GroupReport> {
   return copyGroups({ ...inquiry, names: new Set(topics.map(({ name }) => name)) })
 }

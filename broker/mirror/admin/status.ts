@@ -14,7 +14,8 @@ import type {
   MirrorTopicStatus
 } from '../../../src/rpc/messages.ts'
 import type { GroupProgress } from '../groups/group-report.ts'
-import { distinct } from '../manager/problems.ts'
+import { distinct, problem } from '../manager/problems.ts'
+import { selectTopics } from '../manager/topic-selection.ts'
 import {
   copyGroups,
   groupProblems,
@@ -72,6 +73,12 @@ export async function observe(inquiry: Inquiry): Promise<Observation> {
   const problems = [...measured.problems, ...groupProblems({ fault, groups: relevant })]
   // The groups that were just found need their ACLs.
   if (manager.mirror().settings.copyAcls && !isLagging) problems.push(...(await syncTopics(inquiry)).problems)
+  // A copy may have been stopped or deleted, or a topic found, while the groups were copied.
+  const measuredIds = new Map(measured.topics.map(({ copy, name }) => [name, copy?.id ?? '']))
+  for (const { copy, name, obstacle } of selectTopics(manager.deps.image(), manager.mirror(), manager.topics.catalog)) {
+    if (obstacle !== undefined) problems.push(obstacle)
+    else if (measuredIds.get(name) !== (copy?.id ?? '')) problems.push(problem('pending', 'it is new', { topic: name }))
+  }
   return { ...measured, groups, problems: distinct(problems) }
 }
 

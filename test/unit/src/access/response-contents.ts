@@ -207,7 +207,7 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'Transactions/EndTransaction',
   'Transactions/AbortTransaction',
   'Transactions/AbortHangingTransaction',
-  // This cluster has no mirror. The scenario tests of mirrors check what their status reveals.
+  // This cluster has no mirror. The unit tests of mirrors check what a status reveals.
   'Mirrors/ListMirrors',
   'Mirrors/CreateMirror',
   'Mirrors/UpdateMirror',

@@ -1,0 +1,203 @@
+// Tests the life of a mirror between two clusters: its dry run, what it follows, its status and its promotion.
+
+import { expect } from 'chai'
+
+import { mirrorScenario, type MirrorScenario, type MirrorSide } from './mirror-scenario.ts'
+
+const WAIT = { timeoutMs: 60_000 }
+const T0 = { topic: 't', partition: 0 }
+
+const codesOf = (problems: readonly { readonly code: string }[]) => problems.map(({ code }) => code)
+const errorOf = (call: Promise<unknown>) => call.then(() => 'no error', String)
+
+/** Resolves with the offset of the last record. */
+async function write({ weir }: MirrorSide, count = 1, topic = 't'): Promise<number> {
+  const producer = weir.producer()
+  const sent = await Promise.all(
+    Array.from({ length: count }, () => producer.send({ topic, partition: 0, value: 'v' }))
+  )
+  await producer.close()
+  return sent.at(-1)!.offset
+}
+
+/** Creates topic `t` with ten records, and a mirror `m` that has caught up. */
+async function startMirror({ from, source, target }: MirrorScenario, copyAcls = false) {
+  await source.weir.admin.createTopic({ name: 't', partitions: 2 })
+  await write(source, 10)
+  const { admin } = target.weir
+  await admin.createMirror({ name: 'm', source: { bootstrap: from }, topics: { exclude: ['t-local'] }, copyAcls })
+  await admin.waitForMirror('m', WAIT)
+  return {
+    admin,
+    original: source.weir.admin,
+    blockers: async () => codesOf((await admin.promoteMirror('m', { validateOnly: true, waitMs: 0 })).blockers)
+  }
+}
+
+describe('simulated mirrors: following the source', () => {
+  it('previews a mirror without creating it, and refuses itself and an unreachable source', () =>
+    mirrorScenario({}, async ({ from, separate, source, target }) => {
+      const { admin } = target.weir
+      await source.weir.admin.createTopic({ name: 't', partitions: 2, configs: { preallocate: 'true' } })
+      for (const { weir } of [source, target]) await weir.admin.createTopic({ name: 'both' })
+      await write(source, 10)
+      const mirror = { name: 'm', source: { bootstrap: from }, topics: { include: ['t', 'b*', 'typo'] } }
+      const plan = await admin.createMirror({ ...mirror, validateOnly: true })
+      expect(plan.topics[1]).to.include({ name: 't', partitions: 2, offsets: 10 })
+      expect(plan.topics[1]!.sizeBytes).to.be.above(0)
+      expect([codesOf(plan.problems), codesOf(plan.warnings)]).to.deep.equal([['clash'], ['filter', 'setting']])
+      const itself = { bootstrap: [target.cluster.brokers[0]!.kafkaAddress] }
+      expect(await errorOf(admin.createMirror({ ...mirror, source: itself }))).to.include('cannot mirror itself')
+      separate()
+      expect(await errorOf(admin.createMirror(mirror))).to.include('INVALID_CONFIG')
+      expect(await admin.listMirrors()).to.deep.equal([])
+    }))
+
+  it('follows topics, partitions and effective settings without being asked, under a new manager', () =>
+    mirrorScenario({ source: { brokerConfig: { 'log.retention.ms': '-1' } } }, async (scenario) => {
+      const { target, until } = scenario
+      const { admin, original } = await startMirror(scenario)
+      const setting = async (name: string) =>
+        (await admin.describeConfigs({ scope: 'topic', name: 't' })).find(({ key }) => key === name)!.value
+      expect(await setting('retention.ms')).to.equal('-1')
+      const managerOf = () => target.cluster.image!.mirrors.get('m')!.manager.brokerId
+      const first = managerOf()
+      target.cluster.node(`mb${first}`).kill()
+      await until(() => managerOf() !== first)
+      target.cluster.node(`mb${first}`).start()
+      await until(() => target.cluster.isFullyUp)
+      await original.createTopic({ name: 'new' })
+      await original.addPartitions('t', 3, { force: true })
+      await until(async () => (await admin.describeTopic('t')).partitions.length === 3)
+      await until(() => target.cluster.image!.topicIdByName.has('new'))
+      await original.alterConfigs({ scope: 'topic', name: 't' }, { set: { 'max.message.bytes': '5000' } })
+      await until(async () => (await setting('max.message.bytes')) === '5000')
+    }))
+
+  it('has not caught up with an uncopied, clashing or stopped topic, while paused, or without the source', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { separate, source, until } = scenario
+      const { admin, blockers, original } = await startMirror(scenario)
+      const expectProblem = async (code: string) => {
+        const { caughtUp, problems } = await admin.describeMirror('m')
+        expect([caughtUp, codesOf(problems), await blockers()]).to.deep.equal([false, [code], [code]])
+      }
+      await original.createTopic({ name: 'new' })
+      await write(source, 5, 'new')
+      expect((await admin.waitForMirror('m', WAIT)).progress.copiedOffsets).to.equal(15)
+      for (const side of [admin, original]) await side.createTopic({ name: 'both' })
+      await expectProblem('clash')
+      await admin.updateMirror('m', { topics: { exclude: ['both'] } })
+      await original.deleteTopic('new')
+      await expectProblem('deleted')
+      await until(async () => (await admin.listMirrors())[0]!.stoppedTopics === 1)
+      await expectProblem('deleted')
+      await admin.deleteTopic('new')
+      await admin.pauseMirror('m')
+      await expectProblem('paused')
+      await admin.resumeMirror('m')
+      await admin.waitForMirror('m', WAIT)
+      separate()
+      await expectProblem('source')
+    }))
+
+  it('continues after a gap only once it is accepted', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { admin, original } = await startMirror(scenario)
+      await admin.pauseMirror('m')
+      await write(scenario.source, 10)
+      await original.trimPartition(T0, 15)
+      await admin.resumeMirror('m')
+      await scenario.until(async () => (await admin.describeMirror('m')).topics[0]!.code === 'gap')
+      await admin.resumeMirror('m', { topics: ['t'], acceptGap: true })
+      const { topics } = await admin.waitForMirror('m', { ...WAIT, partitionsOf: ['t'] })
+      expect(topics[0]!.partitions[0]).to.include({ startOffset: 15, endOffset: 20 })
+    }))
+
+  it('follows grants and revocations on copies, and leaves local and promoted topics alone', () => {
+    const config = { 'super.users': 'User:ANONYMOUS' }
+    const secured = { brokerConfig: config, controllerConfig: config }
+    return mirrorScenario({ source: secured, target: secured }, async (scenario) => {
+      const read = { resourceType: 'TOPIC', resourceName: 't', operation: 'READ' }
+      await scenario.target.weir.admin.createTopic({ name: 't-local' })
+      await scenario.target.weir.admin.addAcls([{ ...read, principal: 'User:own' }])
+      await scenario.source.weir.admin.addAcls([
+        { ...read, principal: 'User:own' },
+        { ...read, principal: 'User:a', patternType: 'PREFIXED' },
+        { ...read, principal: 'User:a', resourceType: 'GROUP', resourceName: '*' },
+        { ...read, principal: 'User:b', resourceName: '*', permission: 'DENY' }
+      ])
+      const { admin, original } = await startMirror(scenario, true)
+      const acls = async () => {
+        await admin.waitForMirror('m', WAIT)
+        return (await admin.listAcls()).map(
+          (acl) => `${acl.permission} ${acl.principal} ${acl.patternType} ${acl.resourceName}`
+        )
+      }
+      const kept = ['ALLOW User:own LITERAL t', 'DENY User:b LITERAL t']
+      await original.resetGroup('g', 'end', { partitions: [T0], execute: true })
+      expect(await acls()).to.have.members([...kept, 'ALLOW User:a LITERAL t', 'ALLOW User:a LITERAL g'])
+      await original.removeAcls({ permission: 'ALLOW' })
+      expect(await acls()).to.have.members(kept)
+      await admin.promoteMirror('m', { topics: ['t'] })
+      await original.removeAcls({ permission: 'DENY' })
+      await original.addAcls([{ ...read, principal: 'User:late' }])
+      expect(await acls()).to.have.members(kept)
+    })
+  })
+})
+
+describe('simulated mirrors: promotion', () => {
+  it('takes the last records, deletions and commits, and can be repeated', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { source, target } = scenario
+      const { admin, original } = await startMirror(scenario)
+      expect(await errorOf(write(target))).to.include('read-only')
+      expect(await admin.verifyMirror('m')).to.include({ identical: true, records: 10 })
+      expect(await errorOf(admin.promoteMirror('m', { topics: ['t', 'typo'] }))).to.include('no copy of topic typo')
+      await write(source, 5)
+      await original.trimPartition(T0, 3)
+      await original.resetGroup('g', 'end', { partitions: [T0], execute: true })
+      const promoted = { promoted: true, topics: ['t'], blockers: [], warnings: [] }
+      expect([await admin.promoteMirror('m'), await admin.promoteMirror('m')]).to.deep.equal([promoted, promoted])
+      expect((await admin.describeGroup('g')).partitions[0]).to.include({ committed: 15 })
+      expect(await admin.trimPartition(T0, 0)).to.include({ logStartOffset: 3 })
+      await admin.deleteMirror('m')
+      expect(await write(target)).to.equal(15)
+    }))
+
+  it('waits for producers, transactions and consumers at the source', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { source, until, world } = scenario
+      const { blockers, original } = await startMirror(scenario)
+      const [during] = await Promise.all([blockers(), world.sleep(700).then(() => write(source))])
+      expect(during).to.deep.equal(['producing'])
+      await source.weir.producer({ transactionalId: 'x' }).transaction(async (transaction) => {
+        await transaction.send({ ...T0, value: 'v' })
+        expect(await blockers()).to.deep.equal(['transaction'])
+      })
+      await original.resetGroup('g', 'start', { partitions: [T0], execute: true })
+      const consumer = source.weir.consumer({ group: 'g', topics: ['t'] })
+      await consumer[Symbol.asyncIterator]().next()
+      expect(await blockers()).to.deep.equal(['consuming'])
+      await consumer.close()
+      await until(async () => (await blockers()).length === 0)
+    }))
+
+  it('is forced quickly without the source, and says what may be missing', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { separate, source, target, world } = scenario
+      const { admin } = await startMirror(scenario)
+      await source.weir.producer({ transactionalId: 'x' }).transaction(async (transaction) => {
+        await transaction.send({ ...T0, value: 'v' })
+        await admin.waitForMirror('m', WAIT)
+        separate()
+      })
+      const startMs = world.nowMs
+      const { warnings } = await admin.promoteMirror('m', { force: true })
+      expect(world.nowMs - startMs).to.be.below(5_000)
+      expect(codesOf(warnings)).to.deep.equal(['source', 'lag', 'transaction', 'groups'])
+      // The abort marker has offset 11.
+      expect(await write(target)).to.equal(12)
+    }))
+})
