@@ -47,6 +47,9 @@ const NOT_NEEDED: ReadonlySet<number> = new Set([
   ErrorCode.TRANSACTION_COORDINATOR_FENCED
 ])
 
+/** The errors of a partition that does not exist, or whose name now belongs to a mirrored topic. */
+const MAYBE_DELETED: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.POLICY_VIOLATION])
+
 export function createMarkerWriter(
   { brokerCalls, calls, image }: MarkerWriterDependencies,
   random: Random
@@ -59,7 +62,7 @@ export function createMarkerWriter(
     // The call is never split, because later parts would have to wait until the slowest partition has replicated.
     const responses = await brokerCalls.callLeaders(methods.replica.writeMarkers, markers, CALLER, Infinity)
     const codes = responses.map((response) => ('code' in response ? response.code : (response.status?.code ?? 0)))
-    const unknown = markers.filter((_marker, index) => codes[index] === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    const unknown = markers.filter((_marker, index) => MAYBE_DELETED.has(codes[index]!))
     const deleted = new Set(unknown.length === 0 ? [] : await findDeletedPartitions(unknown, calls))
     return codes.map((code, index) => code !== 0 && !NOT_NEEDED.has(code) && !deleted.has(markers[index]!))
   }
@@ -118,7 +121,7 @@ export function createMarkerWriter(
 
 /**
  * Returns the partitions that have been deleted. Only the active controller knows for certain, because a broker that
- * reports an unknown partition may have stale metadata.
+ * reports an unknown or mirrored partition may have stale metadata.
  */
 async function findDeletedPartitions(
   topicPartitions: readonly TopicPartition[],
@@ -127,9 +130,11 @@ async function findDeletedPartitions(
   const names = [...new Set(topicPartitions.map(({ topic }) => topic))].slice(0, DESCRIBED_TOPICS_MAX)
   try {
     const { topics } = await calls.describeTopics({ names }, CALLER)
-    const byName = new Map(topics.map(({ topic }, index) => [names[index], topic]))
+    const byName = new Map(topics.map((description, index) => [names[index], description]))
     return topicPartitions.filter(({ partition, topic }) => {
-      const found = byName.get(topic)
+      // A transaction cannot add a mirrored topic, so it has added an earlier topic with that name.
+      if (byName.get(topic)?.mirror) return true
+      const found = byName.get(topic)?.topic
       if (!found) return false
       const code = found.status?.code ?? 0
       return code === 0 ? found.partitions[partition] === undefined : code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION

@@ -10,7 +10,9 @@ import {
   type MarkerWriterDependencies
 } from '../../../../broker/transaction/markers.ts'
 import { deferred } from '../../../../src/base/async.ts'
+import { ErrorCode } from '../../../../src/base/error-code.ts'
 import { seededRandom } from '../../../../src/base/seeded-random.ts'
+import { EMPTY_IMAGE } from '../../../../src/metadata/image.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 
 const PARTITIONS = new Map([['t', new Set([0])]])
@@ -52,5 +54,23 @@ describe('the markers of a reloaded coordinator', () => {
     timedOut.resolve()
     await time.result(Promise.all([...before, after]))
     expect(events).to.deep.equal(['marker', 'marker', 'complete'])
+  })
+})
+
+describe('a marker that is rejected because the topic is mirrored', () => {
+  async function countAttempts(mirror: string | undefined): Promise<number> {
+    const time = new FakeTime()
+    let attempts = 0
+    const deps = {
+      image: () => EMPTY_IMAGE,
+      brokerCalls: { callLeaders: () => Promise.resolve([{ code: ++attempts < 3 ? ErrorCode.POLICY_VIOLATION : 0 }]) },
+      calls: { describeTopics: () => Promise.resolve({ topics: [{ mirror, topic: { partitions: [{}] } }] }) }
+    } as unknown as MarkerWriterDependencies
+    await time.result(createMarkerWriter(deps, seededRandom(1)).write(markerOf(1), PARTITIONS, time))
+    return attempts
+  }
+
+  it('is dropped if the controller confirms that, and retried if the topic has been promoted', async () => {
+    expect([await countAttempts('east'), await countAttempts(undefined)]).to.deep.equal([1, 3])
   })
 })

@@ -16,6 +16,7 @@ import { seededRandom } from '../../../../src/base/seeded-random.ts'
 import { COORDINATOR_POLICY } from '../../../../src/metadata/coordinator-topic.ts'
 import { MetadataDelta } from '../../../../src/metadata/delta.ts'
 import { EMPTY_IMAGE } from '../../../../src/metadata/image.ts'
+import type { MetadataRecord } from '../../../../src/metadata/records.ts'
 import { TRANSACTIONS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import { topic } from '../replica/replica-fixture.ts'
 import { failOnInternalError, FakeLogger, noMetrics } from '../../../support/fake-ports.ts'
@@ -29,10 +30,10 @@ const NEXT: ProducerIdAndEpoch = { producerId: 8, producerEpoch: 0 }
 const TOPIC_ID = '1'.repeat(32)
 
 /** Creates the coordinator of a broker that was just elected leader of the only `__transaction_state` partition. */
-function elected(append = (): Result<number> => ok(1)) {
+function elected(append = (): Result<number> => ok(1), records: readonly MetadataRecord[] = []) {
   const time = new FakeTime()
   const delta = new MetadataDelta(EMPTY_IMAGE)
-  for (const record of topic(TOPIC_ID, TRANSACTIONS_TOPIC, [1])) delta.replay(record)
+  for (const record of [...topic(TOPIC_ID, TRANSACTIONS_TOPIC, [1]), ...records]) delta.replay(record)
   delta.replay({ kind: 'config', scope: 'topic', name: TOPIC_ID, ...COORDINATOR_POLICY })
   const image = delta.apply(1)
   let nextId = NEXT.producerId
@@ -140,5 +141,23 @@ describe('the list of transactions', () => {
     expect(early.ok ? early.value : errorName(early.fault.code)).to.equal('COORDINATOR_LOAD_IN_PROGRESS')
     openLog()
     expect(valueOf(coordinator.list(NODE))).to.deep.equal([])
+  })
+})
+
+describe('a transaction on a topic that a mirror has created', () => {
+  async function add(state: 'copying' | 'promoted'): Promise<string | undefined> {
+    const topicId = '2'.repeat(32)
+    const origin = { name: 'east', sourceTopicId: '', startOffsets: [0], generation: 0, promotedEpochs: [] }
+    const { coordinator, openLog } = elected(undefined, [
+      ...topic(topicId, 't', [1]),
+      { kind: 'topicMirror', topicId, state, ...origin }
+    ])
+    const producer = valueOf(await openLog().initialize(ID, TIMEOUT_MS, undefined))
+    const [error] = await coordinator.addPartitions(ID, producer, [PARTITION], NODE)
+    return error && errorName(error.code)
+  }
+
+  it('can add its partitions only after the promotion', async () => {
+    expect([await add('copying'), await add('promoted')]).to.deep.equal(['POLICY_VIOLATION', undefined])
   })
 })
