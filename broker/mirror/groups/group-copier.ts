@@ -44,6 +44,8 @@ interface RunningRound {
   isCanceled(): boolean
 }
 
+/** The pause between two checks for delayed jobs, per topic. */
+const MARK_PAUSE_MS = 10
 const CANCELED = fault('NOT_COORDINATOR', 'the copying of groups was interrupted', 'retry')
 
 export class GroupCopier {
@@ -53,6 +55,7 @@ export class GroupCopier {
   readonly #rounds = new SerialQueue()
   /** The latest report on each group. */
   #known = new StringMap<GroupProgress>()
+  #markedMs = -Infinity
 
   constructor(deps: GroupCopierDependencies, mirrorName: string, managerEpoch: number) {
     this.#deps = deps
@@ -86,7 +89,7 @@ export class GroupCopier {
     const unlisted = await this.#findUnlisted(round, filter, listed.groups, listed.fault)
     const lists = groupByKey([...listed.groups, ...unlisted], ({ brokerId, isQueue }) => `${brokerId} ${isQueue}`)
     await Promise.all(Array.from(lists.values(), (groups) => this.#copyAll(round, groups)))
-    const error = listed.fault ?? (await this.#markJobTopics(source, copies))
+    const error = listed.fault ?? (await this.#markJobTopics(source, copies, topics !== undefined))
     const groups = round.groups.sort((a, b) => (a.group < b.group ? -1 : 1))
     if (round.isCanceled()) return { groups, fault: CANCELED }
     if (topics === undefined) {
@@ -97,10 +100,18 @@ export class GroupCopier {
     return { groups, fault: error }
   }
 
-  async #markJobTopics(source: KafkaSource, copies: readonly TopicImage[]): Promise<Fault | undefined> {
+  async #markJobTopics(
+    source: KafkaSource,
+    copies: readonly TopicImage[],
+    isFinal: boolean
+  ): Promise<Fault | undefined> {
+    const nowMs = this.#deps.clock.monotonicMs()
+    if (!isFinal && nowMs - this.#markedMs < copies.length * MARK_PAUSE_MS) return undefined
     const { jobTopics } = this.#deps.replicas
     const marked = jobTopics && (await resultOf(markJobTopics(jobTopics, source, copies)))
-    return marked?.ok === false ? marked.fault : undefined
+    if (marked?.ok === false) return marked.fault
+    if (!isFinal) this.#markedMs = nowMs
+    return undefined
   }
 
   /** A known group is not taken as deleted until its coordinator says so. A failover or an ACL can hide it as well. */

@@ -41,10 +41,9 @@ export function progressOf(
   const common = { group, isQueue, isActive, topics: topicsOf(offsets) }
   const copied = offsets.filter(({ topic }) => !hasMoved(topic))
   if (copied.length === 0) return { ...common, state: 'moved', reason: 'the group has been used in this cluster' }
-  for (const one of copied) {
-    const reason = reasonBehind(one, ends)
-    if (reason !== undefined) return { ...common, state: 'behind', reason }
-  }
+  const problems = copied.flatMap((one) => problemOf(one, ends) ?? [])
+  const worst = problems.find(({ state }) => state === 'failed') ?? problems[0]
+  if (worst !== undefined) return { ...common, ...worst }
   const moved = common.topics.find(hasMoved)
   const finished = isActive ? 0 : copied.reduce((sum, one) => sum + finishedAfter(one, ends(one)!.offset), 0)
   const notes = [
@@ -62,14 +61,22 @@ export function failureOf(
   return { group, isQueue, isActive, topics: topicsOf(offsets), state: 'failed', reason: message }
 }
 
-function reasonBehind(one: SourceOffset, ends: CopiedEnds): string | undefined {
+function problemOf(one: SourceOffset, ends: CopiedEnds): Pick<GroupProgress, 'state' | 'reason'> | undefined {
   const [end, name] = [ends(one), `${one.topic}-${one.partition}`]
-  if (one.errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT) return `the offset of ${name} is in an open transaction`
-  if (one.errorCode !== 0) return `failed to read the offset of ${name} at the source: ${errorName(one.errorCode)}`
-  if (end === undefined) return `the copy of ${name} is unavailable`
+  if (one.errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT)
+    return { state: 'behind', reason: `the offset of ${name} is in an open transaction` }
+  if (one.errorCode !== 0)
+    return {
+      state: 'failed',
+      reason: `failed to read the offset of ${name} at the source: ${errorName(one.errorCode)}`
+    }
+  if (end === undefined) return { state: 'failed', reason: `the copy of ${name} is unavailable` }
   // No record will ever be copied for an offset that is beyond the source's own end.
   if (one.offset <= end.offset || end.isSourceEnd) return undefined
-  return `offset ${one.offset} of ${name} is ahead of the copy, which ends at ${end.offset}`
+  return {
+    state: 'behind',
+    reason: `offset ${one.offset} of ${name} is ahead of the copy, which ends at ${end.offset}`
+  }
 }
 
 function finishedAfter({ lag, offset }: SourceOffset, endOffset: number): number {

@@ -67,7 +67,7 @@ describe("the copying of a mirror's groups", () => {
       expect(unstable).to.include({ state: 'behind', reason: 'the offset of t-0 is in an open transaction' })
       expect(fixture.kafka.requestsOf(offsetFetch)[0]).to.include({ requireStable: true })
       fixture.kafka.topics.set('t', { topicId: 'b'.repeat(32), leaders: [1, 1] })
-      expect(await fixture.copy({ t: 50 })).to.include({ state: 'behind' })
+      expect(await fixture.copy({ t: 50 })).to.include({ state: 'failed' })
       expect(await fixture.offsets()).to.deep.equal({ t: 10 })
     })
 

@@ -1,0 +1,62 @@
+// Tests that a standby cluster takes over queues with their settings and their unfinished and delayed jobs.
+
+import { expect } from 'chai'
+
+import { mirrorScenario, type MirrorScenario } from './mirror-scenario.ts'
+
+const WAIT = { timeoutMs: 60_000 }
+const QUEUE = { scope: 'group', name: 'q' } as const
+const WORKER = { group: 'q', topics: ['t'] }
+const DELAY_MS = 30_000
+
+/** Mirrors a topic whose second job is delayed. */
+async function mirrorJobs({ from, source, target }: MirrorScenario): Promise<void> {
+  await source.weir.admin.createTopic({ name: 't', partitions: 1 })
+  const producer = source.weir.producer({ compression: 'gzip' })
+  await producer.send({ topic: 't', value: 'first' })
+  await producer.send({ topic: 't', value: 'delayed', delayMs: DELAY_MS })
+  await producer.send({ topic: 't', value: 'last' })
+  await producer.close()
+  await target.weir.admin.createMirror({ name: 'm', source: { bootstrap: from } })
+  await target.weir.admin.waitForMirror('m', WAIT)
+}
+
+describe('simulated mirrors: queues', () => {
+  it('continue at the first unfinished job, with their settings and due times', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { separate, source, target, until } = scenario
+      const { admin } = target.weir
+      await mirrorJobs(scenario)
+      const done: string[] = []
+      const worker = source.weir.worker(
+        { ...WORKER, attempts: 20, ordering: 'key' },
+        (job) => void done.push(job.text())
+      )
+      await until(() => done.length === 2)
+      await worker.close()
+      const settings = () => Object.fromEntries(target.cluster.image!.configs.groups.get('q') ?? [])
+      await source.weir.admin.pauseQueue('q')
+      await until(() => settings()['share.paused'] === 'true')
+      await source.weir.admin.alterConfigs(QUEUE, { unset: ['share.paused'] })
+      const { warnings } = await admin.waitForMirror('m', WAIT)
+      expect(warnings.map(({ message }) => message).join()).to.include('will be delivered again')
+      expect(settings()).to.deep.equal({ 'share.delivery.count.limit': '20', 'share.ordering': 'key' })
+      expect(await admin.verifyMirror('m')).to.include({ identical: true, records: 3 })
+      separate()
+      await admin.promoteMirror('m', { force: true })
+      const standby = target.weir.worker(WORKER, (job) => void done.push(job.text()))
+      await until(() => done.includes('delayed'))
+      await standby.close()
+      expect(done).to.deep.equal(['first', 'last', 'last', 'delayed'])
+    }))
+
+  it('keep a delayed job from retention after the promotion, even before any worker has started', () =>
+    mirrorScenario({ target: { brokerConfig: { 'log.retention.check.interval.ms': '1000' } } }, async (scenario) => {
+      const { admin } = scenario.target.weir
+      await mirrorJobs(scenario)
+      await admin.promoteMirror('m')
+      await admin.alterConfigs({ scope: 'topic', name: 't' }, { set: { 'retention.ms': '1' } })
+      await scenario.world.until(() => false, 10_000, 1_000)
+      expect((await admin.offsets('t', 'start'))[0]!.offset).to.be.at.most(1)
+    }))
+})
