@@ -29,6 +29,8 @@ export interface CoordinatorRoutingDependencies {
   image(): MetadataImage
 }
 
+export type RoutedCaller = Pick<Caller, 'forwarded' | 'principal' | 'signal' | 'timeoutMs'>
+
 export interface CoordinatorCall<Req, Res> {
   readonly method: Method<Req, Res>
   readonly request: Req
@@ -96,7 +98,7 @@ export class CoordinatorRouting {
 /** Retries `attempt` after coordinator errors until the caller's deadline. A request may therefore be executed twice. */
 export async function retryAtCoordinator<T>(
   { clock, random, timers }: Pick<CoordinatorRoutingDependencies, 'clock' | 'random' | 'timers'>,
-  caller: Caller,
+  caller: RoutedCaller,
   attempt: (callFor: BrokerCaller) => Promise<T>
 ): Promise<T> {
   const { principal, signal, timeoutMs } = caller

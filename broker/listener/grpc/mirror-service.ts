@@ -6,7 +6,7 @@ import { NODE } from '../../../src/base/principal.ts'
 import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
 import { topicByName } from '../../../src/metadata/image.ts'
 import { MIRROR_LEVEL } from '../../../src/metadata/mirror.ts'
-import { unary, type Caller, type Handler, type Method } from '../../../src/ports.ts'
+import { unary, type Handler, type Method } from '../../../src/ports.ts'
 import type {
   CreateMirrorRequest,
   DescribeMirrorRequest,
@@ -18,6 +18,7 @@ import type {
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
+import type { RoutedCaller } from '../../cluster/coordinator-routing.ts'
 import { MetadataBarrier } from '../../cluster/metadata-barrier.ts'
 import { createMirror, mirrorOf, resumeMirror, sourceWaitMs, updateMirror } from '../../mirror/admin/definition.ts'
 import { atManager } from '../../mirror/admin/manager-routing.ts'
@@ -35,7 +36,7 @@ export interface MirrorServiceDependencies extends MirrorDependencies {
   readonly managers: MirrorManagers
 }
 
-type Handle<Req, Res> = (request: Req, caller: Caller) => Promise<Res>
+type Handle<Req, Res> = (request: Req, caller: RoutedCaller) => Promise<Res>
 type Change = { readonly name: string } & Partial<Pick<CreateMirrorRequest, 'dryRun' | 'secrets' | 'source'>>
 
 export function mirrorService(deps: MirrorServiceDependencies): readonly Handler[] {
@@ -47,9 +48,10 @@ export function mirrorService(deps: MirrorServiceDependencies): readonly Handler
     method: Method<Req, Res>,
     handle: Handle<Req, Res>
   ) =>
-    unary(method, async (request, caller) => {
-      throwIf(access.authorize(caller.principal, action) ?? (image().offset < 0 ? NO_METADATA : undefined))
-      return await handle(request, caller)
+    unary(method, async (request, { forwarded, principal, signal, timeoutMs }) => {
+      throwIf(access.authorize(principal, action) ?? (image().offset < 0 ? NO_METADATA : undefined))
+      // The transport's caller has accessors, which spreading would drop.
+      return await handle(request, { forwarded, principal, signal, timeoutMs })
     })
   const audited =
     <Req extends Change, Res>(
@@ -112,7 +114,7 @@ async function describeMirror(
   { access, clock, image, managers }: MirrorServiceDependencies,
   barrier: MetadataBarrier,
   { name, partitionsOf }: DescribeMirrorRequest,
-  caller: Caller
+  caller: RoutedCaller
 ): Promise<DescribeMirrorResponse> {
   const deadlineMs = clock.monotonicMs() + sourceWaitMs(caller)
   const viewer = { access, principal: caller.principal, partitionsOf: new Set(partitionsOf) }
@@ -128,7 +130,7 @@ async function describeMirror(
 async function promoteMirror(
   { clock, image, managers }: MirrorServiceDependencies,
   request: PromoteMirrorRequest,
-  caller: Caller
+  caller: RoutedCaller
 ): Promise<PromoteMirrorResponse> {
   return (
     repeatedPromotion(image(), mirrorOf(image(), request.name), request) ??

@@ -2,8 +2,8 @@
 
 import { deferred } from '../../../src/base/async.ts'
 import { weirError } from '../../../src/base/error-code.ts'
-import type { Caller, Method } from '../../../src/ports.ts'
-import { retryAtCoordinator } from '../../cluster/coordinator-routing.ts'
+import type { Method } from '../../../src/ports.ts'
+import { retryAtCoordinator, type RoutedCaller } from '../../cluster/coordinator-routing.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'
 
 const POLL_MS = 200
@@ -12,8 +12,8 @@ const POLL_MS = 200
 export function atManager<Req extends { readonly name: string }, Res>(
   deps: MirrorDependencies,
   method: Method<Req, Res>,
-  local: (request: Req, caller: Caller) => Promise<Res>
-): (request: Req, caller: Caller) => Promise<Res> {
+  local: (request: Req, caller: RoutedCaller) => Promise<Res>
+): (request: Req, caller: RoutedCaller) => Promise<Res> {
   const { brokerCalls, brokerId, image, timers } = deps
   return (request, caller) => {
     // The broker that forwarded this request is responsible for retrying it.
@@ -21,7 +21,7 @@ export function atManager<Req extends { readonly name: string }, Res>(
     const currentManager = () => image().mirrors.get(request.name)?.manager.brokerId ?? -1
     return retryAtCoordinator(deps, caller, (callFor) => {
       const id = currentManager()
-      if (id === -1 || id === brokerId) return local(request, { ...caller, signal: caller.signal, ...callFor })
+      if (id === -1 || id === brokerId) return local(request, { ...caller, ...callFor })
       // A manager that hangs would otherwise hold the request until its deadline.
       const fenced = deferred<never>()
       const check = () => {

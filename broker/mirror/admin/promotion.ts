@@ -58,7 +58,7 @@ export function unknownCopy(mirror: string, topic: string): Error {
 export async function promote(
   manager: MirrorManager,
   { dryRun, force, name, topics: requested }: PromoteMirrorRequest,
-  { principal, signal }: Caller,
+  { principal, signal }: Pick<Caller, 'principal' | 'signal'>,
   deadlineMs: number
 ): Promise<PromoteMirrorResponse> {
   const { calls, clock, image, logger } = manager.deps

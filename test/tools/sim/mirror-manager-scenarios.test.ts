@@ -160,7 +160,7 @@ describe('simulated mirrors: promotion', () => {
       await original.resetGroup('g', 'end', { partitions: [T0], execute: true })
       const promoted = { promoted: true, topics: ['t'], blockers: [], warnings: [] }
       expect([await admin.promoteMirror('m'), await admin.promoteMirror('m')]).to.deep.equal([promoted, promoted])
-      expect((await admin.describeGroup('g')).partitions[0]).to.include({ committed: 15 })
+      expect((await admin.describeGroup('g')).partitions[0]).to.include({ offset: 15 })
       expect(await admin.trimPartition(T0, 0)).to.include({ logStartOffset: 3 })
       await admin.deleteMirror('m')
       expect(await write(target)).to.equal(15)
