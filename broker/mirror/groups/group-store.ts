@@ -41,7 +41,7 @@ const REQUEST_BYTES = 1024 * 1024
 /** The size of an offset record without its group id and metadata, if the topic has the longest possible name. */
 const RECORD_BYTES = 350
 const RETRY_DELAYS_MS = [0, 50, 200, 500]
-const RETRIED: readonly number[] = [ErrorCode.NOT_COORDINATOR, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS]
+const RETRIED = new Set<number>([ErrorCode.NOT_COORDINATOR, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS])
 const NO_COORDINATOR = err('NOT_COORDINATOR', 'the group has no coordinator in this cluster', 'retry')
 
 /** Resolves with the outcome for each group, once its offsets are replicated. */
@@ -56,7 +56,7 @@ export async function storeGroups(
     )
   )
   for (const delayMs of RETRY_DELAYS_MS) {
-    const open = parts.flat().filter(({ result }) => !result.ok && RETRIED.includes(result.fault.code))
+    const open = parts.flat().filter(({ result }) => !result.ok && RETRIED.has(result.fault.code))
     if (open.length === 0) break
     await (delayMs === 0 ? deps.internalTopics.ensure(OFFSETS_TOPIC) : sleep(deps.timers, delayMs))
     await send(deps, round, open)

@@ -25,7 +25,7 @@ export interface SourceGroups {
 }
 
 export const GROUPS_PER_REQUEST = 100
-const IDLE_STATES = ['Empty', 'Dead']
+const IDLE_STATES = new Set(['Empty', 'Dead'])
 const MOVING = fault('COORDINATOR_NOT_AVAILABLE', 'a group coordinator of the source is offline or moving', 'retry')
 
 export async function listSourceGroups(source: KafkaSource, filter: NameFilter): Promise<SourceGroups> {
@@ -72,7 +72,7 @@ async function listAt(source: KafkaSource, brokerId: number, filter: NameFilter)
   return selected.map(({ groupId, groupState, groupType }) => ({
     group: groupId,
     isQueue: groupType.toLowerCase() === 'share',
-    isActive: !IDLE_STATES.includes(states.get(groupId) ?? groupState),
+    isActive: !IDLE_STATES.has(states.get(groupId) ?? groupState),
     brokerId
   }))
 }
