@@ -177,6 +177,7 @@ describe('the principal of an admin request', () => {
   const connectToKafkaListener = async () => {
     let connection: ConnectionHandlers | undefined
     const tcp: Ports['tcp'] = {
+      connect: () => expect.fail('a listener opens no connections'),
       listen: (address, accept) => {
         connection = accept({
           principal: ALICE,

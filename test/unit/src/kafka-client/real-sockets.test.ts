@@ -17,6 +17,7 @@ import { scratch } from '../../../support/scratch.ts'
 import { secureCluster, type SecureCluster } from '../../../support/secure-cluster.ts'
 
 const PASSWORD = 'correct horse battery'
+const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']
 const VALUE = randomBytes(900_000)
 
 describe('source client over real sockets @slow', () => {
@@ -49,7 +50,7 @@ describe('source client over real sockets @slow', () => {
     const weir = await secure.cluster.connect()
     await weir.admin.createTopics([{ name: 'large', partitions: 1, replicationFactor: 1 }])
     await weir.producer().send({ topic: 'large', value: VALUE })
-    await weir.admin.setPassword('admin', PASSWORD)
+    await weir.admin.setUser('admin', PASSWORD)
     await weir.close()
   })
   after(() => secure.cluster.close())
@@ -57,11 +58,11 @@ describe('source client over real sockets @slow', () => {
   it('reads a large response into one frame', () => read({}))
 
   it('authenticates with a certificate or a password, and verifies the server', async () => {
-    await secure.restart()
+    await secure.restart({}, { 'sasl.enabled.mechanisms': MECHANISMS.join() })
     const tls = { tls: true, ca: readFileSync(secure.ca, 'utf8') }
     const mutual = { ...tls, cert: readFileSync(secure.adminCert, 'utf8') }
     await until(() => read(mutual).catch(String))
-    for (const mechanism of ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']) {
+    for (const mechanism of MECHANISMS) {
       await read({ ...tls, mechanism, username: 'admin' })
     }
     expect(await errorOf({ ...tls, mechanism: 'SCRAM-SHA-256', username: 'nobody' })).to.include('were rejected')
