@@ -7,7 +7,6 @@ import { join } from 'node:path'
 
 import { readClientProperties } from '../../../../src/cli/mirror/client-properties.ts'
 import { UsageError } from '../../../../src/cli/parse.ts'
-import { CertificateAuthority } from '../../../../src/cli/secure/certificate-authority.ts'
 import { writeClientFiles } from '../../../../src/cli/secure/client-files.ts'
 import { scratch } from '../../../support/scratch.ts'
 
@@ -28,6 +27,8 @@ describe('client.properties of a mirror source', () => {
 
   before(async () => {
     dir = newDir()
+    await import('reflect-metadata')
+    const { CertificateAuthority } = await import('../../../../src/cli/secure/certificate-authority.ts')
     await CertificateAuthority.createIfAbsent(dir)
     await (await CertificateAuthority.open(dir)).issue(join(dir, 'ann.pem'), { name: 'ann', hosts: [] }, 1)
     const certificate = (name: string) => new X509Certificate(readFileSync(join(dir, name))).toString()
