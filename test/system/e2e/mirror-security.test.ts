@@ -26,7 +26,7 @@ describe('a mirror between secured clusters', function () {
   const newDir = scratch('mirror-security')
   const opened: { close(): unknown }[] = []
   after(async () => {
-    for (const one of opened.reverse()) await one.close()
+    for (const one of opened.toReversed()) await one.close()
   })
 
   async function start(brokers: number): Promise<[LocalCluster, Weir]> {

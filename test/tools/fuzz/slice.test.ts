@@ -31,6 +31,14 @@ describe('fuzzer', () => {
     }
   })
 
+  it('recognizes every gRPC field whose name suggests an address', () => {
+    const fields = LISTENERS.filter(({ name }) => name.endsWith('-grpc'))
+      .flatMap(({ protocol }) => protocol.messages.flatMap(({ versions }) => fieldsByPath(versions[0]!)))
+      .filter(([, { kind, name }]) => kind === 'string' && /address|endpoint|url/i.test(name))
+    expect(fields.map(([path]) => path)).to.include.members(['source.addresses', 'source.tokenEndpoint'])
+    expect(fields.filter(([, field]) => !isAddress(field)).map(([path]) => path)).to.deep.equal([])
+  })
+
   it('never changes an address that a node may connect to', () => {
     const { identities, protocol } = LISTENERS.find(({ name }) => name === 'controller-grpc')!
     const messages = protocol.messages.filter(({ versions }) =>

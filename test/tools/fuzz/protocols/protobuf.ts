@@ -42,6 +42,7 @@ const RAFT_ITEMS_MAX = 100
 const SERVED_BY: Readonly<Record<string, 'broker' | 'controller'>> = {
   Data: 'broker',
   Groups: 'broker',
+  Mirrors: 'broker',
   Queues: 'broker',
   Transactions: 'broker',
   Replica: 'broker',
