@@ -234,11 +234,8 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/replica/partition.ts',
-        find:
-          '    return this.transitions.run(() => {\n      if (this.#canTakeRole(image)) this.#isFollower = true\n' +
-          '      return Promise.resolve()\n    })',
+        find: '      if (this.#canTakeRole(image)) this.#isFollower = true\n    })',
         replace:
-          '    return this.transitions.run(async () => {\n' +
           '      if (!this.#canTakeRole(image)) return\n' +
           '      await this.log.truncation.truncateTo(Math.max(this.log.highWatermark, this.log.logStartOffset))\n' +
           '      if (this.#canTakeRole(image)) this.#isFollower = true\n    })'
