@@ -11,7 +11,7 @@ import { nameOf, StateCluster } from './cluster.ts'
 export const PLACEMENT = { defaults: { partitions: 1, replicationFactor: 3 }, partitionsMax: 100_000, seed: 1 }
 
 export function sourceTopic(name: string, startOffsets = [40], more: Partial<SourceTopic> = {}): SourceTopic {
-  return { name, sourceTopicId: `source-${name}`, startOffsets, configs: [], ...more }
+  return { name, sourceTopicId: `source-${name}`.slice(0, 32), startOffsets, configs: [], ...more }
 }
 
 export class MirrorCluster extends StateCluster {
