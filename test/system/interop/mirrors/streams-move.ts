@@ -60,7 +60,7 @@ export async function moveStreams(migration: Migration, classpath: string): Prom
     }
     await migration.mirror('resume', MIRROR)
     expect(await migration.stopCode(MIRROR, topic)).to.equal('gap')
-    await migration.mirror('resume', MIRROR, '--topic', topic, '--accept-gap')
+    await migration.mirror('resume', MIRROR, '--topic', topic, '--accept-gap', '--yes')
     await migration.mirror('promote', MIRROR, '--yes', ...WAIT)
 
     app = start('weir')

@@ -58,7 +58,7 @@ describe('source client over real sockets @slow', () => {
   it('reads a large response into one frame', () => read({}))
 
   it('authenticates with a certificate or a password, and verifies the server', async () => {
-    await secure.restart({}, { 'sasl.enabled.mechanisms': MECHANISMS.join() })
+    await secure.restart({}, { 'tls.client.auth': 'none', 'sasl.enabled.mechanisms': MECHANISMS.join() })
     const tls = { tls: true, ca: readFileSync(secure.ca, 'utf8') }
     const mutual = { ...tls, cert: readFileSync(secure.adminCert, 'utf8') }
     await until(() => read(mutual).catch(String))
