@@ -66,8 +66,12 @@ export function readClientProperties(path: string, warn: (message: string) => vo
 export function parseSourceAddresses(text: string): readonly string[] {
   try {
     return parseAddresses(text.replaceAll(/\b\w+:\/\//g, ''))
-  } catch {
-    throw new UsageError('invalid address of the source', 'expected only comma-separated HOST:PORT values')
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error
+    throw new UsageError(
+      'invalid address of the source',
+      'expected comma-separated HOST:PORT values, without quotes or a comment'
+    )
   }
 }
 
@@ -126,7 +130,7 @@ function readSasl(file: PropertiesFile): MirrorSasl {
   const password = jaas.get('password') ?? file.get('sasl.password')
   if (username && password) return { mechanism, username, password }
   throw file.error(
-    JAAS,
+    text === undefined ? `sasl.${username ? 'password' : 'username'}` : JAAS,
     `${mechanism} needs a ${username ? 'password' : 'username'}`,
     `set username and password in ${JAAS}, or set sasl.username and sasl.password`
   )
@@ -159,7 +163,8 @@ function readToken(file: PropertiesFile, url: string): string {
   let path: string
   try {
     path = fileURLToPath(url)
-  } catch {
+  } catch (error) {
+    if (!(error instanceof TypeError || error instanceof URIError)) throw error
     throw file.error(TOKEN_ENDPOINT, 'invalid file URL', 'expected file:///PATH')
   }
   return decodeTextFile(file.readFile(TOKEN_ENDPOINT, path)!).trim()

@@ -78,7 +78,8 @@ function readPem(text: string, passphrase: string | undefined): KeyStore {
 function parseKey(input: PrivateKeyInput): KeyObject {
   try {
     return createPrivateKey(input)
-  } catch {
+  } catch (error) {
+    if (!(error instanceof Error)) throw error
     throw new UsageError('cannot read the private key', 'if it is encrypted, check ssl.key.password')
   }
 }
@@ -86,7 +87,8 @@ function parseKey(input: PrivateKeyInput): KeyObject {
 function parseCertificate(data: string | Buffer): X509Certificate {
   try {
     return new X509Certificate(data)
-  } catch {
+  } catch (error) {
+    if (!(error instanceof Error)) throw error
     throw new UsageError('a certificate is corrupt')
   }
 }

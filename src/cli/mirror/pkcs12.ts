@@ -45,13 +45,14 @@ function decrypt(bytes: Buffer, password: string | undefined): Forge.pkcs12.Pkcs
   }
 }
 
-/** Returns the ciphertext in a PKCS #8 EncryptedPrivateKeyInfo, or nothing if that is malformed. */
+/** Returns the ciphertext in a PKCS #8 EncryptedPrivateKeyInfo. */
 export function encryptedDataOf(der: Buffer): Buffer {
   const { asn1 } = loadForge()
   try {
     const [, data] = asn1.fromDer(der.toString('latin1')).value as Forge.asn1.Asn1[]
     return Buffer.from(data!.value as string, 'latin1')
-  } catch {
-    return Buffer.alloc(0)
+  } catch (error) {
+    if (!(error instanceof Error)) throw error
+    throw new UsageError('a private key is corrupt')
   }
 }

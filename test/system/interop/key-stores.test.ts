@@ -48,7 +48,7 @@ describe("interop: key stores from Java's keytool", function () {
         ])
         const file = join(dir, 'client.properties')
         writeFileSync(file, ['security.protocol=SSL', `ssl.key.password=${keyPassword}`, ...lines, override].join('\n'))
-        return readClientProperties(file, expect.fail).tls!
+        return readClientProperties(file, (message) => expect.fail(message)).tls!
       }
       const certificate = new X509Certificate(readFileSync(exported))
       const { ca, cert, key } = read()

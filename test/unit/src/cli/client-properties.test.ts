@@ -20,7 +20,7 @@ describe('client.properties of a mirror source', () => {
   const newDir = scratch('client-properties')
   let dir: string
   let tls: { ca: string; cert: string; key: string }
-  const read = (content: string | Buffer, warn: (message: string) => void = expect.fail) => {
+  const read = (content: string | Buffer, warn: (message: string) => void = (message) => expect.fail(message)) => {
     writeFileSync(join(dir, 'client.properties'), content)
     return readClientProperties(join(dir, 'client.properties'), warn)
   }
@@ -43,7 +43,10 @@ describe('client.properties of a mirror source', () => {
     const files = { ca: join(dir, 'ca.pem'), cert: join(dir, 'ann.pem') }
     writeClientFiles(dir, 'ann', { bootstrap: [], kafkaBootstrap: ['a:1', 'b:2'], tls: files, user: 'ann', password })
     for (const name of ['ann.properties', 'ann.conf']) {
-      expect(readClientProperties(join(dir, name), expect.fail), name).to.deep.equal({
+      expect(
+        readClientProperties(join(dir, name), (message) => expect.fail(message)),
+        name
+      ).to.deep.equal({
         bootstrap: ['a:1', 'b:2'],
         tls,
         sasl: { mechanism: 'SCRAM-SHA-256', username: 'ann', password }
