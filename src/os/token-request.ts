@@ -50,7 +50,8 @@ export async function requestToken({ url, clientId, clientSecret, scope }: Token
 function parseFields(json: string): Readonly<Record<string, unknown>> {
   try {
     return { ...(JSON.parse(json) as object) }
-  } catch {
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error
     return {}
   }
 }

@@ -8,7 +8,7 @@ import type { MirrorPlan, MirrorStatus, MirrorVerification } from '../../../../s
 import { failureOf } from '../../../support/failures.ts'
 import { LogPosition, type ClientProgram } from '../program.ts'
 import { within } from '../within.ts'
-import { GROUP_CLIENTS, numbered, record, RIGHTS, WAIT, WAIT_MS, type Migration } from './migration.ts'
+import { GROUP_CLIENTS, numbered, record, WAIT, WAIT_MS, type Migration } from './migration.ts'
 import { PASSWORD } from './source-security.ts'
 
 const MIRROR = 'main'
@@ -64,6 +64,7 @@ export async function copyBacklog(migration: Migration): Promise<void> {
   const plan = await migration.mirror<MirrorPlan>(...create, '--dry-run')
   expect(plan.topics.map(({ name }) => name)).to.have.members(BACKLOG)
   expect(plan.topics.find(({ name }) => name === 'trimmed')).to.include({ partitions: 2, offsets: 23 })
+  expect(plan.acls).to.equal(kafka.kind.isSecure ? 2 * BACKLOG.length : 0)
   expect(plan.problems).to.deep.equal([])
 
   await migration.mirror(...create)
@@ -71,7 +72,6 @@ export async function copyBacklog(migration: Migration): Promise<void> {
   await migration.expectIdentical(BACKLOG)
   expect((await migration.read('weir', 'trimmed'))[1]).to.deep.equal({ start: 40, end: 40, records: [] })
   expect((await weir.admin.describeTopic('codecs')).partitions[0]!.replicas).to.have.length(3)
-  if (kafka.kind.isSecure) expect(await weir.admin.listAcls()).to.have.length(RIGHTS.length)
 
   const java = migration.client('weir')
   expect(await java.configs('codecs')).to.include({ 'retention.ms': String(24_000 * HOUR_MS) })

@@ -18,8 +18,8 @@ import { clientSettings, PASSWORD, USER } from './source-security.ts'
 export const WAIT_MS = 120_000
 export const WAIT = ['--wait', '2m']
 export const GROUP_CLIENTS = ['java', 'confluent-kafka', 'kafkajs']
-/** All that a mirror needs at the source. Only copying ACLs needs the last. */
-export const RIGHTS = ['READ TOPIC *', 'DESCRIBE_CONFIGS TOPIC *', 'DESCRIBE GROUP *', 'DESCRIBE CLUSTER kafka-cluster']
+/** All that a mirror needs at the source. The last is only for sizes and ACLs. */
+const RIGHTS = ['READ TOPIC *', 'DESCRIBE_CONFIGS TOPIC *', 'DESCRIBE GROUP *', 'DESCRIBE CLUSTER kafka-cluster']
 
 export function record(key: string, value: string | null, time = Date.now()): ClientRecord {
   return { key: btoa(key), value: value === null ? null : btoa(value), headers: [{ key: 'h', value: btoa(key) }], time }

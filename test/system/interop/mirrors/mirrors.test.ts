@@ -40,6 +40,10 @@ for (const [title, pom, kind] of SOURCES) {
     before(function () {
       return migration.start(this, pom, newDir(), kind)
     })
+    afterEach(async () => {
+      const { admin } = migration.weir
+      for (const { name } of await admin.listMirrors()) await admin.deleteMirror(name, { deleteTopics: true })
+    })
     after(() => migration.close())
 
     it('copies identical records through kills on both sides, and groups and producers resume', async () => {
