@@ -77,10 +77,10 @@ export class MirrorFetcher {
       }
     }
     this.#leaders = new SourceLeaders(timers, shared.source, mirror.source.addresses)
-    void this.#repeat(LINK_INTERVAL_MS, () => this.#linkCopies())
-    void this.#repeat(CHECK_INTERVAL_MS, () => this.#stopTopics())
+    this.#boundary.spawn(this.#repeat(LINK_INTERVAL_MS, () => this.#linkCopies()))
+    this.#boundary.spawn(this.#repeat(CHECK_INTERVAL_MS, () => this.#stopTopics()))
     // A replica that has recovered from a disk error can become leader without a metadata change.
-    void this.#repeat(CHECK_INTERVAL_MS, () => this.apply(this.#mirror, this.#topics))
+    this.#boundary.spawn(this.#repeat(CHECK_INTERVAL_MS, () => this.apply(this.#mirror, this.#topics)))
   }
 
   /** False if the mirror was removed, or its connection settings have changed. */

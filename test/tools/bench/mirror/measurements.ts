@@ -58,7 +58,8 @@ export async function measureLag({ clients, source, weir }: MirrorBench, topic: 
       for (const { timestamp } of await consumer.poll(100)) lags.push(Date.now() - timestamp)
     }
   }
-  await Promise.all([write(), read()]).finally(() => consumer.close())
+  await Promise.all([write(), read()])
+  await consumer.close()
   // The clients connect during the first second.
   return percentile(Float64Array.from(lags.slice(LIVE_RATE)).sort(), 0.99)
 }
