@@ -21,8 +21,9 @@ export function denyOtherUsers(dir: string): void {
   try {
     const { mode } = fs.statSync(dir)
     if ((mode & 0o007) !== 0) fs.chmodSync(dir, mode & 0o7770)
-  } catch {
+  } catch (error) {
     // Only the owner may change a mode, and some volumes have none. The operator controls access to those.
+    if (errnoOf(error) === undefined) throw error
   }
 }
 

@@ -48,7 +48,7 @@ export const MIRROR: MirrorDefinition = {
 }
 
 /** Returns generators of field values. The generators favor edge cases. */
-export function samplesFor(random: () => number) {
+function fieldSamples(random: () => number) {
   const below = (bound: number) => Math.floor(random() * bound)
   const text = () => TEXTS[below(TEXTS.length)]!
   const int = () => [-1, 0, 1, 127, 128, 2 ** 31 - 1][below(6)]!
@@ -69,6 +69,11 @@ export function samplesFor(random: () => number) {
     operation: oneOf(OPERATIONS),
     permission: oneOf(PERMISSIONS)
   })
+  return { acl, below, flag, ids, int, maybe, offset, oneOf, text }
+}
+
+export function samplesFor(random: () => number) {
+  const { acl, below, flag, ids, int, maybe, offset, oneOf, text } = fieldSamples(random)
   const bodies: { readonly [K in RecordKind]: () => Body<K> } = {
     clusterId: () => ({ clusterId: text() }),
     featureLevel: () => ({ level: 1 + below(NEWEST_FEATURE_LEVEL) }),
