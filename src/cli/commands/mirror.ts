@@ -113,7 +113,12 @@ async function status(
 ): Promise<ExitCode> {
   const { topic: partitionsOf, wait } = options
   const { admin } = await run.connect()
-  const print = (found: MirrorStatus) => run.print(found, () => text.statusText(found))
+  const print = (found: MirrorStatus) => {
+    const unknown = partitionsOf?.find((topic) => !found.topics.some((one) => one.name === topic))
+    if (unknown !== undefined)
+      throw new UsageError(`mirror ${name} has no topic ${unknown}`, 'omit --topic to list its topics')
+    return run.print(found, () => text.statusText(found))
+  }
   if (wait === undefined) {
     await print(await admin.describeMirror(name, { partitionsOf }))
     return EXIT.success
@@ -133,7 +138,7 @@ async function status(
     await print(await admin.waitForMirror(name, { partitionsOf, timeoutMs, onProgress }).finally(() => display.stop()))
     return EXIT.success
   } catch (error) {
-    if (latest === undefined) throw error
+    if (latest === undefined || !(error instanceof WeirError)) throw error
     if (!run.json) await print(latest)
     await run.fail(error, { ...latest })
     return EXIT.checkFailed

@@ -58,7 +58,7 @@ export function mirrorAdmin(cluster: ClusterClient): MirrorAdmin {
     verifyMirror: async (name, options = {}) =>
       verifyMirror(await describeMirror(cluster, name, {}), options, (request) =>
         callWithSource(cluster, mirrors.verifyMirror, request)
-      ),
+      ).catch((error: unknown) => rethrowWithCause(cluster, name, error)),
     pauseMirror: async (name) => {
       await callBroker(cluster, mirrors.pauseMirror, { name })
     },
@@ -78,6 +78,14 @@ function callWithSource<Req, Res>(cluster: ClusterClient, method: Method<Req, Re
 async function describeMirror(cluster: ClusterClient, name: string, options: DescribeMirrorOptions) {
   const request = { name, partitionsOf: [...(options.partitionsOf ?? [])] }
   return toMirrorStatus(await callWithSource(cluster, methods.mirrors.describeMirror, request))
+}
+
+/** A timeout does not tell which cluster is unavailable, but the status of the mirror does. */
+async function rethrowWithCause(cluster: ClusterClient, name: string, error: unknown): Promise<never> {
+  if (!isRetriableError(error)) throw error
+  const cause = (await describeMirror(cluster, name, {})).problems.find(({ code }) => code === 'source')
+  if (cause === undefined) throw error
+  throw weirError('REQUEST_TIMED_OUT', `mirror ${name} cannot read its source: ${cause.message}`)
 }
 
 async function waitForMirror(

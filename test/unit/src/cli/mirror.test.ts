@@ -143,6 +143,21 @@ describe('weir mirror', () => {
     expect((await weir('verify old --topic orders,other')).code).to.equal(1)
   })
 
+  it('does not report success for a topic that the mirror lacks', async () => {
+    const { weir } = fixture({ describeMirror: () => ({ ...BEHIND, caughtUp: true }) })
+    for (const line of ['status old --topic typo', 'status old --topic typo --wait']) {
+      expect(await weir(line)).to.include({ code: 2, out: '' })
+    }
+  })
+
+  it('names the source if a verification times out because of it', async () => {
+    const { weir } = fixture({
+      describeMirror: () => ({ ...BEHIND, problems: [{ ...PROBLEM, code: 'source', message: 'connection refused' }] }),
+      verifyMirror: () => Promise.reject(weirError('REQUEST_TIMED_OUT', 'no response'))
+    })
+    expect((await weir('verify old')).err).to.contain('connection refused')
+  })
+
   it('rejects SDK arguments that would promote everything, drop TLS or print a password', async () => {
     const { admin, requests } = fixture({})
     const create = (source: object) => admin.createMirror({ name: 'old', source: { bootstrap: ['a:1'], ...source } })
