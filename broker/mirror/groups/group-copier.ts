@@ -13,6 +13,7 @@ import { resultOf } from '../../cluster/admin-calls.ts'
 import type { CopyRound } from '../../group/offsets/copy-requests.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { readCopiedEnds } from './copied-ends.ts'
+import { advanceDrained } from './drained-queues.ts'
 import { failureOf, offsetsToStore, progressOf } from './group-plan.ts'
 import type { GroupProgress, GroupReport } from './group-report.ts'
 import { completeRound, storeGroups, type GroupStoreDependencies } from './group-store.ts'
@@ -159,8 +160,9 @@ export class GroupCopier {
       topics,
       found.flatMap(({ read }) => read)
     )
+    const advanced = await advanceDrained(source, found, ends)
     if (round.isCanceled()) return []
-    const plans = found.map((one) => ({ ...one, offsets: offsetsToStore(one.read, ends) }))
+    const plans = advanced.map((one) => ({ ...one, offsets: offsetsToStore(one.read, ends) }))
     round.hasOmitted ||= plans.some(({ offsets, read }) => offsets.length < read.length)
     const outcomes = await storeGroups(this.#deps, id, plans)
     const unused = plans.filter(({ isQueue, offsets }, at) => {

@@ -48,7 +48,9 @@ export function progressOf(
   const finished = isActive ? 0 : copied.reduce((sum, one) => sum + finishedAfter(one, ends(one)!.offset), 0)
   const notes = [
     ...(moved === undefined ? [] : [`the group has been used in this cluster for topic ${moved}`]),
-    ...(finished === 0 ? [] : [`up to ${finished} finished jobs follow an unfinished one, and will be delivered again`])
+    ...(finished === 0
+      ? []
+      : [`up to ${finished} finished jobs will be delivered again, because the queue has unfinished ones`])
   ]
   return { ...common, state: 'copied', reason: notes.join('; ') }
 }

@@ -6,6 +6,7 @@ import { copyGroups } from '../../../../broker/listener/grpc/group-copy.ts'
 import { ErrorCode, valueOf } from '../../../../src/base/error-code.ts'
 import { NODE } from '../../../../src/base/principal.ts'
 import { listGroups, offsetFetch } from '../../../../src/kafka/messages/group-messages.ts'
+import { describeShareGroupOffsets } from '../../../../src/kafka/messages/share-group-messages.ts'
 import type { CopyGroupsRequest } from '../../../../src/rpc/messages.ts'
 import { SETTINGS, TestClient } from '../group/coordinator-fixture.ts'
 import { compactLog, positionsOf, ShareTestMember, StateCopy } from '../group/share-test-member.ts'
@@ -184,6 +185,24 @@ describe("the copying of a mirror's groups", () => {
       expect((await fixture.copy({ t: 20 }, { ...QUEUE, lag: 1 })).reason).to.include('79 finished jobs')
       expect(await leader.write(2, 10)).to.equal('FENCED_STATE_EPOCH')
       expect(await positionsOf(fixture)).to.deep.equal({ 't-0': 20 })
+    })
+
+    it("skips Kafka's outdated start offset only if the lag is still 0 after the copy's end was read", async () => {
+      const lags = [0, 1]
+      fixture.kafka.on(describeShareGroupOffsets, () => {
+        const partitions = [
+          { partitionIndex: 0, startOffset: 10, leaderEpoch: 0, lag: lags.shift() ?? 0, errorCode: 0 }
+        ]
+        return {
+          groups: [
+            { groupId: 'g', errorCode: 0, topics: [{ topicName: 't', topicId: fixture.topicId('t'), partitions }] }
+          ]
+        }
+      })
+      await fixture.copy({}, QUEUE)
+      expect(await positionsOf(fixture)).to.deep.equal({ 't-0': 10 })
+      expect(await fixture.copy({}, QUEUE)).to.include({ state: 'copied', reason: '' })
+      expect(await positionsOf(fixture)).to.deep.equal({ 't-0': 100 })
     })
 
     it('is left alone once it has been consumed or reset here', async () => {
