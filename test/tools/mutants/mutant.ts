@@ -16,6 +16,8 @@ export interface Mutant {
   readonly tool: 'cluster' | 'swarm' | 'raft' | 'differential' | 'fuzz'
   /** The test tool must detect this mutant within this number of seeds. */
   readonly budget: number
+  /** The swarm features to force on or off. Default: no mirror, which would only make the seeds slower. */
+  readonly features?: string
   readonly edits: readonly SourceEdit[]
   /** Background on the bug, such as how the patch differs from its textbook form. */
   readonly note?: string

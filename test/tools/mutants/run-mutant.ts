@@ -25,6 +25,7 @@ export interface MutantTask {
   readonly simulator: Mutant['tool']
   readonly tree: string
   readonly seed: number
+  readonly features: string
 }
 export interface MutantOutcome {
   readonly failure: SeedFailure | undefined
@@ -58,13 +59,14 @@ export async function runMutant(mutant: Mutant, tree: string, seeds: number): Pr
 async function runSeeds(mutant: Mutant, tree: string, first: number, seeds: number): Promise<MutantResult> {
   const worker = pathToFileURL(resolve(tree, 'dist/test/tools', WORKERS[mutant.tool]))
   const pool = new WorkerPool<MutantTask, MutantOutcome>(worker, SEED_LIMIT_MS)
+  const { features = '-mirrors', tool: simulator } = mutant
   let next = first
   let killer: { readonly seed: number; readonly failure: SeedFailure } | undefined
   try {
     const { seconds } = await runBatch(pool, {
       what: `mutant ${mutant.id}`,
       total: seeds - first + 1,
-      next: () => (killer !== undefined || next > seeds ? undefined : { simulator: mutant.tool, tree, seed: next++ }),
+      next: () => (killer !== undefined || next > seeds ? undefined : { simulator, tree, features, seed: next++ }),
       onOutcome: ({ seed }, answer) => {
         const failure = 'lost' in answer ? { checker: answer.lost, message: answer.why } : answer.result.failure
         // Seeds finish out of order, so keep the lowest failing seed.

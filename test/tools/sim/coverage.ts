@@ -83,6 +83,9 @@ const EXEMPTIONS = [
 ] as const
 export type Exemption = (typeof EXEMPTIONS)[number]
 
+/** The states that only a swarm seed with a mirror can reach. */
+type MirrorState = `mirror: ${string}`
+
 const RARE_STATES = [...LOGGED, ...OBSERVED, ...EXEMPTIONS] as const
 export type RareState = (typeof RARE_STATES)[number]
 
@@ -95,8 +98,8 @@ export class Coverage {
     this.counts = this.#counts
   }
 
-  reached(state: RareState): void {
-    this.#counts[state]!++
+  reached(state: RareState | MirrorState): void {
+    this.#counts[state] = (this.#counts[state] ?? 0) + 1
   }
 
   /** Counts a log message if it indicates a rare state. */

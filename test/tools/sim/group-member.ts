@@ -14,7 +14,7 @@ import {
   type MembershipDependencies
 } from './group-memberships.ts'
 import { unit } from './links.ts'
-import type { Script } from './script.ts'
+import type { Steps } from './script.ts'
 
 const ROUND_MS = 400
 /** The last version of OffsetCommit and OffsetFetch that identifies topics by name instead of by id. */
@@ -30,7 +30,7 @@ const OUTDATED: ReadonlySet<number> = new Set([
 
 export interface GroupDependencies extends Omit<MembershipDependencies, 'coordinator' | 'image'> {
   readonly cluster: SimCluster
-  readonly script: Script
+  readonly script: Steps
   readonly protocol: 'classic' | 'consumer'
   isStopping(): boolean
 }

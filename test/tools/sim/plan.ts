@@ -3,7 +3,7 @@
 import { DISK_FAULT_LEVEL } from '../../../src/metadata/feature-level.ts'
 import type { Random } from '../../../src/ports.ts'
 import { power, unit } from './links.ts'
-import type { Script } from './script.ts'
+import type { Steps } from './script.ts'
 
 export const FAULTS = [
   'kill',
@@ -65,7 +65,7 @@ export interface TopicPlan {
 
 export interface Plan {
   readonly seed: number
-  readonly script: Script
+  readonly script: Steps
   /** The virtual duration of the fault phase. The workload runs without faults for `warmupMs` before it. */
   readonly faultsMs: number
   readonly warmupMs: number
@@ -88,7 +88,7 @@ export interface Plan {
   readonly latencyMs: readonly [number, number]
 }
 
-export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
+export function drawPlan(seed: number, script: Steps, totalMs: number): Plan {
   const random = script.randomFor('plan')
   const among = <T>(...choices: readonly T[]): T => choices[random.below(choices.length)]!
   const logUniform = (low: number, high: number) => low * power(high / low, unit(random))

@@ -42,6 +42,18 @@ export class Script {
   }
 }
 
+export type Steps = Pick<Script, keyof Script>
+
+/** Returns a view of `script` that adds `prefix` to every step, so that the same code can run with other random streams. */
+export function prefixSteps(script: Steps, prefix: string): Steps {
+  return {
+    taken: script.taken,
+    randomFor: (step) => script.randomFor(prefix + step),
+    take: (step) => script.take(prefix + step),
+    trace: (step, what) => script.trace(prefix + step, what)
+  }
+}
+
 /** Formats steps for the command line, grouped by their first word: `client pa pb, pa 0 20, fault 3`. */
 export function stepsText(steps: readonly string[]): string {
   const kinds = new Map<string, string[]>()

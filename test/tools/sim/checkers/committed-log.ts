@@ -3,6 +3,7 @@
 
 export interface LoggedTransaction {
   outcome: 'open' | 'COMMIT' | 'ABORT'
+  markerOffset?: number
 }
 
 export interface LoggedRecord {
@@ -40,6 +41,8 @@ export class CommittedLog {
   /** The epoch of the leader that last advanced `endOffset`. An earlier leader may lack committed records. */
   leaderEpoch = 0
   isDeleted = false
+  /** The offset before which a mirror has copied the log from another cluster. */
+  copiedEnd = 0
 
   constructor(identity: LogIdentity) {
     this.identity = identity
@@ -63,9 +66,15 @@ export class CommittedLog {
 
   appendMarker(producerId: number, outcome: 'COMMIT' | 'ABORT'): void {
     const transaction = this.#open.get(producerId)
-    if (transaction !== undefined) transaction.outcome = outcome
+    if (transaction !== undefined) Object.assign(transaction, { outcome, markerOffset: this.endOffset })
     this.#open.delete(producerId)
     this.endOffset++
+  }
+
+  /** Continues at `offset` with an empty log, as a mirror does if its source starts there. */
+  restartAt(offset: number): void {
+    this.startOffset = this.endOffset = this.copiedEnd = offset
+    this.#open.clear()
   }
 
   /** Returns the records with a key, in offset order. */

@@ -124,7 +124,10 @@ export class ReaderChecker {
  * Looks for a deleted key that still has a value in `records`, and returns a description of it. The caller must pass
  * the records from a read of the whole log.
  */
-export function revivedKey(log: CommittedLog, records: readonly ReadRecord[]): string | undefined {
+export function revivedKey(
+  log: CommittedLog,
+  records: readonly Pick<ReadRecord, 'key' | 'offset' | 'value'>[]
+): string | undefined {
   for (const [key, { offset, value }] of new Map(records.map((record) => [record.key, record]))) {
     const latest = log.latestCommitted(key)
     if (value !== null && latest?.value === null) {

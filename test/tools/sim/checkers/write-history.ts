@@ -21,9 +21,12 @@ export class WriteHistory {
   readonly #logs: readonly CommittedLog[]
   readonly #fail: (what: string) => void
   readonly #writes = new Map<string, RecordOrigin>()
+  readonly #idPrefix: string
   acknowledgements = 0
 
-  constructor(logs: readonly CommittedLog[], fail: (what: string) => void) {
+  /** `idPrefix` distinguishes the records from those that were written to another cluster. */
+  constructor(logs: readonly CommittedLog[], fail: (what: string) => void, idPrefix = '') {
+    this.#idPrefix = idPrefix
     this.#logs = logs
     this.#fail = fail
   }
@@ -34,7 +37,7 @@ export class WriteHistory {
 
   /** Returns the id for a new record. */
   add(writer: string, attempt?: TransactionAttempt, source?: string): string {
-    const id = `${writer}#${this.#writes.size}`
+    const id = `${this.#idPrefix}${writer}#${this.#writes.size}`
     this.#writes.set(id, { attempt, source })
     return id
   }

@@ -2,10 +2,20 @@
 // these copies, because a faulty disk may damage a batch before it is committed.
 
 import { getOrCreate } from '../../../../src/base/maps.ts'
-import { lastOffset, maxTimestamp, partitionLeaderEpoch } from '../../../../src/records/batch.ts'
-import { recordsOf } from '../../../../src/records/record.ts'
+import {
+  baseOffset,
+  batchBytes,
+  checkBatch,
+  lastOffset,
+  maxTimestamp,
+  partitionLeaderEpoch,
+  setLeaderEpoch
+} from '../../../../src/records/batch.ts'
+import { paddingBatch } from '../../../../src/records/padding.ts'
+import { batchesIn, recordsOf } from '../../../../src/records/record.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import type { RetentionHistory } from '../checkers/log-starts.ts'
+import type { FilesView } from '../checkers/observed-cluster.ts'
 import { copyOf } from '../slab.ts'
 
 export class AppendedBatches implements RetentionHistory {
@@ -21,6 +31,30 @@ export class AppendedBatches implements RetentionHistory {
 
   add(offset: number, batch: Uint8Array): void {
     getOrCreate(this.#batches, offset, () => []).push(copyOf(batch))
+  }
+
+  /** Adds the batches that a mirror has appended to a log that ended at `from`. Padding stands for each gap. */
+  addCopied(from: number, bytes: Uint8Array, leaderEpoch: number): void {
+    let end = from
+    for (const at of batchesIn(bytes)) {
+      const batch = copyOf(bytes.subarray(at, at + batchBytes(bytes, at)))
+      setLeaderEpoch(batch, 0, leaderEpoch)
+      if (baseOffset(batch) > end) this.add(end, paddingBatch(end, baseOffset(batch), leaderEpoch))
+      this.add(Math.max(end, baseOffset(batch)), batch)
+      end = lastOffset(batch) + 1
+    }
+  }
+
+  /** Adds the batches of `leaderEpoch` that are in the segments in `dir`. */
+  addStored(files: FilesView, dir: string, leaderEpoch: number): void {
+    for (const name of files.names(dir).filter((one) => one.endsWith('.log'))) {
+      const file = files.peek(`${dir}/${name}`)!
+      let rest = new Uint8Array(file.size)
+      file.read(rest, 0)
+      for (; checkBatch(rest, 0, rest.length) === undefined; rest = rest.subarray(batchBytes(rest))) {
+        if (partitionLeaderEpoch(rest) === leaderEpoch) this.add(baseOffset(rest), rest.subarray(0, batchBytes(rest)))
+      }
+    }
   }
 
   /** Returns the batch that was appended at `offset` in `leaderEpoch`, and notes that it is the committed one. */

@@ -40,25 +40,41 @@ export const FEATURES = [
   'restore',
   'queues',
   'disk faults',
-  'shared hosts'
+  'shared hosts',
+  'mirrors'
 ] as const
 export type Feature = (typeof FEATURES)[number]
 
 /** The features that are enabled (true) or disabled (false) regardless of the seed. */
 export type ForcedFeatures = Readonly<Partial<Record<Feature, boolean>>>
 
-/** The features that `only queues` leaves to the seed, because they change what a queue does. */
-const BESIDE_QUEUES: ReadonlySet<Feature> = new Set(['retention', 'trim', 'new transactions', 'finalized upgrade'])
-const ONLY_QUEUES = FEATURES.filter((name) => !BESIDE_QUEUES.has(name)).map((name) =>
-  name === 'queues' ? name : `-${name}`
-)
+/** Enables `feature`, leaves the `related` features to the seed, and disables all others. */
+function only(feature: Feature, related: readonly Feature[]): readonly string[] {
+  return FEATURES.filter((name) => !related.includes(name)).map((name) => (name === feature ? name : `-${name}`))
+}
+
+const PRESETS = new Map([
+  ['only queues', only('queues', ['retention', 'trim', 'new transactions', 'finalized upgrade'])],
+  [
+    'only mirrors',
+    only('mirrors', [
+      'compaction',
+      'retention',
+      'trim',
+      'old transactions',
+      'new transactions',
+      're-created topic',
+      'added partitions'
+    ])
+  ]
+])
 
 /**
- * Parses a list such as `trim,queued moves,-quotas`, in which a minus sign disables a feature. `only queues` enables
- * queues, and disables most other features. A later item overrides an earlier one.
+ * Parses a list such as `trim,queued moves,-quotas`, in which a minus sign disables a feature. An item may also name
+ * one of `PRESETS`. A later item overrides an earlier one.
  */
 export function parseFeatures(text: string): ForcedFeatures {
-  const items = text.split(',').flatMap((item) => (item.trim() === 'only queues' ? ONLY_QUEUES : [item.trim()]))
+  const items = text.split(',').flatMap((item) => PRESETS.get(item.trim()) ?? [item.trim()])
   return Object.fromEntries(
     items.filter(Boolean).map((item) => {
       const feature = FEATURES.find((name) => item === name || item === `-${name}`)

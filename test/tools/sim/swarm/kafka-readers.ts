@@ -45,13 +45,14 @@ export async function readReplicas(swarm: Swarm, connections: KafkaConnections):
   const random = swarm.plan.script.randomFor('last reader')
   for (const log of swarm.recorder.liveLogs) {
     for (const brokerId of swarm.stateOf(log)!.replicas) {
-      const reading = swarm.reading(`the reader of b${brokerId}`, WHOLE_READING)
+      const name = `${swarm.cluster.prefix}b${brokerId}`
+      const reading = swarm.reading(`the reader of ${name}`, WHOLE_READING)
       const fetcher = new KafkaFetcher(swarm, connections, { log, reading, random, brokerId })
       const records: ReadRecord[] = []
       for (let fetches = 0; !fetcher.isAtEnd && fetches <= log.endOffset + FETCHES_MAX; fetches++) {
         // Replicas apply retention independently, and ListOffsets returns only the leader's log start offset.
         const replica = swarm.cluster
-          .node(`b${brokerId}`)
+          .node(name)
           .broker?.replicas.partition(log.identity.topicId, log.identity.partition)
         fetcher.position = Math.max(fetcher.position ?? 0, replica?.log.logStartOffset ?? 0)
         await fetcher.fetch().then((read) => records.push(...read), swarm.note)
@@ -60,7 +61,7 @@ export async function readReplicas(swarm: Swarm, connections: KafkaConnections):
         (fetcher.position ?? 0) < log.endOffset
           ? `${log.name} is readable only up to ${fetcher.position} of ${log.endOffset}`
           : revivedKey(log, records)
-      if (problem !== undefined) return `on b${brokerId} ${problem}`
+      if (problem !== undefined) return `on ${name} ${problem}`
     }
   }
   return undefined

@@ -21,7 +21,7 @@ const TRANSACTION_TIMEOUT_MS = 3_000
 const TRANSACTION_KEY = 1
 const VERSIONS = { old: { produce: 9, endTxn: 3 }, new: { produce: 12, endTxn: 5 } } as const
 
-interface ProducerSession {
+export interface ProducerSession {
   readonly producerId: number
   readonly producerEpoch: number
 }
@@ -32,28 +32,43 @@ interface BatchToWrite {
   readonly log: CommittedLog
   readonly random: Random
   readonly count?: number
-  readonly transaction?: ProducerSession & { readonly baseSequence: number; readonly attempt: TransactionAttempt }
+  readonly producer?: ProducerSession & { readonly baseSequence: number }
+  readonly attempt?: TransactionAttempt
   readonly version?: number
 }
 
+export interface PreparedBatch extends BatchToWrite {
+  readonly ids: readonly string[]
+  readonly records: Uint8Array
+}
+
 /** Sends one batch with acks=all and no retries. Rejects with `KafkaResponseError` or `NetworkError`. */
-export async function produceBatch(swarm: Swarm, connections: KafkaConnections, what: BatchToWrite): Promise<void> {
-  const { count = 1, log, random, transaction, version = VERSIONS.new.produce, writer } = what
-  const { partition, topic } = log.identity
+export function produceBatch(swarm: Swarm, connections: KafkaConnections, what: BatchToWrite): Promise<void> {
+  return sendBatch(swarm, connections, drawBatch(swarm, what))
+}
+
+export function drawBatch(swarm: Swarm, what: BatchToWrite): PreparedBatch {
+  const { attempt, count = 1, producer, random, writer } = what
   const { nowMs } = swarm.world
-  const ids = Array.from({ length: count }, () => swarm.writes.add(writer, transaction?.attempt))
+  const ids = Array.from({ length: count }, () => swarm.writes.add(writer, attempt))
   const records = buildBatch(
     ids.map((id) => ({ ...drawContent(id, nowMs, random), timestamp: WALL_EPOCH_MS + Math.floor(nowMs) })),
-    transaction === undefined ? {} : { ...transaction, transactional: true }
+    { ...producer, transactional: attempt !== undefined }
   )
+  return { ...what, ids, records }
+}
+
+export async function sendBatch(swarm: Swarm, connections: KafkaConnections, batch: PreparedBatch): Promise<void> {
+  const { attempt, ids, log, records, version = VERSIONS.new.produce, writer } = batch
+  const { partition, topic, topicId } = log.identity
   const { responses, throttleTimeMs } = await connections.send(
     swarm.stateOf(log)?.leader ?? -1,
     produce,
     {
-      transactionalId: transaction === undefined ? null : writer,
+      transactionalId: attempt === undefined ? null : writer,
       acks: -1,
       timeoutMs: PRODUCE_TIMEOUT_MS,
-      topicData: [{ name: topic, partitionData: [{ index: partition, records }] }]
+      topicData: [{ name: topic, topicId, partitionData: [{ index: partition, records }] }]
     },
     version
   )
@@ -171,7 +186,8 @@ export class KafkaTransactions {
       log,
       random,
       count,
-      transaction: { ...producer, baseSequence, attempt },
+      producer: { ...producer, baseSequence },
+      attempt,
       version: VERSIONS[this.#protocol].produce
     })
   }

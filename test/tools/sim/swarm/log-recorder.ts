@@ -3,11 +3,21 @@
 
 import type { Partition } from '../../../../broker/replica/partition.ts'
 import type { MetadataImage, TopicImage } from '../../../../src/metadata/image.ts'
-import { baseOffset, codecOf, isControl, isTransactional, producerId } from '../../../../src/records/batch.ts'
+import { firstLocalEpoch } from '../../../../src/metadata/mirror.ts'
+import {
+  baseOffset,
+  codecOf,
+  isControl,
+  isTransactional,
+  lastOffset,
+  partitionLeaderEpoch,
+  producerId
+} from '../../../../src/records/batch.ts'
 import { markerAt, recordsOf } from '../../../../src/records/record.ts'
 import { CommittedLog } from '../checkers/committed-log.ts'
 import { mayBeCompacted } from '../checkers/keyed-history.ts'
 import { LogStarts } from '../checkers/log-starts.ts'
+import { logDir } from '../checkers/partition-history.ts'
 import type { SimCluster } from '../cluster.ts'
 import type { SimNode } from '../sim-node.ts'
 import { AppendedBatches } from './appended-batches.ts'
@@ -53,9 +63,11 @@ export class LogRecorder {
     for (const replica of node.broker?.replicas.partitions() ?? []) {
       const batches = this.#byTopicId.get(replica.topicId)?.[replica.index]
       if (batches === undefined) continue
-      this.#observeLog(replica, batches)
+      this.#observeLog(node, replica, batches)
       const { log } = batches
       const { highWatermark, logStartOffset, offline } = replica.log
+      const copyStart = this.topics.get(replica.topicId)!.mirror?.startOffsets[replica.index] ?? 0
+      if (Math.min(copyStart, logStartOffset) > log.endOffset) log.restartAt(Math.min(copyStart, logStartOffset))
       // A leader's log can fail in the same event in which its high watermark advanced and a write was acknowledged.
       const mayHaveLed = replica.role === 'leader' || offline
       if (mayHaveLed && highWatermark > log.endOffset) this.#commitBatches(node, replica, batches)
@@ -65,8 +77,12 @@ export class LogRecorder {
     }
   }
 
-  #observeLog({ log }: Partition, batches: AppendedBatches): void {
+  #observeLog(node: SimNode, replica: Partition, batches: AppendedBatches): void {
+    const { log } = replica
     if (this.#committedEpochs.has(log)) return
+    // The leader of a promoted topic may write abort markers in the event in which the replica appears.
+    if (log.copy !== undefined && replica.role === 'leader')
+      batches.addStored(node.files, logDir(node, replica), replica.leaderEpoch)
     const epochs = new Map<number, number>()
     this.#committedEpochs.set(log, epochs)
     const setHighWatermark = log.setHighWatermark.bind(log)
@@ -80,6 +96,13 @@ export class LogRecorder {
       const result = append(batch, ...rest)
       // A failed write may still reach the disk, and be committed after recovery.
       if (log.logEndOffset > offset || (log.offline && baseOffset(batch) === offset)) batches.add(offset, batch)
+      return result
+    }
+    const appendCopied = log.appendCopied.bind(log)
+    log.appendCopied = (bytes, leaderEpoch) => {
+      const offset = log.logEndOffset
+      const result = appendCopied(bytes, leaderEpoch)
+      if (result.ok || log.offline || log.logEndOffset > offset) batches.addCopied(offset, bytes, leaderEpoch)
       return result
     }
   }
@@ -119,6 +142,9 @@ export class LogRecorder {
       const batch = batches.commit(log.endOffset, epochAt(log.endOffset))
       if (batch === undefined) break
       this.#append(log, batch)
+      log.endOffset = lastOffset(batch) + 1
+      const isCopy = partitionLeaderEpoch(batch) < firstLocalEpoch(this.topics.get(replica.topicId), replica.index)
+      if (isCopy) log.copiedEnd = log.endOffset
     }
     if (log.endOffset >= highWatermark || replica.log.offline) return
     this.#cluster.world.fail(
@@ -128,8 +154,10 @@ export class LogRecorder {
   }
 
   #append(log: CommittedLog, batch: Uint8Array): void {
-    if (isControl(batch)) return log.appendMarker(producerId(batch), markerAt(batch, 0)!.type)
     for (const record of recordsOf(batch, 0)) {
+      if (isControl(batch)) return log.appendMarker(producerId(batch), markerAt(batch, 0)!.type)
+      // A copied batch may begin before the log start, and compaction may have removed any of its records.
+      log.endOffset = record.offset
       const content = contentOf(record)
       log.append(content, isTransactional(batch) ? producerId(batch) : undefined)
       if (content.id.startsWith(OUTSIDER)) {

@@ -26,6 +26,7 @@ import { parseFeatures, type Feature } from './features.ts'
 import { KafkaConnections } from './kafka-connections.ts'
 import { readReplicas, rereadPartitions, runKafkaGroup, runDeniedClient } from './kafka-readers.ts'
 import { KafkaTransactions } from './kafka-writers.ts'
+import { MirrorRun } from './mirror/mirror-run.ts'
 import { findDueMove } from './move-operations.ts'
 import { Operations } from './operations.ts'
 import { keepReplicaAway, runOutage } from './outage.ts'
@@ -123,12 +124,18 @@ function runUntilExempt(swarm: Swarm, nemesis: Nemesis): Promise<void> {
   }
   return new Promise((resolve, reject) => {
     observeEvents(swarm, checkers, resolve)
-    runPhases(swarm, nemesis, checkers).then(resolve, reject)
+    const mirror = swarm.has('mirrors') ? new MirrorRun(swarm, resolve) : undefined
+    runPhases(swarm, nemesis, checkers, mirror).then(resolve, reject)
   })
 }
 
-async function runPhases(swarm: Swarm, nemesis: Nemesis, checkers: ClusterCheckers): Promise<void> {
-  const { cluster, plan, world } = swarm
+async function runPhases(
+  swarm: Swarm,
+  nemesis: Nemesis,
+  checkers: ClusterCheckers,
+  mirror: MirrorRun | undefined
+): Promise<void> {
+  const { cluster, plan, running, start, world } = swarm
   const { script } = plan
   world.note('swarm', 'features', [...plan.features].join(', '))
   const first = [...cluster.controllers, ...cluster.brokers.slice(0, plan.initialBrokers)]
@@ -139,15 +146,10 @@ async function runPhases(swarm: Swarm, nemesis: Nemesis, checkers: ClusterChecke
     () => first.every(({ isServing }) => isServing),
     RECOVERED_WITHIN_MS
   )
+  if (mirror !== undefined) await mirror.start()
   const operations = new Operations(swarm, (await cluster.connect({ name: 'operator1', timeoutMs: 5_000 })).admin)
   await operations.setUp()
   const prober = new Prober(swarm)
-  const running = new Set<string>()
-  const start = (name: string, run: () => Promise<void>) => {
-    if (!script.take(`client ${name}`)) return
-    running.add(name)
-    void run().then(() => running.delete(name))
-  }
   start('admin', () => operations.run())
   start('prober', () => prober.run())
   for (const [name, feature, run] of CLIENTS) {
@@ -178,19 +180,20 @@ async function runPhases(swarm: Swarm, nemesis: Nemesis, checkers: ClusterChecke
   await swarm.expectNo(
     'every client has caught up',
     CAUGHT_UP_WITHIN_MS,
-    () => openTransaction(swarm) ?? [...swarm.goals.values()].map((goal) => goal()).find((left) => left !== undefined)
+    () => swarm.findOpenTransaction() ?? swarm.findUnmetGoal()
   )
   swarm.phase = 'stopping'
   await swarm.expectNo('every client has closed', CLOSED_WITHIN_MS, () =>
     running.size > 0 ? [...running].join() : undefined
   )
-  await swarm.expectNo('every transaction has completed', CLOSED_WITHIN_MS, () => openTransaction(swarm))
+  await swarm.expectNo('every transaction has completed', CLOSED_WITHIN_MS, () => swarm.findOpenTransaction())
   swarm.writes.check()
   await operations.checkAtEnd()
   await swarm.expectNo('all nodes have the same metadata', RECOVERED_WITHIN_MS, () => checkers.behind)
   // A read that overlaps with compaction may miss a tombstone, so only a persistent difference is a violation.
   const connections = new KafkaConnections(swarm, 'last')
   await swarm.expectNo('every replica has the same content', READABLE_WITHIN_MS, () => readReplicas(swarm, connections))
+  if (mirror !== undefined) await mirror.finish()
   checkers.checkAtEnd()
   await checkMemoryReleased(cluster)
 }
@@ -227,9 +230,4 @@ function observeEvents(
     moves.check()
     placement.check()
   }
-}
-
-function openTransaction({ recorder }: Swarm): string | undefined {
-  const log = recorder.liveLogs.find(({ hasOpenTransaction }) => hasOpenTransaction)
-  return log && `${log.name} has an open transaction`
 }

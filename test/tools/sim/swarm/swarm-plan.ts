@@ -7,7 +7,7 @@ import { defaultsOf } from '../../../../src/config/topic-default-keys.ts'
 import type { Random } from '../../../../src/ports.ts'
 import { COMPACTED_TOPIC } from '../checkers/keyed-history.ts'
 import { drawPlan, FAST_SCRUB, type FaultName, type Plan, type TopicPlan } from '../plan.ts'
-import type { Script } from '../script.ts'
+import { prefixSteps, type Script } from '../script.ts'
 import { FEATURES, type Feature, type ForcedFeatures } from './features.ts'
 
 /** The faults of a regular seed that swarm mode replaces with features. */
@@ -24,6 +24,9 @@ const OWNERS: Readonly<Record<string, Feature>> = {
 }
 /** The settings that are never changed, because their non-default value can lose acknowledged records. */
 const LOSSY_SETTINGS: ReadonlySet<string> = new Set(['flush.mode', 'unclean.leader.election.enable'])
+
+/** The features that fewer than half of the seeds enable, because they need more nodes, which makes a run slower. */
+const ONE_IN: Readonly<Partial<Record<Feature, number>>> = { 'shared hosts': 3, mirrors: 4 }
 
 const QUORUM_FEATURES: readonly Feature[] = ['added controller', 'removed controller', 'replaced controllers']
 
@@ -49,10 +52,10 @@ export function pick<T>(random: Random, choices: readonly T[]): T {
 
 export function drawSwarmPlan(seed: number, script: Script, totalMs: number, forced: ForcedFeatures = {}): SwarmPlan {
   const base = drawPlan(seed, script, totalMs)
-  // Shared hosts need more brokers, which makes a run slower.
-  const odds = (feature: Feature) => (feature === 'shared hosts' ? 3 : 2)
   const features = new Set(
-    FEATURES.filter((feature) => forced[feature] ?? script.randomFor(`feature ${feature}`).below(odds(feature)) === 0)
+    FEATURES.filter(
+      (feature) => forced[feature] ?? script.randomFor(`feature ${feature}`).below(ONE_IN[feature] ?? 2) === 0
+    )
   )
   const access = features.has('ACLs') ? { 'super.users': 'User:admin', 'allow.everyone.if.no.acl.found': 'true' } : {}
   const weights = base.weights.filter(([fault]) => !OMITTED_FAULTS.has(fault))
@@ -104,6 +107,30 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number, for
         configs: Object.fromEntries(Object.entries(topic.configs).filter(() => random.below(4) === 0))
       }
     })
+  }
+}
+
+/** Returns the plan for the cluster into which a mirror copies the topics of `source`. */
+export function drawTargetPlan(source: SwarmPlan, prefix: string): SwarmPlan {
+  const base = drawPlan(source.seed, prefixSteps(source.script, prefix), 0)
+  const hasDiskFaults = source.features.has('disk faults')
+  const weights = base.weights.filter(([fault]) => fault !== 'bitRot' && (fault !== 'brokerDisk' || hasDiskFaults))
+  return {
+    ...base,
+    // The operator deletes stopped copies, and the mirror creates them again.
+    features: new Set(['re-created topic']),
+    topics: source.topics,
+    hosts: undefined,
+    initialBrokers: 3,
+    hasChangingQuorum: false,
+    weights: [...weights, ['kill', 1]],
+    faultEveryMs: Math.max(base.faultEveryMs, 1_500),
+    brokerConfig: {
+      ...base.brokerConfig,
+      'log.retention.check.interval.ms': '700',
+      ...(!hasDiskFaults && { 'log.scrub.bytes.per.second': '0' })
+    },
+    controllerConfig: { ...base.controllerConfig, 'initial.feature.level': '0' }
   }
 }
 

@@ -27,6 +27,8 @@ export class Swarm {
   readonly goals = new Map<string, () => string | undefined>()
   /** The committed images that a controller has had at the end of an event, keyed by offset. */
   readonly images = new Map<number, MetadataImage>()
+  /** The names of the clients that have not finished. */
+  readonly running = new Set<string>()
   readonly errors = new Map<string, number>()
   /** In the `draining` phase, clients write no new records, and SDK programs neither stall nor close. */
   phase: 'running' | 'draining' | 'stopping' = 'running'
@@ -42,9 +44,7 @@ export class Swarm {
     this.recorder = new LogRecorder(cluster, plan, (feature, topic) => {
       this.used(feature, topic)
     })
-    this.writes = new WriteHistory(this.recorder.logs, (what) => {
-      this.fail(what)
-    })
+    this.writes = new WriteHistory(this.recorder.logs, (what) => this.fail(what), cluster.prefix)
   }
 
   get isRunning(): boolean {
@@ -67,7 +67,7 @@ export class Swarm {
   }
 
   fail(what: string): void {
-    this.world.fail('swarm', what)
+    this.world.fail('swarm', this.cluster.prefix === '' ? what : `${what} (in the mirror's target)`)
   }
 
   /** Counts a cluster or network error. Any other type of error is reported as a violation. */
@@ -91,6 +91,22 @@ export class Swarm {
     if (await world.until(async () => (problem = await findProblem()) === undefined, limitMs, 250)) return
     world.fail('liveness', `timed out after ${limitMs} ms waiting until ${goal}: ${problem} (${cluster.detail})`)
     await world.sleep(0)
+  }
+
+  /** Starts a client in the background, unless its step is omitted. */
+  readonly start = (name: string, run: () => Promise<void>): void => {
+    if (!this.plan.script.take(`client ${name}`)) return
+    this.running.add(name)
+    void run().then(() => this.running.delete(name))
+  }
+
+  findOpenTransaction(): string | undefined {
+    const log = this.recorder.liveLogs.find(({ hasOpenTransaction }) => hasOpenTransaction)
+    return log && `${log.name} has an open transaction`
+  }
+
+  findUnmetGoal(): string | undefined {
+    return [...this.goals.values()].map((goal) => goal()).find((left) => left !== undefined)
   }
 
   reading(name: string, rules: ReaderGuarantees): ReaderChecker {
