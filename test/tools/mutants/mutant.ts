@@ -16,11 +16,16 @@ export interface Mutant {
   readonly tool: 'cluster' | 'swarm' | 'raft' | 'differential' | 'fuzz'
   /** The test tool must detect this mutant within this number of seeds. */
   readonly budget: number
-  /** The swarm features to force on or off. Default: no mirror, which would only make the seeds slower. */
+  /** The swarm features to force on or off. See `featuresOf`. */
   readonly features?: string
   readonly edits: readonly SourceEdit[]
   /** Background on the bug, such as how the patch differs from its textbook form. */
   readonly note?: string
   /** The reason why the mutant has no observable effect. If set, the test tool is not required to detect the mutant. */
   readonly equivalent?: string
+}
+
+/** By default, the seeds of a swarm mutant have no mirror, which would only make them slower. */
+export function featuresOf({ features = '-mirrors', tool }: Mutant): string | undefined {
+  return tool === 'swarm' ? features : undefined
 }

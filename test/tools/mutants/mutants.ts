@@ -8,6 +8,7 @@ import { JOURNAL_MUTANTS } from './journal-mutants.ts'
 import { MEMBERSHIP_MUTANTS } from './membership-mutants.ts'
 import { ROLLBACK_MUTANTS } from './rollback-mutants.ts'
 import type { Mutant } from './mutant.ts'
+import { MIRROR_MUTANTS } from './mirror-mutants.ts'
 import { SWARM_MUTANTS } from './swarm-mutants.ts'
 
 const RAFT = 'controller/raft'
@@ -523,6 +524,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...JOURNAL_MUTANTS,
   ...DISK_FAULT_MUTANTS,
   ...SWARM_MUTANTS,
+  ...MIRROR_MUTANTS,
   ...FUZZ_MUTANTS,
   ...DIFFERENTIAL_MUTANTS,
   ...COORDINATOR_MUTANTS

@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url'
 import { runBatch } from '../../support/batch-run.ts'
 import { WorkerPool } from '../../support/worker-pool.ts'
 import type { SeedFailure } from '../sim/run-seed.ts'
-import type { Mutant } from './mutant.ts'
+import { featuresOf, type Mutant } from './mutant.ts'
 
 /** The wall-clock timeout for running one seed. If a seed times out, the mutant counts as detected. */
 const SEED_LIMIT_MS = 600_000
@@ -25,7 +25,7 @@ export interface MutantTask {
   readonly simulator: Mutant['tool']
   readonly tree: string
   readonly seed: number
-  readonly features: string
+  readonly features: string | undefined
 }
 export interface MutantOutcome {
   readonly failure: SeedFailure | undefined
@@ -59,7 +59,7 @@ export async function runMutant(mutant: Mutant, tree: string, seeds: number): Pr
 async function runSeeds(mutant: Mutant, tree: string, first: number, seeds: number): Promise<MutantResult> {
   const worker = pathToFileURL(resolve(tree, 'dist/test/tools', WORKERS[mutant.tool]))
   const pool = new WorkerPool<MutantTask, MutantOutcome>(worker, SEED_LIMIT_MS)
-  const { features = '-mirrors', tool: simulator } = mutant
+  const [simulator, features] = [mutant.tool, featuresOf(mutant)]
   let next = first
   let killer: { readonly seed: number; readonly failure: SeedFailure } | undefined
   try {

@@ -3,6 +3,7 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 
+import { featuresOf } from '../mutants/mutant.ts'
 import { MUTANTS } from '../mutants/mutants.ts'
 import { plant } from '../mutants/plant.ts'
 import { caseText, type SimCase } from './sim-case.ts'
@@ -53,12 +54,13 @@ async function one(what: SimCase, tree: string): Promise<boolean> {
 }
 
 const given = process.env['STEPS'] ?? ''
+const planted = MUTANTS.find(({ id }) => id === numberOf('MUTANT'))
 const what: SimCase = {
   simulator: process.env['SWARM'] === '1' ? 'swarm' : 'cluster',
   seed: numberOf('SEED') ?? 1,
   ms: numberOf('MS'),
   mutant: numberOf('MUTANT'),
-  features: process.env['FEATURES'] || undefined,
+  features: process.env['FEATURES'] || (planted && featuresOf(planted)),
   steps: given === '' ? undefined : parseSteps(given)
 }
 const runs = numberOf('RUNS')

@@ -15,12 +15,20 @@ describe('swarm seeds', function () {
 
   for (const seed of [1, 2]) {
     it(`seed ${seed} violates no invariant`, async () => {
-      const { acknowledged, featureUse, reads, violation } = await simulateSwarm(seed)
-      expect(violation?.message, `make sim SWARM=1 SEED=${seed}`).to.equal(undefined)
+      const { acknowledged, featureUse, reads, violation } = await simulateSwarm(seed, { features: '-mirrors' })
+      expect(violation?.message, `make sim SWARM=1 SEED=${seed} FEATURES=-mirrors`).to.equal(undefined)
       expect(Math.min(acknowledged, reads)).to.be.above(50)
       expect(featureUse!.flat()).to.have.length.above(5)
     })
   }
+
+  it('mirrors the topics and promotes them, with the same run for the same seed', async () => {
+    const run = () => simulateSwarm(1, { features: 'only mirrors', totalMs: 10_000 })
+    const { featureUse, hash, violation } = await run()
+    expect(violation?.message, "make sim SWARM=1 MS=10000 FEATURES='only mirrors'").to.equal(undefined)
+    expect(featureUse!.flat()).to.include('mirrors')
+    expect((await run()).hash).to.equal(hash)
+  })
 
   it('produces the same run for the same seed', async () => {
     const { hash } = await simulateSwarm(5, { totalMs: 5_000 })
@@ -31,7 +39,7 @@ describe('swarm seeds', function () {
     const run = async () => {
       // Every simulated node refers to the world, whose trace refers to this function.
       const onEvent = () => undefined
-      await simulateSwarm(94, { features: 'queues', onEvent })
+      await simulateSwarm(94, { features: 'queues,-mirrors', onEvent })
       return new WeakRef(onEvent)
     }
     const reference = await run()
