@@ -97,6 +97,7 @@ export class MirrorOperator {
 
   async verify(): Promise<void> {
     const before = this.#observer.pairs
+    if (!before.some(({ copy }) => this.#observer.isMirrored(copy))) return
     const { differences, records } = await this.#admin.verifyMirror(NAME)
     if (records > 0) this.#target.world.coverage.reached('mirror: records are verified')
     for (const { offset, partition, reason, topic } of differences) {
@@ -107,11 +108,12 @@ export class MirrorOperator {
     }
   }
 
-  /** Forces the promotion of one topic or all, usually while the source cannot be reached. */
+  /** Forces the promotion of one topic or all, usually after the source became unreachable in a transaction. */
   async #failOver(random: Random): Promise<void> {
     const [source, target] = [this.#source.cluster, this.#target.cluster]
     const topics = random.below(3) === 0 ? undefined : [pick(random, this.#source.topics)]
     for (const topic of topics ?? this.#source.topics) this.#forced.add(topic)
+    await source.world.until(() => this.#observer.pairs.some(({ copy }) => copy.hasOpenTransaction), 2_000, 3)
     const heal = source.split(random.below(3) === 0 ? [] : [...source.machines.keys()], [...target.machines.keys()])
     await this.#promote({ topics, force: true }).finally(heal)
   }

@@ -49,7 +49,7 @@ export class MirrorRun {
     const plan = drawTargetPlan(source.plan, PREFIX)
     this.#random = plan.script.randomFor('run')
     const beside = { network: source.cluster.network, prefix: PREFIX }
-    const cluster = new SimCluster(world, { ...plan, beside, controllers: pick(this.#random, [1, 3]) })
+    const cluster = new SimCluster(world, { ...plan, beside, controllers: pick(this.#random, [1, 1, 3]) })
     for (const { disk } of cluster.brokers) disk.openFilesMax = Infinity
     const target = new Swarm(cluster, plan)
     this.#source = source
