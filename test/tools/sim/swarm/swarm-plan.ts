@@ -130,7 +130,7 @@ export function drawTargetPlan(source: SwarmPlan, prefix: string): SwarmPlan {
       'log.retention.check.interval.ms': '700',
       ...(!hasDiskFaults && { 'log.scrub.bytes.per.second': '0' })
     },
-    controllerConfig: { ...base.controllerConfig, 'initial.feature.level': '0' }
+    controllerConfig: { ...base.controllerConfig, ...widestShareLimits(), 'initial.feature.level': '0' }
   }
 }
 
