@@ -50,6 +50,7 @@ export function createMirrors(
     replicas,
     image,
     aclDefault: access.isEnforced ? enforcedDefault : 'unenforced',
+    protectsSecrets: live.values['tls.mode'] === 'required',
     openSource: (config) => openKafkaSource(ports, config)
   }
   const fetchers = new MirrorFetchers({ brokerId, ports, replicas, memory, calls, openSource: deps.openSource })

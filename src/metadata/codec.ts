@@ -374,7 +374,8 @@ const SCHEMAS: Schemas = {
       state: named({ copying: 0, stopped: 1, promoted: 2 }),
       stop: optional(struct<MirrorStop>({ code: text, reason: text })),
       generation: int,
-      promotedEpochs: ids
+      promotedEpochs: ids,
+      promotedEnd: optional(offset)
     }
   },
   origin: { number: 23, version: 0, level: 2, fields: { timeMs: offset, json: longText } },

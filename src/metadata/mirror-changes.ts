@@ -53,6 +53,8 @@ export interface MirrorChanges {
   readonly promote: {
     readonly managerEpoch: number
     readonly topicIds: readonly string[]
+    /** The `TopicMirror.promotedEnd` of each listed topic, or -1. */
+    readonly ends: readonly number[]
     /** Also promotes stopped topics. */
     readonly force: boolean
     /** Also promotes the mirror itself. Fails if the mirror has a topic that is not listed. */

@@ -107,6 +107,8 @@ export interface TopicMirror {
   readonly generation: number
   /** For each partition that existed at the promotion, the first leader epoch of local writes. Empty until then. */
   readonly promotedEpochs: readonly number[]
+  /** The sum of the partitions' committed end offsets just before the promotion, if it is known. */
+  readonly promotedEnd?: number
 }
 
 interface MaybeMirrored {

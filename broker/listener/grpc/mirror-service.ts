@@ -5,7 +5,7 @@ import { fault, isRetriable, throwIf, valueOf, weirError, type Fault } from '../
 import { NODE } from '../../../src/base/principal.ts'
 import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
 import { topicByName } from '../../../src/metadata/image.ts'
-import { MIRROR_LEVEL } from '../../../src/metadata/mirror.ts'
+import { MIRROR_LEVEL, mirroredTopics } from '../../../src/metadata/mirror.ts'
 import { unary, type Handler, type Method } from '../../../src/ports.ts'
 import type {
   CreateMirrorRequest,
@@ -20,7 +20,15 @@ import { methods } from '../../../src/rpc/protos.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { RoutedCaller } from '../../cluster/coordinator-routing.ts'
 import { MetadataBarrier } from '../../cluster/metadata-barrier.ts'
-import { createMirror, mirrorOf, resumeMirror, sourceWaitMs, updateMirror } from '../../mirror/admin/definition.ts'
+import {
+  createMirror,
+  mirrorOf,
+  resumeMirror,
+  secretWarnings,
+  sourceWaitMs,
+  updateMirror
+} from '../../mirror/admin/definition.ts'
+import { findLateRecords } from '../../mirror/admin/late-records.ts'
 import { atManager } from '../../mirror/admin/manager-routing.ts'
 import { promote, repeatedPromotion, unknownCopy } from '../../mirror/admin/promotion.ts'
 import { listingOf, NOTHING_TO_COPY, observe, statusOf } from '../../mirror/admin/status.ts'
@@ -94,7 +102,11 @@ export function mirrorService(deps: MirrorServiceDependencies): readonly Handler
     serve('alterCluster', mirrors.verifyMirror, verify),
     serve('alterCluster', mirrors.promoteMirror, atManager(deps, mirrors.promoteMirror, promoteHere)),
     change(mirrors.createMirror, (request, caller) => createMirror(deps, request, caller)),
-    change(mirrors.resumeMirror, (request, caller) => resumeMirror(deps, request, caller)),
+    change(mirrors.resumeMirror, async (request, caller) => {
+      for (const topic of request.acceptGap ? request.topics : [])
+        throwIf(access.authorize(caller.principal, 'deleteRecords', topic))
+      return await resumeMirror(deps, request, caller)
+    }),
     change(mirrors.updateMirror, async (request, caller) => {
       await updateMirror(deps, request, caller)
       return {}
@@ -104,6 +116,8 @@ export function mirrorService(deps: MirrorServiceDependencies): readonly Handler
       return {}
     }),
     change(mirrors.deleteMirror, async ({ deleteTopics, name, requestId }, { principal, timeoutMs }) => {
+      for (const copy of deleteTopics ? mirroredTopics(image(), name) : [])
+        throwIf(access.authorize(principal, 'deleteTopic', copy.name))
       await calls.remove(name, { deleteTopics }, { principal, timeoutMs, requestId })
       return {}
     })
@@ -111,20 +125,28 @@ export function mirrorService(deps: MirrorServiceDependencies): readonly Handler
 }
 
 async function describeMirror(
-  { access, clock, image, managers }: MirrorServiceDependencies,
+  deps: MirrorServiceDependencies,
   barrier: MetadataBarrier,
   { name, partitionsOf }: DescribeMirrorRequest,
   caller: RoutedCaller
 ): Promise<DescribeMirrorResponse> {
+  const { access, clock, image, managers } = deps
   const deadlineMs = clock.monotonicMs() + sourceWaitMs(caller)
   const viewer = { access, principal: caller.principal, partitionsOf: new Set(partitionsOf) }
   const isCurrent = await barrier.catchUp(NODE)
   const mirror = mirrorOf(image(), name)
-  if (mirror.state === 'promoted') return statusOf(image(), mirror, NOTHING_TO_COPY, viewer)
+  if (mirror.state === 'promoted') {
+    const warnings = await findLateRecords(deps, mirror, caller)
+    return statusOf(image(), mirror, { ...NOTHING_TO_COPY, warnings }, viewer)
+  }
   const manager = managers.get(name)
-  const observed = await observe({ manager, names: undefined, deadlineMs })
+  const [observed, late] = await Promise.all([
+    observe({ manager, names: undefined, deadlineMs }),
+    findLateRecords(deps, mirror, caller)
+  ])
   const problems = isCurrent ? observed.problems : [...observed.problems, NO_CONTROLLER]
-  return statusOf(image(), manager.mirror(), { ...observed, problems }, viewer)
+  const warnings = [...late, ...secretWarnings(deps, mirror), ...observed.warnings]
+  return statusOf(image(), manager.mirror(), { ...observed, problems, warnings }, viewer)
 }
 
 async function promoteMirror(

@@ -16,6 +16,7 @@ import {
 import type {
   CreateMirrorRequest,
   CreateMirrorResponse,
+  MirrorProblem,
   ResumeMirrorRequest,
   ResumeMirrorResponse,
   UpdateMirrorRequest
@@ -23,6 +24,7 @@ import type {
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { BrokerCaller } from '../../cluster/broker-calls.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'
+import { problem } from '../manager/problems.ts'
 import { readOffsets } from '../manager/source-offsets.ts'
 import { selectTopics, type Copy } from '../manager/topic-selection.ts'
 import { preview } from './preview.ts'
@@ -63,7 +65,17 @@ export async function createMirror(
   )
   const change = { ...connection, settings, sourceClusterId: plan.sourceClusterId }
   await deps.calls.create(name, change, { ...caller, requestId, validateOnly: dryRun })
-  return plan
+  return { ...plan, warnings: [...secretWarnings(deps, connection), ...plan.warnings] }
+}
+
+export function secretWarnings(
+  { protectsSecrets }: MirrorDependencies,
+  { secrets }: MirrorConnection
+): MirrorProblem[] {
+  if (protectsSecrets || Object.values(secrets).every((secret) => secret === '')) return []
+  const text =
+    "anyone who can reach a controller of this cluster can read the source's credentials; set tls.mode=required"
+  return [problem('secrets', text)]
 }
 
 export async function updateMirror(
@@ -145,7 +157,7 @@ function settingsOf(old: MirrorSettings, given: Pick<UpdateMirrorRequest, keyof 
 }
 
 /** Every failure becomes INVALID_CONFIG. A client would take the original code for a failure of this cluster. */
-async function withSource<T>(
+export async function withSource<T>(
   deps: MirrorDependencies,
   config: SourceConfig,
   caller: BrokerCaller,

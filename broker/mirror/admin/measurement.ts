@@ -17,6 +17,7 @@ import { selectTopics, unusedPatterns, type SelectedTopic } from '../manager/top
 import type { TopicRound } from '../manager/topic-sync.ts'
 
 const LEADER_TIMEOUT_MS = 2_000
+const HIDDEN_WAIT_MS = 2_000
 /** The pauses while the copies approach the ends that were read. A busy source is always slightly ahead. */
 const WAITS_MS = [20, 50, 100, 200, 400, 600]
 
@@ -102,6 +103,16 @@ export async function syncTopics(inquiry: Inquiry): Promise<TopicRound> {
 export async function copyGroups(inquiry: Inquiry): Promise<GroupReport> {
   const report = await inTime(inquiry, inquiry.manager.copyGroups(inquiry.names))
   return report.ok ? report.value : { groups: [], fault: report.fault }
+}
+
+/** A broker of the source that hangs delays this only briefly. */
+export async function hiddenWarnings(inquiry: Inquiry): Promise<MirrorProblem[]> {
+  const { manager } = inquiry
+  const deadlineMs = Math.min(inquiry.deadlineMs, manager.deps.clock.monotonicMs() + HIDDEN_WAIT_MS)
+  const found = await inTime({ ...inquiry, deadlineMs }, manager.findHidden())
+  return found.ok
+    ? found.value.filter(({ topic }) => topic === '' || (!inquiry.names && !manager.topics.catalog?.topics.has(topic)))
+    : []
 }
 
 export function groupProblems({ fault, groups }: GroupReport): MirrorProblem[] {

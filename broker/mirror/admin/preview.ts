@@ -3,13 +3,13 @@
 import { weirError } from '../../../src/base/error-code.ts'
 import { readListeners } from '../../../src/base/listeners.ts'
 import type { KafkaSource, SourceMetadata, SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
-import { describeLogDirs } from '../../../src/kafka/messages/cluster-messages.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { MirrorSettings } from '../../../src/metadata/mirror.ts'
 import type { CreateMirrorResponse } from '../../../src/rpc/messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import { listSourceGroups } from '../groups/source-groups.ts'
-import { NO_AUTHORIZER, planAcls, readAcls, type AclPlan, type AclScope } from '../manager/acl-plan.ts'
+import { aclTargetOf, NO_AUTHORIZER, planAcls, readAcls, type AclPlan, type AclScope } from '../manager/acl-plan.ts'
+import { findHidden, readReplicaSizes, type ReplicaSizes } from '../manager/hidden-names.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'
 import { problem, problemOf } from '../manager/problems.ts'
 import { readCatalog } from '../manager/source-catalog.ts'
@@ -25,7 +25,13 @@ export async function preview(
   settings: MirrorSettings
 ): Promise<CreateMirrorResponse> {
   const image = deps.image()
-  const mirror = { name, settings, state: 'active', promotedNames: new Set<string>() } as const
+  const mirror = {
+    name,
+    settings,
+    state: 'active',
+    promotedNames: new Set<string>(),
+    copiedAcls: new Set<string>()
+  } as const
   const catalog = await readCatalog(deps, source, expectedNames(image, mirror))
   if (isThisCluster(image, catalog)) {
     throw weirError(
@@ -40,14 +46,20 @@ export async function preview(
     readSettings(source, image, usable),
     readOffsets(source, usable, 'start'),
     readOffsets(source, usable, 'end'),
-    readSizes(source, usable),
+    readReplicaSizes(source, catalog),
     listSourceGroups(source, settings.groups)
   ])
   const groups = listed.groups.map(({ group }) => group).sort()
-  const scope = { topics: new Set(allSettings.keys()), groups: new Set(groups), aclDefault: deps.aclDefault }
+  const scope = {
+    ...aclTargetOf(image, mirror),
+    topics: new Set(allSettings.keys()),
+    groups: new Set(groups),
+    aclDefault: deps.aclDefault
+  }
   const acls = settings.copyAcls ? await previewAcls(deps, source, scope) : undefined
   const problems = [...(acls?.problems ?? []), ...(listed.fault ? [problemOf('groups', listed.fault)] : [])]
-  const warnings = [...unusedPatterns(mirror, selected), ...(acls?.warnings ?? [])]
+  const hidden = await findHidden(source, mirror, catalog, sizes)
+  const warnings = [...unusedPatterns(mirror, selected), ...hidden, ...(acls?.warnings ?? [])]
   if (settings.replicationFactor > image.brokers.size) {
     const text = `the replication factor ${settings.replicationFactor} exceeds the ${image.brokers.size} brokers here`
     problems.push(problem('rejected', text, { needsAction: true }))
@@ -62,7 +74,7 @@ export async function preview(
       name: topic,
       partitions: original?.partitions.length ?? 0,
       offsets: start?.ok && end?.ok ? sum(end.value.map((offset, index) => offset - start.value[index]!)) : -1,
-      sizeBytes: sizes.get(topic) ?? -1
+      sizeBytes: original ? sizeOf(original, sizes) : -1
     }
   })
   return { sourceClusterId: catalog.clusterId, topics, groups, acls: acls?.acls.size ?? 0, problems, warnings }
@@ -89,21 +101,6 @@ async function previewAcls(deps: MirrorDependencies, source: KafkaSource, scope:
   return read.value ? planAcls(read.value, scope) : { acls: new Map(), problems: [], warnings: [NO_AUTHORIZER] }
 }
 
-/** Sizes need DESCRIBE on the source cluster, which copying does not, so a failure only leaves them unknown. */
-async function readSizes(source: KafkaSource, topics: readonly SourceTopic[]): Promise<ReadonlyMap<string, number>> {
-  const leaders = new Set(topics.flatMap(({ partitions }) => partitions.map(({ leaderId }) => leaderId)))
-  leaders.delete(-1)
-  const sizes = new Map<string, number>()
-  const readFrom = async (id: number) => {
-    const { results } = await source.send(id, describeLogDirs, { topics: null })
-    for (const { name, partitions } of results.flatMap((directory) => directory.topics)) {
-      for (const { isFutureKey, partitionIndex, partitionSize } of partitions) {
-        if (!isFutureKey) sizes.set(`${id} ${partitionIndex} ${name}`, partitionSize)
-      }
-    }
-  }
-  await Promise.all([...leaders].map((id) => resultOf(readFrom(id))))
-  const sizeOf = ({ name, partitions }: SourceTopic) =>
-    sum(partitions.map(({ leaderId }, index) => sizes.get(`${leaderId} ${index} ${name}`) ?? -1))
-  return new Map(topics.map((topic) => [topic.name, sizeOf(topic)]))
+function sizeOf({ name, partitions }: SourceTopic, sizes: ReplicaSizes): number {
+  return sum(partitions.map(({ leaderId }, index) => sizes.get(name)?.get(`${leaderId} ${index}`) ?? -1))
 }

@@ -17,6 +17,7 @@ import {
   copyGroups,
   groupProblems,
   groupWarnings,
+  hiddenWarnings,
   inTime,
   isHalted,
   lagOf,
@@ -29,6 +30,9 @@ import { promotedTopics } from './status.ts'
 
 /** How long the source's end offsets must stay the same. */
 const QUIET_MS = 1_000
+/** Applies after an attempt has met a producer. Otherwise the retries would soon fall between two of its records. */
+const LONG_QUIET_MS = 5_000
+const PRODUCER_MEMORY_MS = 10_000
 /** How long a forced promotion waits for the source. */
 const FORCED_WAIT_MS = 3_000
 
@@ -81,7 +85,8 @@ export async function promote(
   if (dryRun || response.blockers.length > 0) return response
   if (signal.aborted) throw weirError('REQUEST_TIMED_OUT', 'the request ended before the promotion', 'retry')
   const topicIds = copies.map(({ id }) => id)
-  const change = { managerEpoch: mirror.manager.epoch, topicIds, force, finish: names === undefined }
+  const ends = checked.topics.filter(({ copy }) => copy !== undefined).map(endOf)
+  const change = { managerEpoch: mirror.manager.epoch, topicIds, ends, force, finish: names === undefined }
   for (const { message } of force ? problems : []) {
     logger.warn('forcing the promotion of a copy that may be incomplete', { mirror: name, reason: message })
   }
@@ -94,6 +99,17 @@ export async function promote(
   return { ...response, promoted: true }
 }
 
+function endOf({ partitions }: MeasuredTopic): number {
+  const end = partitions.reduce((sum, one) => sum + (one?.highWatermark ?? NaN), 0)
+  return Number.isSafeInteger(end) ? end : -1
+}
+
+function quietMsOf({ deadlineMs, manager }: Inquiry): number {
+  const nowMs = manager.deps.clock.monotonicMs()
+  if (nowMs - manager.producerSeenMs > PRODUCER_MEMORY_MS) return QUIET_MS
+  return Math.max(Math.min(LONG_QUIET_MS, Math.floor((deadlineMs - nowMs) / 2)), QUIET_MS)
+}
+
 /** Copies the groups between two measurements. If both find the same ends, the offsets belong to the final records. */
 async function checkComplete(inquiry: Inquiry): Promise<Measurement> {
   const { manager } = inquiry
@@ -102,9 +118,10 @@ async function checkComplete(inquiry: Inquiry): Promise<Measurement> {
   const early = [...first.problems, ...first.topics.flatMap(checkLag)]
   if (early.length > 0) return { ...first, problems: early }
   const originals = first.topics.flatMap(({ original }) => original ?? [])
-  const [starts] = await Promise.all([
+  const [starts, hidden] = await Promise.all([
     inTime(inquiry, readOffsets(manager.source, originals, 'start')),
-    sleep(manager.deps.timers, QUIET_MS)
+    hiddenWarnings(inquiry),
+    sleep(manager.deps.timers, quietMsOf(inquiry))
   ])
   if (!starts.ok) return { ...first, problems: [problemOf('source', starts.fault)] }
   const groups = await copyFinalGroups(inquiry, first)
@@ -114,10 +131,11 @@ async function checkComplete(inquiry: Inquiry): Promise<Measurement> {
     last.problems.length > 0
       ? last.problems
       : last.topics.flatMap((topic) => checkSettled(topic, earlier.get(topic.copy?.id), starts.value))
+  if (unsettled.some(({ code }) => code === 'producing')) manager.producerSeenMs = manager.deps.clock.monotonicMs()
   return {
     ...last,
     problems: [...unsettled, ...checkGroups(groups)],
-    warnings: [...last.warnings, ...groupWarnings(groups)]
+    warnings: [...hidden, ...last.warnings, ...groupWarnings(groups)]
   }
 }
 

@@ -20,6 +20,7 @@ import {
   copyGroups,
   groupProblems,
   groupWarnings,
+  hiddenWarnings,
   isHalted,
   lagOf,
   measure,
@@ -66,7 +67,7 @@ export async function observe(inquiry: Inquiry): Promise<Observation> {
   const { manager } = inquiry
   const measured = await measure(inquiry)
   if (isHalted(measured)) return { ...measured, groups: manager.lastGroups?.report.groups ?? [] }
-  const { fault, groups } = await copyGroups(inquiry)
+  const [{ fault, groups }, hidden] = await Promise.all([copyGroups(inquiry), hiddenWarnings(inquiry)])
   // A running group may always have a commit in flight, and any group may be ahead of records that are still copied.
   const isLagging = measured.topics.some((topic) => lagOf(topic) !== 0)
   const relevant = groups.filter(({ isActive, state }) => state !== 'behind' || !(isActive || isLagging))
@@ -79,7 +80,7 @@ export async function observe(inquiry: Inquiry): Promise<Observation> {
     if (obstacle !== undefined) problems.push(obstacle)
     else if (measuredIds.get(name) !== (copy?.id ?? '')) problems.push(problem('pending', 'it is new', { topic: name }))
   }
-  return { ...measured, groups, problems: distinct(problems) }
+  return { ...measured, groups, problems: distinct(problems), warnings: [...hidden, ...measured.warnings] }
 }
 
 export function statusOf(
@@ -96,8 +97,11 @@ export function statusOf(
     (one) => sees('describeGroup', one.group) && one.topics.every((topic) => sees('describeTopic', topic))
   )
   const groupNames = new Set(['', ...visibleGroups.map(({ group }) => group)])
+  // The source's ACLs can name any topic or group.
   const isVisible = ({ code, group, topic }: MirrorProblem) =>
-    groupNames.has(group) && sees(code === 'setting' ? 'describeTopicConfigs' : 'describeTopic', topic)
+    (seesAll || code !== 'acls') &&
+    groupNames.has(group) &&
+    sees(code === 'setting' ? 'describeTopicConfigs' : 'describeTopic', topic)
 
   const byTopic = groupByKey(problems, ({ topic }) => topic)
   const statuses = [
@@ -110,7 +114,7 @@ export function statusOf(
   const reason =
     problems.length === 0
       ? `${progress.lagOffsets} offsets remain to be copied`
-      : (shown[0]?.message ?? 'a topic or group that you may not describe has a problem')
+      : (shown[0]?.message ?? 'a topic, group or ACL that you may not describe has a problem')
   return {
     mirror: listingOf(image, mirror),
     caughtUp,

@@ -4,7 +4,7 @@ import { throwIf } from '../../../src/base/error-code.ts'
 import { aclKey, type Acl } from '../../../src/metadata/acl.ts'
 import { mirroredTopics } from '../../../src/metadata/mirror.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
-import { NO_AUTHORIZER, planAcls, readAcls } from './acl-plan.ts'
+import { aclTargetOf, coveredNames, isLiteral, NO_AUTHORIZER, planAcls, readAcls } from './acl-plan.ts'
 import { CONTROLLER_CALL, type ManagedMirror } from './managed-mirror.ts'
 import { NO_FINDINGS, problemOf, type Findings } from './problems.ts'
 
@@ -31,13 +31,17 @@ async function copyAcls(
   const { copiedAcls, manager, name, promotedNames } = managed.mirror()
   const copied = [...copiedAcls].flatMap((key) => image.acls.get(key) ?? [])
   // A group keeps following the source's ACLs when a round misses it, or when its topics have been promoted.
-  const earlierGroups = copied.filter(({ resourceType }) => resourceType === 'GROUP').map((acl) => acl.resourceName)
+  const earlierGroups = copied
+    .filter((acl) => acl.resourceType === 'GROUP' && isLiteral(acl))
+    .map((acl) => acl.resourceName)
   const { acls, problems, warnings } = planAcls(sourceAcls, {
+    ...aclTargetOf(image, managed.mirror()),
     topics: new Set([...mirroredTopics(image, name).map((topic) => topic.name), ...upcoming, ...promotedNames]),
     groups: new Set([...groups, ...earlierGroups]),
     aclDefault
   })
-  const isOn = (topics: ReadonlySet<string>, acl: Acl) => acl.resourceType === 'TOPIC' && topics.has(acl.resourceName)
+  const isOn = (topics: ReadonlySet<string>, acl: Acl) =>
+    acl.resourceType === 'TOPIC' && isLiteral(acl) && topics.has(acl.resourceName)
   // A local topic may still take an upcoming name. However, where no ACL means open access, an ALLOW is a restriction.
   const isEarly = (acl: Acl) => isOn(upcoming, acl) && acl.permission === 'ALLOW' && aclDefault !== 'open'
   const add = [...acls]
@@ -48,7 +52,18 @@ async function copyAcls(
     (acl) =>
       !acls.has(aclKey(acl)) && !isOn(promotedNames, acl) && (acl.permission === 'ALLOW' || problems.length === 0)
   )
-  const { faults } = await calls.syncAcls(name, { managerEpoch: manager.epoch, add, remove }, CONTROLLER_CALL)
-  throwIf(faults.find((error) => error !== undefined))
+  // Promoted topics keep what a removed pattern gave them.
+  const kept = remove
+    .filter(({ resourceType }) => resourceType === 'TOPIC')
+    .flatMap((acl) =>
+      coveredNames(acl, promotedNames).map((resourceName): Acl => ({ ...acl, patternType: 'LITERAL', resourceName }))
+    )
+  for (const change of [
+    { add: kept, remove: [] },
+    { add, remove }
+  ]) {
+    const { faults } = await calls.syncAcls(name, { managerEpoch: manager.epoch, ...change }, CONTROLLER_CALL)
+    throwIf(faults.find((error) => error !== undefined))
+  }
   return { problems, warnings }
 }

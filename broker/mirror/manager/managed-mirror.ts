@@ -21,6 +21,8 @@ export interface MirrorDependencies extends Pick<Ports, 'clock' | 'timers' | 'ra
   readonly internalTopics: InternalTopics
   readonly replicas: Pick<ReplicaManager, 'jobTopics'>
   readonly aclDefault: AclDefault
+  /** True if only a node with a certificate can read the metadata. */
+  readonly protectsSecrets: boolean
   readonly image: () => MetadataImage
   /** Returns a new client, which the caller closes. */
   readonly openSource: (config: SourceConfig) => KafkaSource

@@ -5,8 +5,10 @@ import { weirError } from '../../../src/base/error-code.ts'
 import { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
 import type { MirrorImage } from '../../../src/metadata/mirror.ts'
+import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 import { GroupCopier } from '../groups/group-copier.ts'
 import type { GroupReport } from '../groups/group-report.ts'
+import { findHidden, readReplicaSizes } from './hidden-names.ts'
 import type { ManagedMirror, MirrorDependencies } from './managed-mirror.ts'
 import { Rounds } from './rounds.ts'
 import { selectTopics } from './topic-selection.ts'
@@ -14,6 +16,8 @@ import { TopicSync, type TopicRound } from './topic-sync.ts'
 
 const TOPIC_PAUSE_MS = 5_000
 const GROUP_PAUSE_MS = 1_000
+/** The source logs each request that it denies, so the search for hidden names is not repeated sooner. */
+const HIDDEN_INTERVAL_MS = 30_000
 
 export class MirrorManager implements ManagedMirror {
   readonly deps: MirrorDependencies
@@ -21,6 +25,8 @@ export class MirrorManager implements ManagedMirror {
   readonly topics: TopicSync
   /** The latest round that found all groups, and its start on the monotonic clock. */
   lastGroups: { readonly report: GroupReport; readonly atMs: number } | undefined
+  /** When a promotion last found that the source receives records, on the monotonic clock. */
+  producerSeenMs = -Infinity
   /** The number of problems that the latest rounds have left. */
   readonly problemCounts = { topics: 0, groups: 0 }
   readonly #initial: MirrorImage
@@ -30,6 +36,7 @@ export class MirrorManager implements ManagedMirror {
   readonly #closing = new AbortController()
   /** The groups that have offsets in the copies. */
   #groupNames = new Set<string>()
+  #hidden: { readonly atMs: number; readonly warnings: Promise<MirrorProblem[]> } | undefined
   #loggedProblem: string | undefined
 
   constructor(deps: MirrorDependencies, mirror: MirrorImage) {
@@ -73,6 +80,17 @@ export class MirrorManager implements ManagedMirror {
   /** Copies the offsets that groups have after this call, in the given topics or in all. */
   copyGroups(topics?: ReadonlySet<string>): Promise<GroupReport> {
     return topics === undefined ? this.#groupRounds.run() : this.#copyGroups(topics)
+  }
+
+  /** Resolves with warnings about the topics and groups that the source hides. */
+  findHidden(): Promise<MirrorProblem[]> {
+    const [{ source }, { catalog }, mirror, atMs] = [this, this.topics, this.mirror(), this.deps.clock.monotonicMs()]
+    if (catalog === undefined) return Promise.resolve([])
+    if (this.#hidden === undefined || atMs - this.#hidden.atMs >= HIDDEN_INTERVAL_MS) {
+      const warnings = readReplicaSizes(source, catalog).then((sizes) => findHidden(source, mirror, catalog, sizes))
+      this.#hidden = { atMs, warnings }
+    }
+    return this.#hidden.warnings
   }
 
   close(): void {

@@ -27,6 +27,10 @@ export interface SelectedTopic {
   readonly loss?: MirrorStop | undefined
 }
 
+export function isWanted(mirror: Selector, name: string): boolean {
+  return !SOURCE_STATE_TOPICS.has(name) && selectsTopic(mirror, name)
+}
+
 /** Returns the names that the source should have: those of the copies, and those that the filter spells out. */
 export function expectedNames(image: MetadataImage, mirror: Selector): readonly string[] {
   const named = mirror.settings.topics.include.filter((name) => !topicNameFault(name) && selectsTopic(mirror, name))
@@ -43,7 +47,7 @@ export function selectTopics(
   const selected = [...copies.values()].map((copy) => checkCopy(copy, catalog?.topics.get(copy.name)))
   for (const topic of catalog?.topics.values() ?? []) {
     const { errorCode, isInternal, name } = topic
-    if (copies.has(name) || isInternal || SOURCE_STATE_TOPICS.has(name) || !selectsTopic(mirror, name)) continue
+    if (copies.has(name) || isInternal || !isWanted(mirror, name)) continue
     if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) continue
     const obstacle = topicByName(image, name) === undefined ? checkReadable(topic) : clash(name)
     selected.push({ name, copy: undefined, original: errorCode === 0 ? topic : undefined, obstacle })

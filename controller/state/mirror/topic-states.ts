@@ -89,14 +89,18 @@ export function resumeTopics(context: MirrorContext, { topics }: MirrorChanges['
   return accept([], [...records.values()].flat())
 }
 
-export function promote(context: MirrorContext, { finish, force, topicIds }: MirrorChanges['promote']): MirrorResult {
+export function promote(
+  context: MirrorContext,
+  { ends, finish, force, topicIds }: MirrorChanges['promote']
+): MirrorResult {
   const { image, mirror } = context
   const unknown = topicIds.find((id) => copyOf(context, id) === undefined)
   if (unknown !== undefined) return errFrom(unknownCopy(context, unknown))
-  const listed = new Set(topicIds)
+  const listed = new Map(topicIds.map((id, index) => [id, ends[index] ?? -1]))
   const records: MetadataRecord[] = []
   for (const topic of mirroredTopics(image, mirror.name)) {
-    if (!listed.has(topic.id)) {
+    const promotedEnd = listed.get(topic.id)
+    if (promotedEnd === undefined) {
       if (!finish) continue
       return err('INVALID_UPDATE_VERSION', `topic ${topic.name} was added during the promotion`, 'promote again')
     }
@@ -109,7 +113,7 @@ export function promote(context: MirrorContext, { finish, force, topicIds }: Mir
     }
     const promotedEpochs = topic.partitions.map(({ leaderEpoch }) => leaderEpoch + 1)
     records.push(
-      stateRecord(topic, { state: 'promoted', promotedEpochs }),
+      stateRecord(topic, { state: 'promoted', promotedEpochs, ...(promotedEnd >= 0 && { promotedEnd }) }),
       { kind: 'promotedName', name: mirror.name, topic: topic.name },
       ...renewEpochs(topic, () => true)
     )

@@ -29,19 +29,19 @@ describe('a mirror between secured clusters', function () {
     for (const one of opened.toReversed()) await one.close()
   })
 
-  async function start(brokers: number): Promise<[LocalCluster, Weir]> {
-    const configs = { controllerConfig: SETTINGS, brokerConfig: SETTINGS }
+  async function start(brokers: number, secure = true): Promise<[LocalCluster, Weir]> {
+    const configs = secure ? { controllerConfig: SETTINGS, brokerConfig: SETTINGS } : {}
     const cluster = await LocalCluster.start({
       controllers: 1,
       brokers,
       port: 'free',
       data: newDir(),
-      secure: true,
+      secure,
       logLevel: 'info',
       ...configs
     })
     opened.push(cluster)
-    const weir = await connect(readClientFile(cluster.clientFile!))
+    const weir = await connect(secure ? readClientFile(cluster.clientFile!) : { bootstrap: cluster.bootstrap })
     opened.push(weir)
     return [cluster, weir]
   }
@@ -56,7 +56,7 @@ describe('a mirror between secured clusters', function () {
       ...['public', 'classified', 'unconfigurable'].map((name) => allow('mirror', 'READ', 'TOPIC', name)),
       ...['public', 'classified', 'unreadable'].map((name) => allow('mirror', 'DESCRIBE_CONFIGS', 'TOPIC', name)),
       allow('mirror', 'DESCRIBE', 'TOPIC', 'unreadable'),
-      allow('mirror', 'DESCRIBE', 'GROUP', '*')
+      { ...allow('mirror', 'DESCRIBE', 'GROUP', 'app-'), patternType: 'PREFIXED' }
     ])
     for (const user of ['viewer', 'operator']) await admin.setUser(user, PASSWORD)
     await admin.addAcls([
@@ -73,12 +73,22 @@ describe('a mirror between secured clusters', function () {
 
     const refused = await admin.createMirror({ name: 'm', source: login(`${SECRET}?`) }).then(() => '', String)
     expect(refused).to.include('INVALID_CONFIG')
+    const [, unsecured] = await start(1, false)
+    const narrow = { topics: { include: ['public'] }, groups: { include: ['app-*'] } }
+    const exposed = await unsecured.admin.createMirror({
+      name: 'm',
+      source: login(SECRET),
+      ...narrow,
+      validateOnly: true
+    })
+    expect(exposed.warnings.map(({ code }) => code)).to.deep.equal(['secrets'])
     const plan = await admin.createMirror({ name: 'm', source: login(SECRET), topics: { include: ['*', 'invisible'] } })
     expect(plan.problems.map(({ code, topic }) => `${code} ${topic}`)).to.deep.equal([
       'denied invisible',
       'denied unconfigurable',
       'denied unreadable'
     ])
+    expect(plan.warnings.map(({ message }) => /every (\w+)/.exec(message)?.[1])).to.deep.equal(['topic', 'group'])
     expect(await admin.describeMirror('m')).to.include({ caughtUp: false })
     await admin.updateMirror('m', { source: login(SECRET), topics: { exclude: ['un*'] } })
     await admin.pauseMirror('m')
@@ -90,6 +100,13 @@ describe('a mirror between secured clusters', function () {
     opened.push(viewer!, operator!)
     const seen = await viewer!.call(methods.mirrors.describeMirror, { name: 'm', partitionsOf: [] }, TIMEOUT_MS)
     expect(seen.topics.map(({ name }) => name)).to.deep.equal(['public'])
+    const deletion = { name: 'm', deleteTopics: true, requestId: '' }
+    const skip = { name: 'm', topics: ['public'], acceptGap: true }
+    for (const outcome of [
+      await operator!.call(methods.mirrors.deleteMirror, deletion, TIMEOUT_MS).catch(String),
+      await operator!.call(methods.mirrors.resumeMirror, skip, TIMEOUT_MS).catch(String)
+    ])
+      expect(outcome).to.include('not authorized to DELETE topic')
     const promotion = { name: 'm', topics: [], force: false, dryRun: false }
     await until(
       async () => (await operator!.call(methods.mirrors.promoteMirror, promotion, TIMEOUT_MS)).blockers[0]?.message

@@ -5,6 +5,8 @@ import { expect } from 'chai'
 import { mirrorScenario, type MirrorScenario, type MirrorSide } from './mirror-scenario.ts'
 
 const WAIT = { timeoutMs: 60_000 }
+const ENFORCED = { 'super.users': 'User:ANONYMOUS' }
+const SECURED = { brokerConfig: ENFORCED, controllerConfig: ENFORCED }
 const T0 = { topic: 't', partition: 0 }
 
 const codesOf = (problems: readonly { readonly code: string }[]) => problems.map(({ code }) => code)
@@ -115,9 +117,7 @@ describe('simulated mirrors: following the source', () => {
     }))
 
   it('follows grants and revocations on copies, and leaves local and promoted topics alone', () => {
-    const config = { 'super.users': 'User:ANONYMOUS' }
-    const secured = { brokerConfig: config, controllerConfig: config }
-    return mirrorScenario({ source: secured, target: secured }, async (scenario) => {
+    return mirrorScenario({ source: SECURED, target: SECURED }, async (scenario) => {
       const read = { resourceType: 'TOPIC', resourceName: 't', operation: 'READ' }
       await scenario.target.weir.admin.createTopic({ name: 't-local' })
       await scenario.target.weir.admin.addAcls([{ ...read, principal: 'User:own' }])
@@ -145,9 +145,62 @@ describe('simulated mirrors: following the source', () => {
       expect(await acls()).to.have.members(kept)
     })
   })
+
+  it('copies the ACLs of a whole cluster unchanged, except for those on the cluster', () =>
+    mirrorScenario({ source: SECURED, target: SECURED }, async ({ from, source, target }) => {
+      const [{ admin }, original] = [target.weir, source.weir.admin]
+      const prefix = { principal: 'User:a', operation: 'ALL', patternType: 'PREFIXED', resourceName: 'a' }
+      const types = ['TOPIC', 'GROUP', 'TRANSACTIONAL_ID']
+      for (const name of ['a1', 'a2']) await original.createTopic({ name, partitions: 1 })
+      await original.addAcls([
+        ...types.map((resourceType) => ({ ...prefix, resourceType })),
+        { principal: 'User:a', operation: 'ALTER', resourceType: 'CLUSTER', resourceName: 'kafka-cluster' }
+      ])
+      const { warnings } = await admin.createMirror({ name: 'm', source: { bootstrap: from }, copyAcls: true })
+      const acls = async () => {
+        await admin.waitForMirror('m', WAIT)
+        return (await admin.listAcls()).map((acl) => `${acl.principal} ${acl.resourceType} ${acl.resourceName}`)
+      }
+      const whole = types.map((type) => `User:a ${type} a`)
+      expect(await acls()).to.have.members(whole)
+      expect(warnings.map(({ message }) => message.split('`')[1])).to.deep.equal(['weir acl add User:a alter cluster'])
+      await admin.createTopic({ name: 'a-local' })
+      await admin.promoteMirror('m', { topics: ['a1'] })
+      await original.addAcls([{ ...prefix, resourceType: 'TOPIC', principal: 'User:late' }])
+      expect(await acls()).to.have.members([...whole, 'User:late TOPIC a2'])
+      await original.removeAcls({ resourceType: 'TOPIC' })
+      expect(await acls()).to.have.members(whole.with(0, 'User:a TOPIC a1'))
+    }))
 })
 
 describe('simulated mirrors: promotion', () => {
+  it('reports records that the source receives afterward', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { admin } = await startMirror(scenario)
+      const warnings = async () => (await admin.describeMirror('m')).warnings.map(({ message }) => message).join()
+      await admin.promoteMirror('m', { topics: ['t'] })
+      await write(scenario.target, 5)
+      expect(await warnings()).to.equal('')
+      await write(scenario.source, 2)
+      expect(await warnings()).to.include('topic t: the source has up to 2 offsets')
+      await admin.promoteMirror('m')
+      await write(scenario.source)
+      expect(await warnings()).to.include('up to 3 offsets')
+      scenario.separate()
+      expect(await warnings()).to.include('cannot tell')
+    }))
+
+  it('does not retry until it falls between two records of a slow producer', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { admin } = await startMirror(scenario)
+      const produce = async () => {
+        for (const pauseMs of [700, 3_000, 3_000, 3_000])
+          await scenario.world.sleep(pauseMs).then(() => write(scenario.source))
+      }
+      await Promise.all([admin.promoteMirror('m', { waitMs: 60_000 }), produce()])
+      expect(await write(scenario.target)).to.equal(14)
+    }))
+
   it('takes the last records, deletions and commits, and can be repeated', () =>
     mirrorScenario({}, async (scenario) => {
       const { source, target } = scenario

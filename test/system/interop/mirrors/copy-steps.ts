@@ -64,7 +64,7 @@ export async function copyBacklog(migration: Migration): Promise<void> {
   const plan = await migration.mirror<MirrorPlan>(...create, '--dry-run')
   expect(plan.topics.map(({ name }) => name)).to.have.members(BACKLOG)
   expect(plan.topics.find(({ name }) => name === 'trimmed')).to.include({ partitions: 2, offsets: 23 })
-  expect(plan.acls).to.equal(kafka.kind.isSecure ? 2 * BACKLOG.length : 0)
+  expect(plan.acls).to.equal(kafka.kind.isSecure ? 3 : 0)
   expect(plan.problems).to.deep.equal([])
 
   await migration.mirror(...create)

@@ -3,7 +3,8 @@
 import { expect } from 'chai'
 
 import { statusOf } from '../../../../broker/mirror/admin/status.ts'
-import { planAcls, readAcls, type SourceAcl } from '../../../../broker/mirror/manager/acl-plan.ts'
+import { planAcls, readAcls, type AclScope, type SourceAcl } from '../../../../broker/mirror/manager/acl-plan.ts'
+import { findHidden } from '../../../../broker/mirror/manager/hidden-names.ts'
 import { problem } from '../../../../broker/mirror/manager/problems.ts'
 import { readCatalog } from '../../../../broker/mirror/manager/source-catalog.ts'
 import { readOffsets } from '../../../../broker/mirror/manager/source-offsets.ts'
@@ -15,6 +16,7 @@ import { seededRandom } from '../../../../src/base/seeded-random.ts'
 import { describeAcls } from '../../../../src/kafka/messages/access-messages.ts'
 import { metadata } from '../../../../src/kafka/messages/cluster-messages.ts'
 import { listOffsets } from '../../../../src/kafka/messages/record-messages.ts'
+import { aclKey, type Acl } from '../../../../src/metadata/acl.ts'
 import { FakeKafka } from '../../../support/fake-kafka.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { MirrorCluster, sourceTopic } from '../../controller/state/mirror-cluster.ts'
@@ -77,6 +79,16 @@ describe('mirror manager: reading the source', () => {
       expect(acls!.map(({ principal }) => principal)).to.have.members(['User:kept', 'User:denied'])
     })
   }
+
+  it('names a selected topic that has replicas but is hidden', async () => {
+    const { catalog, kafka, source, time } = threeBrokers()
+    const listed = await catalog()
+    const names = ['hidden', 'skip-me', '__consumer_offsets']
+    for (const name of names) kafka.topics.set(name, { leaders: [], errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED })
+    const replicas = new Map([...names, 'deleted'].map((name) => [name, new Map<string, number>()]))
+    const found = await time.result(findHidden(source, MirrorCluster.with().mirror, listed, replicas))
+    expect(found.map(({ topic }) => topic)).to.deep.equal(['hidden'])
+  })
 
   it('needs two of three brokers', async () => {
     const { catalog, kafka } = threeBrokers()
@@ -183,10 +195,18 @@ describe('mirror manager: ACLs', () => {
     operation: 'READ',
     permission: 'ALLOW'
   }
+  const SCOPE: AclScope = {
+    topics: new Set(['app-1', 'pay']),
+    groups: new Set(['g', '*']),
+    aclDefault: 'denied',
+    isWhole: false,
+    ownTopics: new Set(),
+    existing: new Map()
+  }
   function plan(...changes: readonly Partial<SourceAcl>[]) {
     const { acls, problems, warnings } = planAcls(
       changes.map((change) => ({ ...READ_ALL, ...change })),
-      { topics: new Set(['app-1', 'pay']), groups: new Set(['g', '*']), aclDefault: 'denied' }
+      SCOPE
     )
     for (const acl of acls.values()) expect(acl.patternType).to.equal('LITERAL')
     return [
@@ -206,6 +226,25 @@ describe('mirror manager: ACLs', () => {
     expect(
       plan({ resourceName: 'local' }, cluster, { resourceType: 'TRANSACTIONAL_ID' }, { patternType: 'PREFIXED' })
     ).to.deep.equal(['', 0, 4])
+  })
+
+  it('gives the commands for what it leaves out, until they have been run', () => {
+    const write = { ...READ_ALL, resourceType: 'TRANSACTIONAL_ID', operation: 'WRITE' }
+    const prefix = { ...write, patternType: 'PREFIXED', resourceName: 'app-' }
+    const denial = { ...write, resourceName: "it's*", permission: 'DENY', host: '::1' }
+    const source = [prefix, { ...prefix, operation: 'DESCRIBE' }, denial] as Acl[]
+    expect(planAcls(source, SCOPE).warnings.map(({ message }) => message.split('`')[1])).to.deep.equal([
+      String.raw`weir acl add User:a write 'transactional-id:it'\''s*' --literal --host=::1 --deny`,
+      "weir acl add User:a write,describe 'transactional-id:app-*'"
+    ])
+    const existing = new Map(source.map((acl) => [aclKey(acl), acl]))
+    expect(planAcls(source, { ...SCOPE, existing }).warnings).to.deep.equal([])
+  })
+
+  it('copies no wildcard of a whole cluster beside a DENY that cannot be enforced', () => {
+    const denial = { ...READ_ALL, resourceName: 'pay', permission: 'DENY', principal: 'Group:ops' }
+    const { acls } = planAcls([READ_ALL, denial], { ...SCOPE, isWhole: true })
+    expect([...acls.values()].map(({ resourceName }) => resourceName)).to.deep.equal(['app-1'])
   })
 
   for (const unsupported of [{ principal: 'Group:ops' }, { host: '192.0.2.0/24' }, { operation: 'UNKNOWN_99' }]) {
@@ -230,7 +269,7 @@ describe('mirror status', () => {
       topics: selectTopics(image, mirror, undefined).map((topic) => ({ ...topic, ends: [], partitions: [] })),
       groups: [group, { ...group, group: 'public', reason: 'classified-0', topics: ['classified'] }],
       problems: [problem('gap', 'lost', { topic: 'classified' }), problem('failed', 'no', { group: group.group })],
-      warnings: [problem('setting', 'classified value', { topic: 'public' })]
+      warnings: [problem('setting', 'classified value', { topic: 'public' }), problem('acls', 'topic:classified')]
     }
     const status = statusOf(image, mirror, observed, {
       access: { isAuthorized: (_principal, action, name) => name === 'public' && action !== 'describeTopicConfigs' },

@@ -68,6 +68,7 @@ export class MirrorCluster extends StateCluster {
       managerEpoch: this.managerEpoch,
       topicIds,
       force: false,
+      ends: [],
       finish: false,
       ...more
     })

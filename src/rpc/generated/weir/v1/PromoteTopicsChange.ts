@@ -7,6 +7,7 @@ export interface PromoteTopicsChange {
   'topicIds'?: (string)[];
   'force'?: (boolean);
   'finish'?: (boolean);
+  'ends'?: (number | string | Long)[];
 }
 
 export interface PromoteTopicsChange__Output {
@@ -14,4 +15,5 @@ export interface PromoteTopicsChange__Output {
   'topicIds': (string)[];
   'force': (boolean);
   'finish': (boolean);
+  'ends': (number)[];
 }
