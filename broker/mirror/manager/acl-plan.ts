@@ -129,17 +129,14 @@ export function planAcls(source: readonly SourceAcl[], scope: AclScope): AclPlan
   const withheld = new Set<string>()
   const covered = new Map<string, readonly string[]>()
   const denials = source.filter((acl) => !isGrant(acl))
-  const wholeTypes = COPIED_TYPES.filter(
-    (type) => scope.isWhole && denials.every((acl) => acl.resourceType !== type || isSupported(acl))
+  const wholeTypes = new Set(
+    COPIED_TYPES.filter(
+      (type) => scope.isWhole && denials.every((acl) => acl.resourceType !== type || isSupported(acl))
+    )
   )
   for (const acl of [...denials, ...source.filter(isGrant)]) {
     const canEnforce = isSupported(acl)
-    if (
-      canEnforce &&
-      wholeTypes.includes(acl.resourceType) &&
-      sparesOwnTopics(acl, scope) &&
-      acls.size < COPIED_ACLS_MAX
-    ) {
+    if (canEnforce && wholeTypes.has(acl.resourceType) && sparesOwnTopics(acl, scope) && acls.size < COPIED_ACLS_MAX) {
       acls.set(aclKey(acl), acl)
       continue
     }

@@ -2,7 +2,10 @@
 
 import { err, errFrom, errorName, ok, type Result } from '../../../src/base/error-code.ts'
 import { groupByKey } from '../../../src/base/maps.ts'
+import { METADATA_OPTIONS } from '../../../src/kafka-client/broker-connection.ts'
 import type { KafkaSource, SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
+import { sourceMetadataOf } from '../../../src/kafka-client/source-metadata.ts'
+import { metadata } from '../../../src/kafka/messages/cluster-messages.ts'
 import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 
@@ -18,8 +21,14 @@ export async function readOffsets(
   which: keyof typeof TIMESTAMPS
 ): Promise<TopicOffsets> {
   const found = new Map<string, Result<number>>()
-  const all = topics.flatMap(({ name, partitions }) => partitions.map((partition) => ({ name, ...partition })))
-  const readFrom = async (leaderId: number, led: typeof all) => {
+  const all = topics.flatMap(({ name, partitions, topicId }) =>
+    partitions.map((partition) => ({ name, topicId, ...partition }))
+  )
+  const readFrom = async (leaderId: number, assigned: typeof all) => {
+    const confirmed = which === 'start' ? await resultOf(withSameId(source, leaderId, assigned)) : ok(assigned)
+    if (!confirmed.ok)
+      for (const { name, partitionIndex } of assigned) found.set(`${partitionIndex} ${name}`, confirmed)
+    const led = confirmed.ok ? confirmed.value : []
     for (let start = 0; start < led.length; start += PARTITIONS_PER_REQUEST) {
       const byTopic = groupByKey(led.slice(start, start + PARTITIONS_PER_REQUEST), ({ name }) => name)
       const requested = [...byTopic].map(([name, partitions]) => ({
@@ -60,4 +69,20 @@ export async function readOffsets(
     return ok(offsets)
   }
   return new Map(topics.map((topic) => [topic.name, offsetsOf(topic)]))
+}
+
+/** ListOffsets has no topic id. The start of a topic's predecessor, which a leader may still have, would skip records. */
+async function withSameId<T extends Pick<SourceTopic, 'name' | 'topicId'>>(
+  source: KafkaSource,
+  leaderId: number,
+  partitions: readonly T[]
+): Promise<readonly T[]> {
+  const names = new Set(partitions.filter(({ topicId }) => topicId !== '').map(({ name }) => name))
+  if (names.size === 0) return partitions
+  const request = { topics: [...names].map((name) => ({ name })), allowAutoTopicCreation: false }
+  const { topics } = sourceMetadataOf(await source.send(leaderId, metadata, request, METADATA_OPTIONS))
+  // During an upgrade of the source, only some brokers report ids.
+  return partitions.filter(
+    ({ name, topicId }) => topicId === '' || [topicId, ''].some((id) => id === topics.get(name)?.topicId)
+  )
 }

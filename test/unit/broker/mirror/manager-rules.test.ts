@@ -111,6 +111,18 @@ describe('mirror manager: reading the source', () => {
     expect([...ends.values()].map((end) => end.ok && end.value)).to.deep.equal([[7], false, false])
   })
 
+  it('takes no start offset from a leader that has another topic under the name', async () => {
+    const { catalog, kafka, source, time } = threeBrokers()
+    for (const name of ['same', 'other']) kafka.topics.set(name, { leaders: [1], topicId: '1'.repeat(32) })
+    kafka.on(listOffsets, ({ topics }) => ({
+      topics: topics.map(({ name }) => ({ name, partitions: [{ partitionIndex: 0, errorCode: 0, offset: 7 }] }))
+    }))
+    const { topics } = await catalog()
+    kafka.topics.set('other', { leaders: [1], topicId: '2'.repeat(32) })
+    const starts = await time.result(readOffsets(source, [...topics.values()], 'start'))
+    expect([...starts.values()].map((start) => start.ok && start.value)).to.deep.equal([[7], false])
+  })
+
   it('tells deleted, hidden and re-created topics apart, and skips internal ones', async () => {
     const { catalog, kafka } = threeBrokers()
     const { image, mirror } = MirrorCluster.with(

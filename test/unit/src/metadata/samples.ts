@@ -158,7 +158,8 @@ export function samplesFor(random: () => number) {
       state: oneOf({ copying: 0, stopped: 1, promoted: 2 }),
       ...maybe({ stop: { code: text(), reason: text() } }),
       generation: int(),
-      promotedEpochs: ids()
+      promotedEpochs: ids(),
+      ...maybe({ promotedEnd: offset() })
     }),
     origin: () => ({ timeMs: 1_800_000_000_000, json: text() }),
     history: () => ({ id: 2 ** 40, ordinal: 3, timeMs: 1_800_000_000_000, type: text(), json: text() }),
