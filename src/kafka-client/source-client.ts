@@ -1,9 +1,10 @@
-// Finds the brokers of a source cluster and keeps one shared connection to each.
+// Finds the brokers of a source cluster and keeps shared connections to them.
 
 import { noop } from '../base/async.ts'
 import { weirError, WeirError } from '../base/error-code.ts'
 import type { Api } from '../kafka/api.ts'
 import { metadata } from '../kafka/messages/cluster-messages.ts'
+import { fetch } from '../kafka/messages/record-messages.ts'
 import type { Received, Sent, Shape } from '../kafka/schema.ts'
 import type { Timer, Timers } from '../ports.ts'
 import { BrokerConnection, METADATA_OPTIONS, type ConnectionContext } from './broker-connection.ts'
@@ -36,6 +37,8 @@ class SourceClient implements KafkaSource {
   readonly #open = new Set<SourceConnection>()
   /** The shared connections that are open or being opened, by address. */
   readonly #shared = new Map<string, Promise<SourceConnection>>()
+  /** Fetches have their own, because a byte quota suspends the whole connection. */
+  readonly #sharedForFetches = new Map<string, Promise<SourceConnection>>()
   #brokers: ReadonlyMap<number, string> = new Map()
   #any: { readonly connection: SourceConnection; readonly untilMs: number } | undefined
   #choosing: Promise<SourceConnection> | undefined
@@ -62,12 +65,12 @@ class SourceClient implements KafkaSource {
     return found
   }
 
-  async broker(brokerId: number | 'any'): Promise<SourceConnection> {
+  async broker(brokerId: number | 'any', pool = this.#shared): Promise<SourceConnection> {
     if (brokerId === 'any') return this.#anyBroker()
-    if (!this.#shared.has(this.#brokers.get(brokerId) ?? '')) await this.metadata([])
+    if (!pool.has(this.#brokers.get(brokerId) ?? '')) await this.metadata([])
     const address = this.#brokers.get(brokerId)
     if (address === undefined) throw weirError('BROKER_NOT_AVAILABLE', `source broker ${brokerId} is not available`)
-    return this.#sharedTo(address)
+    return this.#sharedTo(address, pool)
   }
 
   async send<Req extends Shape, Res extends Shape>(
@@ -76,12 +79,13 @@ class SourceClient implements KafkaSource {
     request: Sent<Req>,
     options?: SendOptions
   ): Promise<Received<Res>> {
-    const connection = await this.broker(brokerId)
+    const pool = api.key === fetch.key ? this.#sharedForFetches : this.#shared
+    const connection = await this.broker(brokerId, pool)
     try {
       return await connection.send(api, request, options)
     } catch (error) {
       if (!(error instanceof WeirError) || error.name !== 'NETWORK_EXCEPTION') throw error
-      return (await this.broker(brokerId)).send(api, request, options)
+      return (await this.broker(brokerId, pool)).send(api, request, options)
     }
   }
 
@@ -111,12 +115,12 @@ class SourceClient implements KafkaSource {
     return connection
   }
 
-  async #sharedTo(address: string): Promise<SourceConnection> {
-    const existing = this.#shared.get(address)
+  async #sharedTo(address: string, pool = this.#shared): Promise<SourceConnection> {
+    const existing = pool.get(address)
     if (existing !== undefined) return existing
     this.#checkCanConnect()
-    const opening = this.#connect(address, () => this.#shared.delete(address))
-    this.#shared.set(address, opening)
+    const opening = this.#connect(address, () => pool.delete(address))
+    pool.set(address, opening)
     return opening
   }
 

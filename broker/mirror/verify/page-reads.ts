@@ -21,12 +21,16 @@ export interface PageReader {
 }
 
 const PAGE_BYTES = 4 * 1024 * 1024
+const PAGE_BYTES_MIN = 16 * 1024
 const CALLER = { principal: NODE, timeoutMs: 10_000 }
 const [LATEST, EARLIEST] = [-1, -2]
 const FORM_BATCHES = 1
 const READ_UNCOMMITTED = 0
 /** Later versions of Fetch need a topic id. */
 const NAMED_VERSION = 12
+
+/** Kafka withholds a whole response that would exceed a quota, so pages shrink while a source throttles them. */
+const pageSizes = new WeakMap<KafkaSource, number>()
 
 export function copyReader(calls: Pick<BrokerCalls, 'call'>, topic: TopicImage, partition: number): PageReader {
   const { leader } = topic.partitions[partition]!
@@ -75,14 +79,16 @@ export async function sourceReader(
     return result!.offset
   }
   const read = async (fetchOffset: number) => {
-    const partitions = [{ partition, fetchOffset, partitionMaxBytes: PAGE_BYTES }]
+    const maxBytes = pageSizes.get(source) ?? PAGE_BYTES
+    const partitions = [{ partition, fetchOffset, partitionMaxBytes: maxBytes }]
     const topics = [{ topic: name, topicId: original.topicId || NO_UUID, partitions }]
-    const request = { maxWaitMs: 0, minBytes: 0, maxBytes: PAGE_BYTES, topics }
+    const request = { maxWaitMs: 0, minBytes: 0, maxBytes, topics }
     const response = await source.send(leader, fetch, request, original.topicId ? {} : { maxVersion: NAMED_VERSION })
     check(response.errorCode)
     const result = response.responses[0]?.partitions[0]
-    // Kafka responds without records while it throttles a client.
-    if (response.throttleTimeMs > 0 && !result?.records?.length) check(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
+    const isWithheld = response.throttleTimeMs > 0 && !result?.records?.length
+    pageSizes.set(source, isWithheld ? PAGE_BYTES_MIN : Math.min(2 * maxBytes, PAGE_BYTES))
+    if (isWithheld) check(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
     check(result?.errorCode)
     return result!.records ?? new Uint8Array(0)
   }

@@ -1,11 +1,6 @@
 // Installs and drives the share consumer of Kafka's Java client (clients/java/ShareClient.java).
 
-import { delimiter } from 'node:path'
-
-import { repoPath } from '../../support/paths.ts'
-import { run } from './external-program.ts'
-import { installOnce } from './installed.ts'
-import { findJars, type ClasspathLookup } from './jars.ts'
+import { compileJava, type ClasspathLookup } from './jars.ts'
 import { LineProcess } from './line-process.ts'
 import { within } from './within.ts'
 
@@ -18,17 +13,7 @@ export interface SharedRecord {
   readonly count: number
 }
 
-export async function findShareConsumer(): Promise<ClasspathLookup> {
-  const jars = await findJars(POM)
-  if ('missing' in jars) return jars
-  const compiled = await installOnce({
-    kind: 'java',
-    inputs: [POM, SOURCE],
-    fill: (directory) =>
-      run('javac', ['-cp', jars.classpath, '-d', directory, repoPath(SOURCE)], { timeoutMs: TIMEOUT_MS })
-  })
-  return 'missing' in compiled ? compiled : { classpath: [jars.classpath, compiled.directory].join(delimiter) }
-}
+export const findShareConsumer = (): Promise<ClasspathLookup> => compileJava(POM, SOURCE)
 
 export class JavaShareConsumer implements Disposable {
   readonly #process: LineProcess

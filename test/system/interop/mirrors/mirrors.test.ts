@@ -15,9 +15,10 @@ import { scratch } from '../../../support/scratch.ts'
 import { tokenEndpoint } from '../../../support/token-endpoint.ts'
 import { isSelected } from '../clients.ts'
 import { findWordCount } from '../jars.ts'
+import { findShareConsumer, JavaShareConsumer } from '../java-share-consumer.ts'
 import { within } from '../within.ts'
 import { copyBacklog, followThroughKills, promoteAndResume } from './copy-steps.ts'
-import { Migration, numbered, required, WAIT, WAIT_MS } from './migration.ts'
+import { Migration, numbered, record, required, WAIT, WAIT_MS } from './migration.ts'
 import type { SourceKind } from './source-kafka.ts'
 import { jaas, PASSWORD, passwordSettings, SESSION_MS, unsignedToken, USER } from './source-security.ts'
 import { moveStreams } from './streams-move.ts'
@@ -59,6 +60,13 @@ for (const [title, pom, kind] of SOURCES) {
     if (kind.isSecure) {
       it('logs in with every mechanism, and explains wrong settings @slow', () => tryLogins(migration))
       it('keeps a connection beyond the lifetime of its SASL session @slow', () => outliveSession(migration))
+    }
+
+    if (kind.brokers > 1) {
+      it('copies and verifies under a quota of the source', () => copyUnderQuota(migration))
+      it('moves a KIP-848 group and a drained share group, once their members have left', async function () {
+        await moveNewerGroups(migration, required(this, await findShareConsumer()).classpath)
+      })
     }
 
     it('stops at a re-created topic, and is promoted by force after the source has died @slow', () =>
@@ -112,6 +120,47 @@ async function outliveSession({ kafka }: Migration): Promise<void> {
   } finally {
     source.close()
   }
+}
+
+async function copyUnderQuota(migration: Migration): Promise<void> {
+  await migration.createTopic('limited')
+  // Kafka allows a burst of ten seconds' worth.
+  await migration.probe.run({ op: 'limit', clientId: 'weir-mirror-limited', bytesPerSecond: 50_000 })
+  const records = Array.from({ length: 70 }, () => record('k', 'v'.repeat(10_000)))
+  await migration.client('kafka').produce({ topic: 'limited', records })
+  await migration.mirror('create', 'limited', ...migration.from(), '--topic', 'limited')
+  await migration.mirror('status', 'limited', ...WAIT)
+  await migration.expectIdentical(['limited'])
+  expect(await migration.mirror('verify', 'limited')).to.include({ identical: true, records: 70 })
+}
+
+async function moveNewerGroups(migration: Migration, classpath: string): Promise<void> {
+  const [before, after] = [migration.client('kafka'), migration.client('weir')]
+  const member = { group: 'modern', topics: ['jobs'], protocol: 'consumer' } as const
+  const startWorker = (side: 'kafka' | 'weir') =>
+    new JavaShareConsumer(classpath, [migration.bootstrap(side)], 'jobs', 'share.acknowledgement.mode=explicit')
+  await migration.createTopic('jobs')
+  await migration.probe.run({ op: 'shareFromStart', group: 'jobs' })
+  await before.produce({ topic: 'jobs', records: [record('k', 'done')] })
+  await before.join(member)
+  expect((await before.poll(1, 80_000)).records).to.have.length(1)
+  await before.commit(member.group, 'jobs', 0, 1, '')
+  using oldWorker = startWorker('kafka')
+  await oldWorker.receive()
+  expect(await oldWorker.commit('ACCEPT')).to.deep.equal([])
+  await migration.mirror('create', 'groups', ...migration.from(), '--topic', 'jobs')
+  await migration.mirror('status', 'groups', ...WAIT)
+  const { blockers } = await migration.weir.admin.promoteMirror('groups', { validateOnly: true })
+  expect(blockers.map(({ group }) => group)).to.include.members(['modern', 'jobs'])
+
+  await Promise.all([before.leave(), oldWorker.close()])
+  await migration.mirror('promote', 'groups', '--yes', ...WAIT)
+  await after.produce({ topic: 'jobs', records: [record('k', 'waiting')] })
+  await after.join(member)
+  expect((await after.poll(1, 80_000)).records.map(({ offset }) => offset)).to.deep.equal([1])
+  await after.leave()
+  using newWorker = startWorker('weir')
+  expect((await newWorker.receive()).map(({ value }) => value)).to.deep.equal(['waiting'])
 }
 
 async function loseSource(migration: Migration): Promise<void> {

@@ -20,6 +20,8 @@ type Command =
   | { readonly op: 'trim'; readonly topic: string; readonly partition: number; readonly offset: number }
   /** Replaces the leader epoch in all of a group's committed offsets. */
   | { readonly op: 'setEpoch'; readonly group: string; readonly epoch: number }
+  | { readonly op: 'limit'; readonly clientId: string; readonly bytesPerSecond: number }
+  | { readonly op: 'shareFromStart'; readonly group: string }
   /** A right has the form `READ TOPIC name`. */
   | { readonly op: 'allow'; readonly user: string; readonly rights: readonly string[] }
   /** `begin` leaves a transaction open until `commit`. The load runs transactions, and aborts every third. */

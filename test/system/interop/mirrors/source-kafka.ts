@@ -113,6 +113,9 @@ export class SourceKafka {
       'controller.listener.names': 'CONTROLLER',
       'controller.quorum.voters': `0@${controller}`,
       'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL',
+      'share.coordinator.state.topic.num.partitions': 2,
+      'share.coordinator.state.topic.replication.factor': brokers,
+      'share.coordinator.state.topic.min.isr': 1,
       'broker.heartbeat.interval.ms': 500,
       'broker.session.timeout.ms': 5_000,
       ...(id === 0 && { listeners: `${listeners},CONTROLLER://${controller}` })

@@ -7,7 +7,7 @@ import { ErrorCode, type WeirError } from '../../../../src/base/error-code.ts'
 import { seededRandom } from '../../../../src/base/seeded-random.ts'
 import { FrameSocket } from '../../../../src/kafka-client/frame-socket.ts'
 import { metadata, saslAuthenticate, saslHandshake } from '../../../../src/kafka/messages/cluster-messages.ts'
-import { deleteRecords, listOffsets } from '../../../../src/kafka/messages/record-messages.ts'
+import { deleteRecords, fetch, listOffsets } from '../../../../src/kafka/messages/record-messages.ts'
 import type { MirrorSource } from '../../../../src/metadata/mirror.ts'
 import type { OutgoingHandlers } from '../../../../src/ports.ts'
 import { failureOf } from '../../../support/failures.ts'
@@ -111,6 +111,13 @@ describe('source client', () => {
     source.close()
     expect(await failure).to.include('closed')
     expect([time.pending, kafka.connectionCount]).to.deep.equal([0, 0])
+  })
+
+  it('does not let a throttled fetch delay other requests', async () => {
+    const { kafka, source, time } = fixture()
+    kafka.on(fetch, () => ({ throttleTimeMs: 10_000, responses: [] }))
+    await source.send(1, fetch, { maxWaitMs: 0, minBytes: 0, topics: [] })
+    await time.result(source.send(1, listOffsets, LIST), 0)
   })
 
   it('extends the timeout while a response keeps arriving, but not forever', async () => {

@@ -10,6 +10,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -20,6 +22,9 @@ import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
@@ -29,7 +34,8 @@ import org.apache.kafka.common.serialization.StringSerializer;
 /** Prepares and reads both sides of a migration. ../../mirrors/probe.ts describes the commands. Usage: Probe SOURCE. */
 public class Probe {
     record Command(String op, String bootstrap, String isolation, List<String> topics, String topic, int partition,
-        long offset, String group, int epoch, String user, List<String> rights, int count) {}
+        long offset, String group, int epoch, String user, List<String> rights, int count, String clientId,
+        double bytesPerSecond) {}
     record Entry(long offset, long time, String timeType, String key, String value, String headers) {}
     record Log(long start, long end, List<Entry> records) {}
 
@@ -68,6 +74,12 @@ public class Probe {
                 admin.alterConsumerGroupOffsets(c.group, offsets).all().get();
             }
             case "allow" -> admin.createAcls(c.rights.stream().map(right -> acl(c.user, right.split(" "))).toList()).all().get();
+            case "limit" -> admin.alterClientQuotas(List.of(new ClientQuotaAlteration(
+                new ClientQuotaEntity(Map.of(ClientQuotaEntity.CLIENT_ID, c.clientId)),
+                List.of(new ClientQuotaAlteration.Op("consumer_byte_rate", c.bytesPerSecond))))).all().get();
+            case "shareFromStart" -> admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.GROUP, c.group),
+                List.of(new AlterConfigOp(new ConfigEntry("share.auto.offset.reset", "earliest"), AlterConfigOp.OpType.SET))))
+                .all().get();
             case "begin" -> {
                 open = producer("open");
                 open.initTransactions();
