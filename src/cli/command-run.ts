@@ -74,7 +74,7 @@ interface ExplicitOptions {
   readonly bootstrap: boolean
 }
 
-interface ConnectionOptions extends Pick<ConnectOptions, 'lazy'> {
+interface ConnectionOptions extends Pick<ConnectOptions, 'lazy' | 'timeoutMs'> {
   /** If true, refused connections are retried until the timeout, because the cluster may still be starting. */
   readonly mayBeStarting?: boolean
 }
@@ -208,6 +208,11 @@ export class CommandRun {
     // Ignore any failure to connect, because the caller of `connect` reports it.
     const weir = await this.#weir?.catch(() => undefined)
     await weir?.close()
+  }
+
+  /** Returns `--timeout`, or `defaultMs` if the option was not given. */
+  timeoutOr(defaultMs: number): number {
+    return this.#explicit.timeout ? this.timeoutMs : defaultMs
   }
 
   /** Settles like `promise`, or rejects with REQUEST_TIMED_OUT after `--timeout`. `promise` is not canceled. */

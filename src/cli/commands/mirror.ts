@@ -19,6 +19,10 @@ interface Options {
 }
 
 const YES = ['-y, --yes', 'skip the confirmation prompt'] as const
+/** The source may be far away, and a Kafka quota can withhold records for 11 s. */
+const SOURCE_TIMEOUT_MS = 30_000
+
+const connectForSource = (run: CommandRun) => run.connect({ timeoutMs: run.timeoutOr(SOURCE_TIMEOUT_MS) })
 
 export function addMirror(program: Command, cli: CommandLine): void {
   const mirror = program
@@ -77,7 +81,7 @@ export function addMirror(program: Command, cli: CommandLine): void {
 async function create(run: CommandRun, name: string, options: MirrorOptions & Options): Promise<ExitCode> {
   const { dryRun = false } = options
   const source = sourceOf(run, options)
-  const { admin } = await run.connect()
+  const { admin } = await connectForSource(run)
   const plan = await admin.createMirror({ name, source, ...settingsOf(options), validateOnly: dryRun })
   await run.print({ name, ...plan, dryRun }, () => text.planText(name, plan, dryRun))
   return dryRun && plan.problems.length > 0 ? EXIT.checkFailed : EXIT.success
@@ -85,7 +89,7 @@ async function create(run: CommandRun, name: string, options: MirrorOptions & Op
 
 async function update(run: CommandRun, name: string, options: MirrorOptions): Promise<void> {
   if (Object.keys(options).length === 0) throw new UsageError('nothing to change', 'see `weir mirror update --help`')
-  const { admin } = await run.connect()
+  const { admin } = await connectForSource(run)
   const current = await findMirror(admin, name)
   const source =
     (options.from ?? options.sourceConfig) === undefined ? undefined : sourceOf(run, options, current.source)
@@ -112,7 +116,7 @@ async function status(
   options: Options & { readonly wait?: number | true }
 ): Promise<ExitCode> {
   const { topic: partitionsOf, wait } = options
-  const { admin } = await run.connect()
+  const { admin } = await connectForSource(run)
   const print = (found: MirrorStatus) => {
     const unknown = partitionsOf?.find((topic) => !found.topics.some((one) => one.name === topic))
     if (unknown !== undefined)
@@ -150,7 +154,7 @@ function showProgress({ io }: CommandRun, options: Pick<ProgressOptions, 'show' 
 }
 
 async function verify(run: CommandRun, name: string, { topic: topics }: Options): Promise<ExitCode> {
-  const { admin } = await run.connect()
+  const { admin } = await connectForSource(run)
   const display = await showProgress(run, { what: 'compared', total: undefined, show: (done) => count(done, 'record') })
   const result = await admin
     .verifyMirror(name, { topics, onProgress: (records) => display.update(records) })
@@ -172,7 +176,7 @@ async function resume(
 ): Promise<void> {
   const { acceptGap, topic, yes } = options
   if (acceptGap === true && topic === undefined) throw new UsageError('--accept-gap requires --topic')
-  const { admin } = await run.connect()
+  const { admin } = await connectForSource(run)
   const question = 'this deletes the copied records of each partition with a gap, which the source no longer has either'
   if (acceptGap === true && !(await run.confirm(question, yes))) return
   const { topics } = await admin.resumeMirror(name, { topics: topic, acceptGap })
@@ -191,7 +195,7 @@ async function promote(
     yes
   }: Options & { readonly force?: boolean; readonly wait?: number }
 ): Promise<ExitCode> {
-  const { admin } = await run.connect()
+  const { admin } = await connectForSource(run)
   if (!dryRun && yes !== true) {
     const preview = await admin.promoteMirror(name, { topics, force, validateOnly: true })
     if (!(await run.confirm(text.promotionQuestion(preview, force), preview.promoted))) return EXIT.failure
@@ -203,7 +207,13 @@ async function promote(
     blockers = found
   }
   try {
-    const result = await admin.promoteMirror(name, { topics, force, validateOnly: dryRun, waitMs: wait, onBlocked })
+    const result = await admin.promoteMirror(name, {
+      topics,
+      force,
+      validateOnly: dryRun,
+      waitMs: wait ?? run.timeoutMs,
+      onBlocked
+    })
     await run.print({ name, ...result, dryRun }, () => text.promotionText(result, dryRun))
     return result.blockers.length === 0 ? EXIT.success : EXIT.checkFailed
   } catch (error) {
