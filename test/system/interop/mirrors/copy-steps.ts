@@ -111,6 +111,8 @@ export async function followThroughKills(migration: Migration): Promise<void> {
   await crash(cluster.controllers[0]!, load)
   await java.grow('later', 2)
   await java.produce({ topic: 'later', partition: 1, records: numbered('k', 5) })
+  // Kafka forgets a deletion if it is killed before its next checkpoint.
+  await probe.run({ op: 'trim', topic: 'trimmed', partition: 1, offset: 40 })
   await probe.run({ op: 'trim', topic: 'trimmed', partition: 0, offset: 25 })
   await probe.run({ op: 'stopLoad' })
   // Kafka writes the markers after it has confirmed the end of a transaction.

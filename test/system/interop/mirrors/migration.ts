@@ -113,7 +113,11 @@ export class Migration {
     for (const isolation of ['read_uncommitted', 'read_committed'] as const) {
       const original = await this.probe.read(this.bootstrap('kafka'), topics, isolation)
       expect(Object.keys(original)).to.have.length.at.least(topics.length)
-      expect(await this.probe.read(this.bootstrap('weir'), topics, isolation), isolation).to.deep.equal(original)
+      const copy = await this.probe.read(this.bootstrap('weir'), topics, isolation)
+      expect(copy).to.have.all.keys(Object.keys(original))
+      for (const [name, log] of Object.entries(original)) {
+        expect(copy[name], `${name}, ${isolation}`).to.include({ start: log.start, end: log.end }).and.deep.equal(log)
+      }
     }
   }
 
