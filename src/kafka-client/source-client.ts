@@ -6,6 +6,7 @@ import type { Api } from '../kafka/api.ts'
 import { metadata } from '../kafka/messages/cluster-messages.ts'
 import { fetch } from '../kafka/messages/record-messages.ts'
 import type { Received, Sent, Shape } from '../kafka/schema.ts'
+import { OFFSETS_TOPIC } from '../metadata/topic-name.ts'
 import type { Timer, Timers } from '../ports.ts'
 import { BrokerConnection, METADATA_OPTIONS, type ConnectionContext } from './broker-connection.ts'
 import type {
@@ -25,6 +26,7 @@ const ROTATE_MS = 10_000
 const STAGGER_MS = 1_000
 /** The number of advertised addresses that are tried before the configured ones. */
 const ADVERTISED_TRIES_MAX = 3
+const KAFKA_3_1_METADATA_VERSION = 12
 const CONNECTIONS_MAX = 2_000
 
 /** Returns a client that connects on first use. */
@@ -43,6 +45,7 @@ class SourceClient implements KafkaSource {
   #any: { readonly connection: SourceConnection; readonly untilMs: number } | undefined
   #choosing: Promise<SourceConnection> | undefined
   #rotations = 0
+  #hasOffsetsTopic = false
   #isClosed = false
 
   constructor(context: ConnectionContext) {
@@ -50,8 +53,9 @@ class SourceClient implements KafkaSource {
   }
 
   async metadata(topics?: readonly string[], { withOperations = false } = {}): Promise<SourceMetadata> {
+    const named = topics?.includes(OFFSETS_TOPIC) && (await this.#mayCreateOffsetsTopic()) ? undefined : topics
     const request = {
-      topics: topics?.map((name) => ({ name })) ?? null,
+      topics: named?.map((name) => ({ name })) ?? null,
       allowAutoTopicCreation: false,
       includeTopicAuthorizedOperations: withOperations
     }
@@ -62,7 +66,14 @@ class SourceClient implements KafkaSource {
       throw weirError('BROKER_NOT_AVAILABLE', 'the source lists no live brokers')
     }
     this.#brokers = found.brokers
-    return found
+    this.#hasOffsetsTopic ||= found.topics.get(OFFSETS_TOPIC)?.errorCode === 0
+    if (named === topics) return found
+    return { ...found, topics: new Map([...found.topics].filter(([name]) => topics!.includes(name))) }
+  }
+
+  /** An old broker creates an internal topic that a request names, whatever `allowAutoTopicCreation` says. */
+  async #mayCreateOffsetsTopic(): Promise<boolean> {
+    return !this.#hasOffsetsTopic && (await this.#anyBroker()).versionOf(metadata) < KAFKA_3_1_METADATA_VERSION
   }
 
   async broker(brokerId: number | 'any', pool = this.#shared): Promise<SourceConnection> {

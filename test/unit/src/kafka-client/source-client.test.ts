@@ -61,6 +61,16 @@ describe('source client', () => {
     expect(await errorOf(source.metadata(['missing']))).to.match(/^UNSUPPORTED_VERSION/)
   })
 
+  it('names the offsets topic to an old broker only once it exists, because that would create it', async () => {
+    const { kafka, source } = fixture()
+    kafka.limit(metadata, 7)
+    for (const created of ['orders', '__consumer_offsets', 'payments']) {
+      kafka.topics.set(created, { leaders: [1] })
+      expect((await source.metadata(['__consumer_offsets'])).topics.size).to.equal(created === 'orders' ? 0 : 1)
+    }
+    expect(kafka.requestsOf(metadata).map(({ topics }) => topics?.length ?? 'all')).to.deep.equal([0, 'all', 'all', 1])
+  })
+
   it('checks the cluster id on every new connection', async () => {
     const { kafka, source } = fixture()
     await source.metadata()
