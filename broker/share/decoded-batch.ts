@@ -107,7 +107,11 @@ export class DecodedBatch implements OffsetRange {
   }
 }
 
-async function openRecords({ recompress }: DecodeDependencies, batch: Uint8Array): Promise<RecordCursor | undefined> {
+/** Resolves with undefined if the batch is corrupt. */
+export async function openRecords(
+  { recompress }: DecodeDependencies,
+  batch: Uint8Array
+): Promise<RecordCursor | undefined> {
   const inline = tryCursor(batch, INLINE_BYTES_MAX)
   if (inline !== undefined || codecOf(batch) === 0) return inline
   // If the worker thread has failed, the batch is decompressed on this thread.

@@ -21,7 +21,8 @@ import { restoreStates } from './initial-state.ts'
 import type { JobView } from './jobs/job-view.ts'
 import { PartitionLocks, type Holder } from './partition-locks.ts'
 import type { RecordStates } from './record-states.ts'
-import { Schedule, type ScheduleDependencies } from './schedule/schedule.ts'
+import { Schedule, type ScheduleDependencies, type ScheduledPartition } from './schedule/schedule.ts'
+import { StartedCopies } from './schedule/started-copies.ts'
 import type {
   Acknowledgement,
   AcquireLimits,
@@ -77,6 +78,7 @@ export class SharePartition {
   readonly #locks: PartitionLocks
   readonly #reader: BatchReader
   readonly #schedule: Schedule<Holder>
+  readonly #copies: StartedCopies
   readonly #watcher: Watcher
   readonly #acquisitions = new SerialQueue()
   readonly #holders = new Set<Holder>()
@@ -143,7 +145,7 @@ export class SharePartition {
       isInLog: (offset) => offset >= partition.log.logStartOffset,
       read: (offset, maxBytes) => this.#read(offset, maxBytes, this.#settings.isolation)
     })
-    this.#schedule = new Schedule(deps, {
+    const scheduled: ScheduledPartition = {
       partition,
       boundary: this.#boundary,
       writer: this.#writer,
@@ -156,7 +158,10 @@ export class SharePartition {
       onChanged: (mustStore) => this.#afterChange(mustStore),
       onDeleted: (records) => this.#reportDeleted(records),
       warn: (message, fields) => this.#warn(message, fields)
-    })
+    }
+    this.#schedule = new Schedule(deps, scheduled)
+    const states = () => this.#loaded
+    this.#copies = new StartedCopies({ ...scheduled, states, dead: this.#dead, schedule: this.#schedule })
     this.#watcher = {
       highWatermarkMoved: () => {
         if (this.#loaded !== undefined) this.#schedule.wake()
@@ -182,7 +187,7 @@ export class SharePartition {
   /** True if unloading would lose nothing and affect nobody. */
   get isUnused(): boolean {
     const isIdle = this.#locks.isIdle && this.#writer.isIdle && this.#schedule.isIdle
-    return this.#holders.size === 0 && isIdle && this.#dead.isIdle
+    return this.#holders.size === 0 && isIdle && this.#dead.isIdle && !this.#copies.isNeeded
   }
 
   get status(): SharePartitionStatus | undefined {
@@ -274,6 +279,7 @@ export class SharePartition {
 
   close(reason: Fault): void {
     if (this.isClosed) return
+    this.#copies.close()
     this.#closedBy = reason
     this.#closedAtMs = this.#deps.clock.monotonicMs()
     this.#partition.watchers.remove(this.#watcher)

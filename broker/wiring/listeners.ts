@@ -349,9 +349,9 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
       unary(methods.replica.listDelayingQueues, (request) =>
         listDelayingQueues({ groups, image, replicas, settingsOf: createShareSettings(config, image), timers }, request)
       ),
-      unary(methods.replica.allowCompaction, async (request) => ({
-        endOffset: await jobGuard.allowCompaction(request)
-      })),
+      unary(methods.replica.allowCompaction, (request) =>
+        Promise.resolve({ endOffset: jobGuard.allowCompaction(request) })
+      ),
       ...shareLinks({ access, clock, image, onInternalError, replicas, shares, timers }),
       ...transactionLinks({ access, clock, image, replicas, timers, transactions })
     ])

@@ -47,7 +47,6 @@ export function createMirrors(
     adminCalls,
     calls,
     internalTopics,
-    replicas,
     image,
     aclDefault: access.isEnforced ? enforcedDefault : 'unenforced',
     protectsSecrets: live.values['tls.mode'] === 'required',

@@ -149,6 +149,7 @@ class ChangeList {
       case 'brokerHost':
       case 'producerIds':
       case 'jobTopic':
+      case 'checkedEpochs':
       case 'request':
       case 'origin':
       case 'history':

@@ -6,6 +6,7 @@ import { topicSettingLevel } from '../../src/config/admin-keys.ts'
 import {
   checkFeatureLevel,
   firstReleaseOf,
+  JOB_TOPIC_LEVEL,
   NEWEST_FEATURE_LEVEL,
   OLDEST_FEATURE_LEVEL
 } from '../../src/metadata/feature-level.ts'
@@ -57,6 +58,10 @@ export function finalizeUpgrade(image: MetadataImage, command: FinalizeUpgrade):
   if (level === image.featureLevel) return accept(reply, [])
   const error = checkLevelRange(image, level) ?? checkNodes(image, command)
   const records: MetadataRecord[] = [...dropIneffectiveSettings(image, level), { kind: 'featureLevel', level }]
+  if (image.featureLevel < JOB_TOPIC_LEVEL && level >= JOB_TOPIC_LEVEL) {
+    for (const { id: topicId, partitions } of image.topics.values())
+      records.push({ kind: 'checkedEpochs', topicId, epochs: partitions.map(({ leaderEpoch }) => leaderEpoch + 1) })
+  }
   return error ?? accept(reply, validateOnly ? [] : records)
 }
 

@@ -1,7 +1,8 @@
 // Builds the initial metadata of a recovered quorum. See recovery-elections.ts for the elections that follow.
 
 import { ANY_NAME, withDeletedNames } from '../../src/metadata/deleted-topic-names.ts'
-import type { MetadataImage, PartitionImage } from '../../src/metadata/image.ts'
+import { JOB_TOPIC_LEVEL } from '../../src/metadata/feature-level.ts'
+import type { MetadataImage, PartitionImage, TopicImage } from '../../src/metadata/image.ts'
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import { PRODUCER_ID_BLOCK } from './broker-commands.ts'
 import { withPausedMirrors } from './mirror/recovered-mirrors.ts'
@@ -21,6 +22,12 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
     // A partition that had lost its last in-sync replica still needs an unclean election.
     leaderRecovering: old.isr.length > 0 || eligible !== undefined || awaitsLogEnds(old)
   })
+  const recoveredTopic = (topic: TopicImage): TopicImage => ({
+    ...topic,
+    partitions: topic.partitions.map(recovered),
+    // The topic may have got its first delayed job after this image.
+    ...(image.featureLevel >= JOB_TOPIC_LEVEL && { firstCheckedEpochs: topic.partitions.map(() => epoch) })
+  })
   return withPausedMirrors({
     ...image,
     offset: epoch,
@@ -28,8 +35,6 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
     // Treat every topic name as previously used, because the surviving controller may have missed topic creations.
     deletedTopicNames: withDeletedNames(image.deletedTopicNames, [ANY_NAME]),
     brokers: new Map([...image.brokers].map(([id, broker]) => [id, { ...broker, fenced: true }])),
-    topics: new Map(
-      [...image.topics].map(([id, topic]) => [id, { ...topic, partitions: topic.partitions.map(recovered) }])
-    )
+    topics: new Map([...image.topics].map(([id, topic]) => [id, recoveredTopic(topic)]))
   })
 }

@@ -4,8 +4,6 @@ import { fault, type Fault } from './error-code.ts'
 
 /** The value is a time in milliseconds since the Unix epoch, in decimal digits. If it is repeated, the last one counts. */
 export const DUE_TIME_HEADER = 'weir.deliver.at'
-/** A read-only topic setting that Kafka's DescribeConfigs returns only on request. It tells mirrors of delayed jobs. */
-export const HAS_JOBS_KEY = 'weir.has.jobs'
 /** Ten years. A longer delay is most likely a time in the wrong unit. */
 export const DELAY_MS_MAX = 3_650 * 86_400_000
 

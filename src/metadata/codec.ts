@@ -281,6 +281,7 @@ const SCHEMAS: Schemas = {
   queueMove: { number: 21, version: 0, level: 2, fields: { topicId, partition: int, replicas: ids } },
   cancelQueuedMove: { number: 22, version: 0, level: 2, fields: { topicId, partition: int } },
   jobTopic: { number: 25, version: 0, level: 3, fields: { topicId } },
+  checkedEpochs: { number: 33, version: 0, level: 3, fields: { topicId, epochs: ids } },
   removeTopic: { number: 5, version: 0, level: 1, fields: { topicId } },
   config: { number: 6, version: 0, level: 1, fields: { scope, name: text, key: text, value: nullableText } },
   brokerFile: { number: 19, version: 0, level: 2, fields: { brokerId: int, key: text, value: nullableText } },

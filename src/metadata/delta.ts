@@ -45,6 +45,7 @@ interface TopicDraft {
   readonly partitions: PartitionImage[]
   readonly touched: Set<number>
   hasJobs?: true
+  firstCheckedEpochs?: readonly number[]
   mirror?: TopicMirror
 }
 
@@ -129,6 +130,9 @@ export class MetadataDelta {
           partitions: [],
           touched: new Set()
         })
+        return
+      case 'checkedEpochs':
+        this.#draft(record.topicId).firstCheckedEpochs = record.epochs
         return
       case 'jobTopic':
         this.#draft(record.topicId).hasJobs = true
@@ -315,10 +319,7 @@ export class MetadataDelta {
     if (this.#drafts.size === 0 && this.#deletedTopics.size === 0) return { topics, topicIdByName }
     const nextTopics = new Map(topics)
     for (const topicId of this.#deletedTopics.keys()) nextTopics.delete(topicId)
-    for (const { hasJobs, id, mirror, name, partitions } of this.#drafts.values()) {
-      const topic = hasJobs ? { id, name, partitions, hasJobs } : { id, name, partitions }
-      nextTopics.set(id, mirror === undefined ? topic : { ...topic, mirror })
-    }
+    for (const { touched: _touched, ...topic } of this.#drafts.values()) nextTopics.set(topic.id, topic)
     const created = [...this.#drafts.values()].filter(({ id }) => !topics.has(id))
     if (created.length === 0 && this.#removedNames.size === 0) return { topics: nextTopics, topicIdByName }
     const nextNames = new Map(topicIdByName)
@@ -510,6 +511,9 @@ function* topicDifference(old: TopicImage | undefined, next: TopicImage): Genera
   }
   if (next.mirror && JSON.stringify(next.mirror) !== JSON.stringify(old.mirror)) {
     yield { kind: 'topicMirror', topicId: next.id, ...next.mirror }
+  }
+  if (next.firstCheckedEpochs && next.firstCheckedEpochs.join() !== old.firstCheckedEpochs?.join()) {
+    yield { kind: 'checkedEpochs', topicId: next.id, epochs: next.firstCheckedEpochs }
   }
   if (next.hasJobs && !old.hasJobs) yield { kind: 'jobTopic', topicId: next.id }
   for (const [partition, image] of next.partitions.entries()) {

@@ -52,6 +52,8 @@ export interface TopicImage {
   readonly partitions: readonly PartitionImage[]
   /** Set once the topic has had a delayed job, or a queue that can schedule jobs. */
   readonly hasJobs?: true
+  /** For each partition, the leader epoch before which a delayed job may not have set `hasJobs`. The default is 0. */
+  readonly firstCheckedEpochs?: readonly number[]
   /** Set if a mirror created the topic. Use `isMirrored` to check whether the topic is still read-only. */
   readonly mirror?: TopicMirror
 }
@@ -252,6 +254,8 @@ export function topicRecords(topic: TopicImage): MetadataRecord[] {
     records.push({ kind: 'partition', topicId: topic.id, partition, ...image })
   })
   if (topic.mirror) records.push({ kind: 'topicMirror', topicId: topic.id, ...topic.mirror })
+  if (topic.firstCheckedEpochs)
+    records.push({ kind: 'checkedEpochs', topicId: topic.id, epochs: topic.firstCheckedEpochs })
   if (topic.hasJobs) records.push({ kind: 'jobTopic', topicId: topic.id })
   return records
 }

@@ -71,6 +71,13 @@ export interface TopicRecord {
   readonly name: string
 }
 
+/** Sets `TopicImage.firstCheckedEpochs`. */
+export interface CheckedEpochsRecord {
+  readonly kind: 'checkedEpochs'
+  readonly topicId: string
+  readonly epochs: readonly number[]
+}
+
 /** Sets `TopicImage.hasJobs`. */
 export interface JobTopicRecord {
   readonly kind: 'jobTopic'
@@ -315,6 +322,7 @@ export type MetadataRecord =
   | BrokerFileRecord
   | GroupConfigRecord
   | JobTopicRecord
+  | CheckedEpochsRecord
   | RegisterBrokerRecord
   | BrokerChangeRecord
   | BrokerHostRecord

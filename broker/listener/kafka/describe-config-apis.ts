@@ -1,7 +1,6 @@
 // Handlers for DescribeConfigs and ListConfigResources. As in Kafka, both are served from this broker's metadata, and
 // work without a controller.
 
-import { HAS_JOBS_KEY } from '../../../src/base/due-time.ts'
 import { err, errFrom, ErrorCode, ok, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { ADMIN_KEYS, describeValues, type DescribedValue } from '../../../src/config/admin-keys.ts'
@@ -10,7 +9,7 @@ import { describeBroker, describeTopic, findBroker } from '../../../src/config/d
 import { defaultSynonymOf } from '../../../src/config/kafka-broker-keys.ts'
 import { brokerLayers, clusterLayers, groupLayers } from '../../../src/config/resolver.ts'
 import { describeConfigs, listConfigResources } from '../../../src/kafka/messages/config-messages.ts'
-import { topicByName, type BrokerImage } from '../../../src/metadata/image.ts'
+import type { BrokerImage } from '../../../src/metadata/image.ts'
 import { topicNameFault } from '../../../src/metadata/topic-name.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { MetadataBarrier } from '../../cluster/metadata-barrier.ts'
@@ -91,7 +90,7 @@ export function describeConfigHandlers(deps: ConfigDependencies, barrier: Metada
       )
       const toResult = (resource: (typeof resources)[number]) => {
         const described = pool.isFull ? RESPONSE_FULL : describeResource(deps, client.principal, resource, brokers)
-        const values = requestedValues(resource, described.ok ? withJobMark(deps, resource, described.value) : [])
+        const values = requestedValues(resource, described.ok ? described.value : [])
         const entries = configEntries(values, { documentation, synonyms, resourceType: resource.resourceType })
         return {
           ...resourceFields(resource),
@@ -173,17 +172,6 @@ function describeResource(
   const broker = findBroker(deps.image(), resourceName)
   if (!broker.ok) return broker
   return brokers.get(broker.value.id) ?? err('REQUEST_TIMED_OUT', 'the metadata changed during the request', 'retry')
-}
-
-function withJobMark(
-  { image }: ConfigDependencies,
-  resource: KafkaConfigResource & { readonly configurationKeys: readonly string[] | null },
-  values: readonly DescribedValue[]
-): readonly DescribedValue[] {
-  if (resource.resourceType !== ResourceType.topic || !resource.configurationKeys?.includes(HAS_JOBS_KEY)) return values
-  const value = String(topicByName(image(), resource.resourceName)?.hasJobs === true)
-  const mark = { key: HAS_JOBS_KEY, value, source: 'topic', readOnly: true, synonyms: [] }
-  return [...values, { ...mark, type: 'bool', unit: '', doc: '', defaultValue: 'false' }]
 }
 
 function describeGroup({ image, live }: ConfigDependencies, group: string): Description {

@@ -9,6 +9,7 @@ import type { FilePool } from '../segment/file-pool.ts'
 import type { LogConfig } from '../log-config.ts'
 import { removeOldSnapshots } from '../producer/producer-snapshots.ts'
 import type { ProducerState } from '../producer/producer-state.ts'
+import { ReplacementHolds } from './replacement-holds.ts'
 import type { SegmentCleaning, SourceLog } from './segment-cleaner.ts'
 import type { SegmentList, SegmentListDependencies } from '../segment/segment-list.ts'
 import { Segment } from '../segment/segment.ts'
@@ -85,6 +86,7 @@ function noLimit(): number {
 }
 
 export class LogCompaction {
+  readonly replacements = new ReplacementHolds()
   readonly #deps: LogCompactionDependencies
   readonly #log: CompactedLog
   readonly #segments: SegmentList
@@ -357,10 +359,12 @@ export class LogCompaction {
     if (purgedOffset > this.purgeLimit()) this.abort()
     if (purgedOffset > 0 && !signal.aborted) await this.#savePurgedOffset(Math.max(this.#purgedOffset, purgedOffset))
     const { generation } = aborted
-    const sizeBytes = await this.replace(
-      group,
-      () => !signal.aborted,
-      () => aborted.compacted(this.#deps, group[0]!.baseOffset, endOffset, abortMarkers)
+    const sizeBytes = await this.replacements.run(group[0]!.baseOffset, endOffset, (isAllowed) =>
+      this.replace(
+        group,
+        () => isAllowed && !signal.aborted,
+        () => aborted.compacted(this.#deps, group[0]!.baseOffset, endOffset, abortMarkers)
+      )
     )
     if (aborted.generation !== generation) {
       // Until the state has the new checksum, recovery would rebuild the transaction indexes.

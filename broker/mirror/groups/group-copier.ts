@@ -11,13 +11,11 @@ import { mirroredTopics, type NameFilter } from '../../../src/metadata/mirror.ts
 import type { Clock, Logger } from '../../../src/ports.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { CopyRound } from '../../group/offsets/copy-requests.ts'
-import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { readCopiedEnds } from './copied-ends.ts'
 import { advanceDrained } from './drained-queues.ts'
 import { failureOf, offsetsToStore, progressOf } from './group-plan.ts'
 import type { GroupProgress, GroupReport } from './group-report.ts'
 import { completeRound, storeGroups, type GroupStoreDependencies } from './group-store.ts'
-import { markJobTopics } from './job-topics.ts'
 import { copyQueueSettings, type QueueSettingsDependencies } from './queue-settings.ts'
 import { findSourceCoordinator, GROUPS_PER_REQUEST, listSourceGroups, type SourceGroup } from './source-groups.ts'
 import { readSourceOffsets } from './source-offsets.ts'
@@ -25,7 +23,6 @@ import { readSourceOffsets } from './source-offsets.ts'
 export interface GroupCopierDependencies extends GroupStoreDependencies, QueueSettingsDependencies {
   readonly clock: Clock
   readonly logger: Logger
-  readonly replicas: Pick<ReplicaManager, 'jobTopics'>
 }
 
 export interface GroupCopyOptions {
@@ -45,8 +42,6 @@ interface RunningRound {
   isCanceled(): boolean
 }
 
-/** The pause between two checks for delayed jobs, per topic. */
-const MARK_PAUSE_MS = 10
 const CANCELED = fault('NOT_COORDINATOR', 'the copying of groups was interrupted', 'retry')
 
 export class GroupCopier {
@@ -56,7 +51,6 @@ export class GroupCopier {
   readonly #rounds = new SerialQueue()
   /** The latest report on each group. */
   #known = new StringMap<GroupProgress>()
-  #markedMs = -Infinity
 
   constructor(deps: GroupCopierDependencies, mirrorName: string, managerEpoch: number) {
     this.#deps = deps
@@ -90,7 +84,6 @@ export class GroupCopier {
     const unlisted = await this.#findUnlisted(round, filter, listed.groups, listed.fault)
     const lists = groupByKey([...listed.groups, ...unlisted], ({ brokerId, isQueue }) => `${brokerId} ${isQueue}`)
     await Promise.all(Array.from(lists.values(), (groups) => this.#copyAll(round, groups)))
-    const error = listed.fault ?? (await this.#markJobTopics(source, copies, topics !== undefined))
     const groups = round.groups.sort((a, b) => (a.group < b.group ? -1 : 1))
     if (round.isCanceled()) return { groups, fault: CANCELED }
     if (topics === undefined) {
@@ -98,21 +91,7 @@ export class GroupCopier {
       const isComplete = !listed.fault && !round.hasOmitted && groups.every(({ state }) => state !== 'failed')
       if (isComplete) await completeRound(this.#deps, round.id)
     }
-    return { groups, fault: error }
-  }
-
-  async #markJobTopics(
-    source: KafkaSource,
-    copies: readonly TopicImage[],
-    isFinal: boolean
-  ): Promise<Fault | undefined> {
-    const nowMs = this.#deps.clock.monotonicMs()
-    if (!isFinal && nowMs - this.#markedMs < copies.length * MARK_PAUSE_MS) return undefined
-    const { jobTopics } = this.#deps.replicas
-    const marked = jobTopics && (await resultOf(markJobTopics(jobTopics, source, copies)))
-    if (marked?.ok === false) return marked.fault
-    if (!isFinal) this.#markedMs = nowMs
-    return undefined
+    return { groups, fault: listed.fault }
   }
 
   /** A known group is not taken as deleted until its coordinator says so. A failover or an ACL can hide it as well. */

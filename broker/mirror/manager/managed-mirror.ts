@@ -8,7 +8,6 @@ import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import type { InternalTopics } from '../../cluster/internal-topic-creator.ts'
 import type { MirrorCalls } from '../../cluster/mirror-calls.ts'
-import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { AclDefault } from './acl-plan.ts'
 
 export const CONTROLLER_CALL = { timeoutMs: 15_000 }
@@ -19,7 +18,6 @@ export interface MirrorDependencies extends Pick<Ports, 'clock' | 'timers' | 'ra
   readonly adminCalls: AdminCalls
   readonly calls: MirrorCalls
   readonly internalTopics: InternalTopics
-  readonly replicas: Pick<ReplicaManager, 'jobTopics'>
   readonly aclDefault: AclDefault
   /** True if only a node with a certificate can read the metadata. */
   readonly protectsSecrets: boolean

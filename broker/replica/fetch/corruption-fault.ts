@@ -1,7 +1,7 @@
 // Builds the error that a consumer receives when it reads corrupt records.
 
 import { fault, type Fault } from '../../../src/base/error-code.ts'
-import type { CorruptRangeError } from '../../log/segment/corruption.ts'
+import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import type { Partition } from '../partition.ts'
 
 /**
@@ -31,4 +31,9 @@ export function unknownOutcomesFault({ index, log, topic }: Partition): Fault | 
     `${topic}-${index}: corrupt records hide the outcome of transactions from offset ${log.lastStableOffset} on`,
     'retry after they have been repaired; see `weir cluster health`'
   )
+}
+
+/** Returns the offset at which reading can resume, or undefined if `error` does not report corruption. */
+export function offsetAfterCorruption(error: unknown): number | undefined {
+  return error instanceof CorruptRangeError ? error.range.to.offset : undefined
 }

@@ -6,7 +6,7 @@ import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-bou
 import { JOB_TOPIC_LEVEL } from '../../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
-import { NetworkError } from '../../../src/ports.ts'
+import { NetworkError, type Timer } from '../../../src/ports.ts'
 
 export interface JobTopicMarkerDependencies extends BoundaryDependencies {
   image(): MetadataImage
@@ -16,6 +16,7 @@ export interface JobTopicMarkerDependencies extends BoundaryDependencies {
 
 type Waiter = (error: Fault | undefined) => void
 
+const RETRY_MS = 1_000
 const NOT_MARKED = fault(
   'LEADER_NOT_AVAILABLE',
   'the first delayed job of a topic needs an active controller, but none responded; nothing was written',
@@ -27,6 +28,10 @@ export class JobTopicMarker {
   readonly #boundary: ErrorBoundary
   /** Has an entry for each topic id with a request in flight. */
   readonly #waiters = new Map<string, Waiter[]>()
+  /** The topics that have a delayed job in a log of this broker, and may lack the mark. */
+  readonly #overdue = new Set<string>()
+  #retry: Timer | undefined
+  #isClosed = false
 
   constructor(deps: JobTopicMarkerDependencies) {
     this.#deps = deps
@@ -37,6 +42,39 @@ export class JobTopicMarker {
     const { featureLevel, topics } = this.#deps.image()
     const topic = topics.get(topicId)
     return featureLevel >= JOB_TOPIC_LEVEL && topic !== undefined && !topic.hasJobs && !isInternalTopic(topic.name)
+  }
+
+  /** True if the topic is marked, or if this broker is trying to mark it. */
+  hasJobs(topicId: string): boolean {
+    return this.needsMark(topicId)
+      ? this.#overdue.has(topicId)
+      : this.#deps.image().topics.get(topicId)?.hasJobs === true
+  }
+
+  /** Marks the topic as soon as the feature level and a controller allow it. */
+  markEventually(topicId: string): void {
+    if (this.#overdue.has(topicId) || this.hasJobs(topicId)) return
+    this.#overdue.add(topicId)
+    this.markOverdue()
+  }
+
+  /** Call this when the metadata has changed. */
+  markOverdue(): void {
+    if (this.#isClosed || this.#deps.image().featureLevel < JOB_TOPIC_LEVEL) return
+    for (const topicId of this.#overdue) {
+      if (this.needsMark(topicId)) this.mark(topicId)
+      else this.#overdue.delete(topicId)
+    }
+    if (this.#overdue.size === 0) return
+    this.#retry ??= this.#boundary.after(RETRY_MS, () => {
+      this.#retry = undefined
+      this.markOverdue()
+    })
+  }
+
+  close(): void {
+    this.#isClosed = true
+    if (this.#retry !== undefined) this.#boundary.cancel(this.#retry)
   }
 
   hasWaiters(topicId: string): boolean {

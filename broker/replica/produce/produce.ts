@@ -231,6 +231,7 @@ function markJobTopic(append: Append): StageResult {
   // A dead letter keeps the header of its job, and a compacted topic cannot delay jobs.
   const isJob = limits!.foundDueTime === true && request.isFromBroker !== true && !partition.needsKeys
   const needsMark = isJob && jobTopics.needsMark(partition.topicId)
+  if (isJob && (!needsMark || request.acks === 0)) jobTopics.markEventually(partition.topicId)
   if (!needsMark && !jobTopics.hasWaiters(partition.topicId)) return 'next'
   const resume = suspend(append)
   // With acks=0, the producer would not retry, so rejecting the job would lose it.

@@ -61,7 +61,7 @@ export class DeadJobs {
   readonly #owner: DeadJobsOwner
   readonly #dead: LetterIndex
   readonly #spilled: SpilledIndex
-  /** The jobs that were sent back. They may need their copies until they are finished. */
+  /** The jobs that were sent back, or copied before compaction. They may need their copies until they are finished. */
   readonly redriven: LetterIndex
   /** Maps the last offset of a range to its first one, for ranges that are known to contain only redriven jobs. */
   readonly #redrivenRanges = new Map<number, number>()
@@ -144,6 +144,13 @@ export class DeadJobs {
       if (isIndexed) this.#dead.add(entry)
       else this.#unindexed++
     }
+    this.#commit()
+  }
+
+  /** Makes unfinished jobs independent of their records. */
+  addCopies(entries: readonly IndexEntry[]): void {
+    if (this.#owner.states() === undefined) return
+    for (const entry of entries) if (entry.hasCopy && this.#isUnfinished(entry.offset)) this.redriven.add(entry)
     this.#commit()
   }
 

@@ -3,7 +3,7 @@
 
 import { kill, RECORD_DELETED, type Run } from '../record-runs.ts'
 import { deadRoomOf, type ScannedRecord } from './admission.ts'
-import { Wait, type Instant, type ParkedRecord } from './parked-page.ts'
+import { Wait, type Instant, type ParkedPage, type ParkedRecord } from './parked-page.ts'
 import { STEP_RECORDS, type Parking } from './parking.ts'
 
 export interface ExpiringLog {
@@ -59,13 +59,28 @@ export class Expiry<Holder> {
   /** Returns the first offset from `from` on whose job is running, deferred or retrying, or else Infinity. */
   firstStarted(from: number): number {
     const { parked, states } = this.#parking
-    const [waiting] = parked.select(
-      from,
-      1,
-      (page, at) => page.waitAt(at) === Wait.deferral || page.waitAt(at) === Wait.backoff
-    )
+    const [waiting] = parked.select(from, 1, isStarted)
     const run = states.runs.find((one) => one.last >= from && !one.isDead && (one.lock !== undefined || needsCopy(one)))
     return Math.max(from, Math.min(waiting?.offset ?? Infinity, run?.first ?? Infinity))
+  }
+
+  /** Returns the lowest offsets in [`from`, `end`) of started jobs and pending letters whose only record is in the log. */
+  uncopied(from: number, end: number, limit: number): readonly number[] {
+    const [{ parked, states }, first] = [this.#parking, Math.max(from, this.#log.startOffset())]
+    const isUncopied = (offset: number) => offset < end && !this.#log.isRevived(offset)
+    const offsets: number[] = []
+    for (const run of states.runs.filter((one) => one.isDead || one.lock !== undefined || needsCopy(one))) {
+      const last = Math.min(run.last, end - 1)
+      for (let offset = Math.max(run.first, first); offset <= last && offsets.length < limit; offset++)
+        if (isUncopied(offset)) offsets.push(offset)
+    }
+    const waiting = parked.select(
+      first,
+      limit,
+      (page, at) => isStarted(page, at) && isUncopied(page.offsetAt(at)),
+      (page) => page.offsetAt(0) < end
+    )
+    return [...offsets, ...waiting.map(({ offset }) => offset)].sort((a, b) => a - b).slice(0, limit)
   }
 
   /** Makes the deferred and retrying jobs before `offset` dead. Call `holdCompaction` afterward. */
@@ -162,6 +177,10 @@ export class Expiry<Holder> {
     if (!this.#pass.isCompacted || wait !== Wait.header) return undefined
     return dueMs > now.wallMs || offset < this.#compactingOffset ? COMPACTED : undefined
   }
+}
+
+function isStarted(page: ParkedPage, index: number): boolean {
+  return page.waitAt(index) === Wait.deferral || page.waitAt(index) === Wait.backoff
 }
 
 /** Other running and dead jobs do not count, because a slow worker would then hold up retention forever. */

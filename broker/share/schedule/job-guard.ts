@@ -2,6 +2,7 @@
 // that read the partition, applies their holds, and searches the records that no queue can vouch for.
 
 import { throwIf, WeirError } from '../../../src/base/error-code.ts'
+import type { BoundaryDependencies } from '../../../src/error-boundary.ts'
 import type { AllowCompactionRequest } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import type { Cleanup } from '../../log/cleanup-holds.ts'
@@ -11,9 +12,10 @@ import type { Partition } from '../../replica/partition.ts'
 import type { JobView, JobViews } from '../jobs/job-view.ts'
 import { CALLER, findQueues, type SearchDependencies } from './delaying-queues.ts'
 import { StartedJobs } from './started-jobs.ts'
+import { UncheckedRecords } from './unchecked-records.ts'
 import { UncopiedJobs, type UncopiedJobsDependencies } from './uncopied-jobs.ts'
 
-export interface JobGuardDependencies extends SearchDependencies, UncopiedJobsDependencies {
+export interface JobGuardDependencies extends BoundaryDependencies, SearchDependencies, UncopiedJobsDependencies {
   readonly shares: JobViews
 }
 
@@ -27,42 +29,44 @@ interface KeptJobs extends Readonly<Record<Cleanup, UncopiedJobs>> {
   readonly started: StartedJobs
 }
 
+/** How long one check waits for the search of unchecked records. */
+const SEARCH_WAIT_MS = 1_000
+
 export class JobGuard {
+  readonly #unchecked: UncheckedRecords
   readonly #deps: JobGuardDependencies
   readonly #kept = new WeakMap<PartitionLeader, KeptJobs>()
 
   constructor(deps: JobGuardDependencies) {
     this.#deps = deps
+    this.#unchecked = new UncheckedRecords(deps)
   }
 
   /** Returns the guard for one retention check or compaction pass. */
   startCheck(): CleanupGuard {
     const check = { hasFailed: false }
-    return async ({ log, partition, topic, topicId }, cleanup, end) => {
-      const [{ brokerCalls, replicas }, { holds }] = [this.#deps, log.retention]
-      if (!this.#deps.image().topics.get(topicId)?.hasJobs)
-        return holds.all.size === 0 ? Infinity : holds.apply(cleanup, end).allowed
+    const { brokerCalls, clock, replicas } = this.#deps
+    const deadlineMs = clock.monotonicMs() + SEARCH_WAIT_MS
+    return async (hosted, cleanup, end) => {
+      const [{ partition, topic, topicId }, { holds }] = [hosted, hosted.log.retention]
+      const checked = await this.#unchecked.limit(hosted, cleanup, end, Math.floor(deadlineMs - clock.monotonicMs()))
+      if (replicas.jobTopics?.hasJobs(topicId) !== true)
+        return holds.all.size === 0 ? checked : Math.min(checked, holds.apply(cleanup, end).allowed)
       const replica = replicas.partition(topicId, partition)
       if (replica?.leader !== undefined) return this.#decide(replica, cleanup, end, check)
       // A follower adopts its leader's log start offset.
       if (cleanup === 'retention') return 0
       const request = { topic, topicId, partition, endOffset: end }
-      const caller = { ...CALLER, timeoutMs: 3 * CALLER.timeoutMs }
-      const response = await brokerCalls.callLeader(methods.replica.allowCompaction, request, caller).catch(ignoreFault)
+      const response = await brokerCalls.callLeader(methods.replica.allowCompaction, request, CALLER).catch(ignoreFault)
       return response?.endOffset ?? 0
     }
   }
 
-  /** Resolves with the offset up to which a follower may compact. */
-  async allowCompaction({ endOffset, partition, topicId }: AllowCompactionRequest): Promise<number> {
+  /** A follower only repeats its leader's compaction, so it keeps every record that the leader can still deliver. */
+  allowCompaction({ endOffset, partition, topicId }: AllowCompactionRequest): number {
     const replica = this.#deps.replicas.partition(topicId, partition)
     if (replica?.leader === undefined || !replica.log.retention.isCompacted) return 0
-    const { compaction, highWatermark } = replica.log
-    // Repeating the leader's work removes no record that the leader still has.
-    const repeated = Math.min(endOffset, compaction.cleanedOffset)
-    if (repeated === endOffset) return endOffset
-    const allowed = await this.#decide(replica, 'compaction', Math.min(endOffset, highWatermark), { hasFailed: false })
-    return Math.max(repeated, allowed)
+    return Math.min(endOffset, replica.log.compaction.cleanedOffset)
   }
 
   #keptIn(partition: Partition): KeptJobs {

@@ -2,6 +2,8 @@
 
 import { expect } from 'chai'
 
+import { deferred } from '../../../src/base/async.ts'
+import { dueTimeHeader } from '../../../src/base/due-time.ts'
 import { topicByName } from '../../../src/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { jobScenario, type JobScenario } from './job-scenario.ts'
@@ -153,7 +155,7 @@ describe('compaction of scheduled jobs', () => {
       await world.sleep(2_000)
       for (const { id } of cluster.brokers) await queue.checkEvery(HOUR_MS, String(id))
       await weir.admin.drainBroker(queue.leader())
-      expect(await queue.remaining()).to.deep.equal(['last'])
+      expect(await queue.remaining()).to.include('a')
       await queue.checkEvery(100, String(queue.leader()))
       await expectCopied(queue, ['a'])
     }))
@@ -198,6 +200,46 @@ describe('compaction of started jobs', () => {
         expect(await topic.remaining()).to.deep.equal(['last'])
       }))
   }
+
+  it('keeps the content of a job that starts during a pass, for its retry and its dead letter', () =>
+    jobScenario(1, async (scenario) => {
+      const { send, starts, untilStarted, weir, work, world } = scenario
+      const topic = await withTopic(scenario)
+      const set = { 'log.cleaner.io.max.bytes.per.second': '1024' }
+      await weir.admin.alterConfigs({ scope: 'broker', name: '' }, { set })
+      await send(1)
+      await weir.producer({ compression: 'none' }).send({ ...JOBS, value: 'x'.repeat(3_000) })
+      await topic.compact()
+      await topic.checkEvery(100)
+      await world.sleep(500)
+      const compacted = deferred<void>()
+      work({ attempts: 2 }, async (job) => {
+        await compacted.promise
+        if (job.offset === 0) job.retryAfter(0)
+      })
+      await untilStarted(1)
+      await world.sleep(6_000)
+      await weir.admin.drainBroker(topic.leader())
+      expect(await topic.remaining()).to.deep.equal(['last'])
+      compacted.resolve()
+      await world.sleep(2_000)
+      await weir.admin.redriveQueue('q')
+      await world.sleep(2_000)
+      expect(starts.filter(({ value }) => value === '0')).to.have.length(4)
+    }))
+
+  it('keeps a record on the followers while the leader can deliver it', () =>
+    jobScenario(1, async (scenario) => {
+      const { cluster, send, weir, world } = scenario
+      const queue = await withIdleQueue(scenario)
+      await send(1)
+      await queue.compact()
+      for (const { id } of cluster.brokers) if (id !== queue.leader()) await queue.checkEvery(100, String(id))
+      await world.sleep(2_000)
+      for (const { id } of cluster.brokers) await queue.checkEvery(HOUR_MS, String(id))
+      await weir.admin.drainBroker(queue.leader())
+      expect(await queue.remaining()).to.include('1')
+    }))
 
   it('lets a follower catch up with its leader while a job waits', () =>
     jobScenario(1, async (scenario) => {
@@ -286,6 +328,72 @@ describe('a delayed job in a topic whose queue has never run', () => {
       expect(await topic.remaining()).to.deep.equal(['b', 'c'])
       clock.jumpWall(2 * 24 * HOUR_MS)
       expect(await topic.remaining()).to.deep.equal([])
+    }))
+})
+
+describe('a delayed job that was appended to an unmarked topic', () => {
+  const JOB = { ...JOBS, value: 'a', headers: [dueTimeHeader(1)] }
+
+  for (const [cleanup, restarts] of [
+    ['expire', false],
+    ['expire', true],
+    ['compact', true]
+  ] as const) {
+    it(`does not ${cleanup} after an upgrade${restarts ? ' that has restarted its leader' : ''}`, () =>
+      jobScenario(
+        1,
+        async (scenario) => {
+          const { cluster, weir, world } = scenario
+          const topic = await withTopic(scenario)
+          await weir.producer({ compression: 'gzip' }).send(JOB)
+          if (restarts) {
+            const leader = cluster.node(`b${topic.leader()}`)
+            leader.kill()
+            leader.start()
+            await world.sleep(5_000)
+          }
+          await weir.admin.finalizeUpgrade()
+          await topic[cleanup]()
+          await topic.checkEvery(100)
+          await world.sleep(1_000)
+          await weir.admin.drainBroker(topic.leader())
+          expect(await topic.remaining()).to.include('a')
+        },
+        2
+      ))
+  }
+
+  it('is not confused with a value that names its header', () =>
+    jobScenario(
+      1,
+      async (scenario) => {
+        const { cluster, weir } = scenario
+        const topic = await withTopic(scenario)
+        await weir.producer().send({ ...JOBS, value: dueTimeHeader(1).key })
+        await weir.admin.drainBroker(topic.leader())
+        await weir.admin.finalizeUpgrade()
+        await topic.expire()
+        await topic.checkEvery(100)
+        expect(await topic.remaining()).to.deep.equal([])
+        expect(topicByName(cluster.image!, 'jobs')).not.to.have.property('hasJobs')
+      },
+      2
+    ))
+
+  it('stays if it was sent with acks=0 while no controller ran', () =>
+    jobScenario(1, async (scenario) => {
+      const { cluster, weir, world } = scenario
+      const [topic, producer] = [await withTopic(scenario), weir.producer({ acks: 0 })]
+      await producer.send({ ...JOBS, value: 'before' })
+      for (const node of cluster.controllers) node.kill()
+      await producer.send(JOB)
+      await world.sleep(4_000)
+      for (const node of cluster.controllers) node.start()
+      await world.sleep(5_000)
+      await weir.admin.drainBroker(topic.leader())
+      await topic.expire()
+      await topic.checkEvery(100)
+      expect(await topic.remaining()).to.include('a')
     }))
 })
 

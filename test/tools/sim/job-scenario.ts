@@ -27,8 +27,13 @@ export interface JobScenario extends Scenario {
 
 export const hang = () => new Promise<void>(noop)
 
-export function jobScenario(partitions: number, act: (scenario: JobScenario) => Promise<void>): Promise<void> {
-  return scenario(1, 2, async (base) => {
+/** A `featureLevel` of 0 selects the newest. */
+export function jobScenario(
+  partitions: number,
+  act: (scenario: JobScenario) => Promise<void>,
+  featureLevel = 0
+): Promise<void> {
+  const run = async (base: Scenario) => {
     const { weir, world } = base
     await weir.admin.createTopic({ name: 'jobs', partitions })
     await weir.admin.waitForTopic('jobs', 10_000)
@@ -63,5 +68,6 @@ export function jobScenario(partitions: number, act: (scenario: JobScenario) => 
       },
       findings: async () => (await weir.admin.explain({ queue: 'q' })).findings.map(({ code }) => code)
     })
-  })
+  }
+  return scenario(1, 2, run, undefined, { 'initial.feature.level': String(featureLevel) })
 }

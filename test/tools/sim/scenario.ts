@@ -18,11 +18,15 @@ export async function scenario(
   seed: number,
   minIsr: number,
   act: (scenario: Scenario) => Promise<void>,
-  lagMaxMs = 500
+  lagMaxMs = 500,
+  controllerConfig: Readonly<Record<string, string>> = {}
 ): Promise<void> {
   const world = new World(seed)
   await world.run(async () => {
-    const cluster = new SimCluster(world, { brokerConfig: { 'replica.lag.time.max.ms': String(lagMaxMs) } })
+    const cluster = new SimCluster(world, {
+      brokerConfig: { 'replica.lag.time.max.ms': String(lagMaxMs) },
+      controllerConfig
+    })
     const checkers = new ClusterCheckers(cluster)
     cluster.start()
     await world.until(() => cluster.isFullyUp, 10_000)

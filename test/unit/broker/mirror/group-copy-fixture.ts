@@ -46,7 +46,6 @@ export class GroupCopyFixture extends CoordinatorFixture {
       logger: this.logger,
       image: () => this.image,
       internalTopics: { ensure: () => Promise.resolve() },
-      replicas: { jobTopics: undefined },
       adminCalls: { alterConfigs: () => Promise.reject(new Error('no setting has changed')) },
       brokerCalls: {
         callLeaders: (_method: unknown, partitions: readonly unknown[]) =>

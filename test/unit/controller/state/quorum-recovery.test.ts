@@ -36,6 +36,14 @@ describe('metadata of a recovered quorum', () => {
     expect(cluster.image.configs).to.deep.equal(configs)
   })
 
+  it('has all earlier records searched for delayed jobs, because the mark of a topic may be lost', () => {
+    cluster.create('t')
+    cluster.image = { ...cluster.image, featureLevel: 3 }
+    recover()
+    const [topic] = cluster.image.topics.values()
+    expect(topic!.firstCheckedEpochs).to.deep.equal(topic!.partitions.map(() => EPOCH))
+  })
+
   it('has the ACLs of the surviving controller, including one that was revoked after it stopped', () => {
     const acl = {
       principal: 'User:alice',
