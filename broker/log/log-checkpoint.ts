@@ -2,7 +2,12 @@
 
 import { encodeAborted } from '../../src/storage/aborted-index.ts'
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
-import type { LogDamage, LogOffsets, ReplicaRecord } from '../../src/storage/replica-state.ts'
+import {
+  UNPROMOTED_EPOCH,
+  type LogDamage,
+  type LogOffsets,
+  type ReplicaRecord
+} from '../../src/storage/replica-state.ts'
 import { encodeLayout } from '../../src/storage/log-layout.ts'
 import { restoreOwner } from './directory/partition-dirs.ts'
 import type { LogCore } from './log-core.ts'
@@ -86,7 +91,7 @@ export class LogCheckpoint {
 
   /** Returns the record to store for this log. */
   toRecord(topicId: string, damage: LogDamage | undefined, logStartOffset = this.#core.logStartOffset): ReplicaRecord {
-    const { compaction, producers } = this.#core
+    const { compaction, config, producers } = this.#core
     const { clearOffset, offsets } = this
     const checksums = producers.checksums(logStartOffset, offsets.recoveryPoint)
     return {
@@ -96,7 +101,8 @@ export class LogCheckpoint {
       clearOffset,
       ...offsets,
       purgedOffset: compaction.purgedOffset,
-      ...checksums
+      ...checksums,
+      ...(config.copy && { firstLocalEpoch: Math.min(config.copy.firstLocalEpoch, UNPROMOTED_EPOCH) })
     }
   }
 

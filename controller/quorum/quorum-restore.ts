@@ -12,6 +12,7 @@ import { decodeBackupFile } from '../../src/storage/quorum-backup.ts'
 import { HISTORY_LEVEL } from '../history/events.ts'
 import { MetadataHistory } from '../history/metadata-history.ts'
 import { nextEpoch, soleVoterOf, type RecoveryOptions } from './quorum-recovery.ts'
+import { withRestoredCopies } from '../state/mirror/restored-copies.ts'
 import { recoveredImage } from '../state/recovered-metadata.ts'
 import { restoredMetadata, type BrokerSurvey, type RestoredMetadata } from '../state/restored-metadata.ts'
 import { identityPathIn } from '../store/directory-identity.ts'
@@ -67,7 +68,7 @@ export function planRestore(backup: Backup, survey: BrokerSurvey | undefined, wa
   // The inner epoch is the one that a quorum recovery would have used at the time of the backup.
   let highest = nextEpoch(Math.max(image.offset, term), createdMs) + ageEpochs
   for (const { replicas } of survey?.inventories ?? []) {
-    for (const { lastEpoch } of replicas) highest = Math.max(highest, lastEpoch)
+    for (const { lastEpoch, promotedEpoch = -1 } of replicas) highest = Math.max(highest, lastEpoch, promotedEpoch)
   }
   const recoveryEpoch = nextEpoch(highest, wallMs)
   const history = new MetadataHistory(backup.history)
@@ -78,7 +79,7 @@ export function planRestore(backup: Backup, survey: BrokerSurvey | undefined, wa
   return {
     ...restored,
     recoveryEpoch,
-    image: recoveredImage(restored.image, recoveryEpoch),
+    image: recoveredImage(withRestoredCopies(restored.image, survey?.inventories ?? [], recoveryEpoch), recoveryEpoch),
     history: history.records()
   }
 }

@@ -21,6 +21,8 @@ export interface StoredReplica {
   readonly partition: number
   /** The last leader epoch in the replica's log, or -1 if there is none. */
   readonly lastEpoch: number
+  /** Set if a mirror created the topic: the first leader epoch of local writes, or -1 before the promotion. */
+  readonly promotedEpoch?: number
 }
 
 /** The replicas in one broker's data directory, as listed by `weir log inventory`. */

@@ -376,7 +376,8 @@ const SCHEMAS: Schemas = {
       stop: optional(struct<MirrorStop>({ code: text, reason: text })),
       generation: int,
       promotedEpochs: ids,
-      promotedEnd: optional(offset)
+      promotedEnd: optional(offset),
+      wasForced: optional(flag)
     }
   },
   origin: { number: 23, version: 0, level: 2, fields: { timeMs: offset, json: longText } },
@@ -509,4 +510,9 @@ export function splitRecords(bytes: Uint8Array): Uint8Array[] {
   while (from.fault === undefined && from.remaining > 0) records.push(from.bytes(from.uvarint()))
   if (from.fault !== undefined) throw new MetadataCodecError('MALFORMED', `malformed metadata records: ${from.fault}`)
   return records
+}
+
+/** Returns the first byte of the encoded records of one kind. */
+export function kindNumber(kind: RecordKind): number {
+  return SCHEMAS[kind].number
 }

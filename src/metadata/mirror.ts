@@ -109,6 +109,8 @@ export interface TopicMirror {
   readonly promotedEpochs: readonly number[]
   /** The sum of the partitions' committed end offsets just before the promotion, if it is known. */
   readonly promotedEnd?: number
+  /** True if the promotion was forced, so that the last commits of groups may be missing. */
+  readonly wasForced?: boolean
 }
 
 interface MaybeMirrored {

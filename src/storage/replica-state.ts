@@ -3,7 +3,8 @@
 //   File:   CRC-32C of the remaining bytes, version (int16), sequence number (int64), cluster id (string), node id
 //           (int32), directory id (string), broker epoch of a clean shutdown (int64), voters (string), then the records
 //   Record: partition directory name and topic id (strings), the `RECORD_NUMBERS` (varlongs), layout (uvarint length,
-//           bytes), condition (int8), and unless that is intact, the lost end (varlong) and the reason (string)
+//           bytes), condition (int8), and unless that is intact, the lost end (varlong) and the reason (string). If
+//           the condition has `COPY_FLAG`, the first local epoch (varlong) directly follows it.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { crc32c } from '../records/crc32c.ts'
@@ -13,6 +14,9 @@ const VERSION = 1
 export const CHECKSUM_MISMATCH = 'checksum mismatch'
 const CRC_BYTES = 4
 const CONDITIONS = ['intact', 'uncertain', 'incomplete'] as const
+const COPY_FLAG = 0x40
+/** The stored first local epoch of a copy that has not been promoted. */
+export const UNPROMOTED_EPOCH = 2 ** 31 - 1
 
 /** An uncertain log may lack records that were flushed to it, and an incomplete log does lack them. */
 export type LogCondition = (typeof CONDITIONS)[number]
@@ -52,6 +56,8 @@ export interface ReplicaRecord extends LogOffsets, ProducerChecksums {
   /** The offset at which a log that is being emptied restarts, otherwise -1. */
   readonly clearOffset: number
   readonly damage: LogDamage | undefined
+  /** Set if a mirror created the topic, for the restore of an earlier backup. See `CopyConfig.firstLocalEpoch`. */
+  readonly firstLocalEpoch?: number
 }
 
 export const RECORD_NUMBERS = [
@@ -114,13 +120,14 @@ export function encodeReplicaState({ cleanEpoch, identity, records, sequence, vo
   writer.int64(cleanEpoch)
   writer.string(voters)
   for (const [name, record] of records) {
-    const { damage, layout, topicId } = record
+    const { damage, firstLocalEpoch, layout, topicId } = record
     writer.string(name)
     writer.string(topicId)
     for (const field of RECORD_NUMBERS) writer.varlong(record[field])
     writer.uvarint(layout?.length ?? 0)
     if (layout !== undefined) writer.bytes(layout)
-    writer.int8(CONDITIONS.indexOf(damage?.condition ?? 'intact'))
+    writer.int8(CONDITIONS.indexOf(damage?.condition ?? 'intact') | (firstLocalEpoch === undefined ? 0 : COPY_FLAG))
+    if (firstLocalEpoch !== undefined) writer.varlong(firstLocalEpoch)
     if (damage === undefined) continue
     writer.varlong(damage.lostEnd)
     writer.string(damage.reason)
@@ -149,7 +156,9 @@ export function decodeReplicaState(bytes: Uint8Array): ReplicaState | string {
     for (const field of RECORD_NUMBERS) record[field] = reader.varlong()
     const layoutBytes = reader.uvarint()
     if (layoutBytes > 0) record.layout = reader.bytes(layoutBytes)
-    const condition = CONDITIONS[reader.int8()]
+    const flags = reader.int8()
+    if ((flags & COPY_FLAG) !== 0) record.firstLocalEpoch = reader.varlong()
+    const condition = CONDITIONS[flags & ~COPY_FLAG]
     if (condition === undefined) return `the record of ${name} has an unknown condition`
     if (condition !== 'intact') record.damage = { condition, lostEnd: reader.varlong(), reason: reader.string() }
     records.set(name, record)

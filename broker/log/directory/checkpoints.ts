@@ -189,7 +189,7 @@ export class Checkpoints {
 }
 
 function isUnchanged(before: ReplicaRecord | undefined, record: ReplicaRecord): boolean {
-  if (before?.damage !== record.damage) return false
+  if (before?.damage !== record.damage || before?.firstLocalEpoch !== record.firstLocalEpoch) return false
   if (before === undefined)
     return record.clearOffset < 0 && OFFSET_FILES.every(([key]) => record[key] === EMPTY_RECORD[key])
   return (

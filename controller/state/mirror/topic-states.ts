@@ -113,7 +113,12 @@ export function promote(
     }
     const promotedEpochs = topic.partitions.map(({ leaderEpoch }) => leaderEpoch + 1)
     records.push(
-      stateRecord(topic, { state: 'promoted', promotedEpochs, ...(promotedEnd >= 0 && { promotedEnd }) }),
+      stateRecord(topic, {
+        state: 'promoted',
+        promotedEpochs,
+        ...(promotedEnd >= 0 && { promotedEnd }),
+        ...(force && { wasForced: true })
+      }),
       { kind: 'promotedName', name: mirror.name, topic: topic.name },
       ...renewEpochs(topic, () => true)
     )

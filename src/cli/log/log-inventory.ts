@@ -16,7 +16,7 @@ import {
   parseProperties,
   PARTITION_METADATA_FILE
 } from '../../storage/properties.ts'
-import type { DataDirIdentity } from '../../storage/replica-state.ts'
+import { UNPROMOTED_EPOCH, type DataDirIdentity } from '../../storage/replica-state.ts'
 import { parseUuidText } from '../../storage/uuid-text.ts'
 import { batchesOfFile, readEpochs } from './log-files.ts'
 import { NO_JOURNAL, type JournalView } from './log-journal.ts'
@@ -39,7 +39,7 @@ export function takeInventory(
     if (isProcessDir(name)) warn(`${join(dir, name)} belongs to another broker, which needs its own inventory`)
     const found = parsePartitionDir(name)
     if (found === undefined || found.suffix !== undefined) continue
-    const { layout, topicId: storedId = '' } = records.get(name) ?? {}
+    const { firstLocalEpoch, layout, topicId: storedId = '' } = records.get(name) ?? {}
     const topicId =
       storedId !== '' ? storedId : decodePartitionMetadata(textOf(join(dir, name, PARTITION_METADATA_FILE)))
     if (topicId === undefined) warn(`skipping ${name}, because its ${PARTITION_METADATA_FILE} is missing or corrupt`)
@@ -48,7 +48,10 @@ export function takeInventory(
         topic: found.topic,
         topicId,
         partition: found.partition,
-        lastEpoch: (layout && decodeLayout(layout))?.epochs.at(-1)?.epoch ?? lastEpochIn(join(dir, name), journal)
+        lastEpoch: (layout && decodeLayout(layout))?.epochs.at(-1)?.epoch ?? lastEpochIn(join(dir, name), journal),
+        ...(firstLocalEpoch !== undefined && {
+          promotedEpoch: firstLocalEpoch === UNPROMOTED_EPOCH ? -1 : firstLocalEpoch
+        })
       })
   }
   return { version: VERSION, clusterId, brokerId, directoryId, replicas }
@@ -104,9 +107,9 @@ export function parseInventory(text: string, name: string): BrokerInventory {
 }
 
 function isReplica(value: unknown): value is StoredReplica {
-  const { lastEpoch, partition, topic, topicId } = (value ?? {}) as Record<string, unknown>
+  const { lastEpoch, partition, promotedEpoch = -1, topic, topicId } = (value ?? {}) as Record<string, unknown>
   const isTopic = typeof topic === 'string' && topicNameFault(topic) === undefined && isId(topicId)
-  return isTopic && isInt32(partition, 0) && isInt32(lastEpoch, -1)
+  return isTopic && isInt32(partition, 0) && isInt32(lastEpoch, -1) && isInt32(promotedEpoch, -1)
 }
 
 function isId(value: unknown): value is string {

@@ -4,6 +4,7 @@ import { expect } from 'chai'
 
 import { changesOf } from '../../../../controller/history/changes.ts'
 import { sentenceOf } from '../../../../controller/history/sentences.ts'
+import { planRestore } from '../../../../controller/quorum/quorum-restore.ts'
 import { recoveredImage } from '../../../../controller/state/recovered-metadata.ts'
 import { noop } from '../../../../src/base/async.ts'
 import { encodeJoined } from '../../../../src/metadata/codec.ts'
@@ -131,6 +132,30 @@ describe('the copies of a mirror', () => {
     cluster.alter({ action: 'resumeTopics', topics: [{ topicId: cluster.topicId(), startOffsets: [70, 10, 5] }] })
     expect(cluster.copy().startOffsets).to.deep.equal([70, 40])
     expect([0, 1].map((index) => cluster.partition('t', index).leaderEpoch)).to.deep.equal([1, 0])
+  })
+
+  it('stay distinct from local writes after the restore of a backup that lacks them or their promotion', () => {
+    const { image } = MirrorCluster.with(sourceTopic('copying'), sourceTopic('promoted'))
+    const epochs = { copying: -1, promoted: 4, newCopying: -1, newPromoted: 6, local: undefined }
+    const replicas = Object.entries(epochs).map(([topic, promotedEpoch], at) => ({
+      topic,
+      topicId: image.topicIdByName.get(topic) ?? String(at).repeat(32),
+      partition: 0,
+      lastEpoch: 0,
+      ...(promotedEpoch !== undefined && { promotedEpoch })
+    }))
+    const { clusterId } = image
+    const inventories = [...image.brokers.keys()].map((brokerId) => ({
+      clusterId,
+      brokerId,
+      directoryId: '',
+      replicas
+    }))
+    const plan = planRestore({ image, term: 1, createdMs: 0 }, { inventories, lostBrokers: [] }, 0)
+    const { mirrors, topics } = decodeSnapshot(encodeSnapshot(plan.image), plan.recoveryEpoch)
+    const restored = replicas.map(({ topicId }) => firstLocalEpoch(topics.get(topicId), 0))
+    expect(restored).to.deep.equal([Infinity, 4, plan.recoveryEpoch, 6, 0])
+    expect([...mirrors.get('m')!.promotedNames]).to.deep.equal(['promoted'])
   })
 
   it('stop after a quorum recovery, unless they are promoted', () => {

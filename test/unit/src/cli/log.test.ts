@@ -9,6 +9,7 @@ import { LogManager } from '../../../../broker/log/log-manager.ts'
 import type { PartitionLog } from '../../../../broker/log/partition-log.ts'
 import { noop } from '../../../../src/base/async.ts'
 import { addLog } from '../../../../src/cli/commands/log.ts'
+import { parseInventory, takeInventory } from '../../../../src/cli/log/log-inventory.ts'
 import { createLogger } from '../../../../src/observe/logger.ts'
 import { createMetrics } from '../../../../src/observe/metrics.ts'
 import { nodeDisk } from '../../../../src/os/node-disk.ts'
@@ -163,6 +164,17 @@ describe('weir log', () => {
     await logs.close(9)
     const { verdict } = await verify(broker)
     expect(verdict.partitions[0]).to.deep.include({ problems: [], warnings: [], endOffset: 2 ** 32 + 2 })
+  })
+
+  it("lists a copy's promotion in the inventory", async () => {
+    const epochs = []
+    for (const firstLocalEpoch of [Infinity, 3]) {
+      const broker = dir()
+      const { logs } = await openLog(broker, true, { copy: { firstLocalEpoch, startOffset: 0 } })
+      await logs.close(9)
+      epochs.push(parseInventory(JSON.stringify(takeInventory(broker, noop)), '').replicas[0]!.promotedEpoch)
+    }
+    expect(epochs).to.deep.equal([-1, 3])
   })
 
   describe('at feature level 3', () => {
