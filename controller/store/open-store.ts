@@ -53,6 +53,8 @@ export interface RaftStoreOptions {
   readonly random: Pick<Random, 'id'>
   /** If true, the store is opened even if an earlier quorum recovery was interrupted. */
   readonly forRecovery?: boolean
+  /** Before data with a secret is written, the log and the snapshots are closed to other users of the host. */
+  readonly hasSecret?: (data: Uint8Array, kind: 'entry' | 'snapshot') => boolean
 }
 
 /** The components of an open store. */
@@ -78,6 +80,8 @@ export interface OpenedStore {
 
 type CheckedStore = Pick<OpenedStore, 'state'> & { readonly loaded: Omit<LoadedStore, 'voterState'> }
 
+const LOG_DIR = 'meta'
+const SNAPSHOT_DIR = 'snapshots'
 /** The batch size for deleting compacted entries that were left behind by a crash. */
 const DELETE_BATCH = 64
 /**
@@ -112,8 +116,9 @@ export async function openStore(options: RaftStoreOptions): Promise<OpenedStore>
       }
     })
     undo.push(() => kv.close())
-    const snapshots = await SnapshotFiles.open(disk, `${dir}/snapshots`)
+    const snapshots = await SnapshotFiles.open(disk, `${dir}/${SNAPSHOT_DIR}`)
     const { state, loaded } = await checkStore(options, { kv, guard, snapshots })
+    if (containsSecret(options, loaded)) await makePrivate(disk, dir)
     const { recoveryEpoch = 0, votersHash = options.votersHash } = identity ?? {}
     if (votersHash !== options.votersHash && options.join !== true && storedMembership(loaded) === undefined) {
       throw votersMismatch(dir, votersHash, options.votersHash)
@@ -149,6 +154,21 @@ export async function openStore(options: RaftStoreOptions): Promise<OpenedStore>
   }
 }
 
+export function containsSecret(
+  { hasSecret }: Pick<RaftStoreOptions, 'hasSecret'>,
+  { entries, snapshot }: Pick<LoadedStore, 'entries' | 'snapshot'>
+): boolean {
+  if (hasSecret === undefined) return false
+  return (
+    entries.some(({ data }) => hasSecret(data, 'entry')) ||
+    (snapshot !== undefined && hasSecret(snapshot.data, 'snapshot'))
+  )
+}
+
+export async function makePrivate(disk: Disk, dir: string): Promise<void> {
+  for (const name of [LOG_DIR, SNAPSHOT_DIR]) await disk.makeDir(`${dir}/${name}`, { isPrivate: true })
+}
+
 async function identities(disk: Disk, dir: string): Promise<ReadonlyMap<string, string | undefined>> {
   const paths = [lockPathIn(dir), guardPathIn(dir)]
   return new Map(await Promise.all(paths.map(async (path) => [path, await disk.identityOf(path)] as const)))
@@ -182,7 +202,7 @@ async function openGuard({ disk, dir }: RaftStoreOptions, isNew: boolean): Promi
  * never acknowledged a write, those files are deleted and LevelDB starts empty.
  */
 async function openLevel({ disk, dir, openKeyValueStore }: RaftStoreOptions, isNew: boolean): Promise<KeyValueStore> {
-  const path = `${dir}/meta`
+  const path = `${dir}/${LOG_DIR}`
   await quarantineCorruptTables(disk, path)
   try {
     return await openKeyValueStore(path)

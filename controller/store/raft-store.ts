@@ -11,7 +11,14 @@ import { identityPathIn, writeIdentity, type ControllerIdentity } from './direct
 import { guardRecordOf, type LoadedStore } from './load-store.ts'
 import { STATE_KEY, encodeEntry, encodeState, entryKey, type StoreState } from './log-codec.ts'
 import { RaftLogSummary } from './log-summary.ts'
-import { openStore, type OpenedStore, type RaftStoreOptions, type StoreComponents } from './open-store.ts'
+import {
+  containsSecret,
+  makePrivate,
+  openStore,
+  type OpenedStore,
+  type RaftStoreOptions,
+  type StoreComponents
+} from './open-store.ts'
 
 /** The maximum data size of one entry. It also limits the total data size of the entries in one LevelDB batch. */
 export const ENTRY_BYTES_MAX = 8 * 1024 * 1024
@@ -39,6 +46,7 @@ export class RaftStore {
   readonly isNew: boolean
   readonly #disk: Disk
   readonly #dir: string
+  readonly #options: RaftStoreOptions
   readonly #parts: StoreComponents
   readonly #log: RaftLogSummary
   readonly #writes = new SerialQueue()
@@ -50,7 +58,9 @@ export class RaftStore {
   #failure: unknown
   #closed = false
 
-  private constructor({ disk, dir, clusterId, nodeId }: RaftStoreOptions, opened: OpenedStore) {
+  private constructor(options: RaftStoreOptions, opened: OpenedStore) {
+    const { disk, dir, clusterId, nodeId } = options
+    this.#options = options
     this.loaded = opened.loaded
     this.isNew = opened.isNew
     const { directoryId, recoveryEpoch, votersHash } = opened
@@ -224,6 +234,7 @@ export class RaftStore {
     if (isUnchanged && entries.length === 0 && snapshot === undefined) return
     this.#checkVoterState(voterState)
     this.#checkHardState(hardState)
+    if (containsSecret(this.#options, change)) await this.#parts.volume.retry(() => makePrivate(this.#disk, this.#dir))
     const { firstIndex: from, lastIndex: lastBefore } = this.#log
     let ops = snapshot === undefined ? [] : await this.#install(snapshot)
     const meta = snapshot ?? this.#state.snapshot

@@ -21,7 +21,7 @@ export class SnapshotFiles {
 
   /** Creates `dir` if it does not exist, and removes partially written files. */
   static async open(disk: Disk, dir: string): Promise<SnapshotFiles> {
-    await disk.makeDir(dir, { isPrivate: true })
+    await disk.makeDir(dir)
     for (const name of await disk.list(dir)) {
       if (name.endsWith(TEMPORARY_SUFFIX)) await disk.remove(`${dir}/${name}`)
     }

@@ -16,6 +16,7 @@ import type { HistoryRecord } from './records.ts'
 
 const VERSION = 0
 const HASH_LENGTH = 16
+export const SNAPSHOT_HEADER_BYTES = 1 + HASH_LENGTH
 const HISTORY_RECORDS_PER_PART = 64
 
 /** `keepAlive` is called once per entry of the history. */

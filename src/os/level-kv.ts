@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
 import { assert } from '../base/assert.ts'
 import type { DiskError, KeyValueStore, OpenKeyValueStore } from '../ports.ts'
 import { diskError, errnoOf } from './disk-error.ts'
-import { denyOtherUsers, identityOf, nodeDisk } from './node-disk.ts'
+import { identityOf, nodeDisk } from './node-disk.ts'
 
 /** The typings of `level` omit the methods that are unavailable in browsers. */
 type Database = Level<Uint8Array, Uint8Array> & { getProperty(name: 'leveldb.sstables'): string }
@@ -25,8 +25,6 @@ export const levelStore: OpenKeyValueStore = async (path) => {
   } catch (error) {
     throw levelError(error, path, 'open the store')
   }
-  // The metadata log contains credentials.
-  denyOtherUsers(path)
   // The last step of opening a LevelDB store is to rename a file to CURRENT, but LevelDB does not sync the directory
   // afterwards. Without these syncs, a power loss could leave the store unusable.
   await nodeDisk().syncDir(path)

@@ -17,7 +17,7 @@ const readdir = promisify(fs.readdir)
 const fsync = promisify(fs.fsync)
 
 /** Removes the permissions of users other than the owner and the group. */
-export function denyOtherUsers(dir: string): void {
+function denyOtherUsers(dir: string): void {
   try {
     const { mode } = fs.statSync(dir)
     if ((mode & 0o007) !== 0) fs.chmodSync(dir, mode & 0o7770)

@@ -4,12 +4,19 @@ import { expect } from 'chai'
 import { chmodSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { SnapshotFiles } from '../../../../controller/store/snapshot-files.ts'
+import { openMemberStore } from '../../../../controller/quorum/quorum-members.ts'
+import { seededRandom } from '../../../../src/base/seeded-random.ts'
 import { dumpFile } from '../../../../src/cli/log/log-dump.ts'
+import type { ControllerConfig } from '../../../../src/config/keys.ts'
+import { encodeRecords, joinRecords } from '../../../../src/metadata/codec.ts'
+import { withoutMirrorSecrets } from '../../../../src/metadata/mirror-records.ts'
+import type { MetadataRecord } from '../../../../src/metadata/records.ts'
 import { encodeSnapshot } from '../../../../src/metadata/snapshot.ts'
 import { levelStore } from '../../../../src/os/level-kv.ts'
 import { nodeDisk } from '../../../../src/os/node-disk.ts'
+import type { Ports } from '../../../../src/ports.ts'
 import { encodeSnapshotFile } from '../../../../src/storage/metadata-snapshot.ts'
+import { FakeTime } from '../../../support/fake-time.ts'
 import { makeTempDir } from '../../../support/paths.ts'
 import { EACH_KIND, replayed } from '../../src/metadata/samples.ts'
 
@@ -20,16 +27,43 @@ describe("the secrets in a controller's files", () => {
   })
   afterEach(() => temp.remove())
 
-  it('are hidden from other users, also in the directories of an earlier release', async () => {
-    const dirs = [join(temp.path, 'log'), join(temp.path, 'snapshots')] as const
-    for (const dir of dirs) {
-      mkdirSync(dir)
-      chmodSync(dir, 0o775)
-    }
-    await (await levelStore(dirs[0])).close()
-    await SnapshotFiles.open(nodeDisk(), dirs[1])
-    expect(dirs.map((dir) => statSync(dir).mode & 0o777)).to.deep.equal([0o770, 0o770])
-  })
+  for (const kind of ['entry', 'snapshot'] as const) {
+    it(`are hidden from other users from the first ${kind} that has one`, async () => {
+      const dirs = [join(temp.path, 'meta'), join(temp.path, 'snapshots')]
+      const modes = () => dirs.map((dir) => statSync(dir).mode & 0o777)
+      const openShared = () => {
+        for (const dir of dirs) {
+          mkdirSync(dir, { recursive: true })
+          chmodSync(dir, 0o775)
+        }
+        const config = { 'node.id': 1, 'cluster.id': 'c', 'data.dir': temp.path, controllers: [{ id: 1 }] }
+        const ports = {
+          disk: nodeDisk(),
+          openKeyValueStore: levelStore,
+          timers: new FakeTime(),
+          random: seededRandom(1)
+        }
+        return openMemberStore(config as unknown as ControllerConfig, ports as unknown as Ports)
+      }
+      const store = await openShared()
+      const save = (index: number, records: readonly MetadataRecord[]) =>
+        store.save({
+          hardState: { term: 1, vote: 0, commit: index },
+          entries: kind === 'entry' ? [{ index, term: 1, data: joinRecords(encodeRecords(records)) }] : [],
+          snapshot: kind === 'snapshot' ? { index, term: 1, data: encodeSnapshot(replayed(records)) } : undefined
+        })
+      try {
+        await save(1, EACH_KIND.map(withoutMirrorSecrets))
+        expect(modes()).to.deep.equal([0o775, 0o775])
+        await save(2, EACH_KIND)
+        expect(modes()).to.deep.equal([0o770, 0o770])
+      } finally {
+        await store.close()
+      }
+      await (await openShared()).close()
+      expect(modes()).to.deep.equal([0o770, 0o770])
+    })
+  }
 
   it('are omitted from a dump', () => {
     const path = join(temp.path, 'snapshot')
