@@ -164,13 +164,13 @@ async function verifyMirror(
   deps: MirrorServiceDependencies,
   request: VerifyMirrorRequest
 ): Promise<VerifyMirrorResponse> {
-  const { endOffset = -1, name, offset, partition, topic } = request
+  const { checkKeys = false, endOffset = -1, name, offset, partition, topic } = request
   if (mirrorOf(deps.image(), name).state === 'promoted') {
     throw weirError('INVALID_REQUEST', `mirror ${name} has been promoted and no longer connects to its source`)
   }
   if (topicByName(deps.image(), topic)?.mirror?.name !== name) throw unknownCopy(name, topic)
   const { source } = deps.managers.get(name)
-  const page = await resultOf(verifyPartition(deps, source, { topic, partition, offset, endOffset }))
+  const page = await resultOf(verifyPartition(deps, source, { topic, partition, offset, endOffset, checkKeys }))
   // The client would take a login that the source refuses for its own.
   if (!page.ok && !isRetriable(page.fault.code)) throw weirError('INVALID_CONFIG', page.fault.message, page.fault.hint)
   const { difference = null, ...counts } = valueOf(page)

@@ -87,3 +87,11 @@ function wordAt(bytes: Uint8Array, at: number, end: number): number {
   for (let index = at; index < end; index++) word |= bytes[index]! << (8 * (index - at))
   return word
 }
+
+const words = new Uint32Array(4)
+
+/** Returns 53 bits of the hash of a key. */
+export function shortKeyHash(secret: Uint32Array, bytes: Uint8Array, from: number, length: number): number {
+  hashKey(secret, bytes, from, length, words)
+  return words[0]! * 2 ** 21 + (words[1]! >>> 11)
+}

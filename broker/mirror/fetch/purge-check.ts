@@ -15,7 +15,7 @@ import {
 } from '../../../src/records/batch.ts'
 import { RecordKeyWalker } from '../../../src/records/record-key-walker.ts'
 import { batchesIn, markerAt } from '../../../src/records/record.ts'
-import { hashKey } from '../../log/compaction/key-hash.ts'
+import { shortKeyHash } from '../../log/compaction/key-hash.ts'
 
 /** The number of keys that one pass tracks, in about 12 MiB. */
 const KEYS_MAX = 250_000
@@ -144,10 +144,6 @@ function offsetsIn(batch: Uint8Array): ReadonlySet<number> {
   return offsets
 }
 
-const hash = new Uint32Array(4)
-
-/** Returns 53 bits of the hash of the current key. */
 function hashOf(secret: Uint32Array, { bytes, keyFrom, keyLength }: RecordKeyWalker): number {
-  hashKey(secret, bytes, keyFrom, keyLength, hash)
-  return hash[0]! * 2 ** 21 + (hash[1]! >>> 11)
+  return shortKeyHash(secret, bytes, keyFrom, keyLength)
 }

@@ -14,7 +14,11 @@ export interface ComparedRange {
   readonly endOffset: number
   /** If true, a record may be missing on one side. */
   readonly isCompacted: boolean
+  /** Called for each such record. */
+  readonly onUnmatched?: ((one: WalkedRecord, missingFrom: Side) => void) | undefined
 }
+
+export type Side = 'source' | 'copy'
 
 export type BatchComparison = { -readonly [Key in 'records' | 'bytes' | 'compacted' | 'difference']: VerifiedPage[Key] }
 
@@ -59,7 +63,7 @@ export async function compareBatches(
   return result
 }
 
-interface WalkedRecord {
+export interface WalkedRecord {
   readonly header: Uint8Array
   readonly record: RecordWalker
 }
@@ -80,7 +84,7 @@ async function compareRecords(
   timers: Timers,
   source: Iterator<WalkedRecord, undefined>,
   copy: Iterator<WalkedRecord, undefined>,
-  { isCompacted }: ComparedRange,
+  { isCompacted, onUnmatched }: ComparedRange,
   counts: BatchComparison
 ): Promise<VerifiedPage['difference']> {
   let [original, copied] = [source.next().value, copy.next().value]
@@ -88,13 +92,14 @@ async function compareRecords(
     if (step % RECORDS_PER_TURN === 0) await yieldToEventLoop(timers)
     const offset = Math.min(original?.record.offset ?? Infinity, copied?.record.offset ?? Infinity)
     const [isInSource, isInCopy] = [original?.record.offset === offset, copied?.record.offset === offset]
-    const count = batch.isControl((isInSource ? original : copied)!.header) ? 0 : 1
     if (isInSource && isInCopy) {
       const field = differingField(original!, copied!)
       if (field !== undefined) return { offset, reason: `the records differ in their ${field}` }
-      counts.records += count
-    } else if (isCompacted) counts.compacted += count
-    else return { offset, reason: `the record is missing ${isInSource ? 'from the copy' : 'at the source'}` }
+      if (!batch.isControl(original!.header)) counts.records++
+    } else if (isCompacted) {
+      counts.compacted++
+      onUnmatched?.((isInSource ? original : copied)!, isInSource ? 'copy' : 'source')
+    } else return { offset, reason: `the record is missing ${isInSource ? 'from the copy' : 'at the source'}` }
     if (isInSource) original = source.next().value
     if (isInCopy) copied = copy.next().value
   }

@@ -7,6 +7,8 @@ export interface VerifyRequest extends TopicPartition {
   readonly offset: number
   /** -1 for the first page, then the `endOffset` of the previous page. */
   readonly endOffset: number
+  /** Advances the check that compaction explains the `compacted` records, instead of comparing a page. */
+  readonly checkKeys: boolean
 }
 
 export interface VerifiedPage {
@@ -17,7 +19,7 @@ export interface VerifiedPage {
   /** The number of records in this page that are equal on both sides. */
   readonly records: number
   readonly bytes: number
-  /** The number of records in this page that compaction has removed on only one side. */
+  /** The number of records and markers in this page that only one side of a compacted topic has. */
   readonly compacted: number
   /** The first difference. The reason contains no keys or values. */
   readonly difference: { readonly offset: number; readonly reason: string } | undefined

@@ -237,7 +237,7 @@ export interface MirrorVerification {
   /** The number of records that are equal on both sides. */
   readonly records: number
   readonly bytes: number
-  /** The number of records that compaction has removed on only one side. */
+  /** The number of records and transaction markers that compaction has removed on only one side. */
   readonly compacted: number
   /** The number of offsets that were not copied yet when the comparison began, or -1 if unknown. */
   readonly lagOffsets: number

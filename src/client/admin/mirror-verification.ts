@@ -25,13 +25,20 @@ export async function verifyMirror(
   const verifyRemaining = async () => {
     for (const partition of remaining) {
       let page: VerifyMirrorResponse | undefined
+      let checkKeys = false
       do {
         if (hasFailed) return
         const position = { offset: page?.nextOffset ?? 0, endOffset: page?.endOffset }
         page = await verifyPage({ name: status.name, ...partition, ...position })
         for (const field of ['records', 'bytes', 'compacted'] as const) totals[field] += page[field]
+        checkKeys ||= page.compacted > 0
         options.onProgress?.(totals.records)
       } while (!page.difference && page.nextOffset < page.endOffset)
+      while (checkKeys && !page.difference) {
+        if (hasFailed) return
+        page = await verifyPage({ name: status.name, ...partition, offset: 0, endOffset: page.endOffset, checkKeys })
+        checkKeys = page.nextOffset < page.endOffset
+      }
       if (page.difference) found.set(partition, page.difference)
     }
   }

@@ -33,4 +33,28 @@ describe('simulated mirrors: offset gaps', () => {
         consumed.push(offset)
       expect(consumed).to.deep.equal(OFFSETS)
     }))
+
+  it('verifies that compaction explains them', () =>
+    mirrorScenario({}, async ({ from, source, target: { cluster, weir }, until }) => {
+      const topic = 'kept'
+      await source.weir.admin.createTopic({ name: topic, partitions: 1, configs: { 'cleanup.policy': 'compact' } })
+      await weir.admin.createMirror({ name: 'm', source: { bootstrap: from } })
+      await weir.admin.waitForMirror('m', { timeoutMs: 60_000 })
+      await weir.admin.pauseMirror('m')
+      const [original, copy] = [source.cluster, cluster].map(
+        (one) => one.leaderOf(topic, 0).broker!.replicas.partition(one.image!.topicIdByName.get(topic)!, 0)!
+      )
+      const producer = source.weir.producer()
+      const copyOnlySecond = async (first: string, second: string) => {
+        await producer.send({ topic, key: first, value: 'v' })
+        const { offset } = await producer.send({ topic, key: second, value: 'v' })
+        const read = await original!.log.read({ offset, endOffset: offset + 1, maxBytes: 0, atLeastOneBatch: true })
+        valueOf(copy!.leader!.appendCopied(Buffer.from(read.bytes)))
+        await until(() => copy!.log.highWatermark > offset)
+        return weir.admin.verifyMirror('m')
+      }
+      expect(await copyOnlySecond('a', 'a')).to.include({ identical: true, compacted: 1 })
+      expect((await copyOnlySecond('b', 'c')).differences.map(({ offset }) => offset)).to.deep.equal([2])
+      await producer.close()
+    }))
 })

@@ -2,9 +2,11 @@
 
 import { expect } from 'chai'
 
+import { comparePage, type ComparedPartition } from '../../../../broker/mirror/verify/compare-page.ts'
+import { KeyCheck } from '../../../../broker/mirror/verify/key-check.ts'
 import type { PageReader } from '../../../../broker/mirror/verify/page-reads.ts'
-import { comparePage, type ComparedPartition } from '../../../../broker/mirror/verify/verify-partition.ts'
-import { lastOffset } from '../../../../src/records/batch.ts'
+import { seededRandom } from '../../../../src/base/seeded-random.ts'
+import { lastOffset, setBaseOffset } from '../../../../src/records/batch.ts'
 import { buildBatch, buildControlBatch, type BatchOptions, type NewRecord } from '../../../../src/records/builder.ts'
 import { codecByName } from '../../../../src/records/compression.ts'
 import { emptiedBatch, filterBatch } from '../../../../src/records/filter-batch.ts'
@@ -105,4 +107,51 @@ describe('the verification of a mirrored partition', () => {
     const copy = reader([...log, batch(12, { leaderEpoch: 1 })])
     expect(await verify(reader(log), copy, { localEpoch: 1 })).to.equal('12 equal, 0 compacted')
   })
+})
+
+describe('the verification of records that only one side of a compacted topic has', () => {
+  /** Each word is an offset: a key, with `-` for a tombstone or `*` in a transaction, a marker, or `.` for a gap. */
+  const logOf = (text: string) =>
+    reader(
+      text.split(' ').flatMap((word, baseOffset) => {
+        const producer = { baseOffset, producerId: 1, producerEpoch: 0 }
+        if (word === '.') return []
+        if (word === 'COMMIT' || word === 'ABORT') {
+          const marker = buildControlBatch({ ...producer, type: word, coordinatorEpoch: 0, timestamp: 1 })
+          setBaseOffset(marker, 0, baseOffset)
+          return [marker]
+        }
+        const record = { key: Buffer.from(word[0]!), value: word[1] === '-' ? null : OTHER, headers: [], timestamp: 1 }
+        return [buildBatch([record], word[1] === '*' ? { ...producer, transactional: true } : { baseOffset })]
+      })
+    )
+
+  for (const [source, copy, differsAt] of [
+    ['a . a b', '. b a b', undefined],
+    ['a a- z', '. . z', undefined],
+    ['. . z', 'a a- z', undefined],
+    ['. z a', 'a z', undefined],
+    ['a a* ABORT z', 'a . . z', undefined],
+    ['. a* z COMMIT', 'a a* z', undefined],
+    ['a . z ABORT', 'a a* z', undefined],
+    ['a* COMMIT a* COMMIT', '. . a* COMMIT', undefined],
+    ['a b a z', '. . a z', 1],
+    ['a z a', '. z', 0],
+    ['a a z', 'a . z', 1],
+    ['a a- z', 'a . z', 1],
+    ['. . z', 'a . z', 0],
+    ['a a* ABORT z', '. a* ABORT z', 0],
+    ['a* z', '. z', 0],
+    ['a* ABORT b* COMMIT', 'a* . b* COMMIT', 1]
+  ] as const) {
+    it(`${differsAt === undefined ? 'accepts' : 'rejects'} "${copy}" as a copy of "${source}"`, async () => {
+      const partition = { source: logOf(source), copy: logOf(copy), isCompacted: true, localEpoch: Infinity }
+      expect(await verify(partition.source, partition.copy, partition)).to.match(/[1-9] compacted/)
+      for (const perPass of [1, 100]) {
+        const check = new KeyCheck({ timers: new FakeTime(), random: seededRandom(1) }, copy.split(' ').length, perPass)
+        while (!check.isFinished) await check.step(partition)
+        expect(check.difference?.offset).to.equal(differsAt)
+      }
+    })
+  }
 })

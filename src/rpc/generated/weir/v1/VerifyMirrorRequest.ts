@@ -8,7 +8,9 @@ export interface VerifyMirrorRequest {
   'partition'?: (number);
   'offset'?: (number | string | Long);
   'endOffset'?: (number | string | Long);
+  'checkKeys'?: (boolean);
   '_endOffset'?: "endOffset";
+  '_checkKeys'?: "checkKeys";
 }
 
 export interface VerifyMirrorRequest__Output {
@@ -17,5 +19,7 @@ export interface VerifyMirrorRequest__Output {
   'partition': (number);
   'offset': (number);
   'endOffset'?: (number);
+  'checkKeys'?: (boolean);
   '_endOffset'?: "endOffset";
+  '_checkKeys'?: "checkKeys";
 }
