@@ -1,4 +1,4 @@
-// Asks the leaders of partitions for their high watermarks.
+// Asks the leaders of partitions for their high watermarks or log start offsets.
 
 import { NODE } from '../../src/base/principal.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
@@ -7,13 +7,31 @@ import { faultOf } from '../../src/rpc/status-codec.ts'
 import { PARTITIONS_PER_CALL, type BrokerCalls } from './broker-calls.ts'
 
 const CALLER = { principal: NODE, timeoutMs: 2_000 }
-/** The ListOffsets timestamp that selects the high watermark. */
-const LATEST = -1
+/** The ListOffsets timestamps that select the high watermark and the log start offset. */
+const [LATEST, EARLIEST] = [-1, -2]
+
+type Calls = Pick<BrokerCalls, 'callLeaders'>
+type Partition = TopicPartition & { readonly topicId: string }
+
+export function fetchHighWatermarks<P extends Partition>(
+  calls: Calls,
+  partitions: readonly P[]
+): Promise<ReadonlyMap<P, number>> {
+  return fetchOffsets(calls, partitions, LATEST)
+}
+
+export function fetchLogStarts<P extends Partition>(
+  calls: Calls,
+  partitions: readonly P[]
+): Promise<ReadonlyMap<P, number>> {
+  return fetchOffsets(calls, partitions, EARLIEST)
+}
 
 /** A partition whose leader does not respond, or responds with an error, is left out of the result. */
-export async function fetchHighWatermarks<P extends TopicPartition & { readonly topicId: string }>(
-  brokerCalls: Pick<BrokerCalls, 'callLeaders'>,
-  partitions: readonly P[]
+async function fetchOffsets<P extends Partition>(
+  brokerCalls: Calls,
+  partitions: readonly P[],
+  timestamp: number
 ): Promise<ReadonlyMap<P, number>> {
   const found = new Map<P, number>()
   // The list is split here, so that the timeout applies to each part instead of the whole list.
@@ -21,7 +39,7 @@ export async function fetchHighWatermarks<P extends TopicPartition & { readonly 
     const slice = partitions.slice(at, at + PARTITIONS_PER_CALL)
     const results = await brokerCalls.callLeaders(
       methods.data.listOffsets,
-      slice.map(({ partition, topic, topicId }) => ({ topic, topicId, partition, timestamp: LATEST })),
+      slice.map(({ partition, topic, topicId }) => ({ topic, topicId, partition, timestamp })),
       CALLER
     )
     for (const [index, result] of results.entries()) {

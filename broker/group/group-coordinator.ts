@@ -17,6 +17,7 @@ import { joinErrorResponse } from './classic/classic-join.ts'
 import { unknownGroup, type GroupShard } from './group-shard.ts'
 import type { GroupRecord } from './group-records.ts'
 import type { CopiedGroup, CopyOutcome, CopyRound } from './offsets/copy-requests.ts'
+import { mayBeTrimmed, raiseTrimmed, type FetchLogStarts } from './offsets/trimmed-offsets.ts'
 import type {
   PartitionCommitResult,
   CommitRequest,
@@ -91,6 +92,7 @@ export class GroupCoordinator {
   readonly #runtime: CoordinatorRuntime<GroupRecord, GroupShard>
   readonly #access: Access
   readonly #timers: Timers
+  readonly #fetchLogStarts: FetchLogStarts
   readonly #admission: (groupId: string) => GroupAdmission | undefined
 
   /**
@@ -101,8 +103,10 @@ export class GroupCoordinator {
     runtime: CoordinatorRuntime<GroupRecord, GroupShard>,
     access: Access,
     admission: (groupId: string) => GroupAdmission | undefined,
-    timers: Timers
+    timers: Timers,
+    fetchLogStarts: FetchLogStarts
   ) {
+    this.#fetchLogStarts = fetchLogStarts
     this.#timers = timers
     this.#runtime = runtime
     this.#access = access
@@ -417,9 +421,12 @@ export class GroupCoordinator {
     const { groupId, partitions } = request
     const faults = partitions?.map(({ topic }) => this.#access.authorize(principal, 'describeTopic', topic)) ?? []
     const allowed = partitions?.filter((_partition, index) => faults[index] === undefined) ?? null
-    const fetched = await this.#whenLoaded(principal, 'fetchOffsets', groupId, (found) =>
+    let fetched = await this.#whenLoaded(principal, 'fetchOffsets', groupId, (found) =>
       callShardAsync(found, (shard) => shard.fetch({ ...request, partitions: allowed }), errFrom)
     )
+    if (fetched.ok && fetched.value.some(mayBeTrimmed)) {
+      fetched = await raiseTrimmed(fetched.value, this.#fetchLogStarts, partitions === null)
+    }
     if (!fetched.ok) return fetched
     return ok(
       partitions === null

@@ -18,6 +18,7 @@ import { GroupRegistry } from './group-registry.ts'
 import { CommittedOffsets, offsetTombstone, type StoredOffset } from './offsets/committed-offsets.ts'
 import { MirroredOffsets } from './offsets/mirrored-offsets.ts'
 import { PendingOffsets } from './offsets/pending-offsets.ts'
+import type { UncheckedOffset } from './offsets/trimmed-offsets.ts'
 import type { CommittedOffset, GroupRecord } from './group-records.ts'
 import type {
   PartitionCommitResult,
@@ -313,16 +314,18 @@ export class GroupShard implements Shard<GroupRecord> {
     memberId,
     partitions,
     requireStable = false
-  }: OffsetFetchRequest): Promise<Result<readonly FetchedOffset[]>> {
+  }: OffsetFetchRequest): Promise<Result<readonly UncheckedOffset[]>> {
     // As in Kafka, a share group has no offsets here. Monitoring tools ask for the offsets of every listed group.
     const error = this.groups.get(groupId)?.checkFetch({ groupId, memberId, memberEpoch })
     if (error !== undefined) return errFrom(error)
     const requested = partitions ?? this.#offsets.of(groupId).filter(({ committed }) => this.#topicExists(committed))
-    const found = requested.map(({ partition, topic }): FetchedOffset => {
+    const found = requested.map(({ partition, topic }): UncheckedOffset => {
       const none = { topic, partition, offset: -1, leaderEpoch: -1, metadata: '' }
       if (requireStable && this.#hasPending(groupId, none)) return { ...none, fault: UNSTABLE }
       const committed = this.#offsets.get(groupId, topic, partition)
-      return this.#topicExists(committed) ? fetched({ topic, partition, committed }) : none
+      if (!this.#topicExists(committed)) return none
+      const one = fetched({ topic, partition, committed })
+      return this.mirrored.isForcedCopy(committed) ? { ...one, forcedTopicId: committed.topicId } : one
     })
     const replicated = await this.#context.readBarrier()
     return replicated.ok ? ok(found) : replicated

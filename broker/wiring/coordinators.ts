@@ -5,6 +5,7 @@ import type { BrokerConfig } from '../../src/config/keys.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
 import type { Ports } from '../../src/ports.ts'
+import { fetchLogStarts } from '../cluster/high-watermarks.ts'
 import { InternalTopics } from '../cluster/internal-topic-creator.ts'
 import { ProducerIdManager } from '../cluster/producer-id-manager.ts'
 import type { MissingTopic } from '../cluster/topic-creation.ts'
@@ -72,7 +73,7 @@ export function createCoordinators(
   attachCoordinators(hosted, ports, membership, replicas)
   const addOrVerifyPartition = createPartitionVerifier({ brokerCalls, clock, timers, image })
   const admission = createGroupAdmission(membership, replicas, addOrVerifyPartition)
-  const groups = new GroupCoordinator(groupShards, access, admission, timers)
+  const groups = new GroupCoordinator(groupShards, access, admission, timers, (all) => fetchLogStarts(brokerCalls, all))
   const internalTopics = new InternalTopics(
     { brokerId, clock, timers, logger, onInternalError, calls: adminCalls, image },
     [...hosted.map(({ topic }) => topic), deadJobsTopic(config)]

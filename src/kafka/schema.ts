@@ -86,6 +86,9 @@ function field<In, Out = In>(type: FieldType, defaultValue: In): Field<In, Out> 
   return new Field({ type, first: 0, last: VERSION_MAX, nullableFrom: Infinity, tag: -1, defaultValue })
 }
 
+/** Tags from this number on are Weir's own. Other brokers skip such fields. */
+export const WEIR_TAG = 10_000
+
 export const int8 = field<number>({ kind: 'int8' }, 0)
 export const int16 = field<number>({ kind: 'int16' }, 0)
 export const uint16 = field<number>({ kind: 'uint16' }, 0)

@@ -79,6 +79,10 @@ export class MirroredOffsets {
     )
   }
 
+  isForcedCopy(committed: CommittedOffset): boolean {
+    return committed.isCopied === true && this.#topicOf(committed)?.mirror?.wasForced === true
+  }
+
   #topicOf({ topicId }: { readonly topicId: string }): TopicImage | undefined {
     return this.#deps.context.image().topics.get(topicId)
   }

@@ -43,13 +43,14 @@ export function shareOffsetHandlers(deps: ShareOffsetDependencies): readonly Api
   return [
     pacedHandler(describeShareGroupOffsets, async (request, { client, timers, version }, mapPaced) => {
       const described = []
+      const fields = { withLag: version >= 1, withDeadJobs: request.withDeadJobs === true }
       let count = 0
       // One group at a time, because each may have many states and need a call to every broker.
       for (const group of request.groups) {
         if (described.length > 0) await yieldToEventLoop(timers)
         const one =
           count < RESPONSE_PARTITIONS_MAX
-            ? await describeOffsets(deps, group, client.principal, version >= 1, mapPaced)
+            ? await describeOffsets(deps, group, client.principal, fields, mapPaced)
             : { groupId: group.groupId, topics: [], ...errorFields(RESPONSE_FULL) }
         for (const { partitions } of one.topics) count += partitions.length
         described.push(one)
@@ -98,7 +99,7 @@ async function describeOffsets(
   deps: ShareOffsetDependencies,
   { groupId, topics }: RequestedGroup,
   principal: Principal,
-  withLag: boolean,
+  { withDeadJobs, withLag }: { readonly withLag: boolean; readonly withDeadJobs: boolean },
   mapPaced: MapPaced
 ) {
   const disabled = checkShareGroupsEnabled(deps.image())
@@ -119,7 +120,13 @@ async function describeOffsets(
     if (stored?.state === undefined) return { ...NO_POSITION, ...errorFields(denied) }
     const end = ends.get(stored)
     const lag = end === undefined ? -1 : lagOf(stored.state, end)
-    return { startOffset: startOffsetOf(stored.state), leaderEpoch: stored.leaderEpoch, lag, ...errorFields(undefined) }
+    return {
+      startOffset: startOffsetOf(stored.state),
+      leaderEpoch: stored.leaderEpoch,
+      lag,
+      deadJobs: withDeadJobs ? stored.state.deadLetters : undefined,
+      ...errorFields(undefined)
+    }
   }
   return {
     groupId,

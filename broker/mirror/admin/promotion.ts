@@ -176,7 +176,7 @@ function hasOpenTransaction({ partitions }: MeasuredTopic): boolean {
 
 function checkGroups(report: GroupReport): MirrorProblem[] {
   const active = report.groups.filter(({ isActive, state }) => isActive && state === 'copied')
-  const text = 'it still has members at the source, whose later commits are not copied; stop its consumers'
+  const text = 'it still has members or commits at the source, and later commits are not copied; stop its consumers'
   return [...groupProblems(report), ...active.map(({ group }) => problem('consuming', text, { group }))]
 }
 

@@ -11,6 +11,7 @@ import { mirroredTopics, type NameFilter } from '../../../src/metadata/mirror.ts
 import type { Clock, Logger } from '../../../src/ports.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { CopyRound } from '../../group/offsets/copy-requests.ts'
+import { CommitWatch } from './commit-watch.ts'
 import { readCopiedEnds } from './copied-ends.ts'
 import { advanceDrained } from './drained-queues.ts'
 import { failureOf, offsetsToStore, progressOf } from './group-plan.ts'
@@ -49,6 +50,7 @@ export class GroupCopier {
   readonly #name: string
   readonly #managerEpoch: number
   readonly #rounds = new SerialQueue()
+  readonly #commits = new CommitWatch()
   /** The latest report on each group. */
   #known = new StringMap<GroupProgress>()
 
@@ -88,6 +90,7 @@ export class GroupCopier {
     if (round.isCanceled()) return { groups, fault: CANCELED }
     if (topics === undefined) {
       this.#remember(groups)
+      this.#commits.retain(groups)
       const isComplete = !listed.fault && !round.hasOmitted && groups.every(({ state }) => state !== 'failed')
       if (isComplete) await completeRound(this.#deps, round.id)
     }
@@ -131,7 +134,9 @@ export class GroupCopier {
     const unread = results.flatMap((result, at) => (result.ok ? [] : [failureOf(groups[at]!, result.fault)]))
     const found = results.flatMap((result, at) => {
       const read = result.ok ? result.value.filter(({ topic }) => topics.has(topic)) : []
-      return read.length === 0 ? [] : [{ ...groups[at]!, read }]
+      if (!result.ok || read.length === 0) return []
+      const isActive = this.#commits.observe(groups[at]!, result.value, this.#deps.clock.monotonicMs())
+      return [{ ...groups[at]!, isActive, read }]
     })
     const ends = await readCopiedEnds(
       this.#deps.brokerCalls,

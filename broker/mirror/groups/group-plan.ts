@@ -46,7 +46,14 @@ export function progressOf(
   if (worst !== undefined) return { ...common, ...worst }
   const moved = common.topics.find(hasMoved)
   const finished = isActive ? 0 : copied.reduce((sum, one) => sum + finishedAfter(one, ends(one)!.offset), 0)
+  const dead = copied.reduce((sum, { deadJobs = 0 }) => sum + deadJobs, 0)
   const notes = [
+    ...(source.isStreams === true
+      ? ['Weir does not support group.protocol=streams, so restart the application with group.protocol=classic']
+      : []),
+    ...(dead === 0
+      ? []
+      : [`its dead jobs (${dead}) are not copied into the queue, so redrive or save them at the source`]),
     ...(moved === undefined ? [] : [`the group has been used in this cluster for topic ${moved}`]),
     ...(finished === 0
       ? []

@@ -17,7 +17,7 @@ export interface GroupProgress {
   readonly state: GroupCopyState
   /** Explains the state. For `copied`, it is empty or a warning. */
   readonly reason: string
-  /** True if the group had members at the source before its offsets were read, so it may commit again. */
+  /** True if the group had members at the source before its offsets were read, or keeps committing without members. */
   readonly isActive: boolean
   /** The mirrored topics in which the group has offsets at the source. */
   readonly topics: readonly string[]

@@ -13,6 +13,8 @@ export interface SourceOffset extends TopicPartition {
   readonly metadata: string
   /** The number of unfinished records of a queue, or -1. */
   readonly lag: number
+  /** Set for a queue of a Weir source. */
+  readonly deadJobs?: number | undefined
   readonly errorCode: number
 }
 
@@ -69,7 +71,7 @@ async function readCommits(source: KafkaSource, brokerId: number, ids: readonly 
 }
 
 async function readPositions(source: KafkaSource, brokerId: number, ids: readonly string[]): Promise<GroupOffsets[]> {
-  const request = { groups: ids.map((groupId) => ({ groupId, topics: null })) }
+  const request = { groups: ids.map((groupId) => ({ groupId, topics: null })), withDeadJobs: true }
   const { groups } = await source.send(brokerId, describeShareGroupOffsets, request)
   return groups.map(({ errorCode, groupId, topics }) => ({
     groupId,
@@ -81,6 +83,7 @@ async function readPositions(source: KafkaSource, brokerId: number, ids: readonl
         offset: one.startOffset,
         metadata: '',
         lag: one.lag,
+        deadJobs: one.deadJobs,
         errorCode: one.errorCode
       }))
     )

@@ -2,7 +2,7 @@
 // ShareGroupHeartbeat and ShareGroupDescribe in release 4.1.
 
 import { api } from '../api.ts'
-import { bool, int16, int32, int64, list, string, struct, uuid } from '../schema.ts'
+import { bool, int16, int32, int64, list, string, struct, uuid, WEIR_TAG } from '../schema.ts'
 
 const error = { errorCode: int16, errorMessage: string.nullable() }
 
@@ -69,7 +69,8 @@ export const describeShareGroupOffsets = api({
   last: 1,
   flexibleFrom: 0,
   request: {
-    groups: list({ groupId: string, topics: list({ topicName: string, partitions: list(int32) }).nullable() })
+    groups: list({ groupId: string, topics: list({ topicName: string, partitions: list(int32) }).nullable() }),
+    withDeadJobs: bool.tagged(WEIR_TAG)
   },
   response: {
     throttleTimeMs: int32.or(0),
@@ -83,7 +84,8 @@ export const describeShareGroupOffsets = api({
           startOffset: int64,
           leaderEpoch: int32,
           lag: int64.from(1).or(-1),
-          ...error
+          ...error,
+          deadJobs: int64.tagged(WEIR_TAG)
         })
       }),
       ...error

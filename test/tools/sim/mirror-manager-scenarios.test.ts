@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { offsetFetch } from '../../../src/kafka/messages/group-messages.ts'
 import { mirrorScenario, type MirrorScenario, type MirrorSide } from './mirror-scenario.ts'
 
 const WAIT = { timeoutMs: 60_000 }
@@ -252,5 +253,31 @@ describe('simulated mirrors: promotion', () => {
       expect(codesOf(warnings)).to.deep.equal(['source', 'lag', 'transaction', 'groups'])
       // The abort marker has offset 11.
       expect(await write(target)).to.equal(12)
+    }))
+})
+
+describe('simulated mirrors: a forced promotion that lacks the last commit', () => {
+  it('resumes the group at the log start instead of resetting it to the end', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { kafka, separate, target, until } = scenario
+      const { admin, original } = await startMirror(scenario)
+      await original.resetGroup('g', 'start', { partitions: [T0], execute: true })
+      await admin.waitForMirror('m', WAIT)
+      await original.trimPartition(T0, 6)
+      await until(async () => (await admin.offsets('t', 'start'))[0]!.offset === 6)
+      separate()
+      await admin.promoteMirror('m', { force: true })
+      const offsets = []
+      for (const broker of target.cluster.brokers) {
+        const groups = [
+          {
+            groupId: 'g',
+            topics: [{ name: 't', topicId: target.cluster.image!.topicIdByName.get('t')!, partitionIndexes: [0] }]
+          }
+        ]
+        const [group] = (await (await kafka(broker)).send(offsetFetch, { groups }, 10_000)).groups
+        if (group!.errorCode === 0) offsets.push(group!.topics[0]!.partitions[0]!.committedOffset)
+      }
+      expect(offsets).to.deep.equal([6])
     }))
 })

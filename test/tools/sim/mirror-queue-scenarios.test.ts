@@ -59,4 +59,18 @@ describe('simulated mirrors: queues', () => {
       await scenario.world.until(() => false, 10_000, 1_000)
       expect((await admin.offsets('t', 'start'))[0]!.offset).to.be.at.most(1)
     }))
+
+  it('warn of the dead jobs that stay at the source', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { source, target, until } = scenario
+      await mirrorJobs(scenario)
+      const worker = source.weir.worker({ ...WORKER, attempts: 1 }, (job) => {
+        if (job.text() === 'first') throw new Error('failed')
+      })
+      await until(async () =>
+        JSON.stringify((await target.weir.admin.describeMirror('m')).warnings).includes('dead jobs')
+      )
+      await worker.close()
+      expect(JSON.stringify((await target.weir.admin.promoteMirror('m')).warnings)).to.include('dead jobs (1)')
+    }))
 })

@@ -156,7 +156,7 @@ export class CoordinatorFixture {
     this.#access = access
     this.#settings = { ...SETTINGS, ...settings }
     this.#runtime = this.#newRuntime()
-    this.groups = new NodeGroupCoordinator(this.#runtime, this.#access, () => this.admission, this.time)
+    this.groups = new NodeGroupCoordinator(this.#runtime, this.#access, () => this.admission, this.time, noLogStarts)
     this.setTopic(OFFSETS_TOPIC, 1)
   }
 
@@ -176,7 +176,7 @@ export class CoordinatorFixture {
     await this.time.settle()
     this.#runtime.close()
     this.#runtime = this.#newRuntime()
-    this.groups = new NodeGroupCoordinator(this.#runtime, this.#access, () => this.admission, this.time)
+    this.groups = new NodeGroupCoordinator(this.#runtime, this.#access, () => this.admission, this.time, noLogStarts)
     await this.start()
   }
 
@@ -309,4 +309,8 @@ export class CoordinatorFixture {
   expectNoErrors(): void {
     expect(this.logger.texts('error')).to.deep.equal([])
   }
+}
+
+function noLogStarts(): Promise<ReadonlyMap<never, number>> {
+  return Promise.resolve(new Map<never, number>())
 }

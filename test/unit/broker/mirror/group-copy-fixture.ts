@@ -25,6 +25,7 @@ export interface ScriptedGroup {
   readonly isQueue?: boolean
   readonly isUnlisted?: boolean
   readonly state?: string
+  readonly type?: string
   readonly lag?: number
   readonly errorCode?: number
   readonly partitionError?: number
@@ -135,7 +136,8 @@ export class GroupCopyFixture extends CoordinatorFixture {
       lag = -1,
       offsets,
       partitionError = 0,
-      state
+      state,
+      type = 'classic'
     }: ScriptedGroup = this.atSource.get(groupId) ?? { offsets: {} }
     const common = {
       partitionIndex: 0,
@@ -151,7 +153,7 @@ export class GroupCopyFixture extends CoordinatorFixture {
       topicId: SOURCE_TOPIC_ID,
       partitions: [{ ...common, committedOffset: offset, startOffset: offset }]
     }))
-    const protocol = { protocolType: 'consumer', protocolData: '', groupType: isQueue ? 'share' : 'classic' }
+    const protocol = { protocolType: 'consumer', protocolData: '', groupType: isQueue ? 'share' : type }
     return { groupId, errorCode, topics, ...protocol, groupState: state ?? 'Empty', members: [] }
   }
 

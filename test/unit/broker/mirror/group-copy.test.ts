@@ -110,6 +110,20 @@ describe("the copying of a mirror's groups", () => {
       expect(await fixture.offsets()).to.deep.equal({ t: 20 })
     })
 
+    it('are withheld from a consumer after a forced promotion while the log start is unknown', async () => {
+      await fixture.copy({ t: 10 })
+      const topicId = fixture.topicId('t')
+      const { mirror } = fixture.image.topics.get(topicId)!
+      fixture.apply([{ kind: 'topicMirror', topicId, ...mirror!, state: 'promoted', wasForced: true }])
+      const request = { groupId: 'g', memberId: null, memberEpoch: -1, partitions: [{ topic: 't', partition: 0 }] }
+      expect(await fixture.groups.fetchOffsets(request)).to.nested.include({
+        'fault.code': ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
+      })
+      expect(await fixture.offsets()).to.deep.equal({ t: 10 })
+      await commit('t', 11)
+      expect(await fixture.groups.fetchOffsets(request)).to.include({ ok: true })
+    })
+
     it('outlast a long outage of the source, and get a full retention period after the promotion', async () => {
       await fixture.copy({ t: 10 })
       await fixture.time.advance(2 * RETENTION_MS)
@@ -148,6 +162,24 @@ describe("the copying of a mirror's groups", () => {
         expect(await fixture.offsets('g149')).to.deep.equal({ t: 49 })
       })
     }
+
+    it('counts a group without members as active while it keeps committing', async () => {
+      const isActiveAfter = async (delayMs: number, t: number) => {
+        await fixture.time.advance(delayMs)
+        return (await fixture.copy({ t })).isActive
+      }
+      expect(await isActiveAfter(0, 1)).to.equal(false)
+      expect(await isActiveAfter(1_000, 2)).to.equal(true)
+      expect(await isActiveAfter(1_000, 2)).to.equal(false)
+      expect(await isActiveAfter(4_000, 3)).to.equal(true)
+      expect(await isActiveAfter(5_000, 3)).to.equal(true)
+      expect(await isActiveAfter(3_000, 3)).to.equal(false)
+    })
+
+    it('warns of a group with the Streams rebalance protocol, whose offsets are copied', async () => {
+      expect((await fixture.copy({ t: 4 }, { type: 'streams' })).reason).to.include('group.protocol=classic')
+      expect(await fixture.offsets()).to.deep.equal({ t: 4 })
+    })
 
     it('keeps a group that is no longer listed, until its coordinator has no offsets', async () => {
       await fixture.copy({ t: 10 })

@@ -1,7 +1,7 @@
 // Generates random values for any version of any Kafka message schema.
 
 import type { SeededRandom } from '../../../../src/base/seeded-random.ts'
-import type { Shape, FieldType } from '../../../../src/kafka/schema.ts'
+import { WEIR_TAG, type Shape, type FieldType } from '../../../../src/kafka/schema.ts'
 
 const INTEGERS: Readonly<Record<string, number>> = { int8: 8, int16: 16, uint16: 16, int32: 32 }
 
@@ -23,7 +23,7 @@ export function sampleStruct(
 ): Record<string, unknown> {
   const value: Record<string, unknown> = {}
   for (const [name, { traits }] of Object.entries(shape)) {
-    if (version < traits.first || version > traits.last) continue
+    if (version < traits.first || version > traits.last || traits.tag >= WEIR_TAG) continue
     if (traits.tag >= 0 && random.below(2) === 0) continue
     const sample =
       version >= traits.nullableFrom && random.below(4) === 0 ? null : sampleOf(traits.type, version, random, sizes)

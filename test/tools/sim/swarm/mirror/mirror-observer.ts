@@ -32,6 +32,10 @@ export class MirrorObserver {
     return isMirrored({ mirror: this.#states.get(identity.topicId) })
   }
 
+  wasForced({ identity }: CommittedLog): boolean {
+    return this.#states.get(identity.topicId)?.wasForced === true
+  }
+
   /** Returns how far a source partition has ever been copied. */
   copiedEndOf(log: CommittedLog): number {
     return Math.max(0, ...[...this.#pairs.values()].map(({ copy, source }) => (source === log ? copy.copiedEnd : 0)))

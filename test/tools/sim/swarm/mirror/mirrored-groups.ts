@@ -81,8 +81,11 @@ export class MirroredGroups {
     }
     const { committedLeaderEpoch: epoch, committedOffset: offset } = await this.#target.fetch(STAYING, copy)
     const what = `the copied offset ${copy.name}@${offset}`
-    if (offset > copy.copiedEnd) fail(`${what} is beyond the copied records, which end at ${copy.copiedEnd}`)
-    if (offset > (this.#attempted.get(source) ?? -1)) fail(`${what} is beyond every commit in the source`)
+    // After a forced promotion, an offset is raised to the log start, which skips no record.
+    const isRaised = this.#observer.wasForced(copy) && offset <= copy.startOffset
+    if (!isRaised && offset > copy.copiedEnd)
+      fail(`${what} is beyond the copied records, which end at ${copy.copiedEnd}`)
+    if (!isRaised && offset > (this.#attempted.get(source) ?? -1)) fail(`${what} is beyond every commit in the source`)
     // Kafka's Java consumer ignores all metadata whose leader epoch is below that of its committed offset.
     const leaderEpoch = swarm.stateOf(copy)?.leaderEpoch ?? Infinity
     if (epoch > leaderEpoch) fail(`${what} has leader epoch ${epoch}, but the partition is in epoch ${leaderEpoch}`)
