@@ -34,6 +34,8 @@ export async function startProgress(options: ProgressOptions): Promise<ProgressD
   const bar = new SingleBar({
     format: `${printable(options.what)} {bar} {percentage}% {shown} {detail}`,
     hideCursor: false,
+    // Cuts long lines. The default turns off the terminal's line wrapping, which stays off after Ctrl-C.
+    linewrap: true,
     clearOnComplete: true,
     stopOnComplete: false,
     noTTYOutput: false,

@@ -1,5 +1,7 @@
 // Tests text formatting and splitting: tables, lines, record print formats and progress output.
 
+import { spawnSync } from 'node:child_process'
+
 import { expect } from 'chai'
 
 import { LineSplitter } from '../../../../src/cli/records/lines.ts'
@@ -136,6 +138,17 @@ describe('parsePrintFormat', () => {
 })
 
 describe('progress', () => {
+  it('leaves the terminal modes alone, because an interrupted process cannot restore them', () => {
+    const module = new URL('../../../../src/cli/output/progress-bar.js', import.meta.url)
+    const script = `
+      Object.assign(process.stderr, { isTTY: true, columns: 80 })
+      const { startProgress } = await import(${JSON.stringify(module)})
+      await startProgress({ total: 1, what: 'load', show: String, terminal: true })
+      process.exit()`
+    const { stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' })
+    expect(stderr).to.contain('load ---').and.not.to.contain('\x1b[?')
+  })
+
   it('writes a line every five seconds if stderr is not a terminal', async () => {
     let now = 0
     const written: string[] = []
