@@ -7,6 +7,7 @@ import { ADMIN_KEYS, checkTopicConfigs, normalizeSetting } from '../../src/confi
 import type { AdminScope } from '../../src/config/admin-resources.ts'
 import { releaseAdoptedValues, releaseChosenValues } from '../../src/config/deletion-settings.ts'
 import { lookup, unknownKey, type GroupLimits } from '../../src/config/keys.ts'
+import { isMirroredSetting } from '../../src/config/mirrored-settings.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import {
   brokerFileDifference,
@@ -14,7 +15,13 @@ import {
   groupConfigDifference,
   MetadataDelta
 } from '../../src/metadata/delta.ts'
-import { NO_CONFIGS, topicByName, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
+import {
+  NO_CONFIGS,
+  topicByName,
+  type ConfigEntries,
+  type MetadataImage,
+  type TopicImage
+} from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { checkBrokerKey, checkBrokerLayers, storedBrokerValues } from './broker-settings.ts'
@@ -40,6 +47,8 @@ export interface AlterConfigs {
   readonly validateOnly: boolean
   /** Without limits, only the ranges in the table of group settings apply. */
   readonly groupLimits?: GroupLimits
+  /** Only its mirror may change the copied settings of a topic. */
+  readonly isForMirror?: true
 }
 
 export interface AlterConfigResult {
@@ -58,7 +67,7 @@ export function alterConfigs(image: MetadataImage, command: AlterConfigs): Comma
     const change = seen.has(key)
       ? err('INVALID_REQUEST', `${scope} ${name} appears more than once in the request`)
       : scope === 'topic'
-        ? alterTopic(image, resource)
+        ? alterTopic(image, resource, command)
         : scope === 'group'
           ? alterGroup(image, resource, groups)
           : alterBroker(image, resource)
@@ -70,7 +79,11 @@ export function alterConfigs(image: MetadataImage, command: AlterConfigs): Comma
   return accept(reply, command.validateOnly ? [] : withElections(image, records))
 }
 
-function alterTopic(image: MetadataImage, resource: ConfigAlteration): Result<readonly MetadataRecord[]> {
+function alterTopic(
+  image: MetadataImage,
+  resource: ConfigAlteration,
+  { isForMirror }: AlterConfigs
+): Result<readonly MetadataRecord[]> {
   const topic = topicByName(image, resource.name)
   const before = image.configs.topics.get(topic?.id ?? '') ?? NO_CONFIGS
   const set = resource.set.map(({ key, value }) => ({ key, value: normalizeSetting('topic', key, value) }))
@@ -88,9 +101,28 @@ function alterTopic(image: MetadataImage, resource: ConfigAlteration): Result<re
       set.map(({ key, value }) => [key, value])
     ) ??
     checkUnset(resource, checkTopicKey) ??
+    (isForMirror ? undefined : checkMirroredSettings(topic, before, after)) ??
     (isCoordinators ? compactionFault(topic.name, after) : undefined)
   if (invalid !== undefined) return errFrom(invalid)
   return ok([...configDifference('topic', topic.id, before, after)])
+}
+
+/** Rejects a change that the mirror would revert. A stopped copy may need a longer retention before its promotion. */
+function checkMirroredSettings(
+  { mirror, name }: TopicImage,
+  before: ConfigEntries,
+  after: ConfigEntries
+): Fault | undefined {
+  if (mirror?.state !== 'copying') return undefined
+  const key = [...before.keys(), ...after.keys()].find(
+    (one) => isMirroredSetting(one) && before.get(one) !== after.get(one)
+  )
+  if (key === undefined) return undefined
+  return fault(
+    'POLICY_VIOLATION',
+    `${key} of topic ${name} follows the source while mirror ${mirror.name} copies it`,
+    'change it at the source, or here after the promotion'
+  )
 }
 
 export function alterBroker(image: MetadataImage, resource: ConfigAlteration): Result<readonly MetadataRecord[]> {

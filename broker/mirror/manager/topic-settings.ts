@@ -6,6 +6,7 @@ import { STORED_BATCH_BYTES_MAX } from '../../../src/base/size-limits.ts'
 import { normalizeValue } from '../../../src/config/admin-keys.ts'
 import { FOREVER } from '../../../src/config/key.ts'
 import { formatValue, lookup, parseValue, TOPIC_KEYS } from '../../../src/config/keys.ts'
+import { isMirroredSetting } from '../../../src/config/mirrored-settings.ts'
 import { publishedLayers, topicConfig } from '../../../src/config/resolver.ts'
 import type { KafkaSource, SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
 import { describeConfigs } from '../../../src/kafka/messages/config-messages.ts'
@@ -18,8 +19,6 @@ const TOPICS_PER_REQUEST = 50
 const TOPIC_RESOURCE = 2
 const SET_ON_TOPIC = 1
 
-/** These describe a cluster's durability rather than a topic's data, so this cluster's own values apply. */
-const LOCAL = /^(min\.insync\.replicas|unclean\.leader\.election\.enable|flush\..*)$/
 /** These are always set, so that no default of this cluster deletes records. The values are used if the source has none. */
 const KEEP_EVERYTHING: ConfigEntries = new Map([
   ['cleanup.policy', ''],
@@ -101,7 +100,7 @@ export function copySettings(
     if (value === null) continue
     const key = lookup(TOPIC_KEYS, name)
     const isOwn = configSource === SET_ON_TOPIC
-    if (key === undefined || LOCAL.test(name)) {
+    if (key === undefined || !isMirroredSetting(name)) {
       const why = key === undefined ? 'it does not apply here' : 'this cluster has its own durability settings'
       if (isOwn && value !== (current.get(name) ?? defaults.get(name))) {
         warnings.push(`${name}=${value} is not copied, because ${why}`)

@@ -111,5 +111,5 @@ function extend({ command, image }: MirrorContext, topics: readonly SourceTopic[
 
 function configure(image: MetadataImage, topics: readonly SourceTopic[]): TopicDecision {
   const resources = topics.map(({ configs, name }) => ({ scope: 'topic' as const, name, set: configs, unset: [] }))
-  return valueOf(alterConfigs(image, { kind: 'alterConfigs', resources, validateOnly: false }))
+  return valueOf(alterConfigs(image, { kind: 'alterConfigs', resources, validateOnly: false, isForMirror: true }))
 }

@@ -106,6 +106,22 @@ describe('the copies of a mirror', () => {
     expect(cluster.records).to.deep.equal([])
   })
 
+  it('refuse a change of a setting that the mirror would revert', () => {
+    const cluster = MirrorCluster.with(sourceTopic('t', [0], retention('5')), sourceTopic('u'))
+    const refusal = (name: string, key: string, value?: string) => {
+      const change = value === undefined ? { set: [], unset: [key] } : { set: [{ key, value }], unset: [] }
+      const resources = [{ scope: 'topic' as const, name, ...change }]
+      return cluster.run({ kind: 'alterConfigs', resources, validateOnly: false })[0]!.fault?.message
+    }
+    for (const value of ['6', undefined]) expect(refusal('t', 'retention.ms', value)).to.contain('follows the source')
+    expect(refusal('t', 'retention.ms', '5')).to.equal(undefined)
+    expect(refusal('t', 'min.insync.replicas', '2')).to.equal(undefined)
+    expect(refusal('t', 'leader.replication.throttled.replicas', '*')).to.equal(undefined)
+    cluster.stop()
+    cluster.promote(['u'])
+    for (const name of ['t', 'u']) expect(refusal(name, 'retention.ms', '6')).to.equal(undefined)
+  })
+
   it('count added and new partitions together against max.partitions', () => {
     const cluster = MirrorCluster.with(sourceTopic('t'))
     const topics = [sourceTopic('u'), sourceTopic('t', [0, 0])]
