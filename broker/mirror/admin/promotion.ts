@@ -3,6 +3,7 @@
 import { sleep } from '../../../src/base/async.ts'
 import { ErrorCode, valueOf, weirError } from '../../../src/base/error-code.ts'
 import { durationText } from '../../../src/base/quantities.ts'
+import type { SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { MirrorImage } from '../../../src/metadata/mirror.ts'
 import type { Caller } from '../../../src/ports.ts'
@@ -30,7 +31,7 @@ import { promotedTopics } from './status.ts'
 
 /** How long the source's end offsets must stay the same. */
 const QUIET_MS = 1_000
-/** Applies after an attempt has met a producer. Otherwise the retries would soon fall between two of its records. */
+/** Applies if a producer was active recently. Otherwise the check could fall between two of its records. */
 const LONG_QUIET_MS = 5_000
 const PRODUCER_MEMORY_MS = 10_000
 /** How long a forced promotion waits for the source. */
@@ -104,9 +105,18 @@ function endOf({ partitions }: MeasuredTopic): number {
   return Number.isSafeInteger(end) ? end : -1
 }
 
-function quietMsOf({ deadlineMs, manager }: Inquiry): number {
+/** Producers choose the timestamps, so these can only prolong the check, and never block a promotion. */
+async function hasRecentProducer(inquiry: Inquiry, originals: readonly SourceTopic[]): Promise<boolean> {
+  const { deps, producerSeenMs, source } = inquiry.manager
+  if (deps.clock.monotonicMs() - producerSeenMs <= PRODUCER_MEMORY_MS) return true
+  const recent = await inTime(inquiry, readOffsets(source, originals, deps.clock.wallMs() - LONG_QUIET_MS))
+  return !recent.ok || [...recent.value.values()].some((one) => !one.ok || one.value.some((offset) => offset >= 0))
+}
+
+async function quietMsOf(inquiry: Inquiry, originals: readonly SourceTopic[]): Promise<number> {
+  if (!(await hasRecentProducer(inquiry, originals))) return QUIET_MS
+  const { deadlineMs, manager } = inquiry
   const nowMs = manager.deps.clock.monotonicMs()
-  if (nowMs - manager.producerSeenMs > PRODUCER_MEMORY_MS) return QUIET_MS
   return Math.max(Math.min(LONG_QUIET_MS, Math.floor((deadlineMs - nowMs) / 2)), QUIET_MS)
 }
 
@@ -121,7 +131,7 @@ async function checkComplete(inquiry: Inquiry): Promise<Measurement> {
   const [starts, hidden] = await Promise.all([
     inTime(inquiry, readOffsets(manager.source, originals, 'start')),
     hiddenWarnings(inquiry),
-    sleep(manager.deps.timers, quietMsOf(inquiry))
+    quietMsOf(inquiry, originals).then((quietMs) => sleep(manager.deps.timers, quietMs))
   ])
   if (!starts.ok) return { ...first, problems: [problemOf('source', starts.fault)] }
   const groups = await copyFinalGroups(inquiry, first)

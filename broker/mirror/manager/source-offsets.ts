@@ -1,4 +1,4 @@
-// Reads the start or end offsets of topics from their leaders at the source.
+// Reads offsets of topics from their leaders at the source.
 
 import { err, errFrom, errorName, ok, type Result } from '../../../src/base/error-code.ts'
 import { groupByKey } from '../../../src/base/maps.ts'
@@ -15,11 +15,13 @@ const TIMESTAMPS = { start: -2, end: -1 }
 /** For each topic name, the offset of every partition, or the first error. */
 export type TopicOffsets = ReadonlyMap<string, Result<readonly number[]>>
 
+/** A number selects the first record with at least that timestamp. The offset is -1 if there is none. */
 export async function readOffsets(
   source: KafkaSource,
   topics: readonly SourceTopic[],
-  which: keyof typeof TIMESTAMPS
+  which: keyof typeof TIMESTAMPS | number
 ): Promise<TopicOffsets> {
+  const isTime = typeof which === 'number'
   const found = new Map<string, Result<number>>()
   const all = topics.flatMap(({ name, partitions, topicId }) =>
     partitions.map((partition) => ({ name, topicId, ...partition }))
@@ -36,7 +38,7 @@ export async function readOffsets(
         partitions: partitions.map(({ leaderEpoch, partitionIndex }) => ({
           partitionIndex,
           currentLeaderEpoch: leaderEpoch,
-          timestamp: TIMESTAMPS[which]
+          timestamp: isTime ? which : TIMESTAMPS[which]
         }))
       }))
       const response = await resultOf(source.send(leaderId, listOffsets, { replicaId: -1, topics: requested }))
@@ -48,7 +50,7 @@ export async function readOffsets(
         for (const { errorCode, offset, partitionIndex } of partitions) {
           const error = errorName(errorCode)
           if (errorCode !== 0) found.set(`${partitionIndex} ${name}`, err(error, error))
-          else if (offset >= 0) found.set(`${partitionIndex} ${name}`, ok(offset))
+          else if (offset >= 0 || isTime) found.set(`${partitionIndex} ${name}`, ok(offset))
         }
       }
     }
@@ -61,7 +63,7 @@ export async function readOffsets(
     for (const index of partitions.keys()) {
       const offset = found.get(`${index} ${name}`) ?? err('LEADER_NOT_AVAILABLE', 'no leader reported it')
       if (!offset.ok) {
-        const message = `cannot read the ${which} of partition ${index} at the source: ${offset.fault.message}`
+        const message = `cannot read the ${isTime ? 'offset' : which} of partition ${index} at the source: ${offset.fault.message}`
         return errFrom({ ...offset.fault, message })
       }
       offsets.push(offset.value)

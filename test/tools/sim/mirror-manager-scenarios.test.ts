@@ -238,6 +238,23 @@ describe('simulated mirrors: promotion', () => {
       await until(async () => (await blockers()).length === 0)
     }))
 
+  it('is quick for an idle source, and notices a slow producer in the first attempt', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { source, world } = scenario
+      const { blockers } = await startMirror(scenario)
+      await world.sleep(10_000)
+      const startMs = world.nowMs
+      expect(await blockers()).to.deep.equal([])
+      expect(world.nowMs - startMs).to.be.below(3_000)
+      const { admin } = await scenario.target.cluster.connect({ timeoutMs: 30_000 })
+      await write(source)
+      const [during] = await Promise.all([
+        admin.promoteMirror('m', { validateOnly: true }),
+        world.sleep(4_000).then(() => write(source))
+      ])
+      expect(codesOf(during.blockers)).to.deep.equal(['producing'])
+    }))
+
   it('is forced quickly without the source, and says what may be missing', () =>
     mirrorScenario({}, async (scenario) => {
       const { separate, source, target, world } = scenario
