@@ -140,7 +140,11 @@ export class BrokerConnection implements SourceConnection {
     const version = this.versionOf(api, options)
     if (version < 0) {
       const message = `source broker ${this.address}: it supports no usable version of ${name}`
-      throw weirError('UNSUPPORTED_VERSION', message, 'the source must be compatible with Kafka 2.1 or later')
+      throw weirError(
+        'UNSUPPORTED_VERSION',
+        message,
+        'the source must be a broker, not a controller, and compatible with Kafka 2.1 or later'
+      )
     }
     const correlationId = (this.#correlationId = (this.#correlationId + 1) % 2 ** 30)
     const frame = await this.#socket.exchange(

@@ -21,6 +21,8 @@ interface Options {
 const YES = ['-y, --yes', 'skip the confirmation prompt'] as const
 /** The source may be far away, and a Kafka quota can withhold records for 11 s. */
 const SOURCE_TIMEOUT_MS = 30_000
+/** Allows a second attempt after one that has observed the source for 5 s. */
+const PROMOTION_WAIT_MS = 10_000
 
 const connectForSource = (run: CommandRun) => run.connect({ timeoutMs: run.timeoutOr(SOURCE_TIMEOUT_MS) })
 
@@ -64,7 +66,7 @@ export function addMirror(program: Command, cli: CommandLine): void {
     .option('--force', 'for a lost source: promote what has been copied, and abort open transactions')
     .option(
       '--wait <duration>',
-      'how long to wait for the source to be quiet (default: --timeout)',
+      'how long to wait for the source to be quiet (default: 10s, or --timeout if set)',
       option(parseDuration)
     )
     .option('--dry-run', 'only report what prevents the promotion')
@@ -96,6 +98,9 @@ async function update(run: CommandRun, name: string, options: MirrorOptions): Pr
   await admin.updateMirror(name, { source, ...settingsOf(options, current.settings) })
   const updated = await findMirror(admin, name)
   await run.print(updated, () => text.definitionText(updated))
+  if (updated.copyingTopics > 0 && (options.excludeTopic ?? options.resetFilters) !== undefined) {
+    run.note('existing copies continue even if they are no longer selected; drop one with `weir topic delete`')
+  }
 }
 
 async function findMirror(admin: Admin, name: string): Promise<MirrorListing> {
@@ -211,7 +216,7 @@ async function promote(
       topics,
       force,
       validateOnly: dryRun,
-      waitMs: wait ?? run.timeoutMs,
+      waitMs: wait ?? run.timeoutOr(PROMOTION_WAIT_MS),
       onBlocked
     })
     await run.print({ name, ...result, dryRun }, () => text.promotionText(result, dryRun))
@@ -228,9 +233,18 @@ async function remove(
   options: Options & { readonly deleteTopics?: boolean }
 ): Promise<void> {
   const { deleteTopics = false, yes } = options
-  const { admin } = await run.connect()
+  const { admin } = await connectForSource(run)
   const question = `this deletes mirror ${name} and all records of its unpromoted topics in this cluster`
   if (deleteTopics && !(await run.confirm(question, yes))) return
+  if (yes !== true && !(await confirmLateRecords(run, admin, name))) return
   await admin.deleteMirror(name, { deleteTopics })
   await run.print({ name, deleted: true }, () => `deleted mirror ${name}\n`)
+}
+
+/** Once the mirror is deleted, nothing reports the records that its promotion missed. */
+async function confirmLateRecords(run: CommandRun, admin: Admin, name: string): Promise<boolean> {
+  if ((await findMirror(admin, name)).promotedTopics === 0) return true
+  const late = (await admin.describeMirror(name)).warnings.filter(({ code }) => code === 'late')
+  const question = `the source of mirror ${name} has records that are missing here\n${text.problemLines('warning', late)}`
+  return late.length === 0 || run.confirm(question.trimEnd(), false)
 }

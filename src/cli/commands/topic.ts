@@ -224,7 +224,11 @@ async function offsets(run: CommandRun, name: string): Promise<void> {
 
 async function remove(run: CommandRun, name: string, options: TopicDeleteOptions): Promise<void> {
   const { admin } = await run.connect()
-  const { partitions } = await admin.describeTopic(name)
+  const { mirror, partitions } = await admin.describeTopic(name)
+  if (mirror !== undefined) {
+    const exclusion = `weir mirror update ${mirror.name} --exclude-topic ${name}`
+    run.note(`a mirror copies a deleted topic again, unless it was first excluded with \`${exclusion}\``)
+  }
   const dryRun = options.dryRun === true
   const what = `topic ${name}: ${count(partitions.length, 'partition')} and all records, on every replica`
   if (!dryRun) {

@@ -2,11 +2,13 @@
 
 import type { Command } from 'commander'
 
-import type { MirrorChange, MirrorFilter, MirrorListing, MirrorSource } from '../../client/types.ts'
+import type { MirrorChange, MirrorListing, MirrorSource } from '../../client/types.ts'
 import { parseSize } from '../../config/units.ts'
 import { option, type CommandRun } from '../command-run.ts'
 import { collectText, integer, quoted, UsageError } from '../parse.ts'
 import { parseSourceAddresses, readClientProperties } from './client-properties.ts'
+
+type Filter = MirrorListing['settings']['topics']
 
 export interface MirrorOptions {
   readonly from?: string
@@ -64,13 +66,10 @@ export function sourceOf(run: CommandRun, { from, sourceConfig }: MirrorOptions,
 
 /** Patterns are added to the `current` ones, so that excluding a topic does not start copying those excluded before. */
 export function settingsOf(options: MirrorOptions, current?: MirrorListing['settings']): Omit<MirrorChange, 'source'> {
-  const extend = (old: MirrorFilter | undefined, include: readonly string[] = [], exclude: readonly string[] = []) => {
+  const extend = (old: Filter | undefined, include: readonly string[] = [], exclude: readonly string[] = []) => {
     if (options.resetFilters === true) return { include, exclude }
     if (include.length + exclude.length === 0) return undefined
-    return {
-      include: [...new Set([...(old?.include ?? []), ...include])],
-      exclude: [...new Set([...(old?.exclude ?? []), ...exclude])]
-    }
+    return old === undefined ? { include, exclude } : addPatterns(old, { include, exclude })
   }
   return {
     topics: extend(current?.topics, options.topic, options.excludeTopic),
@@ -78,5 +77,21 @@ export function settingsOf(options: MirrorOptions, current?: MirrorListing['sett
     copyAcls: options.acls,
     bytesPerSecond: options.rate,
     replicationFactor: options.replicationFactor
+  }
+}
+
+/** Including a pattern takes back its exclusion, and never deselects other names. */
+function addPatterns(old: Filter, { exclude, include }: Filter): Filter {
+  const selectsAll = old.include.length === 0
+  const narrowing = include.find((pattern) => selectsAll && !old.exclude.includes(pattern))
+  if (narrowing !== undefined) {
+    throw new UsageError(
+      `cannot add ${quoted(narrowing)}: the mirror already selects every name that is not excluded`,
+      'to replace all topic and group patterns, add --reset-filters'
+    )
+  }
+  return {
+    include: selectsAll ? [] : [...new Set([...old.include, ...include])],
+    exclude: [...new Set([...old.exclude.filter((pattern) => !include.includes(pattern)), ...exclude])]
   }
 }

@@ -147,7 +147,7 @@ export function verificationText(result: MirrorVerification): string {
     ...(compacted > 0 ? [`not compared: ${count(compacted, 'record')} that compaction has removed on one side`] : []),
     ...(lagOffsets === 0
       ? []
-      : [`not compared: ${lagOffsets < 0 ? 'any offsets' : count(lagOffsets, 'offset')} not yet copied`]),
+      : [`not compared: ${lagOffsets < 0 ? 'any offsets' : `up to ${count(lagOffsets, 'offset')}`} not yet copied`]),
     `${identical ? 'identical' : 'not identical'}: ${count(records, 'equal record')} in ${count(partitions, 'partition')}`
   ]
   return lines.map((line) => `${printable(line)}\n`).join('')

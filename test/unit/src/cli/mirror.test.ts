@@ -16,7 +16,7 @@ const MIRROR = {
   state: 'active',
   sourceClusterId: 'id',
   source: { addresses: ['a:1'], tls: true },
-  settings: { topics: { include: [], exclude: ['tmp-*'] } }
+  settings: { topics: { include: [], exclude: ['tmp-*'] }, groups: { include: [], exclude: [] } }
 }
 const progress = { copiedOffsets: 30, lagOffsets: 10, lagMs: 1, sizeBytes: 1, bytesPerSecond: 1, etaMs: 5000 }
 const TOPIC = { name: 'orders', state: 'copying', code: '', partitionCount: 3, progress, partitions: [] }
@@ -53,8 +53,9 @@ function fixture(service: Service) {
     (...values: unknown[]) => Promise<unknown>
   >
   const admin = withArgumentChecks((call, values) => unchecked[call]!(...values))
-  const weir = (line: string) => run([addMirror], ['mirror', ...line.split(' ')], { weir: new FakeWeir(admin) })
-  return { admin, cluster, requests, weir }
+  const client = new FakeWeir(admin)
+  const weir = (line: string) => run([addMirror], ['mirror', ...line.split(' ')], { weir: client })
+  return { admin, client, cluster, requests, weir }
 }
 
 describe('weir mirror', () => {
@@ -68,6 +69,36 @@ describe('weir mirror', () => {
     expect(requests.at(-2)).to.deep.include({ topics: { include: ['a'], exclude: [] }, copyAcls: false })
   })
 
+  it('takes back an exclusion, and says that a new one does not stop a copy', async () => {
+    const mirrors = [{ ...MIRROR, copyingTopics: 1 }]
+    const { requests, weir } = fixture({ listMirrors: () => ({ mirrors }), updateMirror: () => ({}) })
+    expect((await weir('update old --topic tmp-*')).err).to.equal('')
+    expect(requests.at(-2)).to.deep.include({ topics: { include: [], exclude: [] } })
+    expect((await weir('update old --exclude-topic orders')).err).to.contain('existing copies continue')
+  })
+
+  it('gives the brokers time to observe the source, unless --timeout is set', async () => {
+    const { client, weir } = fixture({ promoteMirror: () => BLOCKED })
+    await weir('promote old --dry-run')
+    expect(client.connectedWith).to.include({ timeoutMs: 30_000 })
+    await weir('promote old --dry-run --timeout 20s')
+    expect(client.connectedWith).to.include({ timeoutMs: 20_000 })
+  })
+
+  it('asks before it deletes a mirror whose source received records after the promotion', async () => {
+    const warnings = [{ ...PROBLEM, code: 'unchecked' }]
+    let deletions = 0
+    const { weir } = fixture({
+      listMirrors: () => ({ mirrors: [{ ...MIRROR, promotedTopics: 1 }] }),
+      describeMirror: () => ({ ...BEHIND, warnings }),
+      deleteMirror: () => deletions++
+    })
+    expect([(await weir('delete old')).code, deletions]).to.deep.equal([0, 1])
+    warnings.push({ ...PROBLEM, code: 'late', message: '2 more offsets' })
+    expect((await weir('delete old')).err).to.contain('2 more offsets')
+    expect([(await weir('delete old --yes')).code, deletions]).to.deep.equal([0, 2])
+  })
+
   it('rejects invalid usage without changing anything', async () => {
     const { weir } = fixture({ listMirrors: () => ({ mirrors: [MIRROR] }) })
     for (const line of [
@@ -76,6 +107,8 @@ describe('weir mirror', () => {
       'create old --from a:1 --topic .*',
       'create old --from a:1 --rate fast',
       'update old',
+      'update old --topic one-more',
+      'update old --group one-more',
       'update old --from b:1',
       'resume old --accept-gap --yes',
       'resume old --accept-gap --topic a',

@@ -157,6 +157,14 @@ describe('weir topic', () => {
       expect(deleted).to.deep.equal(['a', 'b'])
     })
 
+    it('says that a mirror copies the topic again', async () => {
+      const { weir } = cluster()
+      const copy = { ...(await weir.admin.describeTopic!('a')), mirror: { name: 'old', state: 'copying' as const } }
+      weir.admin.describeTopic = () => Promise.resolve(copy)
+      const { err } = await run([addTopic], ['topic', 'delete', 'a', '--yes'], { weir })
+      expect(err).to.contain('weir mirror update old --exclude-topic a')
+    })
+
     it('deletes nothing with --dry-run', async () => {
       const { weir, deleted } = cluster()
       const ran = await run([addTopic], ['topic', 'delete', 'a', '--dry-run', '--format', 'json'], { weir })

@@ -45,6 +45,7 @@ const STATE: Column<{ readonly state: string; readonly reason: string }> = {
 export const TOPIC_COLUMNS: readonly Column<MirrorTopicStatus>[] = [
   {
     header: 'Topic',
+    wide: true,
     sort: 'name',
     cell: ({ name, state }) =>
       state === 'pending' || state === 'blocked' ? name : <a href={paths.topic(name)}>{name}</a>
@@ -65,6 +66,7 @@ export const TOPIC_COLUMNS: readonly Column<MirrorTopicStatus>[] = [
 export const GROUP_COLUMNS: readonly Column<MirrorGroupStatus>[] = [
   {
     header: 'Group',
+    wide: true,
     sort: 'name',
     cell: ({ group, isQueue }) => <a href={isQueue ? paths.queue(group) : paths.group(group)}>{group}</a>
   },
