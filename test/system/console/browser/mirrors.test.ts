@@ -69,4 +69,11 @@ describe('console in a browser: mirrors', () => {
     expect(await page.getByText('caught up', { exact: true }).count()).to.equal(0)
     await audit(page, 'mirror')
   })
+
+  it('does not show a promoted topic as empty', async () => {
+    await target.weir.admin.promoteMirror('old', { topics: ['orders'], force: true })
+    const page = await browser.open(`${target.url}mirrors/old`)
+    await rowOf(page, 'orders').getByText('promoted').waitFor()
+    expect(await cellsOf(rowOf(page, 'orders'))).to.deep.equal(['orders', 'promoted', '2', '–', '–', '–'])
+  })
 })

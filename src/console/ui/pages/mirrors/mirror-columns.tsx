@@ -27,6 +27,14 @@ export function known(value: number): number | undefined {
   return value < 0 ? undefined : value
 }
 
+/** A mirror no longer measures a promoted topic. */
+function figure(
+  { progress, state }: MirrorTopicStatus,
+  field: keyof MirrorTopicStatus['progress']
+): number | undefined {
+  return state === 'promoted' ? undefined : known(progress[field])
+}
+
 const STATE: Column<{ readonly state: string; readonly reason: string }> = {
   header: 'State',
   sort: 'state',
@@ -52,14 +60,14 @@ export const TOPIC_COLUMNS: readonly Column<MirrorTopicStatus>[] = [
   },
   STATE,
   { header: 'Partitions', numeric: true, secondary: true, cell: (topic) => formatNumber(topic.partitionCount) },
-  { header: 'Copied', numeric: true, secondary: true, cell: ({ progress }) => formatNumber(progress.copiedOffsets) },
-  { header: 'Lag', sort: 'lag', numeric: true, cell: ({ progress }) => formatNumber(known(progress.lagOffsets)) },
+  { header: 'Copied', numeric: true, secondary: true, cell: (topic) => formatNumber(figure(topic, 'copiedOffsets')) },
+  { header: 'Lag', sort: 'lag', numeric: true, cell: (topic) => formatNumber(figure(topic, 'lagOffsets')) },
   {
     header: 'Size',
     sort: 'size',
     numeric: true,
     secondary: true,
-    cell: ({ progress }) => formatBytes(progress.sizeBytes)
+    cell: (topic) => formatBytes(figure(topic, 'sizeBytes'))
   }
 ]
 
