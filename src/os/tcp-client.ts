@@ -63,11 +63,11 @@ function tlsOptions(host: string, { ca, cert, key, skipHostnameCheck }: ClientTl
   }
 }
 
-const lookup: LookupFunction = (host, { all }, callback) => {
+const lookup: LookupFunction = (host, { all }, respond) => {
   void systemResolver.resolve(host).then(({ addresses, error }) => {
     const [first] = addresses
-    if (first === undefined) return callback(error!, [])
-    return all === true ? callback(null, [...addresses]) : callback(null, first.address, first.family)
+    if (first === undefined) return respond(error!, [])
+    return all === true ? respond(null, [...addresses]) : respond(null, first.address, first.family)
   })
 }
 

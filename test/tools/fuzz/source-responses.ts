@@ -90,7 +90,7 @@ async function converse(api: Api, random: SeededRandom, conversation: string[]):
   source.close()
   if (time.pending + kafka.connectionCount > 0) throw new Error('a timer or a connection was left open')
   if (result === undefined) return 'accepted'
-  if (!(result instanceof WeirError) || result.message.includes(SECRET)) throw result
+  if (!(result instanceof WeirError) || result.message.includes(SECRET)) throw result as Error
   return result.name === 'REQUEST_TIMED_OUT' ? 'unanswered' : result.retriable ? 'closed' : 'rejected'
 }
 
