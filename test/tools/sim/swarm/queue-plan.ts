@@ -23,6 +23,8 @@ export interface QueuePlan {
   readonly hasDeadLetterTopic: boolean
   /** True if one partition receives enough delayed jobs at once to fill several pages. */
   readonly hasBurst: boolean
+  /** True if a promotion will wait for the sessions of crashed members to expire. */
+  readonly isMirrored: boolean
 }
 
 export function drawQueuePlan({ controllerConfig, features, script }: SwarmPlan): QueuePlan {
@@ -33,6 +35,7 @@ export function drawQueuePlan({ controllerConfig, features, script }: SwarmPlan)
   const canKeepDeadJobs = upgraded === 'at first' || (upgraded === 'later' && hasOnlyWorkers)
   return {
     upgraded,
+    isMirrored: features.has('mirrors'),
     hasOnlyWorkers,
     leaver: hasOnlyWorkers ? undefined : pick(random, ['kafka', 'workers', undefined] as const),
     isolation: hasOnlyWorkers ? 'read_committed' : pick(random, ['read_committed', 'read_uncommitted'] as const),
@@ -65,7 +68,7 @@ export function drawQueueSettings(plan: QueuePlan, random: Random): Record<strin
     'share.renew.acknowledge.enable': random.below(4) > 0,
     'share.retry.backoff.ms': backoffMs,
     'share.retry.backoff.max.ms': backoffMaxMs,
-    'share.session.timeout.ms': pick(random, [1_000, 3_000, longMs]),
+    'share.session.timeout.ms': pick(random, [1_000, 3_000, plan.isMirrored ? 15_000 : longMs]),
     'share.heartbeat.interval.ms': pick(random, [100, 500, 500, DAY_MS]),
     'share.assignment.interval.ms': pick(random, [0, 1_000, longMs])
   } satisfies Partial<Record<GroupKeyName, unknown>>
