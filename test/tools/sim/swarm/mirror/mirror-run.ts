@@ -100,7 +100,7 @@ export class MirrorRun {
           .find(Boolean) ??
         (await operator.findLag()) ??
         (await this.#groups.findDifference(mirrored())) ??
-        void (await operator.verify())
+        (await operator.verify().then(() => undefined))
       )
     })
     const last = mirrored()
@@ -139,7 +139,8 @@ export class MirrorRun {
       for (const { identity } of this.#source.has('extreme settings') ? target.recorder.liveLogs : []) {
         await this.#admin.alterConfigs({ scope: 'topic', name: identity.topic }, { unset: Object.keys(TOPIC_KEYS) })
       }
-      return void (await this.#writers.writeAll(this.#random))
+      await this.#writers.writeAll(this.#random)
+      return undefined
     })
     target.writes.check()
     const connections = new KafkaConnections(target, 'last')
