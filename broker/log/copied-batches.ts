@@ -2,7 +2,15 @@
 
 import { err, WeirError, type Err } from '../../src/base/error-code.ts'
 import { STORED_BATCH_BYTES_MAX } from '../../src/base/size-limits.ts'
-import { baseOffset, batchBytes, checkBatch, isControl, lastOffset, offsetWithin } from '../../src/records/batch.ts'
+import {
+  baseOffset,
+  batchBytes,
+  checkBatch,
+  codecOf,
+  isControl,
+  lastOffset,
+  offsetWithin
+} from '../../src/records/batch.ts'
 import { markerAt } from '../../src/records/record.ts'
 
 /** A gap needs a segment for every 2^31 offsets, and the checksum does not protect a base offset. */
@@ -34,10 +42,12 @@ function checkGap(end: number, offset: number): Err | undefined {
   return err('OFFSET_OUT_OF_RANGE', `the source continues at offset ${offset}, ${relation} the end of the copy, ${end}`)
 }
 
-/** Every replica and every recovery decodes the markers, so an invalid one must never be stored. */
+/** Every replica and every recovery decodes the markers, so an invalid or expensive one must never be stored. */
 function markerFault(bytes: Uint8Array, at: number): string | undefined {
+  if (!isControl(bytes, at)) return undefined
+  if (codecOf(bytes, at) !== 0) return 'a control batch must not be compressed'
   try {
-    if (isControl(bytes, at)) markerAt(bytes, at)
+    markerAt(bytes, at)
     return undefined
   } catch (error) {
     if (!(error instanceof WeirError)) throw error

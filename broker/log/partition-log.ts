@@ -12,6 +12,7 @@ import {
   lastOffset,
   lastOffsetDelta,
   maxTimestamp,
+  partitionLeaderEpoch,
   setBaseOffset,
   setLeaderEpoch,
   setLogAppendTime
@@ -308,7 +309,8 @@ export class PartitionLog {
     assert(!core.isTruncating, 'a log must not be appended to while it is being truncated')
     const next = lastOffset(bytes, at) + 1
     const nowMs = core.deps.clock.wallMs()
-    const batch = { sizeBytes: length, maxTimestamp: maxTimestamp(bytes, at), lastOffset: next - 1, nowMs }
+    const leaderEpoch = partitionLeaderEpoch(bytes, at)
+    const batch = { sizeBytes: length, maxTimestamp: maxTimestamp(bytes, at), lastOffset: next - 1, leaderEpoch, nowMs }
     if (mustRoll(core.segments.active, batch, core.config, core.deps)) core.roll()
     core.epochFile.beforeAppend(bytes, at, core.logEndOffset)
     const { active } = core.segments

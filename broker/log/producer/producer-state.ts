@@ -433,12 +433,15 @@ export class ProducerState {
    */
   snapshotBefore(offset: number): Uint8Array | undefined {
     const entries: ProducerEntry[] = []
-    for (const [id, { epoch, batches, coordinatorEpoch }] of this.#producers) {
+    for (const [id, producer] of this.#producers) {
+      const { epoch, batches, coordinatorEpoch, lastSeenMs } = producer
       const earlier = batches.filter((batch) => batch.lastOffset < offset)
       const lastAborted = earlier.findLastIndex((batch) => this.aborted.has(id, batch.lastOffset))
       const openSince = this.transactions.firstOffsetOf(id) ?? Infinity
       const currentTxnFirstOffset = this.isComplete && openSince < offset ? openSince : -1
-      for (const batch of earlier.slice(lastAborted + 1)) {
+      // Whichever replica leads after a promotion must abort it for the others.
+      const isOpenCopy = isCopied(producer) && currentTxnFirstOffset >= 0
+      for (const batch of isOpenCopy ? [noBatch(lastSeenMs)] : earlier.slice(lastAborted + 1)) {
         entries.push({ producerId: id, producerEpoch: epoch, ...batch, coordinatorEpoch, currentTxnFirstOffset })
       }
     }

@@ -12,6 +12,7 @@ interface NextBatch {
   readonly sizeBytes: number
   readonly maxTimestamp: number
   readonly lastOffset: number
+  readonly leaderEpoch: number
   readonly nowMs: number
 }
 
@@ -20,14 +21,16 @@ export function mustRoll(active: Segment, next: NextBatch, config: LogConfig, lo
   return (
     active.sizeBytes + next.sizeBytes > config.segmentBytes ||
     next.lastOffset - active.baseOffset > RELATIVE_OFFSET_MAX ||
-    isTooOld(active, ageOf(active, next), config, log) ||
+    isTooOld(active, ageOf(active, next, config), config, log) ||
     active.isIndexFull(config.segmentIndexBytes)
   )
 }
 
 /** Returns the age of a segment based on record timestamps, or on the broker's clock if the first batch has none. */
-function ageOf({ firstTimestamp, firstWriteMs }: Segment, next: NextBatch): number {
-  if (firstTimestamp !== undefined) return next.maxTimestamp - firstTimestamp
+function ageOf({ firstTimestamp, firstWriteMs }: Segment, next: NextBatch, { compaction, copy }: LogConfig): number {
+  // A mirror's source may have merged years of records into one segment, and each could get its own segment here.
+  const isCompactedCopy = copy !== undefined && compaction !== undefined && next.leaderEpoch < copy.firstLocalEpoch
+  if (firstTimestamp !== undefined && !isCompactedCopy) return next.maxTimestamp - firstTimestamp
   return firstWriteMs < 0 ? 0 : next.nowMs - firstWriteMs
 }
 

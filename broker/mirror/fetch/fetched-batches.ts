@@ -17,6 +17,7 @@ import {
   producerId,
   recordCount
 } from '../../../src/records/batch.ts'
+import { isPadding, paddingBatch } from '../../../src/records/padding.ts'
 import { RecordWalker } from '../../../src/records/record.ts'
 
 /** All message formats have their magic byte within this many bytes. */
@@ -30,6 +31,11 @@ export interface FetchedBatches {
   readonly lastEpoch: number
   /** True if some offset before `nextOffset` has no record. */
   readonly hasHoles: boolean
+  /**
+   * The position in `bytes` of the last batch if it follows a gap, or else -1. The checksum does not cover a base offset,
+   * so only the next batch can show that the gap is real.
+   */
+  readonly unconfirmedAt: number
   /** Describes the unusable data that follows `bytes`, if there is any. */
   readonly defect: { readonly isOldFormat: boolean; readonly text: string } | undefined
 }
@@ -37,11 +43,13 @@ export interface FetchedBatches {
 /** A response may begin before the requested `offset`, and may end with a part of a batch. Both are left out. */
 export function scanBatches(records: Uint8Array, offset: number, verifiesChecksums = false): FetchedBatches {
   let [from, at, nextOffset, lastEpoch, hasHoles] = [0, 0, offset, -1, false]
+  let [previousEnd, unconfirmedAt] = [0, -1]
   const finish = (text?: string, isOldFormat = false): FetchedBatches => ({
     bytes: records.subarray(from, at),
     nextOffset,
     lastEpoch,
     hasHoles,
+    unconfirmedAt,
     defect: text === undefined ? undefined : { isOldFormat, text }
   })
   while (records.length - at >= MAGIC_END) {
@@ -54,9 +62,11 @@ export function scanBatches(records: Uint8Array, offset: number, verifiesChecksu
     if (invalid !== undefined) return finish(invalid)
     const first = baseOffset(records, at)
     const next = lastOffset(records, at) + 1
-    if (at === from && next <= offset) from += size
-    else if (at > from && first < nextOffset) return finish(`base offset ${first} is out of order`)
+    if (first < previousEnd) return withoutUnconfirmed(finish(`base offset ${first} is out of order`), offset)
+    previousEnd = next
+    if (next <= offset) from += size
     else {
+      unconfirmedAt = first > nextOffset ? at - from : -1
       hasHoles ||= first > nextOffset || recordCount(records, at) < next - first
       nextOffset = next
       lastEpoch = partitionLeaderEpoch(records, at)
@@ -66,15 +76,28 @@ export function scanBatches(records: Uint8Array, offset: number, verifiesChecksu
   return finish()
 }
 
+/** Leaves out the batch at `unconfirmedAt`. `offset` is the requested offset. */
+export function withoutUnconfirmed(batches: FetchedBatches, offset: number): FetchedBatches {
+  const { bytes, defect, unconfirmedAt } = batches
+  if (unconfirmedAt < 0) return batches
+  return { ...scanBatches(bytes.subarray(0, unconfirmedAt), offset), unconfirmedAt: -1, defect }
+}
+
+/** Makes leading padding begin at `offset`, in place. A source that is a copy itself may pad offsets that were copied. */
+export function trimPadding(bytes: Uint8Array, offset: number): void {
+  if (baseOffset(bytes) >= offset || !isPadding(bytes) || checkBatch(bytes, 0, BATCH_HEADER_BYTES) !== undefined) return
+  bytes.set(paddingBatch(offset, lastOffset(bytes) + 1, partitionLeaderEpoch(bytes)))
+}
+
 /**
- * Compares the last copied batch with the source's first batch that ends at or after it. Either side may have been
+ * Compares a copied batch with a batch of the source that does not end before it. Either side may have been
  * compacted, and the result is `unknown` if that has left nothing to compare. Throws WeirError for malformed records.
  */
 export function compareBatches(copied: Uint8Array, source: Uint8Array): 'same' | 'different' | 'unknown' {
   if (baseOffset(source) > lastOffset(copied)) return 'unknown'
   if (baseOffset(source) === baseOffset(copied) && crcOf(source) === crcOf(copied)) return 'same'
   // Such a batch may only stand for skipped offsets.
-  if (recordCount(copied) === 0 && producerId(copied) < 0) return 'unknown'
+  if ([copied, source].some((batch) => recordCount(batch) === 0 && producerId(batch) < 0)) return 'unknown'
   const preserved = [baseOffset, lastOffset, producerId, producerEpoch, baseSequence, isControl]
   if (preserved.some((field) => field(copied) !== field(source))) return 'different'
   const [ours, theirs] = [new RecordWalker(copied, 0), new RecordWalker(source, 0)]

@@ -53,6 +53,8 @@ export class PartitionCopy {
    * are compacted independently.
    */
   checked: { readonly brokerId: number; readonly atMs: number } | undefined
+  /** If set, the source wrote the markers of the copy's open transactions before this offset. */
+  markersEnd: number | undefined
   readonly #deps: CopyDependencies
   #halt: Halt
   #failures = 0
@@ -129,6 +131,7 @@ export class PartitionCopy {
 
   recordAppend({ bytes, lastEpoch, nextOffset }: FetchedBatches, fromOffset: number): void {
     this.lastSourceEpoch = lastEpoch
+    this.markersEnd = undefined
     this.#uncommitted.push({ endOffset: nextOffset, bytes: bytes.length })
     this.#uncommittedBytes += bytes.length
     this.#decay()

@@ -16,6 +16,7 @@ import {
 import { RecordKeyWalker } from '../../../src/records/record-key-walker.ts'
 import { batchesIn, markerAt } from '../../../src/records/record.ts'
 import { shortKeyHash } from '../../log/compaction/key-hash.ts'
+import { compareBatches } from './fetched-batches.ts'
 
 /** The number of keys that one pass tracks, in about 12 MiB. */
 const KEYS_MAX = 250_000
@@ -35,6 +36,8 @@ export interface PurgeCheck {
   readonly endOffset: number
   /** The first offset of each transaction that is open in the copy, keyed by producer id. */
   readonly openTransactions: ReadonlyMap<number, number>
+  /** True if the next marker of each of those producers may end its transaction, even after a hole. */
+  readonly trustsMarkers?: boolean
   readonly readCopy: ReadPage
   /** Reads up to the last stable offset, which must be at least `endOffset`. */
   readonly readSource: ReadPage
@@ -57,8 +60,19 @@ export async function findPurged(check: PurgeCheck): Promise<string | undefined>
   return undefined
 }
 
+/** Resolves with the first offset at which the source has another batch than the copy, or with undefined. */
+export async function findReplaced({ readCopy, readSource, startOffset }: PurgeCheck): Promise<number | undefined> {
+  const source = batchesFrom(readSource, startOffset)
+  let theirs = (await source.next()).value?.batch
+  for await (const { batch } of batchesFrom(readCopy, startOffset)) {
+    while (theirs !== undefined && lastOffset(theirs) < baseOffset(batch)) theirs = (await source.next()).value?.batch
+    if (theirs !== undefined && compareBatches(batch, theirs) === 'different') return baseOffset(batch)
+  }
+  return undefined
+}
+
 /** Finds the markers of the open transactions. `lost` is the first offset of one whose marker cannot be identified. */
-async function findOutcomes({ endOffset, openTransactions, readSource, startOffset }: PurgeCheck) {
+async function findOutcomes({ endOffset, openTransactions, readSource, startOffset, trustsMarkers }: PurgeCheck) {
   const open = new Map(openTransactions)
   const aborted = new Map<number, number>()
   /** A marker is retained as long as any batch of its transaction is. */
@@ -72,7 +86,7 @@ async function findOutcomes({ endOffset, openTransactions, readSource, startOffs
     const id = producerId(batch)
     const firstOffset = open.get(id)
     if (firstOffset === undefined || baseOffset(batch) < firstOffset || !isTransactional(batch)) continue
-    if (baseOffset(batch) < intactOffset) retained.add(id)
+    if (trustsMarkers === true || baseOffset(batch) < intactOffset) retained.add(id)
     const marker = isControl(batch) ? markerAt(batch, 0)?.type : 'none'
     // The abort of a later transaction is harmless, because it only hides records that the source has removed.
     if (isAborted || marker === 'ABORT') aborted.set(id, firstOffset)

@@ -7,7 +7,7 @@ import type { KafkaSource, SourceConnection } from '../../../src/kafka-client/ka
 import type { Ports } from '../../../src/ports.ts'
 import type { CopyThrottle } from './copy-throttle.ts'
 import { scanBatches } from './fetched-batches.ts'
-import { findPurged } from './purge-check.ts'
+import { findPurged, findReplaced, type PurgeCheck } from './purge-check.ts'
 import type { SourceLink } from './source-link.ts'
 import { failureReason, fetchPage, listBounds, PAGE_BYTES } from './source-requests.ts'
 
@@ -64,9 +64,12 @@ export class PurgeChecker {
     // These batches are fetched first, so they include everything in their range that the check finds at the source.
     const next = await this.#read(link, connection, endOffset)
     if (next === undefined) throw weirError('OFFSET_NOT_AVAILABLE', `the source has no stable offset ${endOffset}`)
-    const purged = await findPurged({
-      startOffset: Math.max(log.logStartOffset, next.logStartOffset),
+    const { copy, mayMissPurges } = link
+    const startOffset = Math.max(log.logStartOffset, next.logStartOffset)
+    const check: PurgeCheck = {
+      startOffset,
       endOffset,
+      trustsMarkers: !mayMissPurges || log.logStartOffset === endOffset,
       openTransactions: new Map(log.producers.openCopies.map((one) => [one.producerId, one.currentTxnStartOffset])),
       secret: Uint32Array.from({ length: 4 }, () => random.uint32()),
       readSource: (offset) => this.#read(link, connection, offset),
@@ -77,8 +80,19 @@ export class PurgeChecker {
         // The bytes may belong to the tail cache, which reuses its buffers.
         return { bytes: Buffer.from(bytes), aborted: log.producers.aborted.within(offset, nextOffset) }
       }
-    })
+    }
+    const replaced = link.isUnproven ? await findReplaced(check) : undefined
+    if (replaced !== undefined) {
+      return link.suspect('truncated', `the source has replaced the records that were copied at offset ${replaced}`)
+    }
+    const purged = await findPurged(check)
     if (purged === undefined) return link.finishCheck(next, next.highWatermark, sentMs)
+    if (!link.isCurrent) return
+    copy.markersEnd = Math.min(copy.markersEnd ?? Infinity, next.highWatermark)
+    if (check.openTransactions.size > 0 && next.lastStableOffset < copy.markersEnd) {
+      return link.retry(`waiting for the source's transaction at offset ${next.lastStableOffset} to end`)
+    }
+    if (!mayMissPurges) return link.suspect('truncated', `the source has lost copied records, and lacks ${purged}`)
     const setting = `delete.retention.ms=${config['delete.retention.ms']}`
     link.suspect('purged', `compaction at the source removed ${purged} before it was copied (${setting})`)
   }

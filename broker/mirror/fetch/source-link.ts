@@ -6,7 +6,7 @@ import type { SourceConnection } from '../../../src/kafka-client/kafka-source.ts
 import type { Clock } from '../../../src/ports.ts'
 import { maxTimestamp, partitionLeaderEpoch, recordCount } from '../../../src/records/batch.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
-import { compareBatches, scanBatches, type FetchedBatches } from './fetched-batches.ts'
+import { compareBatches, scanBatches, trimPadding, withoutUnconfirmed, type FetchedBatches } from './fetched-batches.ts'
 import type { PartitionCopy, StopCode } from './partition-copy.ts'
 import type { SourceLeader } from './source-leaders.ts'
 import { findEpochEnd, rejection, type FetchedPartition } from './source-requests.ts'
@@ -39,6 +39,9 @@ export class SourceLink implements FetchPosition {
    * - `checking`: a purge check is queued or running.
    */
   #step: 'matching' | 'waiting' | 'copying' | 'checking'
+  /** True if neither the last batch nor its leader epoch could be compared, so that both logs must be. */
+  #isUnproven = false
+  #hasAppended = false
   #sourceStart = -1
   #sourceEnd = -1
   #emptySinceMs: number | undefined
@@ -59,7 +62,10 @@ export class SourceLink implements FetchPosition {
     return this.copy.link === this && this.copy.isActive
   }
   get isMatched(): boolean {
-    return this.#step === 'copying' || this.#step === 'checking'
+    return this.#hasAppended || this.#step === 'copying' || this.#step === 'checking'
+  }
+  get isUnproven(): boolean {
+    return this.#isUnproven
   }
   get canFetch(): boolean {
     return this.#step !== 'checking' && !this.copy.isStalled
@@ -98,8 +104,10 @@ export class SourceLink implements FetchPosition {
     else if (this.#step === 'matching') await this.#match(scanBatches(records, this.#end - 1, true), connection)
     if (this.#step !== 'copying' || !this.isCurrent) return
     const batches = scanBatches(records, this.#end)
-    if (this.#isEmpty) this.copy.checked = { brokerId: this.source.id, atMs: sentMs }
-    else if (batches.hasHoles && this.#mayMissPurges) {
+    if (this.#isEmpty && this.copy.partition.log.producers.transactions.firstOffset === Infinity) {
+      this.copy.checked = { brokerId: this.source.id, atMs: sentMs }
+      this.#isUnproven = false
+    } else if ((batches.hasHoles && this.mayMissPurges) || (this.#isUnproven && batches.bytes.length > 0)) {
       this.#step = 'checking'
       return this.#deps.checkPurges(this)
     }
@@ -113,7 +121,11 @@ export class SourceLink implements FetchPosition {
       this.suspect('gap', `the source deleted offsets ${end} to ${sourceStart - 1} before they were copied`)
     } else if (sourceStart <= this.fetchOffset) {
       this.suspect('truncated', `the source's log was truncated, and ends before the copy does at offset ${end}`)
-    } else if (await this.#hasSameEpoch(connection)) this.#step = 'copying'
+    } else {
+      // Nothing is left to compare if the epoch is unknown, and the copy is about to delete the same records.
+      await this.#hasSameEpoch(connection)
+      this.#step = 'copying'
+    }
   }
 
   /**
@@ -134,6 +146,7 @@ export class SourceLink implements FetchPosition {
   finishCheck(batches: FetchedBatches, highWatermark: number, sentMs: number): void {
     if (!this.isCurrent) return
     this.#step = 'copying'
+    this.#isUnproven = false
     this.#sourceEnd = highWatermark
     this.copy.checked = { brokerId: this.source.id, atMs: sentMs }
     this.#append(batches)
@@ -150,11 +163,12 @@ export class SourceLink implements FetchPosition {
     throw weirError('KAFKA_STORAGE_ERROR', `cannot read the copy at offset ${offset} to compare it with the source`)
   }
 
-  get #mayMissPurges(): boolean {
-    const { config, log } = this.copy.partition
+  /** It ignores cleanup.policy, which may have been different at the source in the meantime. */
+  get mayMissPurges(): boolean {
+    const { config } = this.copy.partition
     const behindMs =
       this.#deps.clock.monotonicMs() - Math.max(this.copy.completeMs, this.copy.checked?.atMs ?? -Infinity)
-    return log.retention.isCompacted && behindMs >= config['delete.retention.ms'] * RETENTION_FRACTION
+    return behindMs >= config['delete.retention.ms'] * RETENTION_FRACTION
   }
 
   async #match(batches: FetchedBatches, connection: SourceConnection): Promise<void> {
@@ -176,7 +190,8 @@ export class SourceLink implements FetchPosition {
       )
     }
     if (result === 'same') this.copy.lastSourceEpoch = partitionLeaderEpoch(bytes)
-    if (result === 'same' || (await this.#hasSameEpoch(connection))) this.#step = 'copying'
+    else this.#isUnproven = !(await this.#hasSameEpoch(connection))
+    this.#step = 'copying'
   }
 
   /** A new local leader only knows that whatever the copy lacks was written after its last batch. */
@@ -187,10 +202,11 @@ export class SourceLink implements FetchPosition {
     this.copy.completeMs = clock.monotonicMs() - ageMs
   }
 
-  /** Checks for a truncation if the source no longer has the last copied batch. */
+  /** Returns true if the leader epoch of the last copied batch rules out a truncation. Ends the link if it shows one. */
   async #hasSameEpoch(connection: SourceConnection): Promise<boolean> {
     const epoch = this.copy.lastSourceEpoch
-    if (epoch < 0 || epoch >= this.sourceLeaderEpoch) return true
+    if (epoch < 0 || this.sourceLeaderEpoch < 0) return false
+    if (epoch >= this.sourceLeaderEpoch) return true
     const end = await findEpochEnd(connection, this, epoch)
     if (!end.ok) this.retry(end.fault.message)
     else if (end.value >= 0 && end.value < this.#end) {
@@ -199,7 +215,7 @@ export class SourceLink implements FetchPosition {
         `the source's log was truncated to offset ${end.value}, but the copy ends at ${this.#end}`
       )
     }
-    return this.isCurrent
+    return end.ok && end.value >= this.#end
   }
 
   #append(batches: FetchedBatches): void {
@@ -212,9 +228,15 @@ export class SourceLink implements FetchPosition {
       )
     }
     if (batches.bytes.length === 0) return this.rejectDefect(batches)
+    const unconfirmedAt = batches.nextOffset < this.#sourceEnd ? batches.unconfirmedAt : -1
+    if (unconfirmedAt > 0) return this.#append({ ...withoutUnconfirmed(batches, end), defect: undefined })
+    trimPadding(batches.bytes, end)
     const appended = this.copy.leader.appendCopied(batches.bytes)
     if (appended.ok) {
       this.copy.recordAppend(batches, end)
+      this.#hasAppended = true
+      // The next batch may never fit in the same response, so the source is asked what it has at that offset.
+      if (unconfirmedAt === 0) this.#step = 'matching'
       return this.rejectDefect(batches)
     }
     const { code, message } = appended.fault

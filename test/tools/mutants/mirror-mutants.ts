@@ -77,7 +77,7 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     budget: 100,
     features: 'only mirrors,compaction,-retention,-trim,-re-created topic',
     edits: [
-      { file: 'broker/mirror/fetch/source-link.ts', find: 'batches.hasHoles && this.#mayMissPurges', replace: 'false' }
+      { file: 'broker/mirror/fetch/source-link.ts', find: 'batches.hasHoles && this.mayMissPurges', replace: 'false' }
     ]
   },
   {

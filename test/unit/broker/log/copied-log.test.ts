@@ -7,7 +7,9 @@ import { errorName, valueOf } from '../../../../src/base/error-code.ts'
 import { STORED_BATCH_BYTES_MAX } from '../../../../src/base/size-limits.ts'
 import { BATCH_HEADER_BYTES, seal, setBaseOffset } from '../../../../src/records/batch.ts'
 import { buildControlBatch } from '../../../../src/records/builder.ts'
+import { codecById } from '../../../../src/records/compression.ts'
 import { emptiedBatch, filterBatch, withDeleteHorizon } from '../../../../src/records/filter-batch.ts'
+import { recompressBatch } from '../../../../src/records/recompress.ts'
 import { batchesIn } from '../../../../src/records/record.ts'
 import { COPIED_COORDINATOR_EPOCH } from '../../../../src/storage/producer-snapshot.ts'
 import { failureOf } from '../../../support/failures.ts'
@@ -71,10 +73,13 @@ describe('a log with copied batches', () => {
     const badMarker = marker('COMMIT', 0).fill(0xff, BATCH_HEADER_BYTES)
     setBaseOffset(badMarker, 0, 2)
     seal(badMarker, 0)
+    const compressedMarker = recompressBatch(marker('COMMIT', 0), codecById(1)!)
+    setBaseOffset(compressedMarker, 0, 2)
     for (const [bad, name] of [
       [batch(2).fill(0, 70, 72), 'CORRUPT_MESSAGE'],
       [batch(2).subarray(0, 70), 'CORRUPT_MESSAGE'],
       [badMarker, 'CORRUPT_MESSAGE'],
+      [compressedMarker, 'CORRUPT_MESSAGE'],
       [batch(2, { valueBytes: STORED_BATCH_BYTES_MAX }), 'MESSAGE_TOO_LARGE'],
       [batch(1, { records: 2 }), 'OFFSET_OUT_OF_RANGE'],
       [batch(2 ** 50), 'OFFSET_OUT_OF_RANGE']
@@ -151,6 +156,44 @@ describe('a log with copied batches', () => {
     expect(log.lastStableOffset).to.equal(5)
     expect(log.producers.aborted.within(0, 6).map((one) => [one.firstOffset, one.lastOffset])).to.deep.equal([[0, 1]])
     expect(log.producers.openCopies.map((one) => one.currentTxnStartOffset)).to.deep.equal([5])
+  })
+
+  it('tells a new replica about an open transaction whose batches are deleted', async () => {
+    const [{ log }, { log: replica, time }] = [await openProtected(), await openProtected()]
+    copy(log, batch(0, inTransaction(3, 0)), batch(0))
+    await time.result(replica.truncation.truncateFullyAndStartAt(1))
+    await time.result(replica.producers.adopt(log.producers.snapshotBefore(1) ?? new Uint8Array()))
+    expect(replica.producers.openCopies.map((one) => [one.producerId, one.producerEpoch])).to.deep.equal([[7, 3]])
+  })
+
+  for (const [policy, more, segments] of [
+    ['delete', {}, 20],
+    ['compact', { compaction: COMPACTION }, 1]
+  ] as const) {
+    it(`spreads old batches over as many segments as a source with cleanup.policy=${policy} does`, async () => {
+      const fixture = await createLogFixture()
+      const log = await fixture.open({}, { ...MIRRORED, ...more, segmentMs: 100 })
+      copy(log, ...Array.from({ length: 20 }, (_, index) => batch(0, { timestamp: index * 1_000 })))
+      expect(log.retention.input.segments.length).to.equal(segments)
+      await fixture.time.advance(101)
+      copy(log, batch(0, { timestamp: 20_000 }))
+      expect(log.retention.input.segments.length).to.equal(segments + 1)
+    })
+  }
+
+  it('stays readable if compaction and searches meet malformed records under a valid checksum', async () => {
+    const fixture = await createLogFixture()
+    const { disk, time } = fixture
+    const log = await fixture.open({}, { ...MIRRORED, compaction: COMPACTION, segmentBytes: 100 })
+    const malformed = batch(0).fill(0xff, BATCH_HEADER_BYTES)
+    seal(malformed, 0)
+    copy(log, malformed, batch(0))
+    await log.flusher.flushNow()
+    log.setHighWatermark(2)
+    await failureOf(log.compaction.run(cleanerOf({ disk, clock: time, timers: time }).cleaning, LIMITS))
+    expect(log.compaction.progress?.failure).to.contain('record 0 of 1')
+    await failureOf(log.timestamps.offsetForTimestamp(0))
+    expect(outline(await readAll(log))).to.equal('0-0@0 1-1@0')
   })
 
   it("does not fence a producer with a promotion's marker whose batches are gone", async () => {

@@ -47,6 +47,8 @@ export interface SourceView {
   start: number
   /** Default: the log end offset. */
   highWatermark?: number | undefined
+  /** Default: the high watermark. */
+  stableOffset?: number | undefined
   leader: number
   epoch: number
   /** The end offset of every earlier epoch. */
@@ -125,7 +127,8 @@ class ScriptedSource extends FakeKafka {
     for (const index of request.forgottenTopicsData.flatMap(({ partitions }) => partitions)) session.delete(index)
     if (this.throttleTimeMs > 0) return { sessionId, throttleTimeMs: this.throttleTimeMs, responses: [] }
     const end = view.batches.length === 0 ? view.start : lastOffset(view.batches.at(-1)!) + 1
-    const { highWatermark = end, start: logStartOffset } = view
+    const { highWatermark = end, stableOffset: lastStableOffset = highWatermark, start: logStartOffset } = view
+    const limit = request.isolationLevel === 1 ? lastStableOffset : highWatermark
     let room = request.maxBytes
     const partitions = [...session.values()].flatMap((position) => {
       const { currentLeaderEpoch, fetchOffset, partition: partitionIndex, sent } = position
@@ -133,14 +136,14 @@ class ScriptedSource extends FakeKafka {
       if (currentLeaderEpoch !== view.epoch) errorCode = ErrorCode.FENCED_LEADER_EPOCH
       if (view.topicId !== SOURCE_TOPIC_ID) errorCode = ErrorCode.UNKNOWN_TOPIC_ID
       const batches = view.batches.filter((one) => {
-        const isSent = errorCode === 0 && room > 0 && lastOffset(one) >= fetchOffset && lastOffset(one) < highWatermark
+        const isSent = errorCode === 0 && room > 0 && lastOffset(one) >= fetchOffset && lastOffset(one) < limit
         if (isSent) room -= one.length
         return isSent
       })
       position.sent = `${errorCode} ${logStartOffset} ${highWatermark}`
       if (errorCode === 0 && batches.length === 0 && sent === position.sent) return []
       const records = this.alter(Buffer.concat(batches))
-      return [{ partitionIndex, errorCode, highWatermark, lastStableOffset: highWatermark, logStartOffset, records }]
+      return [{ partitionIndex, errorCode, highWatermark, lastStableOffset, logStartOffset, records }]
     })
     return { sessionId, responses: [{ topic: 'orders', topicId: SOURCE_TOPIC_ID, partitions }] }
   }

@@ -4,7 +4,9 @@ import { expect } from 'chai'
 
 import { metadata } from '../../../../src/kafka/messages/cluster-messages.ts'
 import { fetch } from '../../../../src/kafka/messages/record-messages.ts'
-import { setBaseOffset } from '../../../../src/records/batch.ts'
+import { baseOffset, setBaseOffset } from '../../../../src/records/batch.ts'
+import { paddingBatch } from '../../../../src/records/padding.ts'
+import { batchesIn } from '../../../../src/records/record.ts'
 import {
   batch,
   compacted,
@@ -18,6 +20,7 @@ import {
 
 const COPIED = '0:a=1 1:b=1 2:c=1'
 const COMPACTED = { configs: { 'cleanup.policy': 'compact', 'delete.retention.ms': '1000' } }
+const NEVER_PURGED = { configs: { ...COMPACTED.configs, 'delete.retention.ms': String(2 ** 50) } }
 /** Longer than it takes to stop a topic. */
 const SETTLE_MS = 8_000
 const backlog = (count: number) =>
@@ -110,6 +113,33 @@ describe('mirror fetchers', () => {
       })
     }
 
+    it('under a new local leader after compaction has removed an open transaction, but no marker', async () => {
+      const { expectCopy, meanwhile, reelect, time, view } = await caughtUp(NEVER_PURGED)
+      const before = [...view.batches]
+      view.batches.push(batch(3, 'd=1', IN_TRANSACTION))
+      await time.advance(1_000)
+      await meanwhile({ batches: [...before, marker(5, 'COMMIT'), batch(6, 'd=2')] })
+      await reelect()
+      await expectCopy(`${COPIED} 3:d=1 6:d=2`)
+    })
+
+    it('once the marker of a compacted transaction is below the last stable offset', async () => {
+      const { expectCopy, meanwhile, time, view } = await caughtUp(COMPACTED)
+      const before = [...view.batches]
+      view.batches.push(batch(3, 'd=1', IN_TRANSACTION))
+      await time.advance(1_000)
+      await meanwhile({ stableOffset: 6, batches: [...before, batch(5, 'e=1'), marker(7, 'ABORT')] })
+      await expectCopy(`${COPIED} 3:d=1`)
+      view.stableOffset = undefined
+      await expectCopy(`${COPIED} 3:d=1 5:e=1`)
+    })
+
+    it('if a source that is a copy itself has padding in place of the last batch', async () => {
+      const { expectCopy, meanwhile } = await caughtUp(COMPACTED)
+      await meanwhile({ batches: [batch(0, 'a=1'), paddingBatch(1, 9, 0), batch(9, 'b=2 c=2')] })
+      await expectCopy(`${COPIED} 9:b=2 10:c=2`)
+    })
+
     it('after the source has deleted exactly what was copied', async () => {
       const { expectCopy, meanwhile } = await caughtUp()
       await meanwhile({ start: 3, batches: [batch(3, 'd=1')] })
@@ -166,6 +196,61 @@ describe('mirror fetchers', () => {
         await expectCopy(COPIED, code)
       })
     }
+
+    for (const [what, batches] of [
+      ['replaced', [batch(0, 'x=1'), batch(3, 'a=2 b=2 c=2')]],
+      ['lost', [first, batch(3, 'd=1')]]
+    ] as const) {
+      it(`if the source has ${what} records, and a new local leader has no last batch to compare`, async () => {
+        const { expectCopy, meanwhile, reelect } = await caughtUp(NEVER_PURGED)
+        await meanwhile({ epoch: 1, batches: [...batches] })
+        await reelect()
+        await expectCopy(COPIED, 'truncated')
+      })
+    }
+
+    it('if a tombstone was purged under a cleanup.policy that the copy does not have', async () => {
+      const { expectCopy, meanwhile } = await caughtUp({ configs: { 'delete.retention.ms': '1000' } })
+      await meanwhile({ batches: [batch(1, 'b=1 c=1'), batch(4, 'd=1')] })
+      await expectCopy(COPIED, 'purged')
+    })
+
+    it('if the marker of a transaction that began before an empty copy is gone', async () => {
+      const { expectCopy, meanwhile, time, view } = await caughtUp(COMPACTED)
+      view.batches.push(batch(3, 'd=1', IN_TRANSACTION))
+      await time.advance(1_000)
+      view.start = 4
+      await time.advance(1_000)
+      await meanwhile({ batches: [batch(5, 'e=1')] })
+      await expectCopy('', 'purged')
+    })
+
+    for (const [what, wrongOffset, firstResponse] of [
+      ['too high', 6, 9],
+      ['too high, at the end of a response', 6, 2],
+      ['too low', 0, 9]
+    ] as const) {
+      it(`at a base offset that is within the log, but ${what}`, async () => {
+        const { expectCopy, source, view } = await caughtUp()
+        view.batches.push(...[3, 4, 5, 6, 7].map((offset) => batch(offset, `d=${offset}`)))
+        let responses = 0
+        source.alter = (records) => {
+          const positions = [...batchesIn(records)]
+          for (const at of positions) if (baseOffset(records, at) === 4) setBaseOffset(records, at, wrongOffset)
+          return responses++ === 0 ? records.subarray(0, positions[firstResponse]) : records
+        }
+        await expectCopy(`${COPIED} 3:d=3`, 'corrupt')
+      })
+    }
+
+    it('instead of skipping records after a wrong base offset in a response with one batch', async () => {
+      const { source, stops, time, view } = await caughtUp()
+      view.batches.push(...[3, 4, 5, 6].map((offset) => batch(offset, `d=${offset}`)))
+      source.alter = (records) =>
+        records.length > 0 && baseOffset(records) === 3 ? Buffer.from(batch(5, 'd=3')) : records
+      await time.advance(SETTLE_MS)
+      expect(stops[0]?.code).to.equal('truncated')
+    })
 
     it('if the initial copy moves to a replica that has already purged a tombstone', async () => {
       const { stops, time, view } = await startFetcher({ configs: { 'cleanup.policy': 'compact' } })
