@@ -1,5 +1,6 @@
 // The producer and transaction state of a partition log, as the replica layer sees it. Only appends update that state.
 
+import { encodeProducers } from '../../src/storage/producer-snapshot.ts'
 import type { LogCore } from './log-core.ts'
 import type { AbortedTransactions } from './producer/aborted-transactions.ts'
 import { markProducersRestored } from './producer/lost-producers.ts'
@@ -64,9 +65,9 @@ export class LogProducers {
 
   /**
    * Loads and saves the leader's `snapshotBefore` the log end offset, so that this replica can detect retries of
-   * batches that were deleted before it could copy them. `needsSnapshot` must be true.
+   * batches that were deleted before it could copy them. `needsSnapshot` must be true. The default has no producers.
    */
-  adopt(snapshot: Uint8Array): Promise<void> {
+  adopt(snapshot: Uint8Array = encodeProducers([])): Promise<void> {
     return this.#core.runExclusive(() => this.#adopt(snapshot))
   }
 

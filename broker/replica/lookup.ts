@@ -60,7 +60,7 @@ export function authorizeAndFindLeader(
 
 /** Returns an error if only a mirror may change the partition, which this broker must lead. */
 export function checkWritable(deps: LookupDependencies, partition: Partition): Fault | undefined {
-  if (!partition.leader!.isMirrored) return undefined
+  if (partition.leader!.copies?.isMirrored !== true) return undefined
   return (
     mirroredTopicFault(deps.image().topics.get(partition.topicId)) ??
     fault('LEADER_NOT_AVAILABLE', `${partition.topic}-${partition.index} is being promoted`, 'retry')

@@ -2,12 +2,10 @@
 // for the high watermark. An instance lives for one leader epoch.
 
 import { assert } from '../../src/base/assert.ts'
-import { err, type Err, type Result } from '../../src/base/error-code.ts'
 import { eligibleOf, type PartitionImage } from '../../src/metadata/image.ts'
 import type { Clock, Logger, Timer, Timers } from '../../src/ports.ts'
-import { buildControlBatch } from '../../src/records/builder.ts'
-import { COPIED_COORDINATOR_EPOCH } from '../../src/storage/producer-snapshot.ts'
 import type { AppendResult, PartitionLog } from '../log/partition-log.ts'
+import { CopyWriter } from './copy-writer.ts'
 import {
   highWatermark,
   isAwaited,
@@ -73,13 +71,12 @@ export interface FollowerAck {
 /** How long a leader that was elected after an outage waits for the eligible replicas before it commits alone. */
 const ELIGIBLE_WAIT_MS = 2_000
 const NO_REPLICAS: readonly number[] = []
-const NOT_COPYING = err('NOT_LEADER_OR_FOLLOWER', 'this broker no longer leads the partition as a copy')
 
 export class PartitionLeader {
   /** The log end offset when this epoch began. */
   readonly epochStartOffset: number
-  /** True if only a mirror may write in this epoch. A promotion starts a new epoch. */
-  readonly isMirrored: boolean
+  /** Set if the log may have batches from a mirror. */
+  readonly copies: CopyWriter | undefined
   readonly #partition: LeaderView
   readonly #deps: PartitionLeaderDependencies
   /** Sends an ISR proposal. The result arrives through `imageChanged` or `onIsrRejected`. */
@@ -104,8 +101,6 @@ export class PartitionLeader {
   /** The followers to which consumers were redirected in this epoch (KIP-392). */
   #readReplicas = NO_REPLICAS
   #isRenewingEpoch = false
-  /** True while a promoted partition has copied transactions without a marker. */
-  #mustAbortCopies: boolean
 
   /** The `Partition` must store the new instance and then call `start`. */
   constructor(partition: LeaderView, deps: PartitionLeaderDependencies, proposeIsr: (isr: readonly number[]) => void) {
@@ -114,8 +109,9 @@ export class PartitionLeader {
     this.#proposeIsr = proposeIsr
     this.#produces = new Purgatory(deps.waiterLimit, () => deps.parkedMax)
     this.epochStartOffset = partition.log.logEndOffset
-    this.isMirrored = partition.leaderEpoch < (partition.log.copy?.firstLocalEpoch ?? 0)
-    this.#mustAbortCopies = !this.isMirrored && partition.log.producers.openCopies.length > 0
+    if (partition.log.copy !== undefined || partition.log.producers.openCopies.length > 0) {
+      this.copies = new CopyWriter(partition, deps, (endBefore, bytes) => this.#appended(endBefore, bytes))
+    }
     const { isr, replicas } = partition.image
     const nowMs = deps.clock.monotonicMs()
     for (const id of replicas) {
@@ -202,7 +198,7 @@ export class PartitionLeader {
     this.#setUnsettled(true)
     this.advanceHighWatermark()
     this.#expandIsr()
-    this.#abortCopies()
+    this.copies?.abortOpen()
   }
 
   /** Gives up leadership, and fails all parked requests with `code`. See `Purgatory.fail`. */
@@ -212,6 +208,7 @@ export class PartitionLeader {
     this.#followers.clear()
     this.#listFollowers()
     this.#hasResigned = true
+    this.copies?.resign()
     this.#endEligibleWait()
     this.#produces.fail(code, survivors)
     this.#deletions?.fail(code)
@@ -256,15 +253,13 @@ export class PartitionLeader {
    * See `PartitionLog.append` for `awaitsCommit`.
    */
   append(batch: Uint8Array, awaitsCommit = true): AppendResult {
-    assert(!this.isMirrored, 'only a mirror may write to a mirrored partition')
-    const blocked = this.#abortCopies()
-    if (blocked === undefined) return this.#append(batch, awaitsCommit)
-    this.#partition.log.producers.expectRetry(batch)
-    return blocked
-  }
-
-  #append(batch: Uint8Array, awaitsCommit: boolean): AppendResult {
+    assert(this.copies?.isMirrored !== true, 'only a mirror may write to a mirrored partition')
+    const blocked = this.copies?.abortOpen()
     const { leaderEpoch, log } = this.#partition
+    if (blocked !== undefined) {
+      log.producers.expectRetry(batch)
+      return blocked
+    }
     const endBefore = log.logEndOffset
     const result = log.append(batch, leaderEpoch, awaitsCommit)
     if (log.logEndOffset !== endBefore) this.#appended(endBefore, batch.length)
@@ -385,45 +380,6 @@ export class PartitionLeader {
     })
   }
 
-  // ---- mirroring ------------------------------------------------------------------------------------------
-
-  /** See `PartitionLog.appendCopied`. Fails with NOT_LEADER_OR_FOLLOWER after this epoch, or after a promotion. */
-  appendCopied(bytes: Uint8Array): Result<undefined> {
-    if (this.#hasResigned || !this.isMirrored) return NOT_COPYING
-    const { leaderEpoch, log } = this.#partition
-    const endBefore = log.logEndOffset
-    const result = log.appendCopied(bytes, leaderEpoch)
-    if (result.ok && log.logEndOffset !== endBefore) this.#appended(endBefore, bytes.length)
-    return result
-  }
-
-  /** Advances the log start offset to that of the mirror's source, but not beyond the high watermark. */
-  followSourceStart(sourceStart: number): void {
-    const { log } = this.#partition
-    const start = Math.min(sourceStart, log.highWatermark)
-    if (this.#hasResigned || !this.isMirrored || start <= log.logStartOffset) return
-    log.retention.deleteRecordsBefore(start)
-    void log.checkpoint.saveLogStart()
-  }
-
-  /**
-   * Aborts the copied transactions that were open at the promotion, for which no coordinator will write a marker. After
-   * an error, such as a full disk, the next append or ISR check retries.
-   */
-  #abortCopies(): Err | undefined {
-    if (!this.#mustAbortCopies) return undefined
-    const { index: partition, log, topic } = this.#partition
-    const { clock, logger } = this.#deps
-    for (const { currentTxnStartOffset: firstOffset, producerEpoch, producerId } of log.producers.openCopies) {
-      const producer = { producerId, producerEpoch, coordinatorEpoch: COPIED_COORDINATOR_EPOCH }
-      const result = this.#append(buildControlBatch({ type: 'ABORT', timestamp: clock.wallMs(), ...producer }), true)
-      if (!result.ok) return result
-      logger.warn('aborted a copied transaction after a promotion', { topic, partition, producerId, firstOffset })
-    }
-    this.#mustAbortCopies = false
-    return undefined
-  }
-
   // ---- followers ------------------------------------------------------------------------------------------
 
   /**
@@ -524,7 +480,7 @@ export class PartitionLeader {
    * broker is fenced, unfenced, disconnected or reconnected.
    */
   checkIsr(): void {
-    this.#abortCopies()
+    this.copies?.abortOpen()
     if (this.#hasResigned) return
     this.#releaseReconnected()
     if (this.#proposedIsr !== undefined) return
@@ -602,7 +558,7 @@ export class PartitionLeader {
     } = this.#partition
     return (
       this.#proposedIsr === undefined &&
-      !this.#mustAbortCopies &&
+      this.copies?.mustAbort !== true &&
       [...this.#followers.values()].every(({ ackOffset, id }) =>
         isr.includes(id) ? ackOffset === log.logEndOffset : ackOffset < 0
       )

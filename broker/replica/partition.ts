@@ -12,7 +12,6 @@ import type { TopicConfig } from '../../src/config/keys.ts'
 import type { PartitionImage } from '../../src/metadata/image.ts'
 import { replicationFactor } from '../../src/metadata/reassignment.ts'
 import type { MissingRecords } from '../../src/rpc/messages.ts'
-import { encodeProducers } from '../../src/storage/producer-snapshot.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { BatchRecompression, type RecompressBatch } from './produce/batch-recompression.ts'
 import { PartitionLeader, type PartitionLeaderDependencies } from './partition-leader.ts'
@@ -257,7 +256,7 @@ export class Partition {
     const quarantine = this.conflict && 'the mirror skipped a gap during a conflict with the leader'
     await this.log.truncation.truncateFullyAndStartAt(this.log.copy!.startOffset, { quarantine })
     // Without a snapshot at the start of the log, recovery would assume that producers were lost.
-    await this.log.producers.adopt(encodeProducers([]))
+    await this.log.producers.adopt()
   }
 
   /** Becomes a follower, even if the partition has no leader yet. The caller starts replication once this resolves. */

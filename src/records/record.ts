@@ -205,6 +205,10 @@ export function cursorOver(bytes: Uint8Array, at: number, maxBytes = STORED_BATC
   }
 }
 
+export const NO_COORDINATOR_EPOCH = -1
+/** Identifies a producer of a mirror's source cluster, in a snapshot and in the abort markers of a promotion. */
+export const COPIED_COORDINATOR_EPOCH = -2
+
 export interface Marker {
   readonly type: 'ABORT' | 'COMMIT'
   readonly coordinatorEpoch: number

@@ -26,10 +26,6 @@ export interface ProducerEntry {
   readonly currentTxnFirstOffset: number
 }
 
-export const NO_COORDINATOR_EPOCH = -1
-/** Identifies a producer of a mirror's source cluster, in a snapshot and in the abort markers of a promotion. */
-export const COPIED_COORDINATOR_EPOCH = -2
-
 /** Encodes a producer snapshot. The caller owns the returned bytes. */
 export function encodeProducers(entries: readonly ProducerEntry[]): Uint8Array {
   const writer = new ByteWriter(PREFIX_BYTES + 4 + entries.length * ENTRY_BYTES)

@@ -19,14 +19,8 @@ import {
   producerId,
   sequenceAfter
 } from '../../../src/records/batch.ts'
-import { markerAt, type Marker } from '../../../src/records/record.ts'
-import {
-  COPIED_COORDINATOR_EPOCH,
-  decodeProducers,
-  encodeProducers,
-  NO_COORDINATOR_EPOCH,
-  type ProducerEntry
-} from '../../../src/storage/producer-snapshot.ts'
+import { COPIED_COORDINATOR_EPOCH, markerAt, NO_COORDINATOR_EPOCH, type Marker } from '../../../src/records/record.ts'
+import { decodeProducers, encodeProducers, type ProducerEntry } from '../../../src/storage/producer-snapshot.ts'
 import type { ProducerChecksums } from '../../../src/storage/replica-state.ts'
 import { AbortedTransactions } from './aborted-transactions.ts'
 import { OpenTransactions } from './open-transactions.ts'

@@ -139,7 +139,7 @@ export class SourceLink implements FetchPosition {
     }
     if (!this.isMatched) return
     this.copy.recordSourceEnd(this.#sourceEnd, sentMs)
-    this.copy.leader.followSourceStart(this.#sourceStart)
+    this.copy.leader.copies!.followSourceStart(this.#sourceStart)
   }
 
   /** Appends the batches that were fetched at `sentMs`, before a purge check that found nothing missing. */
@@ -231,7 +231,7 @@ export class SourceLink implements FetchPosition {
     const unconfirmedAt = batches.nextOffset < this.#sourceEnd ? batches.unconfirmedAt : -1
     if (unconfirmedAt > 0) return this.#append({ ...withoutUnconfirmed(batches, end), defect: undefined })
     trimPadding(batches.bytes, end)
-    const appended = this.copy.leader.appendCopied(batches.bytes)
+    const appended = this.copy.leader.copies!.append(batches.bytes)
     if (appended.ok) {
       this.copy.recordAppend(batches, end)
       this.#hasAppended = true

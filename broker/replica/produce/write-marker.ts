@@ -7,7 +7,7 @@ import { NODE, type Principal } from '../../../src/base/principal.ts'
 import { awaitParked } from '../../../src/base/timed-wait.ts'
 import type { Clock, Timers } from '../../../src/ports.ts'
 import { buildControlBatch } from '../../../src/records/builder.ts'
-import { NO_COORDINATOR_EPOCH } from '../../../src/storage/producer-snapshot.ts'
+import { NO_COORDINATOR_EPOCH } from '../../../src/records/record.ts'
 import { authorizeAndFindLeader, checkWritable, leadershipFault, type LookupDependencies } from '../lookup.ts'
 import type { Partition } from '../partition.ts'
 

@@ -63,9 +63,9 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     features: 'only mirrors,old transactions,new transactions',
     edits: [
       {
-        file: 'broker/replica/partition-leader.ts',
-        find: 'if (!this.#mustAbortCopies) return undefined',
-        replace: 'if (!this.isMirrored || !this.#mustAbortCopies) return undefined'
+        file: 'broker/replica/copy-writer.ts',
+        find: 'if (!this.#mustAbort) return undefined',
+        replace: 'if (!this.isMirrored || !this.#mustAbort) return undefined'
       }
     ]
   },
@@ -105,7 +105,7 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/mirror/fetch/source-link.ts',
-        find: 'this.copy.leader.followSourceStart(this.#sourceStart)',
+        find: 'this.copy.leader.copies!.followSourceStart(this.#sourceStart)',
         replace: ''
       }
     ]

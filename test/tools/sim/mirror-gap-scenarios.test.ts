@@ -21,7 +21,7 @@ describe('simulated mirrors: offset gaps', () => {
         .broker!.replicas.partition(cluster.image!.topicIdByName.get(topic)!, 0)!
       for (const baseOffset of OFFSETS) {
         const key = Buffer.from(String(baseOffset))
-        valueOf(leader!.appendCopied(buildBatch([{ key, value: key, headers: [], timestamp: 1 }], { baseOffset })))
+        valueOf(leader!.copies!.append(buildBatch([{ key, value: key, headers: [], timestamp: 1 }], { baseOffset })))
       }
       await until(() => log.highWatermark === log.logEndOffset)
       const search = async (order: 'oldest' | 'newest') =>

@@ -10,8 +10,7 @@ import { buildControlBatch } from '../../../../src/records/builder.ts'
 import { codecById } from '../../../../src/records/compression.ts'
 import { emptiedBatch, filterBatch, withDeleteHorizon } from '../../../../src/records/filter-batch.ts'
 import { recompressBatch } from '../../../../src/records/recompress.ts'
-import { batchesIn } from '../../../../src/records/record.ts'
-import { COPIED_COORDINATOR_EPOCH } from '../../../../src/storage/producer-snapshot.ts'
+import { batchesIn, COPIED_COORDINATOR_EPOCH } from '../../../../src/records/record.ts'
 import { failureOf } from '../../../support/failures.ts'
 import { flip, repair } from './bit-rot.ts'
 import {
@@ -162,7 +161,7 @@ describe('a log with copied batches', () => {
     const [{ log }, { log: replica, time }] = [await openProtected(), await openProtected()]
     copy(log, batch(0, inTransaction(3, 0)), batch(0))
     await time.result(replica.truncation.truncateFullyAndStartAt(1))
-    await time.result(replica.producers.adopt(log.producers.snapshotBefore(1) ?? new Uint8Array()))
+    await time.result(replica.producers.adopt(log.producers.snapshotBefore(1)))
     expect(replica.producers.openCopies.map((one) => [one.producerId, one.producerEpoch])).to.deep.equal([[7, 3]])
   })
 

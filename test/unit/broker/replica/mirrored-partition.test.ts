@@ -33,7 +33,7 @@ describe('a mirrored partition', () => {
 
   const logs = () => [1, 2].map((id) => pair.replica(id).log)
   const copy = (...batches: Uint8Array[]) => {
-    valueOf(pair.replica(1).leader!.appendCopied(concat(...batches)))
+    valueOf(pair.replica(1).leader!.copies!.append(concat(...batches)))
     return pair.agree(pair.replica(1).log.logEndOffset)
   }
   const change = async (more: Partial<TopicMirror>, leader: number) => {
@@ -108,8 +108,8 @@ describe('a mirrored partition', () => {
     const { leader, log } = pair.replica(1)
     await pair.time.result(log.retention.apply())
     expect(log.logStartOffset).to.equal(40)
-    valueOf(leader!.appendCopied(batch(42)))
-    leader!.followSourceStart(99)
+    valueOf(leader!.copies!.append(batch(42)))
+    leader!.copies!.followSourceStart(99)
     await pair.agree(43)
     await pair.time.until('both start at the former high watermark', () =>
       logs().every((one) => one.logStartOffset === 42)
@@ -133,7 +133,10 @@ describe('a mirrored partition', () => {
     await pair.apply([mirror({ state: 'promoted', promotedEpochs: [1] })])
     expect((await send())?.code).to.equal(ErrorCode.LEADER_NOT_AVAILABLE)
     await pair.elect(1)
-    expect([before, pair.replica(1).leader!].map((one) => one.appendCopied(batch(40)).ok)).to.deep.equal([false, false])
+    expect([before, pair.replica(1).leader!].map((one) => one.copies!.append(batch(40)).ok)).to.deep.equal([
+      false,
+      false
+    ])
     expect(await send()).to.equal(undefined)
   })
 

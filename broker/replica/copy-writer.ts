@@ -1,0 +1,88 @@
+// What the leader of a partition that a mirror created writes on the mirror's behalf: the source's batches, and after the
+// promotion, the abort markers of the transactions that they left open. An instance lives for one leader epoch.
+
+import { err, type Err, type Result } from '../../src/base/error-code.ts'
+import type { Ports } from '../../src/ports.ts'
+import { buildControlBatch } from '../../src/records/builder.ts'
+import { COPIED_COORDINATOR_EPOCH } from '../../src/records/record.ts'
+import type { PartitionLog } from '../log/partition-log.ts'
+
+const NOT_COPYING = err('NOT_LEADER_OR_FOLLOWER', 'this broker no longer leads the partition as a copy')
+
+interface CopiedPartition {
+  readonly topic: string
+  readonly index: number
+  readonly log: PartitionLog
+  readonly leaderEpoch: number
+}
+
+type OnAppended = (endBefore: number, bytes: number) => void
+
+export class CopyWriter {
+  /** True if only the mirror may write in this epoch. A promotion starts a new epoch. */
+  readonly isMirrored: boolean
+  readonly #partition: CopiedPartition
+  readonly #ports: Pick<Ports, 'clock' | 'logger'>
+  readonly #onAppended: OnAppended
+  #canCopy: boolean
+  #mustAbort: boolean
+
+  constructor(partition: CopiedPartition, ports: Pick<Ports, 'clock' | 'logger'>, onAppended: OnAppended) {
+    const { leaderEpoch, log } = partition
+    this.#partition = partition
+    this.#ports = ports
+    this.#onAppended = onAppended
+    this.isMirrored = leaderEpoch < (log.copy?.firstLocalEpoch ?? 0)
+    this.#canCopy = this.isMirrored
+    this.#mustAbort = !this.isMirrored && log.producers.openCopies.length > 0
+  }
+
+  /** True while a promoted partition has copied transactions without a marker. */
+  get mustAbort(): boolean {
+    return this.#mustAbort
+  }
+
+  resign(): void {
+    this.#canCopy = false
+    this.#mustAbort = false
+  }
+
+  /** See `PartitionLog.appendCopied`. Fails with NOT_LEADER_OR_FOLLOWER after this epoch, or after a promotion. */
+  append(bytes: Uint8Array): Result<undefined> {
+    if (!this.#canCopy) return NOT_COPYING
+    const { leaderEpoch, log } = this.#partition
+    const endBefore = log.logEndOffset
+    const result = log.appendCopied(bytes, leaderEpoch)
+    if (result.ok && log.logEndOffset !== endBefore) this.#onAppended(endBefore, bytes.length)
+    return result
+  }
+
+  /** Advances the log start offset to that of the mirror's source, but not beyond the high watermark. */
+  followSourceStart(sourceStart: number): void {
+    const { log } = this.#partition
+    const start = Math.min(sourceStart, log.highWatermark)
+    if (!this.#canCopy || start <= log.logStartOffset) return
+    log.retention.deleteRecordsBefore(start)
+    void log.checkpoint.saveLogStart()
+  }
+
+  /**
+   * Aborts the copied transactions that were open at the promotion, for which no coordinator will write a marker. After
+   * an error, such as a full disk, it must be called again before any other append.
+   */
+  abortOpen(): Err | undefined {
+    if (!this.#mustAbort) return undefined
+    const { index: partition, leaderEpoch, log, topic } = this.#partition
+    const { clock, logger } = this.#ports
+    for (const { currentTxnStartOffset: firstOffset, producerEpoch, producerId } of log.producers.openCopies) {
+      const producer = { producerId, producerEpoch, coordinatorEpoch: COPIED_COORDINATOR_EPOCH }
+      const marker = buildControlBatch({ type: 'ABORT', timestamp: clock.wallMs(), ...producer })
+      const result = log.append(marker, leaderEpoch, true)
+      if (!result.ok) return result
+      this.#onAppended(result.value.baseOffset, marker.length)
+      logger.warn('aborted a copied transaction after a promotion', { topic, partition, producerId, firstOffset })
+    }
+    this.#mustAbort = false
+    return undefined
+  }
+}
