@@ -49,7 +49,7 @@ describe('simulated mirrors: offset gaps', () => {
         await producer.send({ topic, key: first, value: 'v' })
         const { offset } = await producer.send({ topic, key: second, value: 'v' })
         const read = await original!.log.read({ offset, endOffset: offset + 1, maxBytes: 0, atLeastOneBatch: true })
-        valueOf(copy!.leader!.appendCopied(Buffer.from(read.bytes)))
+        valueOf(copy!.leader!.copies!.append(Buffer.from(read.bytes)))
         await until(() => copy!.log.highWatermark > offset)
         return weir.admin.verifyMirror('m')
       }
