@@ -45,7 +45,7 @@ const OUTSIDE_BOUNDARIES = [
   /^(broker|controller)\/server\.ts$/,
   /^src\/observe\/data-directory\.ts$/,
   // These files implement replication.
-  /^broker\/replica\/(partition|partition-leader|replica-manager)\.ts$/,
+  /^broker\/replica\/(copy-writer|partition|partition-leader|replica-manager)\.ts$/,
   /^broker\/replica\/(replication\/(isr-updates|replica-follower)|recovery\/(repairs|failed-replicas))\.ts$/,
   // These files drive Raft and the broker's replay of the metadata log.
   /^controller\/quorum\/raft-driver\.ts$/,
