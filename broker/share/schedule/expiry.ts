@@ -30,6 +30,8 @@ export class Expiry<Holder> {
   #compactingOffset = 0
   /** The current pass makes the deferred and retrying jobs before this offset dead. */
   #evictingOffset = 0
+  /** The jobs before this offset have held up compaction for too long. */
+  evictedOffset = 0
 
   constructor(parking: Parking<Holder>, log: ExpiringLog) {
     this.#parking = parking
@@ -85,7 +87,7 @@ export class Expiry<Holder> {
 
   /** Makes the deferred and retrying jobs before `offset` dead. Call `holdCompaction` afterward. */
   evictBefore(offset: number): void {
-    this.#evictingOffset = offset
+    this.#evictingOffset = this.evictedOffset = offset
     this.#pass.offset = 0
   }
 

@@ -6,8 +6,13 @@ import type { Partition } from '../../replica/partition.ts'
 export type LogRetention = Partition['log']['retention']
 
 /** A job is kept for as long as its dead letter would be by default. */
-export const KEPT_DAYS_MAX = 30
+const KEPT_DAYS_MAX = 30
 const KEPT_MS_MAX = KEPT_DAYS_MAX * 86_400_000
+
+/** Describes the limits for a log message. */
+export function keptLimits(bytesMax: number): string {
+  return `${KEPT_DAYS_MAX} days, group.share.delayed.retention.bytes=${bytesMax}`
+}
 
 /** Returns the lowest offset from which the segments before `end` are within the limits on age and size. */
 export function firstKeptOffset(log: LogRetention, cleanup: Cleanup, end: number, bytesMax: number): number {

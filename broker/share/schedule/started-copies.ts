@@ -73,7 +73,13 @@ export class StartedCopies {
     for (let next = from; !attempt.isOver && queue.states() !== undefined; ) {
       const offsets = schedule.started.uncopied(next, end, STEP_JOBS)
       if (offsets.length === 0) break
-      if (!queue.settings().copiesDeadLetters) throw new WeirError(DISABLED)
+      if (!queue.settings().copiesDeadLetters) {
+        // Only the jobs that `StartedJobs` waits for may postpone the pass, because that wait is limited.
+        const { started } = schedule
+        if (started.firstStarted(Math.max(offsets[0]!, started.evictedOffset)) < end) throw new WeirError(DISABLED)
+        queue.warn('compacting the records of unfinished jobs without a copy', { reason: DISABLED.message })
+        break
+      }
       const error = await dead.copyUnfinished(offsets)
       attempt.lastError = error ?? TIMED_OUT
       if (error === undefined) next = offsets.at(-1)! + 1

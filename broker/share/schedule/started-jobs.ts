@@ -5,7 +5,7 @@ import type { Clock } from '../../../src/ports.ts'
 import type { Expiry } from './expiry.ts'
 import { firstKeptOffset, type LogRetention } from './kept-segments.ts'
 
-export type StartedQueue = Pick<Expiry<unknown>, 'evictBefore' | 'firstStarted' | 'uncopied'>
+export type StartedQueue = Pick<Expiry<unknown>, 'evictBefore' | 'evictedOffset' | 'firstStarted' | 'uncopied'>
 
 interface StartedJobsDependencies {
   readonly clock: Clock

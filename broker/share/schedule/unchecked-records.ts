@@ -7,6 +7,7 @@ import { WeirError } from '../../../src/base/error-code.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { firstLocalEpoch } from '../../../src/metadata/mirror.ts'
+import type { Ports } from '../../../src/ports.ts'
 import { batchBytes } from '../../../src/records/batch.ts'
 import { batchesIn, RecordWalker } from '../../../src/records/record.ts'
 import type { Cleanup } from '../../log/cleanup-holds.ts'
@@ -15,11 +16,14 @@ import { offsetAfterCorruption } from '../../replica/fetch/corruption-fault.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { hasRecords } from '../batch-reader.ts'
 import { openRecords } from '../decoded-batch.ts'
+import { firstKeptOffset, keptLimits } from './kept-segments.ts'
 import { readDueTime } from './scanner.ts'
 
-export interface UncheckedRecordsDependencies extends BoundaryDependencies {
+export interface UncheckedRecordsDependencies extends BoundaryDependencies, Pick<Ports, 'clock' | 'logger'> {
   readonly replicas: Pick<ReplicaManager, 'jobTopics' | 'partition' | 'recompress'>
   image(): MetadataImage
+  /** group.share.delayed.retention.bytes */
+  keptBytesMax(): number
 }
 
 interface Search {
@@ -27,8 +31,11 @@ interface Search {
   offset: number
   end: number
   running?: Promise<void> | undefined
+  /** The records before `offset` have been beyond the limits of `firstKeptOffset` since `sinceMs`. */
+  excess?: { readonly offset: number; readonly sinceMs: number }
 }
 
+const GRACE_MS = 60_000
 const STEP_BYTES = 512 * 1024
 const HEADER_KEY = Buffer.from(DUE_TIME_HEADER)
 
@@ -54,15 +61,32 @@ export class UncheckedRecords {
     if (start >= uncheckedEnd) return Infinity
     // A follower adopts its leader's log start offset.
     if (cleanup === 'retention' && this.#deps.replicas.partition(topicId, partition)?.leader === undefined) return 0
+    // The log overrides the result with a warning.
+    if (cleanup === 'retention' && log.health.isDiskFull) return 0
     const search: Search = this.#searches[cleanup].get(log) ?? { offset: 0, end: 0 }
     this.#searches[cleanup].set(log, search)
     search.offset = Math.max(search.offset, start)
     search.end = Math.min(end, uncheckedEnd)
+    this.#skipExcess(hosted, cleanup, end, search)
     search.running ??= this.#run(hosted, search)
       .catch((error: unknown) => this.#boundary.fail(error))
       .finally(() => (search.running = undefined))
     if (waitMs > 0) await withTimeout(this.#boundary, search.running, waitMs, () => new Error()).catch(noop)
     return search.offset >= uncheckedEnd ? end : search.offset
+  }
+
+  /** Keeps a search that is slower than the producers from filling the disk. */
+  #skipExcess({ log, partition, topic }: HostedLog, cleanup: Cleanup, end: number, search: Search): void {
+    const [{ excess }, nowMs, bytesMax] = [search, this.#deps.clock.monotonicMs(), this.#deps.keptBytesMax()]
+    const offset = Math.min(firstKeptOffset(log.retention, cleanup, end, bytesMax), search.end)
+    const unsearchedRecords = Math.min(excess?.offset ?? 0, offset) - search.offset
+    if (excess !== undefined && unsearchedRecords > 0) {
+      if (nowMs - excess.sinceMs < GRACE_MS) return
+      const fields = { topic, partition, cleanup, unsearchedRecords, limits: keptLimits(bytesMax) }
+      this.#deps.logger.warn('log cleanup timed out searching older records for delayed jobs', fields)
+      search.offset += unsearchedRecords
+    }
+    search.excess = { offset, sinceMs: nowMs }
   }
 
   #isUnmarked(topicId: string): boolean {

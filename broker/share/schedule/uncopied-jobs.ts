@@ -9,7 +9,7 @@ import type { Cleanup } from '../../log/cleanup-holds.ts'
 import { readPartition, type ReadDependencies } from '../../replica/fetch/partition-read.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { BatchCache, BatchReader } from '../batch-reader.ts'
-import { firstKeptOffset, KEPT_DAYS_MAX } from './kept-segments.ts'
+import { firstKeptOffset, keptLimits } from './kept-segments.ts'
 import { scan } from './scanner.ts'
 
 export interface UncopiedJobsDependencies
@@ -69,9 +69,7 @@ export class UncopiedJobs {
         ...fields,
         jobs,
         unsearchedRecords: Math.max(keptFrom - this.#offset, 0),
-        limits: needsSpace
-          ? 'log.min.free.bytes'
-          : `${KEPT_DAYS_MAX} days, group.share.delayed.retention.bytes=${bytesMax}`
+        limits: needsSpace ? 'log.min.free.bytes' : keptLimits(bytesMax)
       })
     }
     if (this.isHolding && this.#found >= keptFrom)

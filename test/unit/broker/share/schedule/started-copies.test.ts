@@ -58,6 +58,23 @@ describe('the replacement of a segment with started jobs', () => {
     expect(events).to.deep.equal(['replaced', 'acquired'])
   })
 
+  it('stops waiting for a running job that cannot be copied, once it is beyond the limits', async () => {
+    const { started } = (await start({ copiesDeadLetters: false })).schedule
+    started.evictBefore(3)
+    expect(await replace()).to.equal(false)
+    started.evictBefore(4)
+    expect(await replace()).to.equal(true)
+  })
+
+  it('does not wait for pending letters that will have no copy', async () => {
+    await start({ copiesDeadLetters: false })
+    for (const log of letters.partitions) log.leader = -1
+    await queue.settle([3], 'reject')
+    ;(await queue.view()).schedule.started.evictBefore(3)
+    expect(await replace()).to.equal(true)
+    expect(queue.status.deadPending).to.be.above(0)
+  })
+
   for (const cause of ['offline', 'disabled']) {
     it(`is postponed while copies are ${cause}, and deliveries resume`, async () => {
       await start({ copiesDeadLetters: cause !== 'disabled' })
