@@ -4,7 +4,7 @@
 import { ErrorCode, weirError, WeirError } from '../../../src/base/error-code.ts'
 import type { SourceConnection } from '../../../src/kafka-client/kafka-source.ts'
 import type { Clock } from '../../../src/ports.ts'
-import { maxTimestamp, partitionLeaderEpoch, recordCount } from '../../../src/records/batch.ts'
+import { baseOffset, crcOf, maxTimestamp, partitionLeaderEpoch, recordCount } from '../../../src/records/batch.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import { compareBatches, scanBatches, trimPadding, withoutUnconfirmed, type FetchedBatches } from './fetched-batches.ts'
 import type { PartitionCopy, StopCode } from './partition-copy.ts'
@@ -24,6 +24,13 @@ export interface LinkDependencies {
   checkPurges(link: SourceLink): void
 }
 
+/** A batch that followed a gap and arrived alone. It is appended only if a fetch at its base offset returns it again. */
+interface LoneBatch {
+  readonly offset: number
+  readonly crc: number
+  state: 'requested' | 'found' | 'absent'
+}
+
 export class SourceLink implements FetchPosition {
   readonly copy: PartitionCopy
   readonly source: SourceLeader
@@ -41,7 +48,7 @@ export class SourceLink implements FetchPosition {
   #step: 'matching' | 'waiting' | 'copying' | 'checking'
   /** True if neither the last batch nor its leader epoch could be compared, so that both logs must be. */
   #isUnproven = false
-  #hasAppended = false
+  #lone: LoneBatch | undefined
   #sourceStart = -1
   #sourceEnd = -1
   #emptySinceMs: number | undefined
@@ -62,7 +69,7 @@ export class SourceLink implements FetchPosition {
     return this.copy.link === this && this.copy.isActive
   }
   get isMatched(): boolean {
-    return this.#hasAppended || this.#step === 'copying' || this.#step === 'checking'
+    return this.#step === 'copying' || this.#step === 'checking'
   }
   get isUnproven(): boolean {
     return this.#isUnproven
@@ -71,6 +78,7 @@ export class SourceLink implements FetchPosition {
     return this.#step !== 'checking' && !this.copy.isStalled
   }
   get fetchOffset(): number {
+    if (this.#lone?.state === 'requested') return this.#lone.offset
     return this.#step === 'matching' ? this.#end - 1 : this.#end
   }
   get #end(): number {
@@ -104,6 +112,10 @@ export class SourceLink implements FetchPosition {
     else if (this.#step === 'matching') await this.#match(scanBatches(records, this.#end - 1, true), connection)
     if (this.#step !== 'copying' || !this.isCurrent) return
     const batches = scanBatches(records, this.#end)
+    if (this.#lone?.state === 'requested' && batches.bytes.length > 0) {
+      this.#lone.state = isSameBatch(this.#lone, batches.bytes) ? 'found' : 'absent'
+      if (this.#lone.state === 'absent') return
+    }
     if (this.#isEmpty && this.copy.partition.log.producers.transactions.firstOffset === Infinity) {
       this.copy.checked = { brokerId: this.source.id, atMs: sentMs }
       this.#isUnproven = false
@@ -228,15 +240,13 @@ export class SourceLink implements FetchPosition {
       )
     }
     if (batches.bytes.length === 0) return this.rejectDefect(batches)
-    const unconfirmedAt = batches.nextOffset < this.#sourceEnd ? batches.unconfirmedAt : -1
+    const { unconfirmedAt } = batches
     if (unconfirmedAt > 0) return this.#append({ ...withoutUnconfirmed(batches, end), defect: undefined })
+    if (unconfirmedAt === 0 && !this.#confirmOffset(batches.bytes)) return
     trimPadding(batches.bytes, end)
     const appended = this.copy.leader.copies!.append(batches.bytes)
     if (appended.ok) {
       this.copy.recordAppend(batches, end)
-      this.#hasAppended = true
-      // The next batch may never fit in the same response, so the source is asked what it has at that offset.
-      if (unconfirmedAt === 0) this.#step = 'matching'
       return this.rejectDefect(batches)
     }
     const { code, message } = appended.fault
@@ -247,6 +257,18 @@ export class SourceLink implements FetchPosition {
     else this.#append(intact)
   }
 
+  /** Returns true once the source has confirmed the base offset of a lone batch. */
+  #confirmOffset(bytes: Uint8Array): boolean {
+    const offset = baseOffset(bytes)
+    if (this.#lone === undefined || !isSameBatch(this.#lone, bytes)) {
+      this.#lone = { offset, crc: crcOf(bytes), state: 'requested' }
+    } else if (this.#lone.state === 'absent') {
+      // If compaction had removed or changed the batch in the meantime, it would not have been sent again.
+      this.suspect('corrupt', `the source's batch at offset ${this.#end} has the wrong base offset ${offset}`)
+    }
+    return this.#lone.state === 'found'
+  }
+
   /** Ends the link if unusable data follows the batches. */
   rejectDefect({ defect, nextOffset }: FetchedBatches): void {
     if (defect === undefined) return
@@ -254,4 +276,8 @@ export class SourceLink implements FetchPosition {
     if (defect.isOldFormat) this.suspect('old-format', `${batch} has ${defect.text}, but only format 2 can be copied`)
     else this.suspect('corrupt', `${batch} is corrupt: ${defect.text}`)
   }
+}
+
+function isSameBatch({ crc, offset }: LoneBatch, bytes: Uint8Array): boolean {
+  return baseOffset(bytes) === offset && crcOf(bytes) === crc
 }

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { metadata } from '../../../../src/kafka/messages/cluster-messages.ts'
 import { fetch } from '../../../../src/kafka/messages/record-messages.ts'
-import { baseOffset, setBaseOffset } from '../../../../src/records/batch.ts'
+import { baseOffset, batchBytes, setBaseOffset } from '../../../../src/records/batch.ts'
 import { paddingBatch } from '../../../../src/records/padding.ts'
 import { batchesIn } from '../../../../src/records/record.ts'
 import {
@@ -140,6 +140,17 @@ describe('mirror fetchers', () => {
       await expectCopy(`${COPIED} 9:b=2 10:c=2`)
     })
 
+    it('if compaction removes a batch after a gap before its offset is confirmed', async () => {
+      const { expectCopy, source, view } = await caughtUp(NEVER_PURGED)
+      const removed = batch(5, 'd=1')
+      view.batches.push(removed)
+      source.alter = (records) => {
+        if (records.equals(removed)) view.batches = view.batches.with(-1, batch(7, 'd=2'))
+        return records
+      }
+      await expectCopy(`${COPIED} 7:d=2`)
+    })
+
     it('after the source has deleted exactly what was copied', async () => {
       const { expectCopy, meanwhile } = await caughtUp()
       await meanwhile({ start: 3, batches: [batch(3, 'd=1')] })
@@ -243,14 +254,22 @@ describe('mirror fetchers', () => {
       })
     }
 
-    it('instead of skipping records after a wrong base offset in a response with one batch', async () => {
-      const { source, stops, time, view } = await caughtUp()
-      view.batches.push(...[3, 4, 5, 6].map((offset) => batch(offset, `d=${offset}`)))
-      source.alter = (records) =>
-        records.length > 0 && baseOffset(records) === 3 ? Buffer.from(batch(5, 'd=3')) : records
-      await time.advance(SETTLE_MS)
-      expect(stops[0]?.code).to.equal('truncated')
-    })
+    for (const [where, wrongOffset] of [
+      ['within', 5],
+      ['at the end of', 6]
+    ] as const) {
+      it(`before a batch that arrives alone, with a wrong base offset ${where} the log`, async () => {
+        const { expectCopy, source, view } = await caughtUp()
+        view.batches.push(...[3, 4, 5, 6].map((offset) => batch(offset, `d=${offset}`)))
+        source.alter = (records) => {
+          if (records.length === 0) return records
+          return baseOffset(records) === 3
+            ? Buffer.from(batch(wrongOffset, 'd=3'))
+            : records.subarray(0, batchBytes(records))
+        }
+        await expectCopy(COPIED, 'corrupt')
+      })
+    }
 
     it('if the initial copy moves to a replica that has already purged a tombstone', async () => {
       const { stops, time, view } = await startFetcher({ configs: { 'cleanup.policy': 'compact' } })
