@@ -12,9 +12,9 @@ import type { VerifiedPage } from './verify-page.ts'
 export interface ComparedRange {
   readonly offset: number
   readonly endOffset: number
-  /** If true, a record may be missing on one side. */
+  /** True if the source's cleanup.policy includes `compact` now. */
   readonly isCompacted: boolean
-  /** Called for each such record. */
+  /** Called for each record that only one side has, and that compaction may explain. */
   readonly onUnmatched?: ((one: WalkedRecord, missingFrom: Side) => void) | undefined
 }
 
@@ -96,7 +96,8 @@ async function compareRecords(
       const field = differingField(original!, copied!)
       if (field !== undefined) return { offset, reason: `the records differ in their ${field}` }
       if (!batch.isControl(original!.header)) counts.records++
-    } else if (isCompacted) {
+    } else if (isCompacted || (isInCopy && copied!.record.key !== null)) {
+      // An earlier policy may have compacted the source, but that is no reason for the copy to lack what the source keeps.
       counts.compacted++
       onUnmatched?.((isInSource ? original : copied)!, isInSource ? 'copy' : 'source')
     } else return { offset, reason: `the record is missing ${isInSource ? 'from the copy' : 'at the source'}` }

@@ -7,10 +7,9 @@ import { compareBatches, type ComparedRange } from './compare-batches.ts'
 import type { PageReader } from './page-reads.ts'
 import type { VerifiedPage, VerifyRequest } from './verify-page.ts'
 
-export interface ComparedPartition {
+export interface ComparedPartition extends Pick<ComparedRange, 'isCompacted'> {
   readonly source: PageReader
   readonly copy: PageReader
-  readonly isCompacted: boolean
   /** The first leader epoch after the promotion, or Infinity. */
   readonly localEpoch: number
 }

@@ -3,6 +3,7 @@
 import { ErrorCode, throwIf, weirError } from '../../../src/base/error-code.ts'
 import { NODE } from '../../../src/base/principal.ts'
 import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
+import { describeConfigs } from '../../../src/kafka/messages/config-messages.ts'
 import { fetch, listOffsets } from '../../../src/kafka/messages/record-messages.ts'
 import { NO_UUID } from '../../../src/kafka/schema.ts'
 import type { TopicImage } from '../../../src/metadata/image.ts'
@@ -20,12 +21,19 @@ export interface PageReader {
   read(offset: number): Promise<Uint8Array>
 }
 
+interface SourceReader extends PageReader {
+  /** Asks the leader for its cleanup.policy, because the copy's settings follow it with a delay. */
+  isCompacted(): Promise<boolean>
+}
+
 const PAGE_BYTES = 4 * 1024 * 1024
 const PAGE_BYTES_MIN = 16 * 1024
 const CALLER = { principal: NODE, timeoutMs: 10_000 }
 const [LATEST, EARLIEST] = [-1, -2]
 const FORM_BATCHES = 1
 const READ_UNCOMMITTED = 0
+const TOPIC_RESOURCE = 2
+const POLICY = 'cleanup.policy'
 /** Later versions of Fetch need a topic id. */
 const NAMED_VERSION = 12
 
@@ -62,10 +70,10 @@ export async function sourceReader(
   source: KafkaSource,
   topic: TopicImage,
   partition: number
-): Promise<PageReader | undefined> {
+): Promise<SourceReader | undefined> {
   const { name } = topic
-  const check = (code: number = ErrorCode.LEADER_NOT_AVAILABLE) =>
-    throwIf(sourceFault(code, `read ${name}-${partition}`))
+  const check = (code: number = ErrorCode.LEADER_NOT_AVAILABLE, action = `read ${name}-${partition}`) =>
+    throwIf(sourceFault(code, action))
   const original = (await source.metadata([name])).topics.get(name)
   if (original === undefined || original.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return undefined
   check(original.errorCode)
@@ -92,5 +100,11 @@ export async function sourceReader(
     check(result?.errorCode)
     return result!.records ?? new Uint8Array(0)
   }
-  return { startOffset: () => list(EARLIEST), endOffset: () => list(LATEST), read }
+  const isCompacted = async () => {
+    const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: name, configurationKeys: [POLICY] }]
+    const [result] = (await source.send(leader, describeConfigs, { resources })).results
+    check(result?.errorCode, `read the settings of ${name}`)
+    return result!.configs.some((one) => one.name === POLICY && one.value?.includes('compact') === true)
+  }
+  return { startOffset: () => list(EARLIEST), endOffset: () => list(LATEST), read, isCompacted }
 }

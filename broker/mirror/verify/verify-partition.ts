@@ -2,9 +2,8 @@
 
 import { sleep } from '../../../src/base/async.ts'
 import { ErrorCode, isRetriable, WeirError, weirError } from '../../../src/base/error-code.ts'
-import { clusterLayers, mayBeCompacted, topicLayers } from '../../../src/config/resolver.ts'
 import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
-import { NO_CONFIGS, topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
+import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
 import { firstLocalEpoch } from '../../../src/metadata/mirror.ts'
 import type { Ports } from '../../../src/ports.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
@@ -52,10 +51,9 @@ async function attempt(deps: VerifyDependencies, cluster: KafkaSource, request: 
   }
   const source = await sourceReader(cluster, topic, partition)
   if (source === undefined) return differs(offset, 'the topic has been deleted or re-created at the source')
-  const layers = topicLayers(topic.name, image.configs.topics.get(topic.id) ?? NO_CONFIGS, clusterLayers(image))
   const copy = copyReader(deps.brokerCalls, topic, partition)
   const localEpoch = firstLocalEpoch(topic, partition)
-  const compared = { source, copy, isCompacted: mayBeCompacted(layers), localEpoch }
+  const compared = { source, copy, isCompacted: await source.isCompacted(), localEpoch }
   if (!request.checkKeys) return comparePage(deps.timers, compared, request)
   if (endOffset < 0) throw weirError('INVALID_REQUEST', 'check_keys requires an end offset')
   if (!keyChecks.has(cluster)) keyChecks.set(cluster, new KeyChecks(deps))

@@ -34,10 +34,10 @@ describe('simulated mirrors: offset gaps', () => {
       expect(consumed).to.deep.equal(OFFSETS)
     }))
 
-  it('verifies that compaction explains them', () =>
+  it('verifies that compaction explains them, under the current policy of the source', () =>
     mirrorScenario({}, async ({ from, source, target: { cluster, weir }, until }) => {
       const topic = 'kept'
-      await source.weir.admin.createTopic({ name: topic, partitions: 1, configs: { 'cleanup.policy': 'compact' } })
+      await source.weir.admin.createTopic({ name: topic, partitions: 1 })
       await weir.admin.createMirror({ name: 'm', source: { bootstrap: from } })
       await weir.admin.waitForMirror('m', { timeoutMs: 60_000 })
       await weir.admin.pauseMirror('m')
@@ -53,8 +53,15 @@ describe('simulated mirrors: offset gaps', () => {
         await until(() => copy!.log.highWatermark > offset)
         return weir.admin.verifyMirror('m')
       }
+      const setPolicy = async (policy: string) => {
+        await source.weir.admin.alterConfigs({ scope: 'topic', name: topic }, { set: { 'cleanup.policy': policy } })
+        await until(() => String(original!.config['cleanup.policy']) === policy)
+      }
+      await setPolicy('compact')
       expect(await copyOnlySecond('a', 'a')).to.include({ identical: true, compacted: 1 })
       expect((await copyOnlySecond('b', 'c')).differences.map(({ offset }) => offset)).to.deep.equal([2])
+      await setPolicy('delete')
+      expect((await weir.admin.verifyMirror('m')).differences.map(({ offset }) => offset)).to.deep.equal([0])
       await producer.close()
     }))
 })

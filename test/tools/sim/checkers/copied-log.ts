@@ -57,6 +57,12 @@ export class CopiedLog {
     }
   }
 
+  /** Returns true if compaction may have removed the record or marker at `offset`. */
+  isRemovableAt(offset: number): boolean {
+    const record = this.source.records.get(offset)
+    return record === undefined ? this.source.identity.mayBeCompacted : this.#isRemovable(record)
+  }
+
   /** Returns true if compaction may have removed a record of the source. */
   #isRemovable(record: LoggedRecord): boolean {
     const { source } = this

@@ -77,7 +77,8 @@ describe('the verification of a mirrored partition', () => {
 
   it('finds records that either side lacks', async () => {
     expect(await verify(reader(log), reader(log.toSpliced(1, 1)))).to.equal('3: the record is missing from the copy')
-    expect(await verify(reader(log.toSpliced(1, 1)), reader(log))).to.equal('3: the record is missing at the source')
+    const keyless = reader(log.with(1, batch(3, {}, { key: null })))
+    expect(await verify(reader(log.toSpliced(1, 1)), keyless)).to.equal('4: the record is missing at the source')
     expect(await verify(reader(log), reader(log, 3))).to.include('the copy starts at 3')
     expect(await verify(reader(log.slice(0, 3)), reader(log), { isCompacted: true })).to.include('ends at offset 9')
   })
@@ -125,6 +126,20 @@ describe('the verification of records that only one side of a compacted topic ha
         return [buildBatch([record], word[1] === '*' ? { ...producer, transactional: true } : { baseOffset })]
       })
     )
+
+  for (const [source, copy, differsAt] of [
+    ['. a z', 'a a z', undefined],
+    ['. . a z', 'a* COMMIT a z', undefined],
+    ['. a z', 'b a z', 0],
+    ['. a b b', 'a a . b', 2]
+  ] as const) {
+    it(`${differsAt === undefined ? 'accepts' : 'rejects'} "${copy}" if "${source}" is no longer compacted`, async () => {
+      const partition = { source: logOf(source), copy: logOf(copy), isCompacted: false, localEpoch: Infinity }
+      const check = new KeyCheck({ timers: new FakeTime(), random: seededRandom(1) }, copy.split(' ').length)
+      while (!check.isFinished) await check.step(partition)
+      expect(check.difference?.offset).to.equal(differsAt)
+    })
+  }
 
   for (const [source, copy, differsAt] of [
     ['a . a b', '. b a b', undefined],

@@ -14,6 +14,8 @@ export class MirrorObserver {
   readonly #states = new Map<string, TopicMirror>()
   /** The ids of the copies for which an operator has tried to accept a gap. */
   readonly acceptedGaps = new Set<string>()
+  /** The source's partitions whose topic has at some time not had its own cleanup.policy with `compact`. */
+  readonly uncompacted = new Set<CommittedLog>()
 
   constructor(source: Swarm, target: Swarm) {
     this.#source = source
@@ -46,9 +48,13 @@ export class MirrorObserver {
   }
 
   check(): void {
+    const { image } = this.#source.cluster
     for (const pair of this.#pairs.values()) {
       const { copy, source } = pair
       pair.check()
+      const configs = image?.configs.topics.get(source.identity.topicId)
+      if (configs !== undefined && configs.get('cleanup.policy')?.includes('compact') !== true)
+        this.uncompacted.add(source)
       // A leader follows the source's log start until it learns of the promotion.
       if (source.startOffset > 0) this.#target.recorder.logStarts.allowTrim(copy.name, source.startOffset)
       if (copy.startOffset <= source.startOffset || !this.isMirrored(copy)) continue

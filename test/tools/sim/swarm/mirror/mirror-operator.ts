@@ -104,6 +104,9 @@ export class MirrorOperator {
       const name = `${topic}-${partition}`
       const pair = before.find(({ copy }) => copy.name === name)
       if (pair === undefined || pair.copy.isDeleted || pair.justifiesStop('purged')) continue
+      // The logs really differ if the copy has compacted a record that the source's new policy keeps.
+      const mayBeKept = this.#observer.uncompacted.has(pair.source) && pair.isRemovableAt(offset)
+      if (mayBeKept && reason === 'the record is missing from the copy') continue
       this.#observer.fail(`X4: verify reports a difference without a cause at ${name}@${offset}: ${reason}`)
     }
   }
