@@ -61,6 +61,8 @@ async function startCopy({ from, source, target, until, world }: MirrorScenario)
   }
   await moveTo(1, 2, 3)
   const expectTable = async (table: string) => {
+    // A commit returns before its marker is written.
+    await until(async () => (await tableOf(source)) === table)
     await admin.waitForMirror('m', WAIT)
     expect(await tableOf(target)).to.equal(table)
   }
@@ -129,6 +131,7 @@ describe('simulated mirrors: the replicas of a copy', () => {
       await original.waitForMirror('back', WAIT)
       await original.promoteMirror('back')
       await write(source, 'd', '1')
+      await scenario.until(async () => (await tableOf(source)).includes('d='))
       expect(await tableOf(source)).to.equal('a=2 b=1 c=1 d=1')
     }))
 })
