@@ -173,8 +173,9 @@ export class PartitionLog {
    * Appends one batch as the leader. The batch must have passed `validateProduceBatch`. Its base offset, leader epoch
    * and (with LogAppendTime) timestamp are updated in place. The log keeps no reference to `batch`. Set
    * `awaitsCommit` to false if the batch is acknowledged at once (acks=1), so that it survives a crash of the process.
+   * With `mayExceedSegment`, a batch that is larger than segment.bytes gets a segment of its own.
    */
-  append(batch: Uint8Array, leaderEpoch: number, awaitsCommit = true): AppendResult {
+  append(batch: Uint8Array, leaderEpoch: number, awaitsCommit = true, mayExceedSegment = false): AppendResult {
     const core = this.#core
     if (!core.state.isOpen) return core.state.rejectAppend()
     // Corrupt batches may have been skipped when the producer state was rebuilt. A producer's retry of such a batch
@@ -198,7 +199,7 @@ export class PartitionLog {
         logAppendTimeMs: stamped ? duplicate.timestamp : -1
       })
     }
-    if (batch.length > core.config.segmentBytes) {
+    if (batch.length > core.config.segmentBytes && !mayExceedSegment) {
       return err(
         'RECORD_LIST_TOO_LARGE',
         `batch of ${batch.length} bytes is larger than segment.bytes=${core.config.segmentBytes}`,

@@ -250,9 +250,9 @@ export class PartitionLeader {
   /**
    * Appends one validated batch. The caller must have called `Partition.checkLeader`. The batch's base offset and
    * leader epoch are overwritten in place. The log copies the bytes, so the caller may reuse them afterwards.
-   * See `PartitionLog.append` for `awaitsCommit`.
+   * See `PartitionLog.append` for the options.
    */
-  append(batch: Uint8Array, awaitsCommit = true): AppendResult {
+  append(batch: Uint8Array, awaitsCommit = true, mayExceedSegment = false): AppendResult {
     assert(this.copies?.isMirrored !== true, 'only a mirror may write to a mirrored partition')
     const blocked = this.copies?.abortOpen()
     const { leaderEpoch, log } = this.#partition
@@ -261,7 +261,7 @@ export class PartitionLeader {
       return blocked
     }
     const endBefore = log.logEndOffset
-    const result = log.append(batch, leaderEpoch, awaitsCommit)
+    const result = log.append(batch, leaderEpoch, awaitsCommit, mayExceedSegment)
     if (log.logEndOffset !== endBefore) this.#appended(endBefore, batch.length)
     return result
   }

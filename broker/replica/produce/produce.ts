@@ -326,7 +326,7 @@ function appendToLeader(append: Append): StageResult {
   const notReplicable = request.acks === -1 ? checkCanReplicate(append) : undefined
   const error = notReplicable ?? checkFirstSequence(request, partition, batch)
   if (error !== undefined) return error
-  const result = leader.append(batch, request.acks === -1)
+  const result = leader.append(batch, request.acks === -1, request.isFromBroker)
   if (!result.ok) {
     // When the log rejects a batch, the log itself records that a retry is expected.
     pending.reject(index, result.fault)
