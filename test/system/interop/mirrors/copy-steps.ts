@@ -150,6 +150,8 @@ async function consume(migration: Migration, side: 'kafka' | 'weir', from: numbe
     await client.commit(group, 'events', 0, from + count, '')
     await client.leave()
   }
+  // Unlike the Java client, kafkajs reports a crash if the coordinator is still loading.
+  for (const group of GROUP_CLIENTS) await migration.client(side).committed(group, 'events', 0)
   await Promise.all(GROUP_CLIENTS.map(runGroup))
 }
 
