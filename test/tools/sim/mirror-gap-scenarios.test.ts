@@ -55,7 +55,7 @@ describe('simulated mirrors: offset gaps', () => {
       }
       const setPolicy = async (policy: string) => {
         await source.weir.admin.alterConfigs({ scope: 'topic', name: topic }, { set: { 'cleanup.policy': policy } })
-        await until(() => String(original!.config['cleanup.policy']) === policy)
+        await until(() => original!.config['cleanup.policy'] === policy)
       }
       await setPolicy('compact')
       expect(await copyOnlySecond('a', 'a')).to.include({ identical: true, compacted: 1 })

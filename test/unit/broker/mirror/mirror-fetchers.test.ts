@@ -145,7 +145,7 @@ describe('mirror fetchers', () => {
       const removed = batch(5, 'd=1')
       view.batches.push(removed)
       source.alter = (records) => {
-        if (records.equals(removed)) view.batches = view.batches.with(-1, batch(7, 'd=2'))
+        if (records.equals(removed)) view.batches = [...view.batches.slice(0, -1), batch(7, 'd=2')]
         return records
       }
       await expectCopy(`${COPIED} 7:d=2`)
