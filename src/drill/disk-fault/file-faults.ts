@@ -57,7 +57,8 @@ export function changeOf(fault: FileFault, path: string, disk: DiskHistory, rand
 export function stillFlipped(changes: readonly DiskChange[], read: DiskImage['get']): readonly string[] {
   const flipped = changes.flatMap(({ fault, writes }) => (fault === 'flip' ? [...writes] : []))
   return flipped.flatMap(([path, bytes]) => {
-    const now = read(path)?.subarray(0, bytes.length)
+    // A checkpoint is replaced rather than appended to, and a longer one can really have the flipped entry count.
+    const now = path.endsWith('-checkpoint') ? read(path) : read(path)?.subarray(0, bytes.length)
     return now !== undefined && Buffer.compare(now, bytes) === 0 ? [path] : []
   })
 }

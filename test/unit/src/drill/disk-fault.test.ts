@@ -103,3 +103,13 @@ describe('the checks of the disk-fault drill', () => {
     })
   }
 })
+
+describe('a flipped entry count in a checkpoint', () => {
+  it('is repaired once the file has that many entries', () => {
+    const [path, flipped] = ['t-0/leader-epoch-checkpoint', '0\n3\n0 1\n3 35\n']
+    const writes = new Map([[path, Buffer.from(flipped)]])
+    const changes = [{ fault: 'flip', path, removes: false, writes, description: '' }] as const
+    expect(stillFlipped(changes, () => Buffer.from(flipped))).to.deep.equal([path])
+    expect(stillFlipped(changes, () => Buffer.from(`${flipped}5 44\n`))).to.deep.equal([])
+  })
+})
