@@ -53,6 +53,7 @@ const PACKAGE_IMPORTERS = {
   '@bokuweb/zstd-wasm': ['src/records/zstd-package[.]ts$'],
   'lz4-napi': ['src/records/codec-libraries[.]ts$'],
   snappy: ['src/records/codec-libraries[.]ts$'],
+  '@aws-sdk/client-s3': ['src/os/object-store/s3-store[.]ts$'],
   '@node-rs/crc32': ['src/records/crc32c[.]ts$'],
   '@grpc/[^/]+': ['src/rpc/'],
   'grpc-health-check': ['src/rpc/'],

@@ -182,6 +182,62 @@ export function isOutOfSpace(error: unknown): error is DiskError & { readonly co
   return error instanceof DiskError && (error.code === 'ENOSPC' || error.code === 'EDQUOT')
 }
 
+// ---- object store ---------------------------------------------------------------------------------------
+
+/**
+ * The objects under one URL. An object appears whole or not at all. Every call may hang, or fail with an
+ * `ObjectStoreError`, and a failed or aborted change may still take effect later. Use it through src/archive/bucket.ts.
+ */
+export interface ObjectStore {
+  /** Durably stores the concatenation of `parts`. It keeps no reference to them after it has returned. */
+  put(key: string, parts: readonly Uint8Array[], signal: AbortSignal): Promise<void>
+  /** The caller owns the result, which may be short or corrupt. */
+  get(key: string, range: ObjectRange | undefined, signal: AbortSignal): Promise<Uint8Array>
+  list(request: ObjectListRequest, signal: AbortSignal): Promise<ObjectPage>
+  /** Deletes up to 1,000 objects. Missing objects are ignored. */
+  delete(keys: readonly string[], signal: AbortSignal): Promise<void>
+  close(): void
+}
+
+export interface ObjectRange {
+  readonly position: number
+  readonly length: number
+}
+
+export interface ObjectListRequest {
+  /** Empty, or ends with a slash. */
+  readonly prefix: string
+  /** Lists one level only. A deeper key appears as its prefix up to and including the next slash. */
+  readonly isShallow: boolean
+  readonly token: string | undefined
+}
+
+/** Keys have no order, neither within a page nor between pages. Only the last page has no `nextToken`. */
+export interface ObjectPage {
+  readonly keys: readonly string[]
+  readonly nextToken: string | undefined
+}
+
+export interface ObjectStoreLocation {
+  /** See src/base/bucket-url.ts. */
+  readonly url: string
+  /** Empty for the AWS default, like `region`. */
+  readonly endpoint: string
+  readonly region: string
+}
+
+export type ObjectFaultCode = 'missing' | 'corrupt' | 'denied' | 'no-bucket' | 'timeout' | 'unavailable'
+
+/** Its message never contains a credential. */
+export class ObjectStoreError extends Error {
+  readonly code: ObjectFaultCode
+  constructor(code: ObjectFaultCode, message: string) {
+    super(message)
+    this.name = 'ObjectStoreError'
+    this.code = code
+  }
+}
+
 // ---- key-value store ------------------------------------------------------------------------------------
 
 export type KvOp =
@@ -538,6 +594,8 @@ export interface Ports {
   readonly random: Random
   readonly disk: Disk
   readonly openKeyValueStore: OpenKeyValueStore
+  /** Performs no I/O. Without this port, every bucket is unavailable. */
+  readonly openObjectStore?: (location: ObjectStoreLocation) => ObjectStore
   readonly network: Network
   readonly tcp: Tcp
   readonly logger: Logger

@@ -4,6 +4,7 @@ import { CONSOLE_KEYS } from './console-keys.ts'
 import { COORDINATOR_KEYS } from './coordinator-keys.ts'
 import { DAY_MS, FOREVER, MIB, type ConfigOf, type KeyTable } from './key.ts'
 import { NODE_KEYS } from './node-keys.ts'
+import { REMOTE_KEYS } from './remote-keys.ts'
 import { SHARE_KEYS } from './share-keys.ts'
 import { TOPIC_DEFAULT_KEYS } from './topic-default-keys.ts'
 
@@ -233,6 +234,7 @@ export const BROKER_KEYS = {
     dynamic: true,
     doc: 'The time to wait before reopening a failed replication stream'
   },
+  ...REMOTE_KEYS,
   'fetch.zero.copy': {
     type: 'enum',
     values: ['verified', 'unverified', 'off'],

@@ -1,5 +1,6 @@
 // Defines what a setting is, and how its value is parsed and formatted.
 
+import { withoutCredentials } from '../base/bucket-url.ts'
 import { err, fault, ok, type Fault, type Result } from '../base/error-code.ts'
 import { nearest } from '../base/spelling.ts'
 
@@ -46,6 +47,8 @@ interface TextKey extends KeyBase {
   readonly default: string
   readonly form?: RegExp
   readonly expected?: string
+  /** The value is a URL. An error omits the parts that may contain a password. */
+  readonly isUrl?: true
   /** A file may give the value as a list, although its reported type is text, as in earlier releases. */
   readonly joinsList?: true
   readonly list?: true
@@ -97,7 +100,8 @@ export const ADDRESS = /^(\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+):\d{1,5}$/
 
 /** Parses and validates one value. Long.MAX_VALUE, which Kafka's tools use for "no limit", is read as 2^53−1. */
 export function parseValue(name: string, key: Key, text: string): Result<ValueOf<Key>> {
-  const bad = (expected: string) => err('INVALID_CONFIG', `${name}=${show(text)}: expected ${expected}`, key.doc)
+  const bad = (expected: string, shown = text) =>
+    err('INVALID_CONFIG', `${name}=${show(shown)}: expected ${expected}`, key.doc)
   switch (key.type) {
     case 'fixed': {
       const isSupported = text === key.default || (text === KAFKA_FOREVER && key.default === String(FOREVER))
@@ -126,7 +130,8 @@ export function parseValue(name: string, key: Key, text: string): Result<ValueOf
       return isValid ? ok(parts.join(',')) : bad(`one ${many}of ${key.values.join(', ')}`)
     }
     case 'text':
-      return key.form === undefined || key.form.test(text) ? ok(text) : bad(key.expected ?? 'text')
+      if (key.form === undefined || key.form.test(text)) return ok(text)
+      return bad(key.expected ?? 'text', key.isUrl === true ? withoutCredentials(text) : text)
     case 'nodes': {
       const nodes = text.split(',').map((part) => /^(\d{1,10})@(.+)$/.exec(part.trim()))
       if (nodes.some((node) => node === null || !ADDRESS.test(node[2]!))) return bad('id@host:port,id@host:port,…')

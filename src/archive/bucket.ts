@@ -1,0 +1,153 @@
+// All access to an object store. It adds deadlines, retries and paging, and remembers what currently fails.
+// Every method rejects with ObjectStoreError within remote.storage.timeout.ms for each request.
+
+import { backoffMs, sleep, withTimeout } from '../base/async.ts'
+import { ObjectStoreError, type ObjectFaultCode, type ObjectRange, type ObjectStore, type Ports } from '../ports.ts'
+
+const ATTEMPTS_MAX = 4
+const DELETED_KEYS_MAX = 1_000
+/** A listing fails after this many empty pages in a row, because a faulty store could return them forever. */
+const EMPTY_PAGES_MAX = 10_000
+
+export type BucketOperation = 'put' | 'get' | 'list' | 'delete'
+export type BucketPorts = Pick<Ports, 'clock' | 'timers' | 'random' | 'metrics' | 'openObjectStore'>
+
+export interface BucketConfig {
+  readonly 'remote.storage.endpoint': string
+  readonly 'remote.storage.region': string
+  readonly 'remote.storage.timeout.ms': number
+}
+
+export interface BucketFault {
+  readonly operation: BucketOperation
+  readonly code: ObjectFaultCode
+  readonly message: string
+  /** The wall clock times of the first and the last failure since this operation last succeeded. */
+  readonly sinceMs: number
+  readonly lastMs: number
+}
+
+export class Bucket {
+  readonly url: string
+  readonly #ports: BucketPorts
+  readonly #config: BucketConfig
+  readonly #faults = new Map<BucketOperation, BucketFault>()
+  #store: ObjectStore | undefined
+
+  /** Performs no I/O. `url` must have passed `bucketUrlFault`. */
+  constructor(ports: BucketPorts, config: BucketConfig, url: string) {
+    this.url = url.replace(/\/$/, '')
+    this.#ports = ports
+    this.#config = config
+    this.#store = ports.openObjectStore?.({
+      url: this.url,
+      endpoint: config['remote.storage.endpoint'],
+      region: config['remote.storage.region']
+    })
+  }
+
+  /** The oldest failure of an operation that has not succeeded since. Only the caller can judge a missing object. */
+  get fault(): BucketFault | undefined {
+    return this.#faults.values().next().value
+  }
+
+  /** `key` must never get other content. The caller must not modify `content` until the promise settles. */
+  async put(key: string, content: Uint8Array | readonly Uint8Array[]): Promise<void> {
+    const parts = content instanceof Uint8Array ? [content] : content
+    await this.#request('put', key, (store, signal) => store.put(key, parts, signal))
+    const bytes = parts.reduce((sum, part) => sum + part.length, 0)
+    this.#ports.metrics.count('weir_remote_written_bytes_total', bytes)
+  }
+
+  /**
+   * Downloads an object or exactly `range` of it, and resolves with the result of `decode`, which owns the bytes. It must
+   * verify them, and throw an ObjectStoreError with the code `corrupt` to repeat the download.
+   */
+  get<T>(key: string, decode: (bytes: Uint8Array) => T, range?: ObjectRange): Promise<T> {
+    return this.#request('get', key, async (store, signal) => {
+      const bytes = await store.get(key, range, signal)
+      this.#ports.metrics.count('weir_remote_read_bytes_total', bytes.length)
+      if (range !== undefined && bytes.length !== range.length)
+        throw new ObjectStoreError('corrupt', `got ${bytes.length} instead of ${range.length} bytes`)
+      return decode(bytes)
+    })
+  }
+
+  /** Yields the keys under `prefix` in pages, in no order. See `ObjectListRequest`. */
+  async *list(prefix: string, { isShallow = false } = {}): AsyncGenerator<readonly string[]> {
+    let token: string | undefined
+    let emptyPages = 0
+    do {
+      const request = { prefix, isShallow, token }
+      const isLastChance = emptyPages >= EMPTY_PAGES_MAX
+      const { keys, nextToken } = await this.#request('list', prefix, async (store, signal) => {
+        const page = await store.list(request, signal)
+        if (page.nextToken !== undefined && (page.nextToken === request.token || isLastChance))
+          throw new ObjectStoreError('corrupt', 'the listing does not advance')
+        return page
+      })
+      token = nextToken
+      emptyPages = keys.length === 0 ? emptyPages + 1 : 0
+      yield keys.filter((key) => key.startsWith(prefix))
+    } while (token !== undefined)
+  }
+
+  async delete(keys: readonly string[]): Promise<void> {
+    for (let at = 0; at < keys.length; at += DELETED_KEYS_MAX) {
+      const some = keys.slice(at, at + DELETED_KEYS_MAX)
+      await this.#request('delete', some[0]!, (store, signal) => store.delete(some, signal))
+    }
+  }
+
+  /** Later requests fail at once. */
+  close(): void {
+    this.#store?.close()
+    this.#store = undefined
+  }
+
+  async #request<T>(operation: BucketOperation, key: string, send: Send<T>): Promise<T> {
+    const { clock, timers } = this.#ports
+    const timeoutMs = this.#config['remote.storage.timeout.ms']
+    const aborter = new AbortController()
+    try {
+      const result = await withTimeout(timers, this.#retry(send, aborter.signal), timeoutMs, () => {
+        aborter.abort()
+        return new ObjectStoreError('timeout', `timed out after remote.storage.timeout.ms=${timeoutMs}`)
+      })
+      this.#faults.delete(operation)
+      return result
+    } catch (error) {
+      if (!(error instanceof ObjectStoreError)) throw error
+      const { code } = error
+      const message = `cannot ${operation} ${this.url}/${key}: ${error.message}`
+      if (code === 'missing') this.#faults.delete(operation)
+      else {
+        const lastMs = clock.wallMs()
+        const sinceMs = this.#faults.get(operation)?.sinceMs ?? lastMs
+        this.#faults.set(operation, { operation, code, message, sinceMs, lastMs })
+        this.#ports.metrics.count('weir_remote_request_errors_total')
+      }
+      throw new ObjectStoreError(code, message)
+    }
+  }
+
+  async #retry<T>(send: Send<T>, signal: AbortSignal): Promise<T> {
+    const { metrics, random, timers } = this.#ports
+    for (let attempt = 0; ; attempt++) {
+      if (this.#store === undefined || signal.aborted) throw new ObjectStoreError('unavailable', 'the bucket is closed')
+      metrics.count('weir_remote_requests_total')
+      try {
+        return await send(this.#store, signal)
+      } catch (error) {
+        if (!isTemporary(error) || attempt + 1 === ATTEMPTS_MAX) throw error
+      }
+      await sleep(timers, backoffMs({ attempt, firstMs: 50, maxMs: 1_000, unit: random.uint32() / 2 ** 32 }))
+    }
+  }
+}
+
+type Send<T> = (store: ObjectStore, signal: AbortSignal) => Promise<T>
+
+function isTemporary(error: unknown): boolean {
+  return error instanceof ObjectStoreError && (error.code === 'unavailable' || error.code === 'corrupt')
+}

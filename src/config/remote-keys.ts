@@ -1,0 +1,42 @@
+// The broker settings for the bucket, which holds tiered segments and backups.
+
+import { BUCKET_URL, BUCKET_URL_FORMS } from '../base/bucket-url.ts'
+import type { KeyTable } from './key.ts'
+
+export const REMOTE_KEYS = {
+  'remote.storage.url': {
+    type: 'text',
+    default: '',
+    form: new RegExp(`^$|${BUCKET_URL.source}`, 'u'),
+    isUrl: true,
+    expected: BUCKET_URL_FORMS,
+    doc:
+      'The bucket for tiered storage and backups: `s3://bucket/prefix`, or `file:///directory` if all brokers share ' +
+      'that directory. S3 uses the standard AWS credentials'
+  },
+  'remote.storage.endpoint': {
+    type: 'text',
+    default: '',
+    form: /^$|^https?:\/\/[^\s@?#]{1,500}$/,
+    isUrl: true,
+    expected: 'https://host:port or http://host:port, without credentials',
+    doc: 'The address of an S3-compatible server, such as MinIO. Requests to it are path-style. If empty, AWS is used'
+  },
+  'remote.storage.region': {
+    type: 'text',
+    default: '',
+    form: /^[\w-]{0,100}$/,
+    expected: 'a region such as eu-west-1',
+    doc: 'The region of the bucket. If empty, it comes from AWS_REGION or the AWS profile, or is us-east-1'
+  },
+  'remote.storage.timeout.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 100,
+    max: 3_600_000,
+    default: 30_000,
+    dynamic: true,
+    featureLevel: 3,
+    doc: 'The time limit for one request to the bucket, including its retries'
+  }
+} as const satisfies KeyTable
