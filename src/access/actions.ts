@@ -131,6 +131,9 @@ export const ACTIONS = {
     'Data/DescribeLogDir',
     'Mirrors/ListMirrors',
     'Mirrors/DescribeMirror',
+    'Backups/DescribeBackup',
+    'Backups/ProbeBucket',
+    'Backups/DescribeRestore',
     'Node/DescribeNode'
   ),
   alterCluster: on(
@@ -152,7 +155,7 @@ export const ACTIONS = {
     'Mirrors/DeleteMirror'
   ),
   /** A backup contains all metadata, including the credentials of every user. */
-  backUpCluster: on('CLUSTER', 'ALL'),
+  backUpCluster: on('CLUSTER', 'ALL', 'Backups/RestoreCluster'),
   writeMarkers: on('CLUSTER', 'ALTER', 'WriteTxnMarkers', 'Transactions/AbortHangingTransaction'),
   describeClusterConfigs: on(
     'CLUSTER',

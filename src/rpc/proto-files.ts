@@ -15,6 +15,7 @@ export const PROTO_FILES = [
   'queues.proto',
   'transactions.proto',
   'mirrors.proto',
+  'backups.proto',
   'node.proto',
   'link.proto',
   'replica.proto',

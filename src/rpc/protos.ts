@@ -8,6 +8,7 @@ import type { Method } from '../ports.ts'
 import { codecOf, type Codec } from './codec.ts'
 import { bulkCodecOf, partsEncoder } from './message-parts.ts'
 import type { AdminDefinition } from './generated/weir/v1/Admin.ts'
+import type { BackupsDefinition } from './generated/weir/v1/Backups.ts'
 import type { BrokerLinkDefinition } from './generated/weir/v1/BrokerLink.ts'
 import type { DataDefinition } from './generated/weir/v1/Data.ts'
 import type { GroupsDefinition } from './generated/weir/v1/Groups.ts'
@@ -50,7 +51,7 @@ const CLAMPED: ReadonlySet<string> = new Set([
 ])
 
 /** The services whose requests a node may forward to a coordinator or to the active controller. */
-const FORWARDED: ReadonlySet<string> = new Set(['Admin', 'Groups', 'Mirrors', 'Transactions'])
+const FORWARDED: ReadonlySet<string> = new Set(['Admin', 'Backups', 'Groups', 'Mirrors', 'Transactions'])
 
 const codecs = new Map<protobuf.Type, Codec>()
 
@@ -121,6 +122,7 @@ export const methods = Object.freeze({
   queues: methodsOf<QueuesDefinition>('Queues'),
   admin: methodsOf<AdminDefinition>('Admin'),
   mirrors: methodsOf<MirrorsDefinition>('Mirrors'),
+  backups: methodsOf<BackupsDefinition>('Backups'),
   node: methodsOf<NodeDefinition>('Node'),
   transactions: methodsOf<TransactionsDefinition>('Transactions'),
   brokerLink: methodsOf<BrokerLinkDefinition>('BrokerLink'),

@@ -166,6 +166,7 @@ import type { ReplicaList as _weir_v1_ReplicaList, ReplicaList__Output as _weir_
 import type { ReplicaRetention as _weir_v1_ReplicaRetention, ReplicaRetention__Output as _weir_v1_ReplicaRetention__Output } from './weir/v1/ReplicaRetention.ts';
 import type { ReplicaSize as _weir_v1_ReplicaSize, ReplicaSize__Output as _weir_v1_ReplicaSize__Output } from './weir/v1/ReplicaSize.ts';
 import type { ReplicaStorage as _weir_v1_ReplicaStorage, ReplicaStorage__Output as _weir_v1_ReplicaStorage__Output } from './weir/v1/ReplicaStorage.ts';
+import type { ReplicaTier as _weir_v1_ReplicaTier, ReplicaTier__Output as _weir_v1_ReplicaTier__Output } from './weir/v1/ReplicaTier.ts';
 import type { ResumeBrokerRequest as _weir_v1_ResumeBrokerRequest, ResumeBrokerRequest__Output as _weir_v1_ResumeBrokerRequest__Output } from './weir/v1/ResumeBrokerRequest.ts';
 import type { ResumeBrokerResponse as _weir_v1_ResumeBrokerResponse, ResumeBrokerResponse__Output as _weir_v1_ResumeBrokerResponse__Output } from './weir/v1/ResumeBrokerResponse.ts';
 import type { ScramCredential as _weir_v1_ScramCredential, ScramCredential__Output as _weir_v1_ScramCredential__Output } from './weir/v1/ScramCredential.ts';
@@ -365,6 +366,7 @@ export interface ProtoGrpcType {
       ReplicaRetention: MessageTypeDefinition<_weir_v1_ReplicaRetention, _weir_v1_ReplicaRetention__Output>
       ReplicaSize: MessageTypeDefinition<_weir_v1_ReplicaSize, _weir_v1_ReplicaSize__Output>
       ReplicaStorage: MessageTypeDefinition<_weir_v1_ReplicaStorage, _weir_v1_ReplicaStorage__Output>
+      ReplicaTier: MessageTypeDefinition<_weir_v1_ReplicaTier, _weir_v1_ReplicaTier__Output>
       ResumeBrokerRequest: MessageTypeDefinition<_weir_v1_ResumeBrokerRequest, _weir_v1_ResumeBrokerRequest__Output>
       ResumeBrokerResponse: MessageTypeDefinition<_weir_v1_ResumeBrokerResponse, _weir_v1_ResumeBrokerResponse__Output>
       ScramCredential: MessageTypeDefinition<_weir_v1_ScramCredential, _weir_v1_ScramCredential__Output>

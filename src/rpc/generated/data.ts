@@ -53,6 +53,7 @@ import type { RecordList as _weir_v1_RecordList, RecordList__Output as _weir_v1_
 import type { ReplicaRetention as _weir_v1_ReplicaRetention, ReplicaRetention__Output as _weir_v1_ReplicaRetention__Output } from './weir/v1/ReplicaRetention.ts';
 import type { ReplicaSize as _weir_v1_ReplicaSize, ReplicaSize__Output as _weir_v1_ReplicaSize__Output } from './weir/v1/ReplicaSize.ts';
 import type { ReplicaStorage as _weir_v1_ReplicaStorage, ReplicaStorage__Output as _weir_v1_ReplicaStorage__Output } from './weir/v1/ReplicaStorage.ts';
+import type { ReplicaTier as _weir_v1_ReplicaTier, ReplicaTier__Output as _weir_v1_ReplicaTier__Output } from './weir/v1/ReplicaTier.ts';
 import type { SegmentDescription as _weir_v1_SegmentDescription, SegmentDescription__Output as _weir_v1_SegmentDescription__Output } from './weir/v1/SegmentDescription.ts';
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from './weir/v1/Status.ts';
 import type { TopicMetadata as _weir_v1_TopicMetadata, TopicMetadata__Output as _weir_v1_TopicMetadata__Output } from './weir/v1/TopicMetadata.ts';
@@ -121,6 +122,7 @@ export interface ProtoGrpcType {
       ReplicaRetention: MessageTypeDefinition<_weir_v1_ReplicaRetention, _weir_v1_ReplicaRetention__Output>
       ReplicaSize: MessageTypeDefinition<_weir_v1_ReplicaSize, _weir_v1_ReplicaSize__Output>
       ReplicaStorage: MessageTypeDefinition<_weir_v1_ReplicaStorage, _weir_v1_ReplicaStorage__Output>
+      ReplicaTier: MessageTypeDefinition<_weir_v1_ReplicaTier, _weir_v1_ReplicaTier__Output>
       SegmentDescription: MessageTypeDefinition<_weir_v1_SegmentDescription, _weir_v1_SegmentDescription__Output>
       Status: MessageTypeDefinition<_weir_v1_Status, _weir_v1_Status__Output>
       TopicMetadata: MessageTypeDefinition<_weir_v1_TopicMetadata, _weir_v1_TopicMetadata__Output>

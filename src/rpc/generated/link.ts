@@ -36,6 +36,7 @@ import type { BrokerFile as _weir_v1_BrokerFile, BrokerFile__Output as _weir_v1_
 import type { BrokerLinkClient as _weir_v1_BrokerLinkClient, BrokerLinkDefinition as _weir_v1_BrokerLinkDefinition } from './weir/v1/BrokerLink.ts';
 import type { BrokerShare as _weir_v1_BrokerShare, BrokerShare__Output as _weir_v1_BrokerShare__Output } from './weir/v1/BrokerShare.ts';
 import type { BrokerUsage as _weir_v1_BrokerUsage, BrokerUsage__Output as _weir_v1_BrokerUsage__Output } from './weir/v1/BrokerUsage.ts';
+import type { BucketStatus as _weir_v1_BucketStatus, BucketStatus__Output as _weir_v1_BucketStatus__Output } from './weir/v1/BucketStatus.ts';
 import type { CheckStopRequest as _weir_v1_CheckStopRequest, CheckStopRequest__Output as _weir_v1_CheckStopRequest__Output } from './weir/v1/CheckStopRequest.ts';
 import type { CheckStopResponse as _weir_v1_CheckStopResponse, CheckStopResponse__Output as _weir_v1_CheckStopResponse__Output } from './weir/v1/CheckStopResponse.ts';
 import type { ClusterHealth as _weir_v1_ClusterHealth, ClusterHealth__Output as _weir_v1_ClusterHealth__Output } from './weir/v1/ClusterHealth.ts';
@@ -202,6 +203,7 @@ import type { ReplicaLoad as _weir_v1_ReplicaLoad, ReplicaLoad__Output as _weir_
 import type { ReplicaRetention as _weir_v1_ReplicaRetention, ReplicaRetention__Output as _weir_v1_ReplicaRetention__Output } from './weir/v1/ReplicaRetention.ts';
 import type { ReplicaSize as _weir_v1_ReplicaSize, ReplicaSize__Output as _weir_v1_ReplicaSize__Output } from './weir/v1/ReplicaSize.ts';
 import type { ReplicaStorage as _weir_v1_ReplicaStorage, ReplicaStorage__Output as _weir_v1_ReplicaStorage__Output } from './weir/v1/ReplicaStorage.ts';
+import type { ReplicaTier as _weir_v1_ReplicaTier, ReplicaTier__Output as _weir_v1_ReplicaTier__Output } from './weir/v1/ReplicaTier.ts';
 import type { ReportLoadRequest as _weir_v1_ReportLoadRequest, ReportLoadRequest__Output as _weir_v1_ReportLoadRequest__Output } from './weir/v1/ReportLoadRequest.ts';
 import type { ReportLoadResponse as _weir_v1_ReportLoadResponse, ReportLoadResponse__Output as _weir_v1_ReportLoadResponse__Output } from './weir/v1/ReportLoadResponse.ts';
 import type { ReportLogEndsRequest as _weir_v1_ReportLogEndsRequest, ReportLogEndsRequest__Output as _weir_v1_ReportLogEndsRequest__Output } from './weir/v1/ReportLogEndsRequest.ts';
@@ -291,6 +293,7 @@ export interface ProtoGrpcType {
       BrokerLink: SubtypeConstructor<typeof grpc.Client, _weir_v1_BrokerLinkClient> & { service: _weir_v1_BrokerLinkDefinition }
       BrokerShare: MessageTypeDefinition<_weir_v1_BrokerShare, _weir_v1_BrokerShare__Output>
       BrokerUsage: MessageTypeDefinition<_weir_v1_BrokerUsage, _weir_v1_BrokerUsage__Output>
+      BucketStatus: MessageTypeDefinition<_weir_v1_BucketStatus, _weir_v1_BucketStatus__Output>
       CheckStopRequest: MessageTypeDefinition<_weir_v1_CheckStopRequest, _weir_v1_CheckStopRequest__Output>
       CheckStopResponse: MessageTypeDefinition<_weir_v1_CheckStopResponse, _weir_v1_CheckStopResponse__Output>
       ClusterHealth: MessageTypeDefinition<_weir_v1_ClusterHealth, _weir_v1_ClusterHealth__Output>
@@ -460,6 +463,7 @@ export interface ProtoGrpcType {
       ReplicaRetention: MessageTypeDefinition<_weir_v1_ReplicaRetention, _weir_v1_ReplicaRetention__Output>
       ReplicaSize: MessageTypeDefinition<_weir_v1_ReplicaSize, _weir_v1_ReplicaSize__Output>
       ReplicaStorage: MessageTypeDefinition<_weir_v1_ReplicaStorage, _weir_v1_ReplicaStorage__Output>
+      ReplicaTier: MessageTypeDefinition<_weir_v1_ReplicaTier, _weir_v1_ReplicaTier__Output>
       ReportLoadRequest: MessageTypeDefinition<_weir_v1_ReportLoadRequest, _weir_v1_ReportLoadRequest__Output>
       ReportLoadResponse: MessageTypeDefinition<_weir_v1_ReportLoadResponse, _weir_v1_ReportLoadResponse__Output>
       ReportLogEndsRequest: MessageTypeDefinition<_weir_v1_ReportLogEndsRequest, _weir_v1_ReportLogEndsRequest__Output>

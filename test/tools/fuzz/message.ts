@@ -60,11 +60,11 @@ export function fieldsByPath(fields: readonly FuzzField[], prefix = ''): (readon
 }
 
 /**
- * True if the field holds an address that a node may connect to. The fuzzer always sets such a field to the address of
+ * True if the field holds an address or URL that a node may open. The fuzzer always sets such a field to the address of
  * its own broker, or leaves it empty. It never edits the field, and never corrupts a message that contains the field.
  */
 export function isAddress({ name }: FuzzField): boolean {
-  return /(address(es)?|endpoint)$/i.test(name)
+  return /(address(es)?|endpoint|urls?)$/i.test(name)
 }
 
 /** Returns a string field with the given valid values. */

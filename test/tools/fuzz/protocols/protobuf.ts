@@ -43,6 +43,7 @@ const SERVED_BY: Readonly<Record<string, 'broker' | 'controller'>> = {
   Data: 'broker',
   Groups: 'broker',
   Mirrors: 'broker',
+  Backups: 'broker',
   Queues: 'broker',
   Transactions: 'broker',
   Replica: 'broker',

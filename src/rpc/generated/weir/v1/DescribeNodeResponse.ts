@@ -3,6 +3,7 @@
 import type { NodeEndpoint as _weir_v1_NodeEndpoint, NodeEndpoint__Output as _weir_v1_NodeEndpoint__Output } from '../../weir/v1/NodeEndpoint.ts';
 import type { JoinStatus as _weir_v1_JoinStatus, JoinStatus__Output as _weir_v1_JoinStatus__Output } from '../../weir/v1/JoinStatus.ts';
 import type { BrokerUsage as _weir_v1_BrokerUsage, BrokerUsage__Output as _weir_v1_BrokerUsage__Output } from '../../weir/v1/BrokerUsage.ts';
+import type { BucketStatus as _weir_v1_BucketStatus, BucketStatus__Output as _weir_v1_BucketStatus__Output } from '../../weir/v1/BucketStatus.ts';
 
 export interface DescribeNodeResponse {
   'kind'?: (string);
@@ -21,12 +22,14 @@ export interface DescribeNodeResponse {
   'usage'?: (_weir_v1_BrokerUsage | null);
   'strayReplicas'?: (number);
   'reachedConnectionLimit'?: (string);
+  'bucket'?: (_weir_v1_BucketStatus | null);
   '_version'?: "version";
   '_maxFeatureLevel'?: "maxFeatureLevel";
   '_join'?: "join";
   '_usage'?: "usage";
   '_reachedConnectionLimit'?: "reachedConnectionLimit";
   '_strayReplicas'?: "strayReplicas";
+  '_bucket'?: "bucket";
 }
 
 export interface DescribeNodeResponse__Output {
@@ -46,10 +49,12 @@ export interface DescribeNodeResponse__Output {
   'usage'?: (_weir_v1_BrokerUsage__Output | null);
   'strayReplicas'?: (number);
   'reachedConnectionLimit'?: (string);
+  'bucket'?: (_weir_v1_BucketStatus__Output | null);
   '_version'?: "version";
   '_maxFeatureLevel'?: "maxFeatureLevel";
   '_join'?: "join";
   '_usage'?: "usage";
   '_reachedConnectionLimit'?: "reachedConnectionLimit";
   '_strayReplicas'?: "strayReplicas";
+  '_bucket'?: "bucket";
 }

@@ -2,6 +2,7 @@
 
 import type { SegmentDescription as _weir_v1_SegmentDescription, SegmentDescription__Output as _weir_v1_SegmentDescription__Output } from '../../weir/v1/SegmentDescription.ts';
 import type { CompactionProgress as _weir_v1_CompactionProgress, CompactionProgress__Output as _weir_v1_CompactionProgress__Output } from '../../weir/v1/CompactionProgress.ts';
+import type { ReplicaTier as _weir_v1_ReplicaTier, ReplicaTier__Output as _weir_v1_ReplicaTier__Output } from '../../weir/v1/ReplicaTier.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface ReplicaStorage {
@@ -14,6 +15,8 @@ export interface ReplicaStorage {
   'cleanableOffset'?: (number | string | Long);
   'dirtyRatio'?: (number | string);
   'compactionDue'?: (boolean);
+  'tier'?: (_weir_v1_ReplicaTier | null);
+  '_tier'?: "tier";
 }
 
 export interface ReplicaStorage__Output {
@@ -26,4 +29,6 @@ export interface ReplicaStorage__Output {
   'cleanableOffset': (number);
   'dirtyRatio': (number);
   'compactionDue': (boolean);
+  'tier'?: (_weir_v1_ReplicaTier__Output | null);
+  '_tier'?: "tier";
 }

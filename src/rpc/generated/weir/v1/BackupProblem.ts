@@ -1,0 +1,14 @@
+// Original file: proto/backups.proto
+
+
+export interface BackupProblem {
+  'code'?: (string);
+  'message'?: (string);
+  'topic'?: (string);
+}
+
+export interface BackupProblem__Output {
+  'code': (string);
+  'message': (string);
+  'topic': (string);
+}

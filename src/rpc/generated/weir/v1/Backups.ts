@@ -1,0 +1,69 @@
+// Original file: proto/backups.proto
+
+import type * as grpc from '@grpc/grpc-js'
+import type { MethodDefinition } from '@grpc/proto-loader'
+import type { DescribeBackupRequest as _weir_v1_DescribeBackupRequest, DescribeBackupRequest__Output as _weir_v1_DescribeBackupRequest__Output } from '../../weir/v1/DescribeBackupRequest.ts';
+import type { DescribeBackupResponse as _weir_v1_DescribeBackupResponse, DescribeBackupResponse__Output as _weir_v1_DescribeBackupResponse__Output } from '../../weir/v1/DescribeBackupResponse.ts';
+import type { DescribeRestoreRequest as _weir_v1_DescribeRestoreRequest, DescribeRestoreRequest__Output as _weir_v1_DescribeRestoreRequest__Output } from '../../weir/v1/DescribeRestoreRequest.ts';
+import type { DescribeRestoreResponse as _weir_v1_DescribeRestoreResponse, DescribeRestoreResponse__Output as _weir_v1_DescribeRestoreResponse__Output } from '../../weir/v1/DescribeRestoreResponse.ts';
+import type { ProbeBucketRequest as _weir_v1_ProbeBucketRequest, ProbeBucketRequest__Output as _weir_v1_ProbeBucketRequest__Output } from '../../weir/v1/ProbeBucketRequest.ts';
+import type { ProbeBucketResponse as _weir_v1_ProbeBucketResponse, ProbeBucketResponse__Output as _weir_v1_ProbeBucketResponse__Output } from '../../weir/v1/ProbeBucketResponse.ts';
+import type { RestoreClusterRequest as _weir_v1_RestoreClusterRequest, RestoreClusterRequest__Output as _weir_v1_RestoreClusterRequest__Output } from '../../weir/v1/RestoreClusterRequest.ts';
+import type { RestoreClusterResponse as _weir_v1_RestoreClusterResponse, RestoreClusterResponse__Output as _weir_v1_RestoreClusterResponse__Output } from '../../weir/v1/RestoreClusterResponse.ts';
+
+export interface BackupsClient extends grpc.Client {
+  DescribeBackup(argument: _weir_v1_DescribeBackupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeBackupResponse__Output>): grpc.ClientUnaryCall;
+  DescribeBackup(argument: _weir_v1_DescribeBackupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DescribeBackupResponse__Output>): grpc.ClientUnaryCall;
+  DescribeBackup(argument: _weir_v1_DescribeBackupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeBackupResponse__Output>): grpc.ClientUnaryCall;
+  DescribeBackup(argument: _weir_v1_DescribeBackupRequest, callback: grpc.requestCallback<_weir_v1_DescribeBackupResponse__Output>): grpc.ClientUnaryCall;
+  describeBackup(argument: _weir_v1_DescribeBackupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeBackupResponse__Output>): grpc.ClientUnaryCall;
+  describeBackup(argument: _weir_v1_DescribeBackupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DescribeBackupResponse__Output>): grpc.ClientUnaryCall;
+  describeBackup(argument: _weir_v1_DescribeBackupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeBackupResponse__Output>): grpc.ClientUnaryCall;
+  describeBackup(argument: _weir_v1_DescribeBackupRequest, callback: grpc.requestCallback<_weir_v1_DescribeBackupResponse__Output>): grpc.ClientUnaryCall;
+  
+  DescribeRestore(argument: _weir_v1_DescribeRestoreRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeRestoreResponse__Output>): grpc.ClientUnaryCall;
+  DescribeRestore(argument: _weir_v1_DescribeRestoreRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DescribeRestoreResponse__Output>): grpc.ClientUnaryCall;
+  DescribeRestore(argument: _weir_v1_DescribeRestoreRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeRestoreResponse__Output>): grpc.ClientUnaryCall;
+  DescribeRestore(argument: _weir_v1_DescribeRestoreRequest, callback: grpc.requestCallback<_weir_v1_DescribeRestoreResponse__Output>): grpc.ClientUnaryCall;
+  describeRestore(argument: _weir_v1_DescribeRestoreRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeRestoreResponse__Output>): grpc.ClientUnaryCall;
+  describeRestore(argument: _weir_v1_DescribeRestoreRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DescribeRestoreResponse__Output>): grpc.ClientUnaryCall;
+  describeRestore(argument: _weir_v1_DescribeRestoreRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeRestoreResponse__Output>): grpc.ClientUnaryCall;
+  describeRestore(argument: _weir_v1_DescribeRestoreRequest, callback: grpc.requestCallback<_weir_v1_DescribeRestoreResponse__Output>): grpc.ClientUnaryCall;
+  
+  ProbeBucket(argument: _weir_v1_ProbeBucketRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ProbeBucketResponse__Output>): grpc.ClientUnaryCall;
+  ProbeBucket(argument: _weir_v1_ProbeBucketRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ProbeBucketResponse__Output>): grpc.ClientUnaryCall;
+  ProbeBucket(argument: _weir_v1_ProbeBucketRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ProbeBucketResponse__Output>): grpc.ClientUnaryCall;
+  ProbeBucket(argument: _weir_v1_ProbeBucketRequest, callback: grpc.requestCallback<_weir_v1_ProbeBucketResponse__Output>): grpc.ClientUnaryCall;
+  probeBucket(argument: _weir_v1_ProbeBucketRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ProbeBucketResponse__Output>): grpc.ClientUnaryCall;
+  probeBucket(argument: _weir_v1_ProbeBucketRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ProbeBucketResponse__Output>): grpc.ClientUnaryCall;
+  probeBucket(argument: _weir_v1_ProbeBucketRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ProbeBucketResponse__Output>): grpc.ClientUnaryCall;
+  probeBucket(argument: _weir_v1_ProbeBucketRequest, callback: grpc.requestCallback<_weir_v1_ProbeBucketResponse__Output>): grpc.ClientUnaryCall;
+  
+  RestoreCluster(argument: _weir_v1_RestoreClusterRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RestoreClusterResponse__Output>): grpc.ClientUnaryCall;
+  RestoreCluster(argument: _weir_v1_RestoreClusterRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_RestoreClusterResponse__Output>): grpc.ClientUnaryCall;
+  RestoreCluster(argument: _weir_v1_RestoreClusterRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RestoreClusterResponse__Output>): grpc.ClientUnaryCall;
+  RestoreCluster(argument: _weir_v1_RestoreClusterRequest, callback: grpc.requestCallback<_weir_v1_RestoreClusterResponse__Output>): grpc.ClientUnaryCall;
+  restoreCluster(argument: _weir_v1_RestoreClusterRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RestoreClusterResponse__Output>): grpc.ClientUnaryCall;
+  restoreCluster(argument: _weir_v1_RestoreClusterRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_RestoreClusterResponse__Output>): grpc.ClientUnaryCall;
+  restoreCluster(argument: _weir_v1_RestoreClusterRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RestoreClusterResponse__Output>): grpc.ClientUnaryCall;
+  restoreCluster(argument: _weir_v1_RestoreClusterRequest, callback: grpc.requestCallback<_weir_v1_RestoreClusterResponse__Output>): grpc.ClientUnaryCall;
+  
+}
+
+export interface BackupsHandlers extends grpc.UntypedServiceImplementation {
+  DescribeBackup: grpc.handleUnaryCall<_weir_v1_DescribeBackupRequest__Output, _weir_v1_DescribeBackupResponse>;
+  
+  DescribeRestore: grpc.handleUnaryCall<_weir_v1_DescribeRestoreRequest__Output, _weir_v1_DescribeRestoreResponse>;
+  
+  ProbeBucket: grpc.handleUnaryCall<_weir_v1_ProbeBucketRequest__Output, _weir_v1_ProbeBucketResponse>;
+  
+  RestoreCluster: grpc.handleUnaryCall<_weir_v1_RestoreClusterRequest__Output, _weir_v1_RestoreClusterResponse>;
+  
+}
+
+export interface BackupsDefinition extends grpc.ServiceDefinition {
+  DescribeBackup: MethodDefinition<_weir_v1_DescribeBackupRequest, _weir_v1_DescribeBackupResponse, _weir_v1_DescribeBackupRequest__Output, _weir_v1_DescribeBackupResponse__Output>
+  DescribeRestore: MethodDefinition<_weir_v1_DescribeRestoreRequest, _weir_v1_DescribeRestoreResponse, _weir_v1_DescribeRestoreRequest__Output, _weir_v1_DescribeRestoreResponse__Output>
+  ProbeBucket: MethodDefinition<_weir_v1_ProbeBucketRequest, _weir_v1_ProbeBucketResponse, _weir_v1_ProbeBucketRequest__Output, _weir_v1_ProbeBucketResponse__Output>
+  RestoreCluster: MethodDefinition<_weir_v1_RestoreClusterRequest, _weir_v1_RestoreClusterResponse, _weir_v1_RestoreClusterRequest__Output, _weir_v1_RestoreClusterResponse__Output>
+}

@@ -1,0 +1,14 @@
+// Original file: proto/node.proto
+
+
+export interface BucketStatus {
+  'url'?: (string);
+  'problems'?: (string)[];
+  'warnings'?: (string)[];
+}
+
+export interface BucketStatus__Output {
+  'url': (string);
+  'problems': (string)[];
+  'warnings': (string)[];
+}

@@ -1,0 +1,8 @@
+// Original file: proto/backups.proto
+
+
+export interface DescribeBackupRequest {
+}
+
+export interface DescribeBackupRequest__Output {
+}

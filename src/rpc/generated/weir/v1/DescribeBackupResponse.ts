@@ -1,0 +1,29 @@
+// Original file: proto/backups.proto
+
+import type { RestorePointSummary as _weir_v1_RestorePointSummary, RestorePointSummary__Output as _weir_v1_RestorePointSummary__Output } from '../../weir/v1/RestorePointSummary.ts';
+import type { BackupProblem as _weir_v1_BackupProblem, BackupProblem__Output as _weir_v1_BackupProblem__Output } from '../../weir/v1/BackupProblem.ts';
+import type { Long } from '@grpc/proto-loader';
+
+export interface DescribeBackupResponse {
+  'url'?: (string);
+  'archiveId'?: (string);
+  'newest'?: (_weir_v1_RestorePointSummary | null);
+  'oldest'?: (_weir_v1_RestorePointSummary | null);
+  'ageMs'?: (number | string | Long);
+  'intervalMs'?: (number | string | Long);
+  'retentionMs'?: (number | string | Long);
+  'leftOut'?: (_weir_v1_BackupProblem)[];
+  'problems'?: (_weir_v1_BackupProblem)[];
+}
+
+export interface DescribeBackupResponse__Output {
+  'url': (string);
+  'archiveId': (string);
+  'newest': (_weir_v1_RestorePointSummary__Output | null);
+  'oldest': (_weir_v1_RestorePointSummary__Output | null);
+  'ageMs': (number);
+  'intervalMs': (number);
+  'retentionMs': (number);
+  'leftOut': (_weir_v1_BackupProblem__Output)[];
+  'problems': (_weir_v1_BackupProblem__Output)[];
+}

@@ -1,0 +1,8 @@
+// Original file: proto/backups.proto
+
+
+export interface ProbeBucketRequest {
+}
+
+export interface ProbeBucketRequest__Output {
+}

@@ -1,0 +1,12 @@
+// Original file: proto/backups.proto
+
+
+export interface ProbeBucketResponse {
+  'url'?: (string);
+  'error'?: (string);
+}
+
+export interface ProbeBucketResponse__Output {
+  'url': (string);
+  'error': (string);
+}

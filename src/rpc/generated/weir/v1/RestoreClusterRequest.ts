@@ -1,0 +1,21 @@
+// Original file: proto/backups.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface RestoreClusterRequest {
+  'url'?: (string);
+  'archiveId'?: (string);
+  'topics'?: (string)[];
+  'atMs'?: (number | string | Long);
+  'dryRun'?: (boolean);
+  '_atMs'?: "atMs";
+}
+
+export interface RestoreClusterRequest__Output {
+  'url': (string);
+  'archiveId': (string);
+  'topics': (string)[];
+  'atMs'?: (number);
+  'dryRun': (boolean);
+  '_atMs'?: "atMs";
+}
