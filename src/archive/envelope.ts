@@ -1,0 +1,70 @@
+// The header of every object that does not consist of record batches: magic, checksum, kind and version.
+
+import { ByteReader, ByteWriter } from '../base/bytes.ts'
+import { crc32c } from '../records/crc32c.ts'
+import { CorruptObjectError } from './object-ref.ts'
+
+/** "WEIR" in ASCII. */
+const MAGIC = 0x57454952
+const CRC_AT = 4
+const CRC_FROM = 8
+
+export interface ObjectFormat<T> {
+  /** A short name, such as `segment-index`. */
+  readonly kind: string
+  /** The version that is written. All versions from 1 to this one can be read. */
+  readonly version: number
+  write(writer: ByteWriter, value: T): void
+  /** Reports invalid content with `reader.fail`, and must consume all bytes. */
+  read(reader: ByteReader, version: number): T
+}
+
+export function encodeObject<T>(format: ObjectFormat<T>, value: T): Uint8Array {
+  const writer = new ByteWriter()
+  writer.int32(MAGIC)
+  writer.int32(0)
+  writer.string(format.kind)
+  writer.int16(format.version)
+  format.write(writer, value)
+  writer.patchInt32(CRC_AT, crc32c(writer.finish().subarray(CRC_FROM)))
+  return writer.finish()
+}
+
+/** Throws CorruptObjectError, whose message names `key`. */
+export function decodeObject<T>(format: ObjectFormat<T>, key: string, bytes: Uint8Array): T {
+  const reader = new ByteReader(bytes)
+  const invalid = (problem: string) => new CorruptObjectError(key, problem)
+  if (reader.int32() !== MAGIC) throw invalid('it is corrupt or was not written by Weir')
+  if (reader.uint32() !== crc32c(bytes.subarray(CRC_FROM))) throw invalid('the content is corrupt (CRC-32C mismatch)')
+  if (reader.string() !== format.kind) throw invalid(`expected an object of kind ${format.kind}`)
+  const version = reader.int16()
+  if (version < 1 || version > format.version) {
+    throw invalid(`it has format version ${version}, but this release supports up to ${format.version}; upgrade Weir`)
+  }
+  const value = format.read(reader, version)
+  if (reader.remaining > 0) reader.fail(`${reader.remaining} unexpected bytes`)
+  if (reader.fault !== undefined) throw invalid(reader.fault)
+  return value
+}
+
+export function writeList<T>(writer: ByteWriter, items: readonly T[], write: (item: T) => void): void {
+  writer.int32(items.length)
+  for (const item of items) write(item)
+}
+
+export function readList<T>(reader: ByteReader, read: () => T): T[] {
+  const items: T[] = []
+  const count = reader.count(reader.int32(), 1)
+  while (items.length < count && reader.fault === undefined) items.push(read())
+  return items
+}
+
+export function writeBlob(writer: ByteWriter, bytes: Uint8Array): void {
+  writer.int32(bytes.length)
+  writer.bytes(bytes)
+}
+
+/** Returns a view of the reader's buffer. */
+export function readBlob(reader: ByteReader): Uint8Array {
+  return reader.bytes(reader.int32())
+}

@@ -1,0 +1,69 @@
+// Creates a new version of a manifest. Only the nodes on its left and right edges are written; the rest is shared.
+
+import { assert } from '../base/assert.ts'
+import type { Random } from '../ports.ts'
+import { encodeObject } from './envelope.ts'
+import { newTierKey, type TierTarget } from './keys.ts'
+import { isValidNode, MANIFEST_NODE, summarize, type LoadNode, type ManifestEntry } from './manifest-node.ts'
+import { putObject, type ObjectRef, type ObjectSink } from './object-ref.ts'
+
+/** A full node has about 27 KiB, and three levels hold two million segments. */
+const NODE_ENTRIES_MAX = 128
+
+export interface ManifestWriter {
+  readonly load: LoadNode
+  readonly sink: ObjectSink
+  readonly random: Random
+  readonly target: TierTarget
+  readonly nodeEntriesMax?: number
+}
+
+export interface ManifestChange {
+  /** Existing segments that end at or before this offset are dropped. */
+  readonly startOffset?: number
+  /** Contiguous segments. The first starts where the manifest ends, unless all existing segments are dropped. */
+  readonly append?: readonly ManifestEntry[]
+}
+
+/** Resolves with the entry of the new root once all nodes are durable, or with undefined if no segment remains. */
+export async function updateManifest(
+  writer: ManifestWriter,
+  root: ObjectRef | undefined,
+  { startOffset = 0, append = [] }: ManifestChange
+): Promise<ManifestEntry | undefined> {
+  let entries = root === undefined ? append : await changedEntries(writer, root, startOffset, append)
+  while (entries.length > 1 || entries[0]?.level === 0) entries = await writeNodes(writer, entries)
+  return entries[0]
+}
+
+/** Returns the entries of a node after the change. They may be too many for one node. */
+async function changedEntries(
+  writer: ManifestWriter,
+  node: ObjectRef,
+  startOffset: number,
+  append: readonly ManifestEntry[]
+): Promise<readonly ManifestEntry[]> {
+  const kept = (await writer.load(node)).filter((entry) => entry.endOffset > startOffset)
+  if (kept.every((entry) => entry.level === 0)) return [...kept, ...append]
+  const entries: ManifestEntry[] = []
+  for (const child of kept) {
+    const added = child === kept.at(-1) ? append : []
+    if (added.length === 0 && child.startOffset >= startOffset) entries.push(child)
+    else entries.push(...(await writeNodes(writer, await changedEntries(writer, child.ref, startOffset, added))))
+  }
+  return entries
+}
+
+async function writeNodes(
+  { nodeEntriesMax = NODE_ENTRIES_MAX, random, sink, target }: ManifestWriter,
+  entries: readonly ManifestEntry[]
+): Promise<ManifestEntry[]> {
+  assert(isValidNode(entries), 'the segments of a manifest must be contiguous')
+  const parents: ManifestEntry[] = []
+  for (let at = 0; at < entries.length; at += nodeEntriesMax) {
+    const node = entries.slice(at, at + nodeEntriesMax)
+    const key = newTierKey(target, random, node[0]!.startOffset, 'node')
+    parents.push(summarize(await putObject(sink, key, encodeObject(MANIFEST_NODE, node)), node))
+  }
+  return parents
+}
