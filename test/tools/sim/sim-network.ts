@@ -5,6 +5,7 @@ import { Connection, ConnectionEnd, type ConnectionNetwork } from './connection.
 import type { AnyMethod, CallNetwork, Service } from './call-network.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
 import { Links } from './links.ts'
+import { SimObjectStore } from './sim-object-store.ts'
 import { SimPeer } from './sim-peer.ts'
 import type { World } from './world.ts'
 import { withMemory } from './sim-memory.ts'
@@ -12,6 +13,7 @@ import { withMemory } from './sim-memory.ts'
 export class SimNetwork implements CallNetwork, ConnectionNetwork {
   readonly world: World
   readonly links: Links
+  readonly objectStore: SimObjectStore
   readonly random: Random
   /** The high-water mark of a stream. `send` returns false when more bytes than this are undelivered. */
   highWaterBytes = 1024 * 1024
@@ -35,6 +37,7 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
   constructor(world: World) {
     this.world = world
     this.links = new Links(world)
+    this.objectStore = new SimObjectStore(world)
     this.random = world.random.fork('network')
     this.links.onCut.add((from, to) => {
       for (const one of [...this.#connections]) one.linkCut(from, to)

@@ -150,6 +150,7 @@ export class SimNode {
     changes:
       | Partial<Pick<ControllerConfig, 'controllers' | 'quorum.join'>>
       | Readonly<Record<`${'log' | 'offsets'}.${string}`, number | undefined>>
+      | Partial<Pick<BrokerConfig, 'remote.storage.url'>>
   ): void {
     this.#program = { ...this.#program, config: { ...this.#program.config, ...changes } } as NodeProgram
   }
@@ -289,6 +290,7 @@ export class SimNode {
       random: world.random.fork(`${this.name} life ${this.#startCount}`),
       disk: this.disk.port(lifetime),
       openKeyValueStore: this.stores.port(lifetime),
+      openObjectStore: ({ url }) => this.#network.objectStore.port(lifetime, url),
       network: this.#network.port(this.name, lifetime),
       tcp: tcpPort(this.#network, this.name, lifetime),
       logger: this.#logger(lifetime),
