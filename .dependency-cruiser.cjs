@@ -110,6 +110,7 @@ module.exports = {
     only('src/config/', ports, 'src/(base|metadata)/'),
     only('src/records/', 'src/base/'),
     only('src/storage/', ports, 'src/(base|records)/'),
+    only('src/archive/', ports, 'src/(base|metadata|records|storage)/'),
     only('src/metadata/', 'src/base/'),
     only('src/kafka/', 'src/base/'),
     only('src/kafka-client/', ports, 'src/os/(scram|token-request)[.]ts$', 'src/(base|kafka|metadata)/'),
@@ -210,7 +211,7 @@ module.exports = {
       'broker/',
       'src/console/gateway/',
       ports,
-      'src/(access|base|storage|records|metadata|authentication|rpc|kafka|kafka-client|config|observe|os|node)/'
+      'src/(access|archive|base|storage|records|metadata|authentication|rpc|kafka|kafka-client|config|observe|os|node)/'
     ),
     {
       name: 'only-entry-points-import-src-node',

@@ -2,7 +2,7 @@
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { crc32c } from '../records/crc32c.ts'
-import { CorruptObjectError } from './object-ref.ts'
+import { corruptObject, getObject, type ObjectRef, type ObjectSource } from './object-ref.ts'
 
 /** "WEIR" in ASCII. */
 const MAGIC = 0x57454952
@@ -30,21 +30,28 @@ export function encodeObject<T>(format: ObjectFormat<T>, value: T): Uint8Array {
   return writer.finish()
 }
 
-/** Throws CorruptObjectError, whose message names `key`. */
-export function decodeObject<T>(format: ObjectFormat<T>, key: string, bytes: Uint8Array): T {
+/** Throws ObjectStoreError if the object is invalid. */
+export function decodeObject<T>(format: ObjectFormat<T>, bytes: Uint8Array): T {
   const reader = new ByteReader(bytes)
-  const invalid = (problem: string) => new CorruptObjectError(key, problem)
-  if (reader.int32() !== MAGIC) throw invalid('it is corrupt or was not written by Weir')
-  if (reader.uint32() !== crc32c(bytes.subarray(CRC_FROM))) throw invalid('the content is corrupt (CRC-32C mismatch)')
-  if (reader.string() !== format.kind) throw invalid(`expected an object of kind ${format.kind}`)
+  if (reader.int32() !== MAGIC) throw corruptObject('it is corrupt or was not written by Weir')
+  if (reader.uint32() !== crc32c(bytes.subarray(CRC_FROM)))
+    throw corruptObject('the content is corrupt (CRC-32C mismatch)')
+  if (reader.string() !== format.kind) throw corruptObject(`expected an object of kind ${format.kind}`)
   const version = reader.int16()
   if (version < 1 || version > format.version) {
-    throw invalid(`it has format version ${version}, but this release supports up to ${format.version}; upgrade Weir`)
+    throw corruptObject(
+      `it has format version ${version}, but this release supports up to ${format.version}; upgrade Weir`
+    )
   }
   const value = format.read(reader, version)
   if (reader.remaining > 0) reader.fail(`${reader.remaining} unexpected bytes`)
-  if (reader.fault !== undefined) throw invalid(reader.fault)
+  if (reader.fault !== undefined) throw corruptObject(reader.fault)
   return value
+}
+
+/** Rejects with ObjectStoreError. */
+export function readObject<T>(source: ObjectSource, ref: ObjectRef, format: ObjectFormat<T>): Promise<T> {
+  return getObject(source, ref, (bytes) => decodeObject(format, bytes))
 }
 
 export function writeList<T>(writer: ByteWriter, items: readonly T[], write: (item: T) => void): void {

@@ -1,7 +1,7 @@
 // A node of a partition's manifest, which is an immutable tree over the partition's remote segments.
 
-import { decodeObject, readList, writeList, type ObjectFormat } from './envelope.ts'
-import { getObject, readRef, writeRef, type ObjectRef, type ObjectSource } from './object-ref.ts'
+import { readList, readObject, writeList, type ObjectFormat } from './envelope.ts'
+import { readRef, writeRef, type ObjectRef, type ObjectSource } from './object-ref.ts'
 
 /** Summarizes one segment, or all segments below a node. */
 export interface ManifestEntry {
@@ -81,7 +81,7 @@ export function summarize(ref: ObjectRef, node: ManifestNode): ManifestEntry {
   }
 }
 
-/** Rejects with CorruptObjectError or an error of `source`. */
-export async function readNode(source: ObjectSource, ref: ObjectRef): Promise<ManifestNode> {
-  return decodeObject(MANIFEST_NODE, ref.key, await getObject(source, ref))
+/** Rejects with ObjectStoreError. */
+export function readNode(source: ObjectSource, ref: ObjectRef): Promise<ManifestNode> {
+  return readObject(source, ref, MANIFEST_NODE)
 }

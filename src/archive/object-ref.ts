@@ -1,7 +1,9 @@
 // References to immutable objects, and the two operations that the formats need from a bucket.
 
 import type { ByteReader, ByteWriter } from '../base/bytes.ts'
+import { ObjectStoreError } from '../ports.ts'
 import { crc32c } from '../records/crc32c.ts'
+import type { Bucket } from './bucket.ts'
 
 export interface ObjectRef {
   /** The key relative to the bucket's URL. It starts with the archive id (see keys.ts). */
@@ -11,24 +13,13 @@ export interface ObjectRef {
   readonly crc: number
 }
 
-export interface ObjectSource {
-  /** Reads exactly `range`, or the whole object, from the archive that `key` names. The caller owns the result. */
-  get(key: string, range?: { readonly position: number; readonly length: number }): Promise<Uint8Array>
-}
+/** A bucket, or a router that selects one by the archive id in the key. */
+export type ObjectSource = Pick<Bucket, 'get'>
+export type ObjectSink = Pick<Bucket, 'put'>
 
-export interface ObjectSink {
-  /** Resolves when the object is durable. The caller must not modify `bytes`. */
-  put(key: string, bytes: Uint8Array): Promise<void>
-}
-
-/** The bytes that were received for an object are invalid. The transfer may be at fault, so a retry can succeed. */
-export class CorruptObjectError extends Error {
-  readonly key: string
-  constructor(key: string, problem: string) {
-    super(`cannot read object ${key}: ${problem}`)
-    this.name = 'CorruptObjectError'
-    this.key = key
-  }
+/** `Bucket.get` repeats the download after this error, and adds the key to the message. */
+export function corruptObject(problem: string): ObjectStoreError {
+  return new ObjectStoreError('corrupt', problem)
 }
 
 export async function putObject(sink: ObjectSink, key: string, bytes: Uint8Array): Promise<ObjectRef> {
@@ -37,19 +28,16 @@ export async function putObject(sink: ObjectSink, key: string, bytes: Uint8Array
   return ref
 }
 
-/** Downloads and verifies a whole object. Rejects with CorruptObjectError or an error of `source`. */
-export async function getObject(source: ObjectSource, ref: ObjectRef): Promise<Uint8Array> {
-  const bytes = await source.get(ref.key, { position: 0, length: ref.bytes })
-  verifyBytes(ref.key, bytes, ref)
-  return bytes
+/** Downloads, verifies and decodes a whole object. Rejects with ObjectStoreError. */
+export function getObject<T>(source: ObjectSource, ref: ObjectRef, decode: (bytes: Uint8Array) => T): Promise<T> {
+  return source.get(ref.key, (bytes) => decode(verifyBytes(bytes, ref)))
 }
 
-/** Throws CorruptObjectError unless `bytes`, which were read from `key`, have the expected size and checksum. */
-export function verifyBytes(key: string, bytes: Uint8Array, expected: Pick<ObjectRef, 'bytes' | 'crc'>): void {
-  if (bytes.length !== expected.bytes) {
-    throw new CorruptObjectError(key, `received ${bytes.length} bytes, expected ${expected.bytes}`)
-  }
-  if (crc32c(bytes) !== expected.crc) throw new CorruptObjectError(key, 'the content is corrupt (CRC-32C mismatch)')
+/** Returns `bytes`. Throws ObjectStoreError unless they have the expected size and checksum. */
+export function verifyBytes(bytes: Uint8Array, expected: Pick<ObjectRef, 'bytes' | 'crc'>): Uint8Array {
+  if (bytes.length !== expected.bytes) throw corruptObject(`got ${bytes.length} instead of ${expected.bytes} bytes`)
+  if (crc32c(bytes) !== expected.crc) throw corruptObject('the content is corrupt (CRC-32C mismatch)')
+  return bytes
 }
 
 export function writeRef(writer: ByteWriter, { key, bytes, crc }: ObjectRef): void {

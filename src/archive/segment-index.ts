@@ -3,8 +3,8 @@
 
 import { decodeAborted, encodeAborted, type AbortedTransaction } from '../storage/aborted-index.ts'
 import type { EpochStart } from '../storage/checkpoint-format.ts'
-import { decodeObject, readBlob, readList, writeBlob, writeList, type ObjectFormat } from './envelope.ts'
-import { getObject, type ObjectRef, type ObjectSource } from './object-ref.ts'
+import { readBlob, readList, readObject, writeBlob, writeList, type ObjectFormat } from './envelope.ts'
+import type { ObjectRef, ObjectSource } from './object-ref.ts'
 
 /** Consecutive whole batches within one part. A block is the smallest unit that can be downloaded and verified. */
 export interface Block {
@@ -82,7 +82,7 @@ function areConsecutive(startOffset: number, blocks: readonly Block[]): boolean 
   return blocks.length > 0
 }
 
-/** Rejects with CorruptObjectError or an error of `source`. */
-export async function readSegmentIndex(source: ObjectSource, ref: ObjectRef): Promise<SegmentIndex> {
-  return decodeObject(SEGMENT_INDEX, ref.key, await getObject(source, ref))
+/** Rejects with ObjectStoreError. */
+export function readSegmentIndex(source: ObjectSource, ref: ObjectRef): Promise<SegmentIndex> {
+  return readObject(source, ref, SEGMENT_INDEX)
 }

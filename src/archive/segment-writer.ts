@@ -21,6 +21,8 @@ export interface SegmentWriterOptions {
   readonly random: Random
   readonly target: TierTarget
   readonly startOffset: number
+  /** Called with each appended buffer after it was uploaded, so that it can be reused or freed. */
+  readonly release?: (batches: Uint8Array) => void
   readonly partBytesMax?: number
   readonly blockBytesMax?: number
 }
@@ -30,9 +32,10 @@ export class SegmentWriter {
   readonly #options: SegmentWriterOptions
   readonly #indexKey: string
   readonly #blocks: Block[] = []
-  readonly #uploads: Promise<void>[] = []
-  /** The batches of the next part. */
+  readonly #uploads: { readonly done: Promise<void>; readonly finished: readonly Uint8Array[] }[] = []
+  /** The batches of the next part, and the appended buffers that end in it. */
   #pending: Uint8Array[] = []
+  #finished: Uint8Array[] = []
   #pendingBytes = 0
   #parts = 0
   #bytes = 0
@@ -51,24 +54,21 @@ export class SegmentWriter {
     return this.#bytes
   }
 
-  /**
-   * Adds whole batches, which the caller has verified and must not modify afterwards. Waits while too many parts are
-   * being uploaded. Batches that fill at least half a part become a part of their own, which avoids a copy.
-   */
+  /** Adds whole batches, which the caller has verified. Waits while too many parts are being uploaded. */
   async append(batches: Uint8Array): Promise<void> {
-    const { partBytesMax = PART_BYTES_MAX } = this.#options
-    let from = 0
-    for (let at = 0; at < batches.length; at += batchBytes(batches, at)) {
-      assert(lastOffset(batches, at) >= this.#endOffset, 'the offsets of a segment must increase')
-      if (this.#pendingBytes + at - from + batchBytes(batches, at) > partBytesMax) {
-        this.#add(batches.subarray(from, at))
-        from = at
-        await this.#uploadPart()
-      }
-      this.#endOffset = lastOffset(batches, at) + 1
+    const { blockBytesMax = BLOCK_BYTES_MAX, partBytesMax = PART_BYTES_MAX } = this.#options
+    for (let at = 0; at < batches.length; ) {
+      const firstBytes = batchBytes(batches, at)
+      if (this.#pendingBytes + firstBytes > partBytesMax) await this.#uploadPart()
+      const last = this.#blocks.at(-1)
+      const block =
+        last?.part === this.#parts && last.bytes + firstBytes <= blockBytesMax
+          ? this.#blocks.pop()!
+          : { part: this.#parts, position: this.#pendingBytes, bytes: 0, crc: 0, endOffset: 0, maxTimestamp: -1 }
+      const room = Math.min(blockBytesMax - block.bytes, partBytesMax - this.#pendingBytes)
+      at += this.#extendBlock(block, batches.subarray(at), room)
     }
-    this.#add(batches.subarray(from))
-    if (batches.length - from >= partBytesMax / 2) await this.#uploadPart()
+    this.#finished.push(batches)
   }
 
   /** Resolves when all objects are durable. Retention uses `fallbackMs` if no record has a timestamp. */
@@ -76,7 +76,7 @@ export class SegmentWriter {
     assert(this.#bytes > 0, 'a segment must contain a batch')
     const { sink, startOffset } = this.#options
     await this.#uploadPart()
-    await Promise.all(this.#uploads)
+    while (this.#uploads.length > 0) await this.#awaitOldestUpload()
     const epochs = state.epochs.filter((epoch) => epoch.startOffset < this.#endOffset)
     const index = encodeObject(SEGMENT_INDEX, { ...state, epochs, startOffset, blocks: this.#blocks })
     const largest = this.#blocks.reduce((max, block) => Math.max(max, block.maxTimestamp), -1)
@@ -93,38 +93,40 @@ export class SegmentWriter {
     }
   }
 
-  #add(batches: Uint8Array): void {
-    if (batches.length > 0) this.#pending.push(batches)
-    this.#pendingBytes += batches.length
-    this.#bytes += batches.length
+  /** Adds the first batch, and further batches within `room` bytes. Returns their size. */
+  #extendBlock(block: Block, batches: Uint8Array, room: number): number {
+    let largest = block.maxTimestamp
+    let at = 0
+    do {
+      assert(lastOffset(batches, at) >= this.#endOffset, 'the offsets of a segment must increase')
+      this.#endOffset = lastOffset(batches, at) + 1
+      if (recordCount(batches, at) > 0) largest = Math.max(largest, maxTimestamp(batches, at))
+      at += batchBytes(batches, at)
+    } while (at < batches.length && at + batchBytes(batches, at) <= room)
+    const added = batches.subarray(0, at)
+    const crc = crc32c(added, block.crc)
+    this.#blocks.push({ ...block, bytes: block.bytes + at, crc, endOffset: this.#endOffset, maxTimestamp: largest })
+    this.#pending.push(added)
+    this.#pendingBytes += at
+    this.#bytes += at
+    return at
   }
 
   async #uploadPart(): Promise<void> {
     if (this.#pendingBytes === 0) return
-    if (this.#uploads.length >= UPLOADS_MAX) await this.#uploads.shift()
-    const bytes = this.#pending.length === 1 ? this.#pending[0]! : Buffer.concat(this.#pending)
-    this.#pending = []
-    this.#pendingBytes = 0
-    const part = this.#parts++
-    this.#blocks.push(...blocksOf(bytes, part, this.#options.blockBytesMax ?? BLOCK_BYTES_MAX))
-    const upload = this.#options.sink.put(partKey(this.#indexKey, part), bytes)
+    if (this.#uploads.length >= UPLOADS_MAX) await this.#awaitOldestUpload()
+    const done = this.#options.sink.put(partKey(this.#indexKey, this.#parts++), this.#pending)
     // A later call reports the failure.
-    upload.catch(noop)
-    this.#uploads.push(upload)
+    done.catch(noop)
+    this.#uploads.push({ done, finished: this.#finished })
+    this.#pending = []
+    this.#finished = []
+    this.#pendingBytes = 0
   }
-}
 
-function* blocksOf(bytes: Uint8Array, part: number, blockBytesMax: number): Generator<Block> {
-  for (let at = 0; at < bytes.length; ) {
-    const position = at
-    let largest = -1
-    let endOffset: number
-    do {
-      if (recordCount(bytes, at) > 0) largest = Math.max(largest, maxTimestamp(bytes, at))
-      endOffset = lastOffset(bytes, at) + 1
-      at += batchBytes(bytes, at)
-    } while (at < bytes.length && at + batchBytes(bytes, at) - position <= blockBytesMax)
-    const crc = crc32c(bytes.subarray(position, at))
-    yield { part, position, bytes: at - position, crc, endOffset, maxTimestamp: largest }
+  async #awaitOldestUpload(): Promise<void> {
+    const { done, finished } = this.#uploads.shift()!
+    await done
+    for (const batches of finished) this.#options.release?.(batches)
   }
 }
