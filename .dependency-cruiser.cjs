@@ -175,6 +175,7 @@ module.exports = {
       'src/storage/aborted-index[.]ts$',
       'src/(access|base|records|metadata|rpc)/'
     ),
+    only('broker/remote/', 'broker/(log|replica|cluster|coordinator|group|transaction)/', ports, keys, 'src/(access|archive|base|records|metadata|rpc|storage)/'),
     only('broker/coordinator/', ports, 'src/(base|kafka|records|metadata)/'),
     only('broker/group/', 'broker/coordinator/', ports, 'src/(access|base|kafka|records|metadata)/'),
     only(
@@ -195,7 +196,7 @@ module.exports = {
     ),
     only(
       'broker/listener/grpc/',
-      'broker/(replica|group|share|transaction|coordinator|cluster|mirror)/',
+      'broker/(replica|group|share|transaction|coordinator|cluster|mirror|remote)/',
       ports,
       'src/(access|base|records|metadata|rpc)/'
     ),

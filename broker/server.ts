@@ -22,6 +22,7 @@ import { SegmentCleaner, type SegmentCleaning } from './log/compaction/segment-c
 import { DiskWatchdog } from './log/directory/disk-watchdog.ts'
 import type { LogManager } from './log/log-manager.ts'
 import type { SearchBatches } from './log/segment/timestamp-search.ts'
+import { Archives } from './remote/archives.ts'
 import type { RecompressBatch } from './replica/produce/batch-recompression.ts'
 import type { ReplicaManager } from './replica/replica-manager.ts'
 import { UsageMeter } from './replica/status/usage-meter.ts'
@@ -38,6 +39,7 @@ import { createLoadReporter } from './wiring/create-load-reporter.ts'
 import { openLogs } from './wiring/logs.ts'
 import { createMembership, type ClusterMembership } from './wiring/membership.ts'
 import { createMirrors, type Mirrors } from './wiring/mirrors.ts'
+import { createRemote, type Remote } from './wiring/remote.ts'
 import { VotersFile } from './wiring/voters-file.ts'
 import { createReplication, type Replication } from './wiring/replication.ts'
 import { sampleBrokerMetrics } from './wiring/sampled-metrics.ts'
@@ -119,6 +121,7 @@ interface BrokerComponents {
   readonly replication: Replication
   readonly coordinators: Coordinators
   readonly mirrors: Mirrors
+  readonly remote: Remote
   readonly logEndReports: LogEndReports
   readonly loadReporter: LoadReporter
   readonly groupLag: GroupLagMetrics
@@ -191,6 +194,7 @@ async function createComponents(
   const { brokerCalls, brokerEpoch, brokerId, link, metadata } = membership
   followFeatureLevel(metadata, logs, metrics)
   const security = createSecurity(config, ports, metadata)
+  const archives = new Archives(ports, config, membership.image)
   const replication = createReplication(config, ports, membership, logs, options)
   const { replicas } = replication
   const coordinators = createCoordinators(config, ports, membership, replicas, security.access)
@@ -198,6 +202,14 @@ async function createComponents(
   const loadReporter = createLoadReporter(config, ports, membership, logs, replicas)
   const { groups, internalTopics, shares } = coordinators
   const mirrors = createMirrors(ports, membership, { access: security.access, internalTopics, memory, replicas })
+  const remote = createRemote(ports, membership, {
+    access: security.access,
+    archives,
+    coordinators,
+    logs,
+    memory,
+    replicas
+  })
   logs.guardCleanup(() => coordinators.jobGuard.startCheck())
   const queues = createQueueMetrics(config, ports, membership, security.access, groups)
   const groupLag = new GroupLagMetrics({ clock, timers, metrics, onInternalError, groups, brokerCalls, queues })
@@ -218,7 +230,17 @@ async function createComponents(
     const listeners = await openListeners(
       config,
       ports,
-      { membership, security, replicas, coordinators, mirrors, logs, memory, usage: new UsageMeter(clock, logs) },
+      {
+        membership,
+        security,
+        replicas,
+        coordinators,
+        mirrors,
+        remote,
+        logs,
+        memory,
+        usage: new UsageMeter(clock, logs)
+      },
       {
         httpAddress: options.httpAddress ?? '',
         findLocalHost: options.findLocalHost ?? (() => Promise.resolve(undefined))
@@ -232,6 +254,7 @@ async function createComponents(
       replication,
       coordinators,
       mirrors,
+      remote,
       logEndReports,
       loadReporter,
       groupLag,
@@ -275,6 +298,7 @@ function shutdownOrder(components: BrokerComponents): readonly Closeable[] {
   const { coordinators, groupLag, listeners, logEndReports, membership, replication } = components
   return [
     components.mirrors,
+    components.remote,
     replication.isrUpdates,
     replication.failedReplicas,
     replication.repairs,

@@ -33,6 +33,7 @@ import type { Coordinators } from './coordinators.ts'
 import { measureRequests } from './grpc-request-metrics.ts'
 import type { ClusterMembership } from './membership.ts'
 import type { Mirrors } from './mirrors.ts'
+import type { Remote } from './remote.ts'
 import type { Security } from './security.ts'
 import { createShareSettings } from './share-settings.ts'
 import type { LogManager } from '../log/log-manager.ts'
@@ -56,6 +57,7 @@ export interface RequestBackends {
   readonly replicas: ReplicaManager
   readonly coordinators: Coordinators
   readonly mirrors: Mirrors
+  readonly remote: Remote
   readonly usage: UsageMeter
   readonly logs: LogManager
   readonly memory: MemoryBudget
@@ -83,6 +85,7 @@ export async function openListeners(
   const clientHandlers = measureRequests(ports, [
     ...createClientHandlers(config, ports, backends, kafka),
     ...backends.mirrors.forClients,
+    ...backends.remote.forClients,
     work.forClients
   ])
   const grpc = await ports.network.listen(
@@ -90,7 +93,11 @@ export async function openListeners(
     [
       ...authenticateClients(ports, authenticator, config['tls.mode'], clientHandlers),
       ...createInterBrokerHandlers(config, ports, backends),
-      ...forNodesOnly('broker', () => undefined, [...work.forBrokers, ...backends.mirrors.forBrokers])
+      ...forNodesOnly('broker', () => undefined, [
+        ...work.forBrokers,
+        ...backends.mirrors.forBrokers,
+        ...backends.remote.forBrokers
+      ])
     ],
     backends.memory
   )

@@ -140,6 +140,10 @@ class ChangeList {
       case 'topicMirror':
         this.list.push(...copyChanges(before, record))
         return
+      case 'archive':
+      case 'tierHead':
+      case 'purgeTier':
+      case 'removeTier':
       case 'mirrorManager':
       case 'promotedName':
       case 'copiedAcl':

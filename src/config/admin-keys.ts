@@ -4,7 +4,7 @@
 
 import { fault, type Fault } from '../base/error-code.ts'
 import type { AdminScope } from './admin-resources.ts'
-import { fixed, KAFKA_BROKER_KEYS, shapeOf } from './kafka-broker-keys.ts'
+import { KAFKA_BROKER_KEYS, shapeOf } from './kafka-broker-keys.ts'
 import {
   BROKER_KEYS,
   CONTROLLER_KEYS,
@@ -26,7 +26,6 @@ export { topicSettingLevel } from './level-one-settings.ts'
 
 /** The maximum length of a value in older versions of Kafka's DescribeConfigs response. */
 const VALUE_CHARS_MAX = 32_767
-const NO_TIERED_STORAGE = 'Has no effect, because tiered storage is not supported'
 
 function throttledReplicas(role: 'leader' | 'follower'): Key {
   return {
@@ -46,18 +45,6 @@ function flag(doc: string): Key {
   return { type: 'bool', default: false, dynamic: true, doc }
 }
 
-function tieringLimit(unit: string, min: number, defaultValue: number): Key {
-  return {
-    type: 'int',
-    unit,
-    min,
-    max: Number.MAX_SAFE_INTEGER,
-    default: defaultValue,
-    dynamic: true,
-    doc: NO_TIERED_STORAGE
-  }
-}
-
 /** Kafka topic settings that have no default on the broker. Except for the throttled replicas, they have no effect. */
 const KAFKA_TOPIC_KEYS: KeyTable = {
   'compression.lz4.level': {
@@ -74,16 +61,9 @@ const KAFKA_TOPIC_KEYS: KeyTable = {
   ),
   'follower.replication.throttled.replicas': throttledReplicas('follower'),
   'leader.replication.throttled.replicas': throttledReplicas('leader'),
-  'local.retention.bytes': tieringLimit('bytes', -2, -2),
-  'local.retention.ms': tieringLimit('ms', -2, -2),
   preallocate: flag(
     'Has no effect. Preallocation depends on flush.mode instead. In sync mode, up to 64 KiB is preallocated after the last record of the active segment'
-  ),
-  'remote.copy.lag.bytes': tieringLimit('bytes', -1, -1),
-  'remote.copy.lag.ms': tieringLimit('ms', -1, 0),
-  'remote.log.copy.disable': flag(NO_TIERED_STORAGE),
-  'remote.log.delete.on.disable': flag(NO_TIERED_STORAGE),
-  'remote.storage.enable': fixed('bool', 'false', 'Tiered storage is not supported. All records stay on the brokers')
+  )
 }
 
 /** The dynamic controller settings, which are described and altered as part of the brokers' configuration. */

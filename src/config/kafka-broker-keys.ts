@@ -46,7 +46,11 @@ const FALLBACKS: ReadonlyMap<string, Synonym | undefined> = new Map([
   })
 ])
 const SYNONYMS: ReadonlyMap<string, string> = new Map([
-  ...Object.keys(TOPIC_KEYS).map((name) => [name, defaultsOf(name)[0]!.name] as const),
+  ...Object.keys(TOPIC_KEYS).flatMap((name) =>
+    defaultsOf(name)
+      .slice(0, 1)
+      .map((alias) => [name, alias.name] as const)
+  ),
   ['compression.lz4.level', 'compression.lz4.level'],
   ...['local.retention.bytes', 'local.retention.ms', 'preallocate', 'remote.copy.lag.bytes', 'remote.copy.lag.ms'].map(
     (name) => [name, `log.${name}`] as const

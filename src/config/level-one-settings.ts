@@ -4,6 +4,7 @@
 // later change to the topic's settings. These tables describe a past release, so new settings are not added to them.
 
 import type { ConfigEntries } from '../metadata/image.ts'
+import { REMOTE_LEVEL } from '../metadata/remote.ts'
 
 type Accepts = (value: string) => boolean
 
@@ -111,5 +112,6 @@ export function levelOneFile(file: ConfigEntries): ConfigEntries {
 
 /** Returns the lowest feature level at which a topic may have the setting. `value` must be valid and normalized. */
 export function topicSettingLevel(name: string, value: string): number {
+  if (name === 'remote.backup.enable' || (name === 'remote.storage.enable' && value === 'true')) return REMOTE_LEVEL
   return SETTINGS.get(name)?.(value) === true ? 1 : 2
 }

@@ -1,9 +1,10 @@
 // The broker settings that provide the defaults of topic settings. They have Kafka's names.
 
 import { lookup, type Key, type KeyTable } from './key.ts'
+import type { TIER_KEYS } from './tier-keys.ts'
 import { TOPIC_KEYS, type TopicConfig } from './topic-keys.ts'
 
-const NAMES: Readonly<Record<keyof TopicConfig, string>> = {
+const NAMES: Readonly<Record<Exclude<keyof TopicConfig, keyof typeof TIER_KEYS>, string>> = {
   'cleanup.policy': 'log.cleanup.policy',
   'compression.gzip.level': 'compression.gzip.level',
   'compression.type': 'compression.type',

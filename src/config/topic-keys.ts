@@ -1,6 +1,7 @@
 // The topic settings. They have Kafka's names and defaults, except for `flush.mode`, which is specific to Weir.
 
 import { DAY_MS, FOREVER, MIB, type ConfigOf, type KeyTable } from './key.ts'
+import { TIER_KEYS } from './tier-keys.ts'
 
 export const TOPIC_KEYS = {
   'cleanup.policy': {
@@ -201,6 +202,7 @@ export const TOPIC_KEYS = {
       'The minimum number of in-sync replicas (ISR) required to accept writes with acks=all and to advance the ' +
       'high watermark. It is capped at the replication factor'
   },
+  ...TIER_KEYS,
   'retention.bytes': {
     type: 'int',
     unit: 'bytes',

@@ -19,6 +19,7 @@ import type {
   UncleanElection,
   UnverifiedElection
 } from './records.ts'
+import type { StoredRef, TierHead } from './remote.ts'
 
 /**
  * Thrown when metadata cannot be read because it is corrupt or was written by a newer release. The node cannot continue
@@ -185,6 +186,17 @@ function struct<T>(fields: { readonly [Name in keyof T]: MetadataFieldCodec<T[Na
   }
 }
 const nameFilter = struct<NameFilter>({ include: listOf(text), exclude: listOf(text) })
+const objectRef = struct<StoredRef>({ key: text, bytes: int, crc: offset })
+const tierHead = struct<TierHead>({
+  sequence: offset,
+  root: optional(objectRef),
+  startOffset: offset,
+  endOffset: offset,
+  lastEpoch: int,
+  bytes: offset,
+  maxTimestamp: offset,
+  discardedOffset: offset
+})
 
 /** A finalized feature level. A node must not continue once the cluster uses a level that the node does not support. */
 const supportedLevel: MetadataFieldCodec<number> = {
@@ -380,6 +392,20 @@ const SCHEMAS: Schemas = {
       wasForced: optional(flag)
     }
   },
+  archive: {
+    number: 38,
+    version: 0,
+    level: 3,
+    fields: {
+      id: text,
+      url: text,
+      state: named({ current: 0, retired: 1, 'rolled-back': 2, foreign: 3 }),
+      generation: int
+    }
+  },
+  tierHead: { number: 39, version: 0, level: 3, fields: { topicId, partition: int, head: tierHead } },
+  purgeTier: { number: 40, version: 0, level: 3, fields: { topicId, metadataOffset: offset } },
+  removeTier: { number: 41, version: 0, level: 3, fields: { topicId } },
   origin: { number: 23, version: 0, level: 2, fields: { timeMs: offset, json: longText } },
   history: {
     number: 24,

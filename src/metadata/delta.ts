@@ -33,6 +33,7 @@ import type {
   ScramMechanism,
   TopicMirrorRecord
 } from './records.ts'
+import { remoteDifference, RemoteDraft } from './remote-records.ts'
 
 /** Limits on the request deduplication cache: the number of requests, and the total length of their ids and replies. */
 const REQUESTS_MAX = 1_000
@@ -63,6 +64,7 @@ export class MetadataDelta {
   readonly #deletedNames: string[] = []
   readonly #moves: MoveQueueDraft
   readonly #mirrors: MirrorsDraft
+  readonly #remote: RemoteDraft
   readonly #brokers = new Map<number, BrokerImage | undefined>()
   readonly #topicConfigs = new Map<string, Map<string, string>>()
   readonly #brokerConfigs = new Map<number, Map<string, string>>()
@@ -81,6 +83,7 @@ export class MetadataDelta {
     this.base = base
     this.#moves = new MoveQueueDraft(base.moveQueue)
     this.#mirrors = new MirrorsDraft(base.mirrors)
+    this.#remote = new RemoteDraft(base.remote)
     this.#clusterId = base.clusterId
     this.#featureLevel = base.featureLevel
     this.#nextProducerId = base.nextProducerId
@@ -205,6 +208,11 @@ export class MetadataDelta {
       case 'copiedAcl':
       case 'removeMirror':
         return this.#mirrors.replay(record)
+      case 'archive':
+      case 'tierHead':
+      case 'purgeTier':
+      case 'removeTier':
+        return this.#remote.replay(record)
       case 'topicMirror':
         return this.#setMirror(record)
       // The history is not part of the image.
@@ -230,6 +238,7 @@ export class MetadataDelta {
       topicIdByName,
       moveQueue: this.#moves.queue,
       mirrors: this.#mirrors.mirrors,
+      remote: this.#remote.remote,
       configs: this.#applyConfigs(),
       users: patched(this.base.users, emptyAsRemoved(this.#users)),
       acls: patched(this.base.acls, this.#acls),
@@ -497,6 +506,7 @@ function* difference(base: MetadataImage, next: MetadataImage): Generator<Metada
   }
   for (const name of base.mirrors.keys()) yield { kind: 'removeMirror', name }
   yield* mirrorRecords(next.mirrors)
+  yield* remoteDifference(base.remote, next.remote)
   // Evicted requests need no record. `apply` enforces the size limits itself, so it evicts exactly the requests that
   // are missing from `next`.
   for (const [requestId, completed] of next.requests) {

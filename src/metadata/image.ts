@@ -19,6 +19,8 @@ import type {
   ScramCredential,
   ScramMechanism
 } from './records.ts'
+import { remoteRecords } from './remote-records.ts'
+import { NO_REMOTE, type RemoteImage } from './remote.ts'
 
 export type { PartitionImage } from './records.ts'
 
@@ -99,6 +101,7 @@ export interface MetadataImage {
   readonly moveQueue: MoveQueue
   /** All mirrors, keyed by name. They contain secrets. */
   readonly mirrors: ReadonlyMap<string, MirrorImage>
+  readonly remote: RemoteImage
   readonly configs: ConfigsImage
   /** Credentials, keyed by user name. */
   readonly users: ReadonlyMap<string, UserCredentials>
@@ -123,6 +126,7 @@ export const EMPTY_IMAGE: MetadataImage = {
   topicIdByName: new Map(),
   moveQueue: new Map(),
   mirrors: new Map(),
+  remote: NO_REMOTE,
   configs: { topics: new Map(), brokers: new Map(), cluster: NO_CONFIGS, files: new Map(), groups: new Map() },
   users: new Map(),
   acls: new Map(),
@@ -228,6 +232,7 @@ export function recordsOf(image: MetadataImage): MetadataRecord[] {
     for (const [key, value] of sorted(limits, byText)) records.push({ kind: 'quota', entity, key, value })
   }
   for (const record of mirrorRecords(image.mirrors)) records.push(record)
+  for (const record of remoteRecords(image.remote)) records.push(record)
   for (const [requestId, completed] of image.requests) records.push({ kind: 'request', requestId, ...completed })
   return records
 }

@@ -5,6 +5,7 @@
 import type { Acl } from './acl.ts'
 import type { MirrorDefinition, MirrorManager, TopicMirror } from './mirror.ts'
 import type { QuotaEntityKey } from './quota.ts'
+import type { RemoteRecord } from './remote.ts'
 
 /** The state of one partition. `replicas` is in order of preference, with the preferred leader first. */
 export interface PartitionImage {
@@ -336,6 +337,7 @@ export type MetadataRecord =
   | QuotaRecord
   | MirrorChangeRecord
   | TopicMirrorRecord
+  | RemoteRecord
   | OriginRecord
   | HistoryRecord
 

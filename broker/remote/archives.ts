@@ -1,0 +1,97 @@
+// Finds the bucket of each archive, and decides whether this broker may write. A bucket is opened on first use.
+
+import { Bucket, type BucketConfig, type BucketFault, type BucketPorts } from '../../src/archive/bucket.ts'
+import { readIdentity } from '../../src/archive/identity.ts'
+import { archiveIdOf } from '../../src/archive/keys.ts'
+import { getOrCreate } from '../../src/base/maps.ts'
+import type { MetadataImage } from '../../src/metadata/image.ts'
+import { currentArchive } from '../../src/metadata/remote.ts'
+import { ObjectStoreError } from '../../src/ports.ts'
+
+/** The cluster's current archive. Every key that is written or deleted must start with `id` and a slash. */
+export interface WritableArchive {
+  readonly id: string
+  readonly bucket: Bucket
+}
+
+export class Archives {
+  /** The value of remote.storage.url, which may be empty. */
+  readonly url: string
+  readonly #ports: BucketPorts
+  readonly #config: BucketConfig
+  readonly #image: () => MetadataImage
+  readonly #buckets = new Map<string, Bucket>()
+  /** The archive whose identity was last found at `url`. */
+  #verifiedId: string | undefined
+  #isClosed = false
+
+  constructor(
+    ports: BucketPorts,
+    config: BucketConfig & { readonly 'remote.storage.url': string },
+    image: () => MetadataImage
+  ) {
+    this.url = config['remote.storage.url'].replace(/\/$/, '')
+    this.#ports = ports
+    this.#config = config
+    this.#image = image
+  }
+
+  /** The bucket at remote.storage.url. */
+  get own(): Bucket | undefined {
+    return this.url === '' ? undefined : this.#bucketAt(this.url)
+  }
+
+  /** Undefined until `verify` has found the current archive in this broker's bucket. */
+  get writable(): WritableArchive | undefined {
+    const id = this.#verifiedId
+    return id !== undefined && id === currentArchive(this.#image())?.id ? { id, bucket: this.own! } : undefined
+  }
+
+  get faults(): BucketFault[] {
+    return [...this.#buckets.values()].flatMap(({ fault }) => fault ?? [])
+  }
+
+  /** Rejects unless this broker's bucket holds the archive. Call it between uploads and their commit. */
+  async verify(archiveId: string): Promise<void> {
+    try {
+      await readIdentity(this.#bucketAt(this.url), archiveId)
+      this.#verifiedId = archiveId
+    } catch (error) {
+      if (error instanceof ObjectStoreError && error.code === 'missing') this.#verifiedId = undefined
+      throw error
+    }
+  }
+
+  /** Reads an object from the archive that its key names. */
+  readonly get: Bucket['get'] = async (key, decode, range) => this.bucketOf(archiveIdOf(key)).get(key, decode, range)
+
+  /** Throws ObjectStoreError if the URL is unknown. */
+  bucketOf(archiveId: string): Bucket {
+    // After a rollback of the metadata, a recovered head may name an archive that is not listed.
+    const url = this.#image().remote.archives.get(archiveId)?.url ?? this.url
+    if (url === '') throw new ObjectStoreError('unavailable', `set remote.storage.url to read archive ${archiveId}`)
+    // The bucket may have been copied, or be mounted elsewhere on this broker.
+    return (url === currentArchive(this.#image())?.url ? this.writable?.bucket : undefined) ?? this.#bucketAt(url)
+  }
+
+  /** Opens a bucket for the duration of `use`. Its faults do not affect the broker's health. */
+  async withBucket<T>(url: string, use: (bucket: Bucket) => Promise<T>): Promise<T> {
+    const bucket = new Bucket(this.#ports, this.#config, url)
+    try {
+      return await use(bucket)
+    } finally {
+      bucket.close()
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const bucket of this.#buckets.values()) bucket.close()
+  }
+
+  #bucketAt(url: string): Bucket {
+    const bucket = getOrCreate(this.#buckets, url, () => new Bucket(this.#ports, this.#config, url))
+    if (this.#isClosed) bucket.close()
+    return bucket
+  }
+}

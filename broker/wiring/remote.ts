@@ -1,0 +1,58 @@
+// Creates the components that use the bucket: tiered storage, backups and restores.
+
+import type { Access } from '../../src/access/authorizer.ts'
+import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
+import type { Handler, Ports } from '../../src/ports.ts'
+import type { BucketStatus } from '../../src/rpc/messages.ts'
+import type { LogManager } from '../log/log-manager.ts'
+import type { Archives } from '../remote/archives.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
+import type { Coordinators } from './coordinators.ts'
+import type { ClusterMembership } from './membership.ts'
+
+export interface Remote {
+  readonly forClients: readonly Handler[]
+  readonly forBrokers: readonly Handler[]
+  /** Undefined if neither the broker nor the cluster has a bucket. */
+  status(): BucketStatus | undefined
+  close(): void
+}
+
+interface RemoteBackends {
+  readonly access: Access
+  readonly archives: Archives
+  readonly coordinators: Coordinators
+  readonly logs: LogManager
+  readonly memory: MemoryBudget
+  readonly replicas: ReplicaManager
+}
+
+interface RemotePart {
+  readonly forClients?: readonly Handler[]
+  readonly forBrokers?: readonly Handler[]
+  /** Sentences for the health report. They name no topics. */
+  problems?(): readonly string[]
+  warnings?(): readonly string[]
+  close?(): void
+}
+
+export function createRemote(ports: Ports, membership: ClusterMembership, backends: RemoteBackends): Remote {
+  const { archives } = backends
+  const parts: RemotePart[] = []
+  return {
+    forClients: parts.flatMap((part) => part.forClients ?? []),
+    forBrokers: parts.flatMap((part) => part.forBrokers ?? []),
+    status: () => {
+      if (archives.url === '' && membership.image().remote.archives.size === 0) return undefined
+      return {
+        url: archives.url,
+        problems: [...new Set(parts.flatMap((part) => part.problems?.() ?? []))],
+        warnings: parts.flatMap((part) => part.warnings?.() ?? [])
+      }
+    },
+    close: () => {
+      for (const part of parts) part.close?.()
+      archives.close()
+    }
+  }
+}
