@@ -25,6 +25,5 @@ export function identityKey(archiveId: string): string {
 }
 
 export function readIdentity(bucket: Bucket, archiveId: string): Promise<ArchiveIdentity> {
-  const key = identityKey(archiveId)
-  return bucket.get(key, (bytes) => decodeObject(ARCHIVE_IDENTITY, key, bytes))
+  return bucket.get(identityKey(archiveId), (bytes) => decodeObject(ARCHIVE_IDENTITY, bytes))
 }
