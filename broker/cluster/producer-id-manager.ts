@@ -54,6 +54,11 @@ export class ProducerIdManager {
     return this.#next++
   }
 
+  /** Leaves the rest of the current block unused. */
+  discardBlock(): void {
+    this.#next = this.#end
+  }
+
   /**
    * Makes a single attempt with a short timeout, so that an unresponsive controller does not use up the caller's
    * timeout.

@@ -67,9 +67,12 @@ export class TopicConfigs {
   logOf(topicId: string, partition: number, image: MetadataImage): LogConfig {
     const { log } = this.of(topicId, image)
     const topic = image.topics.get(topicId)
-    if (topic?.mirror === undefined) return log
-    const startOffset = topic.mirror.startOffsets[partition] ?? 0
-    const copy = { firstLocalEpoch: firstLocalEpoch(topic, partition), startOffset }
+    const { mirror, restored } = topic ?? {}
+    if (mirror === undefined && restored === undefined) return log
+    const copy = {
+      firstLocalEpoch: Math.max(firstLocalEpoch(topic, partition), restored?.leaderEpoch ?? 0),
+      startOffset: Math.max(mirror?.startOffsets[partition] ?? 0, restored?.startOffsets[partition] ?? 0)
+    }
     return isMirrored(topic) ? { ...log, copy, retentionMs: -1, retentionBytes: -1 } : { ...log, copy }
   }
 

@@ -59,6 +59,11 @@ export function createCoordinators(
   const { clock, logger, onInternalError, timers } = ports
   const { adminCalls, brokerCalls, brokerEpoch, brokerId, image, link } = membership
   const producerIds = new ProducerIdManager({ access, brokerId, clock, timers, link, brokerEpoch })
+  membership.metadata.subscribe((_delta, previous, next) => {
+    // The old cluster has issued the same ids, and its producers may still be running.
+    if (previous.restore === undefined && next.restore !== undefined) producerIds.discardBlock()
+    return Promise.resolve()
+  })
   const groupShards = createGroupRuntime(config, ports, image, access)
   const transactionShards = createTransactionRuntime(config, ports, {
     brokerCalls,

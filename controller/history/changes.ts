@@ -151,6 +151,8 @@ class ChangeList {
       case 'queueMove':
       case 'cancelQueuedMove':
       case 'brokerHost':
+      case 'restore':
+      case 'topicRestore':
       case 'producerIds':
       case 'jobTopic':
       case 'checkedEpochs':

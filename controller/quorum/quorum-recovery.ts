@@ -17,6 +17,7 @@ import { MetadataDelta } from '../../src/metadata/delta.ts'
 import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../../src/metadata/image.ts'
 import { RECOVERY_GAP } from '../../src/metadata/recovered-partition.ts'
+import { epochCeiling } from '../../src/metadata/restore.ts'
 import { decodeSnapshotWithHistory, encodeSnapshot } from '../../src/metadata/snapshot.ts'
 import type { NodeEndpoint } from '../../src/rpc/messages.ts'
 import { HISTORY_LEVEL } from '../history/events.ts'
@@ -82,7 +83,7 @@ export async function recoverQuorum(
     const { image, history } = stateOf(store.loaded)
     if (image.clusterId === '') throw empty
     const { index, term } = store.loaded.entries.at(-1) ?? store.loaded.snapshot!
-    const epoch = nextEpoch(Math.max(index, store.saved.term, store.recoveryEpoch), wallMs)
+    const epoch = nextEpoch(Math.max(index, epochCeiling(image), store.saved.term, store.recoveryEpoch), wallMs)
     const soleVoter = soleVoterOf(options, store.loaded, image)
     const plan = { lastIndex: index, lastTerm: term, recoveryEpoch: epoch, image, soleVoter }
     const recovered = await confirm(plan)

@@ -7,6 +7,7 @@ import { MetadataDelta } from '../../src/metadata/delta.ts'
 import { NEWEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../../src/metadata/image.ts'
 import type { HistoryRecord } from '../../src/metadata/records.ts'
+import { epochCeiling } from '../../src/metadata/restore.ts'
 import { encodeSnapshot } from '../../src/metadata/snapshot.ts'
 import { decodeBackupFile } from '../../src/storage/quorum-backup.ts'
 import { HISTORY_LEVEL } from '../history/events.ts'
@@ -66,7 +67,7 @@ export function planRestore(backup: Backup, survey: BrokerSurvey | undefined, wa
   const restored = valueOf(restoredMetadata(image, survey))
   const ageEpochs = Math.min(Math.floor(Math.max(wallMs - createdMs, 0) / MS_PER_EPOCH), AGE_EPOCHS_MAX)
   // The inner epoch is the one that a quorum recovery would have used at the time of the backup.
-  let highest = nextEpoch(Math.max(image.offset, term), createdMs) + ageEpochs
+  let highest = nextEpoch(Math.max(epochCeiling(image), term), createdMs) + ageEpochs
   for (const { replicas } of survey?.inventories ?? []) {
     for (const { lastEpoch, promotedEpoch = -1 } of replicas) highest = Math.max(highest, lastEpoch, promotedEpoch)
   }

@@ -39,6 +39,7 @@ import { alterMirror } from './mirror/alter-mirror.ts'
 import { withMirrorManagers } from './mirror/managers.ts'
 import { alterQuotas } from './quota-commands.ts'
 import { electNewestLogs } from './recovery-elections.ts'
+import { beginRestore, finishRestore, importRestored } from './restore-commands.ts'
 import { alterUsers } from './user-commands.ts'
 
 export { canStoreHostId } from './broker-commands.ts'
@@ -93,6 +94,9 @@ const HANDLERS = {
   createAcls,
   deleteAcls,
   alterQuotas,
+  beginRestore,
+  importRestored,
+  finishRestore,
   electNewestLogs,
   reportMissingRecords,
   avoidFaultyDisks,

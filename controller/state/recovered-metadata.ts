@@ -8,7 +8,7 @@ import { PRODUCER_ID_BLOCK } from './broker-commands.ts'
 import { withPausedMirrors } from './mirror/recovered-mirrors.ts'
 
 /**
- * Returns the metadata image that the recovered quorum starts from. `epoch` must exceed every metadata offset of the
+ * Returns the metadata image that the recovered quorum starts from. `epoch` must exceed every `epochCeiling` of the
  * old quorum. This guarantees that the new epochs and producer ids have never been used, because one Raft entry raises
  * an epoch by at most one and allocates at most one block of producer ids.
  */
@@ -31,6 +31,7 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
   return withPausedMirrors({
     ...image,
     offset: epoch,
+    ...(image.restore && { restore: { ...image.restore, epochBase: 0 } }),
     nextProducerId: epoch * PRODUCER_ID_BLOCK,
     // Treat every topic name as previously used, because the surviving controller may have missed topic creations.
     deletedTopicNames: withDeletedNames(image.deletedTopicNames, [ANY_NAME]),

@@ -10,6 +10,7 @@ import { mirroredTopicFault } from '../../src/metadata/mirror.ts'
 import { targetReplicas } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord, PartitionRecord } from '../../src/metadata/records.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
+import { epochCeiling } from '../../src/metadata/restore.ts'
 import { isInternalTopic, TopicCollisions, topicNameFault } from '../../src/metadata/topic-name.ts'
 import { ReplicaCapacity, NO_LIMITS, type BrokerLimits } from './replica-capacity.ts'
 import { activeIn, type CanLead } from './election.ts'
@@ -18,6 +19,8 @@ import { accept, type CommandResult } from './command-result.ts'
 import { deletedTopicLossRecords } from './data-loss-commands.ts'
 import { addReplicas, compactionFault, newTopicConfigs, replacedTopic } from './internal-topic-commands.ts'
 import { defaultReplicasMax, Placement, replicasFault } from './placement.ts'
+
+const RESTORING = err('LEADER_NOT_AVAILABLE', 'a restore is creating the topics of this cluster', 'retry')
 
 export interface NewTopic {
   readonly name: string
@@ -45,6 +48,8 @@ export interface CreateTopics {
   readonly limits?: BrokerLimits
   /** The random seed that breaks ties in replica placement. */
   readonly seed: number
+  /** While a restore creates its topics, nothing else may take their names. */
+  readonly isForRestore?: true
 }
 
 export interface CreateTopicResult {
@@ -91,7 +96,8 @@ export function createTopics(image: MetadataImage, command: CreateTopics): Comma
   const records: MetadataRecord[] = []
   const reply = command.topics.map((topic): CreateTopicResult => {
     records.push(...addReplicas(image, batch.placement, batch.capacity, topic))
-    const creation = createTopic(batch, topic, command.defaults)
+    const mustWait = image.restore?.state === 'metadata' && !command.isForRestore
+    const creation = mustWait ? RESTORING : createTopic(batch, topic, command.defaults)
     if (!creation.ok) {
       return { name: topic.name, fault: creation.fault, topicId: '', partitions: 0, replicationFactor: 0 }
     }
@@ -152,10 +158,11 @@ function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopi
  * is lower than the epoch they have cached. This offset exceeds all earlier epochs, since a Raft entry increments an
  * epoch by at most one.
  *
- * At feature level 1, any name may have been used, because release 0.2 omits the deleted names from its snapshots.
+ * At feature level 1, any name may have been used, because release 0.2 omits the deleted names from its snapshots. In a
+ * restored cluster, clients may have cached the epochs of the old one.
  */
 function firstLeaderEpoch(image: MetadataImage, name: string, replaced?: TopicImage): number {
-  if (image.featureLevel === OLDEST_FEATURE_LEVEL) return image.offset + 1
+  if (image.featureLevel === OLDEST_FEATURE_LEVEL || image.restore !== undefined) return epochCeiling(image) + 1
   return replaced !== undefined || mayHaveExisted(image.deletedTopicNames, name) ? image.offset + 1 : 0
 }
 

@@ -407,6 +407,27 @@ const SCHEMAS: Schemas = {
   purgeTier: { number: 40, version: 0, level: 3, fields: { topicId, metadataOffset: offset } },
   removeTier: { number: 41, version: 0, level: 3, fields: { topicId } },
   origin: { number: 23, version: 0, level: 2, fields: { timeMs: offset, json: longText } },
+  restore: {
+    number: 44,
+    version: 0,
+    level: 3,
+    fields: {
+      url: text,
+      archiveId: text,
+      pointSequence: offset,
+      pointTimeMs: offset,
+      topics: listOf(text),
+      state: named({ metadata: 0, records: 1, done: 2 }),
+      steps: int,
+      epochBase: offset
+    }
+  },
+  topicRestore: {
+    number: 45,
+    version: 0,
+    level: 3,
+    fields: { topicId, leaderEpoch: int, startOffsets: listOf(offset), endOffsets: listOf(offset) }
+  },
   history: {
     number: 24,
     version: 0,

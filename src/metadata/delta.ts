@@ -34,6 +34,7 @@ import type {
   TopicMirrorRecord
 } from './records.ts'
 import { remoteDifference, RemoteDraft } from './remote-records.ts'
+import type { RestoreImage, RestoreRecord, TopicRestore } from './restore.ts'
 
 /** Limits on the request deduplication cache: the number of requests, and the total length of their ids and replies. */
 const REQUESTS_MAX = 1_000
@@ -48,6 +49,7 @@ interface TopicDraft {
   hasJobs?: true
   firstCheckedEpochs?: readonly number[]
   mirror?: TopicMirror
+  restored?: TopicRestore
 }
 
 /**
@@ -77,6 +79,7 @@ export class MetadataDelta {
   #clusterId: string
   #featureLevel: number
   #nextProducerId: number
+  #restore: RestoreImage | undefined
   #requests: Map<string, CompletedRequest> | undefined
 
   constructor(base: MetadataImage) {
@@ -87,6 +90,7 @@ export class MetadataDelta {
     this.#clusterId = base.clusterId
     this.#featureLevel = base.featureLevel
     this.#nextProducerId = base.nextProducerId
+    this.#restore = base.restore
   }
 
   /** Ids of topics that are new or newly marked, or have new or changed partitions. */
@@ -137,6 +141,9 @@ export class MetadataDelta {
       case 'checkedEpochs':
         this.#draft(record.topicId).firstCheckedEpochs = record.epochs
         return
+      case 'restore':
+      case 'topicRestore':
+        return this.#setRestore(record)
       case 'jobTopic':
         this.#draft(record.topicId).hasJobs = true
         return
@@ -245,6 +252,7 @@ export class MetadataDelta {
       quotas: patched(this.base.quotas, emptyAsRemoved(this.#quotas)),
       deletedTopicNames: withDeletedNames(this.base.deletedTopicNames, this.#deletedNames),
       nextProducerId: this.#nextProducerId,
+      ...(this.#restore && { restore: this.#restore }),
       requests: evictOldRequests(this.#requests) ?? this.base.requests
     }
   }
@@ -277,6 +285,16 @@ export class MetadataDelta {
 
   #setMirror({ kind: _kind, topicId, ...mirror }: TopicMirrorRecord): void {
     this.#draft(topicId).mirror = mirror
+  }
+
+  #setRestore(record: RestoreRecord): void {
+    if (record.kind === 'restore') {
+      const { kind: _kind, ...restore } = record
+      this.#restore = restore
+    } else {
+      const { kind: _kind, topicId, ...restored } = record
+      this.#draft(topicId).restored = restored
+    }
   }
 
   #setPartition(topicId: string, partition: number, image: PartitionImage): void {
@@ -470,6 +488,7 @@ function* difference(base: MetadataImage, next: MetadataImage): Generator<Metada
   if (next.nextProducerId !== base.nextProducerId) {
     yield { kind: 'producerIds', nextProducerId: next.nextProducerId }
   }
+  if (next.restore) yield { kind: 'restore', ...next.restore }
   for (const { id, epoch } of base.brokers.values()) {
     if (!next.brokers.has(id)) yield { kind: 'unregisterBroker', brokerId: id, brokerEpoch: epoch }
   }

@@ -21,6 +21,7 @@ import type {
 } from './records.ts'
 import { remoteRecords } from './remote-records.ts'
 import { NO_REMOTE, type RemoteImage } from './remote.ts'
+import type { RestoreImage, TopicRestore } from './restore.ts'
 
 export type { PartitionImage } from './records.ts'
 
@@ -58,6 +59,8 @@ export interface TopicImage {
   readonly firstCheckedEpochs?: readonly number[]
   /** Set if a mirror created the topic. Use `isMirrored` to check whether the topic is still read-only. */
   readonly mirror?: TopicMirror
+  /** Set if a restore from a bucket created the topic. */
+  readonly restored?: TopicRestore
 }
 
 export type ConfigEntries = ReadonlyMap<string, string>
@@ -111,6 +114,8 @@ export interface MetadataImage {
   readonly quotas: ReadonlyMap<QuotaEntityKey, ConfigEntries>
   /** The lowest producer id that has not been allocated yet. */
   readonly nextProducerId: number
+  /** Set once a restore from a bucket has begun. */
+  readonly restore?: RestoreImage
   /** Recently completed requests, used to deduplicate retries. They are keyed by request id, in order of completion. */
   readonly requests: ReadonlyMap<string, CompletedRequest>
 }
@@ -206,6 +211,7 @@ export function recordsOf(image: MetadataImage): MetadataRecord[] {
   if (image.clusterId !== '') records.push({ kind: 'clusterId', clusterId: image.clusterId })
   if (image.featureLevel > OLDEST_FEATURE_LEVEL) records.push({ kind: 'featureLevel', level: image.featureLevel })
   if (image.nextProducerId > 0) records.push({ kind: 'producerIds', nextProducerId: image.nextProducerId })
+  if (image.restore) records.push({ kind: 'restore', ...image.restore })
   for (const [, broker] of sorted(image.brokers, byNumber)) records.push(...brokerRecords(broker))
   for (const [, topic] of sorted(image.topics, byText)) records.push(...topicRecords(topic))
   for (const record of moveQueueRecords(image.moveQueue)) records.push(record)
@@ -259,6 +265,7 @@ export function topicRecords(topic: TopicImage): MetadataRecord[] {
     records.push({ kind: 'partition', topicId: topic.id, partition, ...image })
   })
   if (topic.mirror) records.push({ kind: 'topicMirror', topicId: topic.id, ...topic.mirror })
+  if (topic.restored) records.push({ kind: 'topicRestore', topicId: topic.id, ...topic.restored })
   if (topic.firstCheckedEpochs)
     records.push({ kind: 'checkedEpochs', topicId: topic.id, epochs: topic.firstCheckedEpochs })
   if (topic.hasJobs) records.push({ kind: 'jobTopic', topicId: topic.id })

@@ -6,6 +6,7 @@ import type { Acl } from './acl.ts'
 import type { MirrorDefinition, MirrorManager, TopicMirror } from './mirror.ts'
 import type { QuotaEntityKey } from './quota.ts'
 import type { RemoteRecord } from './remote.ts'
+import type { RestoreRecord } from './restore.ts'
 
 /** The state of one partition. `replicas` is in order of preference, with the preferred leader first. */
 export interface PartitionImage {
@@ -324,6 +325,7 @@ export type MetadataRecord =
   | GroupConfigRecord
   | JobTopicRecord
   | CheckedEpochsRecord
+  | RestoreRecord
   | RegisterBrokerRecord
   | BrokerChangeRecord
   | BrokerHostRecord

@@ -14,7 +14,7 @@ export function withRestoredCopies(
 ): MetadataImage {
   const found = new Map<string, Map<number, number>>()
   for (const { partition, promotedEpoch, topicId } of inventories.flatMap(({ replicas }) => replicas)) {
-    if (promotedEpoch === undefined) continue
+    if (promotedEpoch === undefined || promotedEpoch === image.topics.get(topicId)?.restored?.leaderEpoch) continue
     const epochs = getOrCreate(found, topicId, () => new Map<number, number>())
     if (promotedEpoch > (epochs.get(partition) ?? -1)) epochs.set(partition, promotedEpoch)
   }

@@ -25,11 +25,14 @@ import type { AlterPartitionsResponse as _weir_v1_AlterPartitionsResponse, Alter
 import type { AlterQuotasRequest as _weir_v1_AlterQuotasRequest, AlterQuotasRequest__Output as _weir_v1_AlterQuotasRequest__Output } from './weir/v1/AlterQuotasRequest.ts';
 import type { AlterQuotasResponse as _weir_v1_AlterQuotasResponse, AlterQuotasResponse__Output as _weir_v1_AlterQuotasResponse__Output } from './weir/v1/AlterQuotasResponse.ts';
 import type { AlterReplicationFactorRequest as _weir_v1_AlterReplicationFactorRequest, AlterReplicationFactorRequest__Output as _weir_v1_AlterReplicationFactorRequest__Output } from './weir/v1/AlterReplicationFactorRequest.ts';
+import type { AlterRestoreRequest as _weir_v1_AlterRestoreRequest, AlterRestoreRequest__Output as _weir_v1_AlterRestoreRequest__Output } from './weir/v1/AlterRestoreRequest.ts';
+import type { AlterRestoreResponse as _weir_v1_AlterRestoreResponse, AlterRestoreResponse__Output as _weir_v1_AlterRestoreResponse__Output } from './weir/v1/AlterRestoreResponse.ts';
 import type { AlterUsersRequest as _weir_v1_AlterUsersRequest, AlterUsersRequest__Output as _weir_v1_AlterUsersRequest__Output } from './weir/v1/AlterUsersRequest.ts';
 import type { AlterUsersResponse as _weir_v1_AlterUsersResponse, AlterUsersResponse__Output as _weir_v1_AlterUsersResponse__Output } from './weir/v1/AlterUsersResponse.ts';
 import type { BackupQuorumRequest as _weir_v1_BackupQuorumRequest, BackupQuorumRequest__Output as _weir_v1_BackupQuorumRequest__Output } from './weir/v1/BackupQuorumRequest.ts';
 import type { BackupQuorumResponse as _weir_v1_BackupQuorumResponse, BackupQuorumResponse__Output as _weir_v1_BackupQuorumResponse__Output } from './weir/v1/BackupQuorumResponse.ts';
 import type { BalanceRequest as _weir_v1_BalanceRequest, BalanceRequest__Output as _weir_v1_BalanceRequest__Output } from './weir/v1/BalanceRequest.ts';
+import type { BeginRestoreChange as _weir_v1_BeginRestoreChange, BeginRestoreChange__Output as _weir_v1_BeginRestoreChange__Output } from './weir/v1/BeginRestoreChange.ts';
 import type { BrokerAddress as _weir_v1_BrokerAddress, BrokerAddress__Output as _weir_v1_BrokerAddress__Output } from './weir/v1/BrokerAddress.ts';
 import type { BrokerDescription as _weir_v1_BrokerDescription, BrokerDescription__Output as _weir_v1_BrokerDescription__Output } from './weir/v1/BrokerDescription.ts';
 import type { BrokerFile as _weir_v1_BrokerFile, BrokerFile__Output as _weir_v1_BrokerFile__Output } from './weir/v1/BrokerFile.ts';
@@ -210,6 +213,9 @@ import type { ReportLogEndsRequest as _weir_v1_ReportLogEndsRequest, ReportLogEn
 import type { ReportLogEndsResponse as _weir_v1_ReportLogEndsResponse, ReportLogEndsResponse__Output as _weir_v1_ReportLogEndsResponse__Output } from './weir/v1/ReportLogEndsResponse.ts';
 import type { ReportMissingRecordsRequest as _weir_v1_ReportMissingRecordsRequest, ReportMissingRecordsRequest__Output as _weir_v1_ReportMissingRecordsRequest__Output } from './weir/v1/ReportMissingRecordsRequest.ts';
 import type { ReportMissingRecordsResponse as _weir_v1_ReportMissingRecordsResponse, ReportMissingRecordsResponse__Output as _weir_v1_ReportMissingRecordsResponse__Output } from './weir/v1/ReportMissingRecordsResponse.ts';
+import type { RestoreStep as _weir_v1_RestoreStep, RestoreStep__Output as _weir_v1_RestoreStep__Output } from './weir/v1/RestoreStep.ts';
+import type { RestoreStepTopic as _weir_v1_RestoreStepTopic, RestoreStepTopic__Output as _weir_v1_RestoreStepTopic__Output } from './weir/v1/RestoreStepTopic.ts';
+import type { RestoredArchive as _weir_v1_RestoredArchive, RestoredArchive__Output as _weir_v1_RestoredArchive__Output } from './weir/v1/RestoredArchive.ts';
 import type { ResumeBrokerRequest as _weir_v1_ResumeBrokerRequest, ResumeBrokerRequest__Output as _weir_v1_ResumeBrokerRequest__Output } from './weir/v1/ResumeBrokerRequest.ts';
 import type { ResumeBrokerResponse as _weir_v1_ResumeBrokerResponse, ResumeBrokerResponse__Output as _weir_v1_ResumeBrokerResponse__Output } from './weir/v1/ResumeBrokerResponse.ts';
 import type { ResumeTopicsChange as _weir_v1_ResumeTopicsChange, ResumeTopicsChange__Output as _weir_v1_ResumeTopicsChange__Output } from './weir/v1/ResumeTopicsChange.ts';
@@ -282,11 +288,14 @@ export interface ProtoGrpcType {
       AlterQuotasRequest: MessageTypeDefinition<_weir_v1_AlterQuotasRequest, _weir_v1_AlterQuotasRequest__Output>
       AlterQuotasResponse: MessageTypeDefinition<_weir_v1_AlterQuotasResponse, _weir_v1_AlterQuotasResponse__Output>
       AlterReplicationFactorRequest: MessageTypeDefinition<_weir_v1_AlterReplicationFactorRequest, _weir_v1_AlterReplicationFactorRequest__Output>
+      AlterRestoreRequest: MessageTypeDefinition<_weir_v1_AlterRestoreRequest, _weir_v1_AlterRestoreRequest__Output>
+      AlterRestoreResponse: MessageTypeDefinition<_weir_v1_AlterRestoreResponse, _weir_v1_AlterRestoreResponse__Output>
       AlterUsersRequest: MessageTypeDefinition<_weir_v1_AlterUsersRequest, _weir_v1_AlterUsersRequest__Output>
       AlterUsersResponse: MessageTypeDefinition<_weir_v1_AlterUsersResponse, _weir_v1_AlterUsersResponse__Output>
       BackupQuorumRequest: MessageTypeDefinition<_weir_v1_BackupQuorumRequest, _weir_v1_BackupQuorumRequest__Output>
       BackupQuorumResponse: MessageTypeDefinition<_weir_v1_BackupQuorumResponse, _weir_v1_BackupQuorumResponse__Output>
       BalanceRequest: MessageTypeDefinition<_weir_v1_BalanceRequest, _weir_v1_BalanceRequest__Output>
+      BeginRestoreChange: MessageTypeDefinition<_weir_v1_BeginRestoreChange, _weir_v1_BeginRestoreChange__Output>
       BrokerAddress: MessageTypeDefinition<_weir_v1_BrokerAddress, _weir_v1_BrokerAddress__Output>
       BrokerDescription: MessageTypeDefinition<_weir_v1_BrokerDescription, _weir_v1_BrokerDescription__Output>
       BrokerFile: MessageTypeDefinition<_weir_v1_BrokerFile, _weir_v1_BrokerFile__Output>
@@ -470,6 +479,9 @@ export interface ProtoGrpcType {
       ReportLogEndsResponse: MessageTypeDefinition<_weir_v1_ReportLogEndsResponse, _weir_v1_ReportLogEndsResponse__Output>
       ReportMissingRecordsRequest: MessageTypeDefinition<_weir_v1_ReportMissingRecordsRequest, _weir_v1_ReportMissingRecordsRequest__Output>
       ReportMissingRecordsResponse: MessageTypeDefinition<_weir_v1_ReportMissingRecordsResponse, _weir_v1_ReportMissingRecordsResponse__Output>
+      RestoreStep: MessageTypeDefinition<_weir_v1_RestoreStep, _weir_v1_RestoreStep__Output>
+      RestoreStepTopic: MessageTypeDefinition<_weir_v1_RestoreStepTopic, _weir_v1_RestoreStepTopic__Output>
+      RestoredArchive: MessageTypeDefinition<_weir_v1_RestoredArchive, _weir_v1_RestoredArchive__Output>
       ResumeBrokerRequest: MessageTypeDefinition<_weir_v1_ResumeBrokerRequest, _weir_v1_ResumeBrokerRequest__Output>
       ResumeBrokerResponse: MessageTypeDefinition<_weir_v1_ResumeBrokerResponse, _weir_v1_ResumeBrokerResponse__Output>
       ResumeTopicsChange: MessageTypeDefinition<_weir_v1_ResumeTopicsChange, _weir_v1_ResumeTopicsChange__Output>

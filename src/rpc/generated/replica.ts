@@ -47,6 +47,8 @@ import type { GroupsClient as _weir_v1_GroupsClient, GroupsDefinition as _weir_v
 import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Output } from './weir/v1/Header.ts';
 import type { InspectCopiesRequest as _weir_v1_InspectCopiesRequest, InspectCopiesRequest__Output as _weir_v1_InspectCopiesRequest__Output } from './weir/v1/InspectCopiesRequest.ts';
 import type { InspectCopiesResponse as _weir_v1_InspectCopiesResponse, InspectCopiesResponse__Output as _weir_v1_InspectCopiesResponse__Output } from './weir/v1/InspectCopiesResponse.ts';
+import type { InspectRestoreRequest as _weir_v1_InspectRestoreRequest, InspectRestoreRequest__Output as _weir_v1_InspectRestoreRequest__Output } from './weir/v1/InspectRestoreRequest.ts';
+import type { InspectRestoreResponse as _weir_v1_InspectRestoreResponse, InspectRestoreResponse__Output as _weir_v1_InspectRestoreResponse__Output } from './weir/v1/InspectRestoreResponse.ts';
 import type { InspectSharesRequest as _weir_v1_InspectSharesRequest, InspectSharesRequest__Output as _weir_v1_InspectSharesRequest__Output } from './weir/v1/InspectSharesRequest.ts';
 import type { InspectSharesResponse as _weir_v1_InspectSharesResponse, InspectSharesResponse__Output as _weir_v1_InspectSharesResponse__Output } from './weir/v1/InspectSharesResponse.ts';
 import type { InspectedCopy as _weir_v1_InspectedCopy, InspectedCopy__Output as _weir_v1_InspectedCopy__Output } from './weir/v1/InspectedCopy.ts';
@@ -122,6 +124,8 @@ import type { RequeuedShare as _weir_v1_RequeuedShare, RequeuedShare__Output as 
 import type { ResetOffsetsRequest as _weir_v1_ResetOffsetsRequest, ResetOffsetsRequest__Output as _weir_v1_ResetOffsetsRequest__Output } from './weir/v1/ResetOffsetsRequest.ts';
 import type { ResetOffsetsResponse as _weir_v1_ResetOffsetsResponse, ResetOffsetsResponse__Output as _weir_v1_ResetOffsetsResponse__Output } from './weir/v1/ResetOffsetsResponse.ts';
 import type { ResetPartition as _weir_v1_ResetPartition, ResetPartition__Output as _weir_v1_ResetPartition__Output } from './weir/v1/ResetPartition.ts';
+import type { RestoreDelay as _weir_v1_RestoreDelay, RestoreDelay__Output as _weir_v1_RestoreDelay__Output } from './weir/v1/RestoreDelay.ts';
+import type { RestoredPartitions as _weir_v1_RestoredPartitions, RestoredPartitions__Output as _weir_v1_RestoredPartitions__Output } from './weir/v1/RestoredPartitions.ts';
 import type { Settlement as _weir_v1_Settlement, Settlement__Output as _weir_v1_Settlement__Output } from './weir/v1/Settlement.ts';
 import type { ShareInspection as _weir_v1_ShareInspection, ShareInspection__Output as _weir_v1_ShareInspection__Output } from './weir/v1/ShareInspection.ts';
 import type { SharePage as _weir_v1_SharePage, SharePage__Output as _weir_v1_SharePage__Output } from './weir/v1/SharePage.ts';
@@ -196,6 +200,8 @@ export interface ProtoGrpcType {
       Header: MessageTypeDefinition<_weir_v1_Header, _weir_v1_Header__Output>
       InspectCopiesRequest: MessageTypeDefinition<_weir_v1_InspectCopiesRequest, _weir_v1_InspectCopiesRequest__Output>
       InspectCopiesResponse: MessageTypeDefinition<_weir_v1_InspectCopiesResponse, _weir_v1_InspectCopiesResponse__Output>
+      InspectRestoreRequest: MessageTypeDefinition<_weir_v1_InspectRestoreRequest, _weir_v1_InspectRestoreRequest__Output>
+      InspectRestoreResponse: MessageTypeDefinition<_weir_v1_InspectRestoreResponse, _weir_v1_InspectRestoreResponse__Output>
       InspectSharesRequest: MessageTypeDefinition<_weir_v1_InspectSharesRequest, _weir_v1_InspectSharesRequest__Output>
       InspectSharesResponse: MessageTypeDefinition<_weir_v1_InspectSharesResponse, _weir_v1_InspectSharesResponse__Output>
       InspectedCopy: MessageTypeDefinition<_weir_v1_InspectedCopy, _weir_v1_InspectedCopy__Output>
@@ -273,6 +279,8 @@ export interface ProtoGrpcType {
       ResetOffsetsRequest: MessageTypeDefinition<_weir_v1_ResetOffsetsRequest, _weir_v1_ResetOffsetsRequest__Output>
       ResetOffsetsResponse: MessageTypeDefinition<_weir_v1_ResetOffsetsResponse, _weir_v1_ResetOffsetsResponse__Output>
       ResetPartition: MessageTypeDefinition<_weir_v1_ResetPartition, _weir_v1_ResetPartition__Output>
+      RestoreDelay: MessageTypeDefinition<_weir_v1_RestoreDelay, _weir_v1_RestoreDelay__Output>
+      RestoredPartitions: MessageTypeDefinition<_weir_v1_RestoredPartitions, _weir_v1_RestoredPartitions__Output>
       Settlement: MessageTypeDefinition<_weir_v1_Settlement, _weir_v1_Settlement__Output>
       ShareInspection: MessageTypeDefinition<_weir_v1_ShareInspection, _weir_v1_ShareInspection__Output>
       SharePage: MessageTypeDefinition<_weir_v1_SharePage, _weir_v1_SharePage__Output>

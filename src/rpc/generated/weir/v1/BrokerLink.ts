@@ -8,6 +8,8 @@ import type { AlterMirrorRequest as _weir_v1_AlterMirrorRequest, AlterMirrorRequ
 import type { AlterMirrorResponse as _weir_v1_AlterMirrorResponse, AlterMirrorResponse__Output as _weir_v1_AlterMirrorResponse__Output } from '../../weir/v1/AlterMirrorResponse.ts';
 import type { AlterPartitionsRequest as _weir_v1_AlterPartitionsRequest, AlterPartitionsRequest__Output as _weir_v1_AlterPartitionsRequest__Output } from '../../weir/v1/AlterPartitionsRequest.ts';
 import type { AlterPartitionsResponse as _weir_v1_AlterPartitionsResponse, AlterPartitionsResponse__Output as _weir_v1_AlterPartitionsResponse__Output } from '../../weir/v1/AlterPartitionsResponse.ts';
+import type { AlterRestoreRequest as _weir_v1_AlterRestoreRequest, AlterRestoreRequest__Output as _weir_v1_AlterRestoreRequest__Output } from '../../weir/v1/AlterRestoreRequest.ts';
+import type { AlterRestoreResponse as _weir_v1_AlterRestoreResponse, AlterRestoreResponse__Output as _weir_v1_AlterRestoreResponse__Output } from '../../weir/v1/AlterRestoreResponse.ts';
 import type { FailReplicasRequest as _weir_v1_FailReplicasRequest, FailReplicasRequest__Output as _weir_v1_FailReplicasRequest__Output } from '../../weir/v1/FailReplicasRequest.ts';
 import type { FailReplicasResponse as _weir_v1_FailReplicasResponse, FailReplicasResponse__Output as _weir_v1_FailReplicasResponse__Output } from '../../weir/v1/FailReplicasResponse.ts';
 import type { MarkJobTopicRequest as _weir_v1_MarkJobTopicRequest, MarkJobTopicRequest__Output as _weir_v1_MarkJobTopicRequest__Output } from '../../weir/v1/MarkJobTopicRequest.ts';
@@ -50,6 +52,15 @@ export interface BrokerLinkClient extends grpc.Client {
   alterPartitions(argument: _weir_v1_AlterPartitionsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AlterPartitionsResponse__Output>): grpc.ClientUnaryCall;
   alterPartitions(argument: _weir_v1_AlterPartitionsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AlterPartitionsResponse__Output>): grpc.ClientUnaryCall;
   alterPartitions(argument: _weir_v1_AlterPartitionsRequest, callback: grpc.requestCallback<_weir_v1_AlterPartitionsResponse__Output>): grpc.ClientUnaryCall;
+  
+  AlterRestore(argument: _weir_v1_AlterRestoreRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AlterRestoreResponse__Output>): grpc.ClientUnaryCall;
+  AlterRestore(argument: _weir_v1_AlterRestoreRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AlterRestoreResponse__Output>): grpc.ClientUnaryCall;
+  AlterRestore(argument: _weir_v1_AlterRestoreRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AlterRestoreResponse__Output>): grpc.ClientUnaryCall;
+  AlterRestore(argument: _weir_v1_AlterRestoreRequest, callback: grpc.requestCallback<_weir_v1_AlterRestoreResponse__Output>): grpc.ClientUnaryCall;
+  alterRestore(argument: _weir_v1_AlterRestoreRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AlterRestoreResponse__Output>): grpc.ClientUnaryCall;
+  alterRestore(argument: _weir_v1_AlterRestoreRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AlterRestoreResponse__Output>): grpc.ClientUnaryCall;
+  alterRestore(argument: _weir_v1_AlterRestoreRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AlterRestoreResponse__Output>): grpc.ClientUnaryCall;
+  alterRestore(argument: _weir_v1_AlterRestoreRequest, callback: grpc.requestCallback<_weir_v1_AlterRestoreResponse__Output>): grpc.ClientUnaryCall;
   
   FailReplicas(argument: _weir_v1_FailReplicasRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_FailReplicasResponse__Output>): grpc.ClientUnaryCall;
   FailReplicas(argument: _weir_v1_FailReplicasRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_FailReplicasResponse__Output>): grpc.ClientUnaryCall;
@@ -119,6 +130,8 @@ export interface BrokerLinkHandlers extends grpc.UntypedServiceImplementation {
   
   AlterPartitions: grpc.handleUnaryCall<_weir_v1_AlterPartitionsRequest__Output, _weir_v1_AlterPartitionsResponse>;
   
+  AlterRestore: grpc.handleUnaryCall<_weir_v1_AlterRestoreRequest__Output, _weir_v1_AlterRestoreResponse>;
+  
   FailReplicas: grpc.handleUnaryCall<_weir_v1_FailReplicasRequest__Output, _weir_v1_FailReplicasResponse>;
   
   MarkJobTopic: grpc.handleUnaryCall<_weir_v1_MarkJobTopicRequest__Output, _weir_v1_MarkJobTopicResponse>;
@@ -139,6 +152,7 @@ export interface BrokerLinkDefinition extends grpc.ServiceDefinition {
   AllocateProducerIds: MethodDefinition<_weir_v1_AllocateProducerIdsRequest, _weir_v1_AllocateProducerIdsResponse, _weir_v1_AllocateProducerIdsRequest__Output, _weir_v1_AllocateProducerIdsResponse__Output>
   AlterMirror: MethodDefinition<_weir_v1_AlterMirrorRequest, _weir_v1_AlterMirrorResponse, _weir_v1_AlterMirrorRequest__Output, _weir_v1_AlterMirrorResponse__Output>
   AlterPartitions: MethodDefinition<_weir_v1_AlterPartitionsRequest, _weir_v1_AlterPartitionsResponse, _weir_v1_AlterPartitionsRequest__Output, _weir_v1_AlterPartitionsResponse__Output>
+  AlterRestore: MethodDefinition<_weir_v1_AlterRestoreRequest, _weir_v1_AlterRestoreResponse, _weir_v1_AlterRestoreRequest__Output, _weir_v1_AlterRestoreResponse__Output>
   FailReplicas: MethodDefinition<_weir_v1_FailReplicasRequest, _weir_v1_FailReplicasResponse, _weir_v1_FailReplicasRequest__Output, _weir_v1_FailReplicasResponse__Output>
   MarkJobTopic: MethodDefinition<_weir_v1_MarkJobTopicRequest, _weir_v1_MarkJobTopicResponse, _weir_v1_MarkJobTopicRequest__Output, _weir_v1_MarkJobTopicResponse__Output>
   Register: MethodDefinition<_weir_v1_RegisterBrokerRequest, _weir_v1_RegisterBrokerResponse, _weir_v1_RegisterBrokerRequest__Output, _weir_v1_RegisterBrokerResponse__Output>

@@ -10,6 +10,8 @@ import type { CopyGroupsRequest as _weir_v1_CopyGroupsRequest, CopyGroupsRequest
 import type { CopyGroupsResponse as _weir_v1_CopyGroupsResponse, CopyGroupsResponse__Output as _weir_v1_CopyGroupsResponse__Output } from '../../weir/v1/CopyGroupsResponse.ts';
 import type { InspectCopiesRequest as _weir_v1_InspectCopiesRequest, InspectCopiesRequest__Output as _weir_v1_InspectCopiesRequest__Output } from '../../weir/v1/InspectCopiesRequest.ts';
 import type { InspectCopiesResponse as _weir_v1_InspectCopiesResponse, InspectCopiesResponse__Output as _weir_v1_InspectCopiesResponse__Output } from '../../weir/v1/InspectCopiesResponse.ts';
+import type { InspectRestoreRequest as _weir_v1_InspectRestoreRequest, InspectRestoreRequest__Output as _weir_v1_InspectRestoreRequest__Output } from '../../weir/v1/InspectRestoreRequest.ts';
+import type { InspectRestoreResponse as _weir_v1_InspectRestoreResponse, InspectRestoreResponse__Output as _weir_v1_InspectRestoreResponse__Output } from '../../weir/v1/InspectRestoreResponse.ts';
 import type { InspectSharesRequest as _weir_v1_InspectSharesRequest, InspectSharesRequest__Output as _weir_v1_InspectSharesRequest__Output } from '../../weir/v1/InspectSharesRequest.ts';
 import type { InspectSharesResponse as _weir_v1_InspectSharesResponse, InspectSharesResponse__Output as _weir_v1_InspectSharesResponse__Output } from '../../weir/v1/InspectSharesResponse.ts';
 import type { JoinTransactionRequest as _weir_v1_JoinTransactionRequest, JoinTransactionRequest__Output as _weir_v1_JoinTransactionRequest__Output } from '../../weir/v1/JoinTransactionRequest.ts';
@@ -84,6 +86,15 @@ export interface ReplicaClient extends grpc.Client {
   inspectCopies(argument: _weir_v1_InspectCopiesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_InspectCopiesResponse__Output>): grpc.ClientUnaryCall;
   inspectCopies(argument: _weir_v1_InspectCopiesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectCopiesResponse__Output>): grpc.ClientUnaryCall;
   inspectCopies(argument: _weir_v1_InspectCopiesRequest, callback: grpc.requestCallback<_weir_v1_InspectCopiesResponse__Output>): grpc.ClientUnaryCall;
+  
+  InspectRestore(argument: _weir_v1_InspectRestoreRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectRestoreResponse__Output>): grpc.ClientUnaryCall;
+  InspectRestore(argument: _weir_v1_InspectRestoreRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_InspectRestoreResponse__Output>): grpc.ClientUnaryCall;
+  InspectRestore(argument: _weir_v1_InspectRestoreRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectRestoreResponse__Output>): grpc.ClientUnaryCall;
+  InspectRestore(argument: _weir_v1_InspectRestoreRequest, callback: grpc.requestCallback<_weir_v1_InspectRestoreResponse__Output>): grpc.ClientUnaryCall;
+  inspectRestore(argument: _weir_v1_InspectRestoreRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectRestoreResponse__Output>): grpc.ClientUnaryCall;
+  inspectRestore(argument: _weir_v1_InspectRestoreRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_InspectRestoreResponse__Output>): grpc.ClientUnaryCall;
+  inspectRestore(argument: _weir_v1_InspectRestoreRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectRestoreResponse__Output>): grpc.ClientUnaryCall;
+  inspectRestore(argument: _weir_v1_InspectRestoreRequest, callback: grpc.requestCallback<_weir_v1_InspectRestoreResponse__Output>): grpc.ClientUnaryCall;
   
   InspectShares(argument: _weir_v1_InspectSharesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectSharesResponse__Output>): grpc.ClientUnaryCall;
   InspectShares(argument: _weir_v1_InspectSharesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_InspectSharesResponse__Output>): grpc.ClientUnaryCall;
@@ -225,6 +236,8 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
   
   InspectCopies: grpc.handleUnaryCall<_weir_v1_InspectCopiesRequest__Output, _weir_v1_InspectCopiesResponse>;
   
+  InspectRestore: grpc.handleUnaryCall<_weir_v1_InspectRestoreRequest__Output, _weir_v1_InspectRestoreResponse>;
+  
   InspectShares: grpc.handleUnaryCall<_weir_v1_InspectSharesRequest__Output, _weir_v1_InspectSharesResponse>;
   
   JoinTransaction: grpc.handleUnaryCall<_weir_v1_JoinTransactionRequest__Output, _weir_v1_JoinTransactionResponse>;
@@ -263,6 +276,7 @@ export interface ReplicaDefinition extends grpc.ServiceDefinition {
   CopyGroups: MethodDefinition<_weir_v1_CopyGroupsRequest, _weir_v1_CopyGroupsResponse, _weir_v1_CopyGroupsRequest__Output, _weir_v1_CopyGroupsResponse__Output>
   FetchStream: MethodDefinition<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse, _weir_v1_ReplicaRequest__Output, _weir_v1_ReplicaResponse__Output>
   InspectCopies: MethodDefinition<_weir_v1_InspectCopiesRequest, _weir_v1_InspectCopiesResponse, _weir_v1_InspectCopiesRequest__Output, _weir_v1_InspectCopiesResponse__Output>
+  InspectRestore: MethodDefinition<_weir_v1_InspectRestoreRequest, _weir_v1_InspectRestoreResponse, _weir_v1_InspectRestoreRequest__Output, _weir_v1_InspectRestoreResponse__Output>
   InspectShares: MethodDefinition<_weir_v1_InspectSharesRequest, _weir_v1_InspectSharesResponse, _weir_v1_InspectSharesRequest__Output, _weir_v1_InspectSharesResponse__Output>
   JoinTransaction: MethodDefinition<_weir_v1_JoinTransactionRequest, _weir_v1_JoinTransactionResponse, _weir_v1_JoinTransactionRequest__Output, _weir_v1_JoinTransactionResponse__Output>
   KnownEpoch: MethodDefinition<_weir_v1_KnownEpochRequest, _weir_v1_KnownEpochResponse, _weir_v1_KnownEpochRequest__Output, _weir_v1_KnownEpochResponse__Output>

@@ -1,0 +1,52 @@
+// The RPC with which brokers drive a restore. The broker has already authorized the client, if there is one.
+
+import { throwIf, weirError } from '../../src/base/error-code.ts'
+import { decodeRecord, MetadataCodecError, splitRecords } from '../../src/metadata/codec.ts'
+import { checkItemCount } from '../../src/metadata/item-limit.ts'
+import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { checkTopicLengths } from '../../src/metadata/topic-name.ts'
+import { unary, type Clock, type Handler } from '../../src/ports.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import { nextEpoch } from '../quorum/quorum-recovery.ts'
+import { clientOrigin } from './request-origin.ts'
+import { placementOptions, waitForBrokers, type TopicServiceDependencies } from './topic-service.ts'
+
+export function restoreService(
+  deps: Pick<TopicServiceDependencies, 'config' | 'controller' | 'random' | 'sessions'> & { readonly clock: Clock }
+): readonly Handler[] {
+  const { clock, controller } = deps
+  return [
+    unary(methods.brokerLink.alterRestore, async ({ begin, brokerEpoch, brokerId, finish, step }) => {
+      const common = { brokerId, brokerEpoch, placement: placementOptions(deps) }
+      if (begin) {
+        const { archiveId, archives, pointSequence, pointTimeMs, topics, url } = begin
+        checkNames([archiveId, ...archives.map(({ id }) => id)])
+        checkNames(topics)
+        const source = { url, archiveId, pointSequence, pointTimeMs, topics }
+        // The old cluster kept running after the point, like the lost part of a quorum.
+        const epochBase = nextEpoch(Math.max(begin.epochCeiling, 0), clock.wallMs())
+        const origin = clientOrigin(begin.principal, begin.host)
+        await controller.submit({ kind: 'beginRestore', ...begin, ...common, source, epochBase }, '', origin)
+      } else if (step) {
+        checkNames(step.topics.map(({ topicId }) => topicId))
+        await controller.submit({ kind: 'importRestored', ...step, ...common, records: decodeRecords(step.records) })
+      } else if (finish === true) await controller.submit({ kind: 'finishRestore', ...common })
+      // This also paces the steps, so that brokers create the logs of one before they receive the next.
+      await waitForBrokers(deps)
+      return {}
+    })
+  ]
+}
+
+function checkNames(names: readonly string[]): void {
+  checkItemCount(names)
+  throwIf(checkTopicLengths(names.map((topic) => ({ topic }))))
+}
+
+function decodeRecords(bytes: Uint8Array): MetadataRecord[] {
+  try {
+    return splitRecords(bytes).map(decodeRecord)
+  } catch (error) {
+    throw error instanceof MetadataCodecError ? weirError('INVALID_REQUEST', error.message) : error
+  }
+}

@@ -1,0 +1,55 @@
+// The metadata of a cluster that is restored from a bucket. See docs/internals/restore.md.
+
+/** What a cluster is restored from. Every broker derives the same steps from it. */
+export interface RestoreSource {
+  readonly url: string
+  readonly archiveId: string
+  readonly pointSequence: number
+  readonly pointTimeMs: number
+  /** The names of the selected topics in ascending order, or none to select all. */
+  readonly topics: readonly string[]
+}
+
+export interface RestoreImage extends RestoreSource {
+  /** In the state `metadata`, some topics do not exist yet. In `records`, some partitions may be incomplete. */
+  readonly state: 'metadata' | 'records' | 'done'
+  /** The number of steps that have added metadata. */
+  readonly steps: number
+  /** See `epochCeiling`. */
+  readonly epochBase: number
+}
+
+/** The origin of a restored topic. The lists cover the partitions that the restore point has. */
+export interface TopicRestore {
+  /** The first leader epoch in this cluster. The batches of earlier epochs are copies, like those of a mirror. */
+  readonly leaderEpoch: number
+  readonly startOffsets: readonly number[]
+  readonly endOffsets: readonly number[]
+}
+
+/** Sets `MetadataImage.restore` or `TopicImage.restored`. Needs feature level 3. */
+export type RestoreRecord =
+  | ({ readonly kind: 'restore' } & RestoreImage)
+  | ({ readonly kind: 'topicRestore'; readonly topicId: string } & TopicRestore)
+
+interface MaybeRestored {
+  readonly offset: number
+  readonly restore?: RestoreImage
+}
+
+export function isRestoring({ restore }: MaybeRestored): boolean {
+  return restore !== undefined && restore.state !== 'done'
+}
+
+/**
+ * Returns an upper bound on every leader epoch, and on the number of producer id blocks, because a Raft entry raises
+ * each by at most one. In a restored cluster, it also covers those of the old cluster.
+ */
+export function epochCeiling({ offset, restore }: MaybeRestored): number {
+  return offset + (restore?.epochBase ?? 0)
+}
+
+export function isSameSource(a: RestoreSource, b: RestoreSource): boolean {
+  const isSamePoint = a.url === b.url && a.archiveId === b.archiveId && a.pointSequence === b.pointSequence
+  return isSamePoint && a.topics.join() === b.topics.join()
+}

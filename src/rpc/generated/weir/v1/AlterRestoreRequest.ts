@@ -1,0 +1,23 @@
+// Original file: proto/link.proto
+
+import type { BeginRestoreChange as _weir_v1_BeginRestoreChange, BeginRestoreChange__Output as _weir_v1_BeginRestoreChange__Output } from '../../weir/v1/BeginRestoreChange.ts';
+import type { RestoreStep as _weir_v1_RestoreStep, RestoreStep__Output as _weir_v1_RestoreStep__Output } from '../../weir/v1/RestoreStep.ts';
+import type { Long } from '@grpc/proto-loader';
+
+export interface AlterRestoreRequest {
+  'brokerId'?: (number);
+  'brokerEpoch'?: (number | string | Long);
+  'begin'?: (_weir_v1_BeginRestoreChange | null);
+  'step'?: (_weir_v1_RestoreStep | null);
+  'finish'?: (boolean);
+  'change'?: "begin"|"step"|"finish";
+}
+
+export interface AlterRestoreRequest__Output {
+  'brokerId': (number);
+  'brokerEpoch': (number);
+  'begin'?: (_weir_v1_BeginRestoreChange__Output | null);
+  'step'?: (_weir_v1_RestoreStep__Output | null);
+  'finish'?: (boolean);
+  'change'?: "begin"|"step"|"finish";
+}

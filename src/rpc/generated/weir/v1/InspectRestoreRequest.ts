@@ -1,0 +1,8 @@
+// Original file: proto/replica.proto
+
+
+export interface InspectRestoreRequest {
+}
+
+export interface InspectRestoreRequest__Output {
+}

@@ -1,0 +1,14 @@
+// Original file: proto/replica.proto
+
+
+export interface RestoreDelay {
+  'code'?: (string);
+  'message'?: (string);
+  'topic'?: (string);
+}
+
+export interface RestoreDelay__Output {
+  'code': (string);
+  'message': (string);
+  'topic': (string);
+}

@@ -1,0 +1,19 @@
+// Original file: proto/link.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface RestoreStepTopic {
+  'name'?: (string);
+  'topicId'?: (string);
+  'replicationFactor'?: (number);
+  'startOffsets'?: (number | string | Long)[];
+  'endOffsets'?: (number | string | Long)[];
+}
+
+export interface RestoreStepTopic__Output {
+  'name': (string);
+  'topicId': (string);
+  'replicationFactor': (number);
+  'startOffsets': (number)[];
+  'endOffsets': (number)[];
+}

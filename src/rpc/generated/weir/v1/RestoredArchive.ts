@@ -1,0 +1,12 @@
+// Original file: proto/link.proto
+
+
+export interface RestoredArchive {
+  'id'?: (string);
+  'url'?: (string);
+}
+
+export interface RestoredArchive__Output {
+  'id': (string);
+  'url': (string);
+}

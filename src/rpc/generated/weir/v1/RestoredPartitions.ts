@@ -1,0 +1,12 @@
+// Original file: proto/replica.proto
+
+
+export interface RestoredPartitions {
+  'topicId'?: (string);
+  'partitions'?: (number)[];
+}
+
+export interface RestoredPartitions__Output {
+  'topicId': (string);
+  'partitions': (number)[];
+}
