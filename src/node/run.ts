@@ -11,6 +11,7 @@ import { internalErrorReporter } from '../observe/internal-errors.ts'
 import { createMetrics } from '../observe/metrics.ts'
 import { reportLostLines, writeError } from '../os/error-output.ts'
 import { nodeDisk } from '../os/node-disk.ts'
+import { openObjectStore } from '../os/object-store/threaded-store.ts'
 import { dieWith, EXIT, exit, onSignals, readEnv, setExitCode } from '../os/process.ts'
 import { notifySupervisor, supervisedProcesses } from '../os/supervision.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
@@ -107,6 +108,7 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
         random: systemRandom(),
         disk: nodeDisk(),
         openKeyValueStore: async (path) => (await import('../os/level-kv.ts')).levelStore(path),
+        openObjectStore,
         network: grpcNetwork({
           ...listenerLimits(common, { clock, logger }),
           tls,

@@ -113,6 +113,14 @@ export const METRICS: readonly MetricRow[] = [
     kind: 'counter',
     help: 'Total bytes of record batches sent to consumers with sendfile.'
   },
+  { name: 'weir_remote_requests_total', kind: 'counter', help: 'Total requests to the bucket, including retries.' },
+  {
+    name: 'weir_remote_request_errors_total',
+    kind: 'counter',
+    help: 'Total requests to the bucket that timed out or failed after all retries.'
+  },
+  { name: 'weir_remote_read_bytes_total', kind: 'counter', help: 'Total bytes downloaded from the bucket.' },
+  { name: 'weir_remote_written_bytes_total', kind: 'counter', help: 'Total bytes uploaded to the bucket.' },
   {
     name: 'weir_produce_ms',
     kind: 'histogram',

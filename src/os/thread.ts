@@ -36,6 +36,17 @@ interface PendingWorkerCall {
   readonly reject: (reason: unknown) => void
 }
 
+/** The result of a function whose `buffer` moves to the caller's thread instead of being copied. */
+export class Moved {
+  readonly value: unknown
+  readonly buffer: ArrayBuffer
+
+  constructor(value: unknown, buffer: ArrayBuffer) {
+    this.value = value
+    this.buffer = buffer
+  }
+}
+
 export class WorkerClient {
   readonly #worker: Worker
   readonly #waiting = new Map<number, PendingWorkerCall>()
@@ -71,9 +82,9 @@ export class WorkerClient {
 
   /**
    * Runs a function on the worker thread with a copy of `request`. Rejects with the error that the function throws, or
-   * with `signal.reason` if the call is aborted.
+   * with `signal.reason` if the call is aborted. The buffer `moved` is not copied, and becomes empty in this thread.
    */
-  async call(name: string, request: unknown, signal?: AbortSignal): Promise<unknown> {
+  async call(name: string, request: unknown, signal?: AbortSignal, moved?: ArrayBuffer): Promise<unknown> {
     signal?.throwIfAborted()
     if (this.#exitError !== undefined) throw this.#exitError
     const id = ++this.#lastId
@@ -84,7 +95,7 @@ export class WorkerClient {
     try {
       return await new Promise((resolve, reject) => {
         this.#waiting.set(id, { resolve, reject })
-        this.#worker.postMessage({ id, name, request } satisfies WorkerRequest)
+        this.#worker.postMessage({ id, name, request } satisfies WorkerRequest, moved && [moved])
       })
     } catch (error) {
       signal?.throwIfAborted()
@@ -130,7 +141,8 @@ export function serveThread<Name extends string>(module: string, functions: () =
     served[name as Name](request as never, aborter.signal)
       .then(
         (value) => {
-          port.postMessage({ id, value } satisfies WorkerReply)
+          if (value instanceof Moved) port.postMessage({ id, value: value.value } satisfies WorkerReply, [value.buffer])
+          else port.postMessage({ id, value } satisfies WorkerReply)
         },
         (error: unknown) => {
           port.postMessage({ id, failure: serializeError(error) } satisfies WorkerReply)

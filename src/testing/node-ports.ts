@@ -20,6 +20,7 @@ import {
   type MessageStream,
   type Method,
   type Network,
+  type ObjectStore,
   type Peer,
   type Ports,
   type Tcp,
@@ -84,6 +85,7 @@ export function nodePorts(
 ): NodeControl {
   const faults = new FaultState(onUse)
   const timers = new Set<Timer>()
+  const { openObjectStore } = base
   const ports: Ports = {
     ...base,
     timers: {
@@ -113,6 +115,7 @@ export function nodePorts(
     },
     disk: guardedDisk(base.disk, faults),
     openKeyValueStore: async (path) => guardedStore(await faults.guard(base.openKeyValueStore(path)), faults),
+    ...(openObjectStore && { openObjectStore: (location) => guardedObjects(openObjectStore(location), faults) }),
     network: guardedNetwork(base.network, faults),
     tcp: guardedTcp(base.tcp, faults),
     die: (reason, cause) => {
@@ -483,5 +486,21 @@ function guardedStream<Out, In>(
         }
       })
     }
+  }
+}
+
+function guardedObjects(store: ObjectStore, faults: FaultState): ObjectStore {
+  const close = () => {
+    faults.onCrash.delete(close)
+    store.close()
+  }
+  if (faults.crashed) close()
+  else faults.onCrash.add(close)
+  return {
+    put: (key, parts, signal) => faults.guard(store.put(key, parts, signal)),
+    get: (key, range, signal) => faults.guard(store.get(key, range, signal)),
+    list: (request, signal) => faults.guard(store.list(request, signal)),
+    delete: (keys, signal) => faults.guard(store.delete(keys, signal)),
+    close
   }
 }

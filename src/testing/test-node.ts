@@ -16,6 +16,7 @@ import { writeError } from '../os/error-output.ts'
 import { levelStore } from '../os/level-kv.ts'
 import { findLocalHost } from '../os/local-host.ts'
 import { nodeDisk } from '../os/node-disk.ts'
+import { openObjectStore } from '../os/object-store/threaded-store.ts'
 import { readEnv } from '../os/process.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
 import { systemTcp } from '../os/tcp.ts'
@@ -139,6 +140,7 @@ export class TestNode {
         openKeyValueStore: this.#storage.openKeyValueStore,
         metrics,
         onInternalError,
+        openObjectStore,
         network: grpcNetwork({ ...listenerLimits(program.config, { clock, logger }), tls, onInternalError }),
         tcp: systemTcp(tls?.accept, tls?.listeners),
         logger,

@@ -1,0 +1,146 @@
+// Stores objects as the files under a directory. Its calls block, so it runs in a thread of its own.
+
+import { randomUUID } from 'node:crypto'
+import {
+  closeSync,
+  fstatSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+  statSync,
+  writeFileSync
+} from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+import { free } from '../../base/free.ts'
+import { ObjectStoreError, type ObjectListRequest, type ObjectPage } from '../../ports.ts'
+import { errnoOf, tryRead, unlessMissing } from '../disk-error.ts'
+import { checkedKey, checkedSize, type GetRequest, type PutRequest, type StoreCalls } from './store-calls.ts'
+
+/** Holds the files that are being written. No key starts with a dot. */
+const UPLOADS = '.uploads'
+const ABANDONED_AFTER_MS = 3_600_000
+/** A backup contains every record and the users' credentials. */
+const DIRECTORY_MODE = 0o770
+const DENIED = new Set(['EACCES', 'EPERM', 'EROFS'])
+
+export class DirectoryStore implements StoreCalls {
+  readonly #root: string
+  readonly #pageKeys: number
+  #cleanedMs = 0
+
+  constructor(url: string, pageKeys = 5_000) {
+    this.#root = resolve(fileURLToPath(url))
+    this.#pageKeys = pageKeys
+  }
+
+  put({ key, bytes }: PutRequest): void {
+    checkedSize(bytes.length)
+    const [path, upload] = [this.#pathOf(key), join(this.#root, UPLOADS, randomUUID())]
+    withStoreErrors(() => {
+      const created = mkdirSync(dirname(upload), { recursive: true, mode: DIRECTORY_MODE })
+      this.#removeAbandoned(dirname(upload))
+      try {
+        writeFileSync(upload, bytes, { flush: true })
+        mkdirSync(dirname(path), { recursive: true, mode: DIRECTORY_MODE })
+        renameSync(upload, path)
+      } finally {
+        free(bytes)
+        rmSync(upload, { force: true })
+      }
+      // Another broker may have created a parent, and not synced it yet.
+      for (let dir = path; dir !== (created === undefined ? this.#root : dirname(created)); ) {
+        dir = dirname(dir)
+        withFile(dir, fsyncSync)
+      }
+    })
+  }
+
+  get({ key, range }: GetRequest): Uint8Array {
+    const read = (fd: number) => {
+      const bytes = Buffer.allocUnsafeSlow(checkedSize(range?.length ?? fstatSync(fd).size))
+      let at = 0
+      for (let got = -1; got !== 0 && at < bytes.length; at += got)
+        got = readSync(fd, bytes, at, bytes.length - at, (range?.position ?? 0) + at)
+      return bytes.subarray(0, at)
+    }
+    const bytes = withStoreErrors(() => unlessMissing(() => withFile(this.#pathOf(key), read)))
+    if (bytes === undefined) throw new ObjectStoreError('missing', 'the object does not exist')
+    return bytes
+  }
+
+  /** The token is the last key of the previous page. */
+  list({ isShallow, prefix, token }: ObjectListRequest): ObjectPage {
+    return withStoreErrors(() => {
+      const keys: string[] = []
+      for (const key of this.#keysAfter(token ?? '', prefix, isShallow))
+        if (keys.push(key) === this.#pageKeys) return { keys, nextToken: key }
+      return { keys, nextToken: undefined }
+    })
+  }
+
+  delete(keys: readonly string[]): void {
+    withStoreErrors(() => {
+      const paths = keys.map((key) => this.#pathOf(key))
+      for (const path of paths) rmSync(path, { force: true })
+      for (const dir of new Set(paths.map((path) => dirname(path)))) {
+        unlessMissing(() => withFile(dir, fsyncSync))
+        tryRead(() => this.#removeEmpty(dir))
+      }
+    })
+  }
+
+  #pathOf(key: string): string {
+    return join(this.#root, checkedKey(key))
+  }
+
+  *#keysAfter(after: string, prefix: string, isShallow: boolean): Generator<string> {
+    const entries = unlessMissing(() => readdirSync(this.#pathOf(prefix), { withFileTypes: true })) ?? []
+    const keys = entries
+      .filter(({ name }) => !name.startsWith('.'))
+      .map((entry) => `${prefix}${entry.name}${entry.isDirectory() ? '/' : ''}`)
+    for (const key of keys.sort()) {
+      if (isShallow || !key.endsWith('/')) {
+        if (key > after) yield key
+      } else if (key > after || after.startsWith(key)) yield* this.#keysAfter(after, key, false)
+    }
+  }
+
+  /** Throws at the first directory that is not empty. A concurrent `put` may lose its directory, and is retried. */
+  #removeEmpty(deepest: string): void {
+    for (let dir = deepest; dir.length > this.#root.length; dir = dirname(dir)) rmdirSync(dir)
+  }
+
+  #removeAbandoned(dir: string): void {
+    const beforeMs = Date.now() - ABANDONED_AFTER_MS
+    if (this.#cleanedMs > beforeMs) return
+    this.#cleanedMs = Date.now()
+    for (const path of readdirSync(dir).map((name) => join(dir, name)))
+      if ((unlessMissing(() => statSync(path).mtimeMs) ?? Infinity) < beforeMs) rmSync(path, { force: true })
+  }
+}
+
+function withFile<T>(path: string, use: (fd: number) => T): T {
+  const fd = openSync(path, 'r')
+  try {
+    return use(fd)
+  } finally {
+    closeSync(fd)
+  }
+}
+
+function withStoreErrors<T>(action: () => T): T {
+  try {
+    return action()
+  } catch (error) {
+    const errno = errnoOf(error)
+    if (errno === undefined) throw error
+    throw new ObjectStoreError(DENIED.has(errno) ? 'denied' : 'unavailable', (error as Error).message)
+  }
+}

@@ -1,0 +1,53 @@
+// Converts the errors of the AWS SDK. It keeps only their names, because a message from a server or from a credential
+// provider may repeat a credential.
+
+import { ObjectStoreError, type ObjectFaultCode } from '../../ports.ts'
+
+type Meaning = readonly [ObjectFaultCode, string]
+
+const WRONG_CREDENTIALS: Meaning = ['denied', 'the AWS credentials are wrong']
+const EXPIRED: Meaning = ['denied', 'the AWS credentials have expired']
+const WRONG_REGION: Meaning = ['no-bucket', 'the bucket is in another region; set remote.storage.region']
+const NOT_ALLOWED: Meaning = ['denied', 'access is denied; allow s3:GetObject, PutObject, DeleteObject and ListBucket']
+const UNREACHABLE: Meaning = ['unavailable', 'the connection failed; check remote.storage.endpoint and the server']
+const FAILED: Meaning = ['unavailable', 'the request failed']
+
+const MEANINGS = new Map<string, Meaning>([
+  ['NoSuchKey', ['missing', 'the object does not exist']],
+  ['NoSuchBucket', ['no-bucket', 'the bucket does not exist; create it, or correct the URL']],
+  ['InvalidBucketName', ['no-bucket', 'the name of the bucket is invalid']],
+  ['InvalidRange', ['corrupt', 'the object is too short']],
+  ['InvalidObjectState', ['denied', 'the object is in a storage class that does not allow immediate reads']],
+  [
+    'CredentialsProviderError',
+    ['denied', 'no AWS credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use a role']
+  ],
+  ['InvalidAccessKeyId', WRONG_CREDENTIALS],
+  ['SignatureDoesNotMatch', WRONG_CREDENTIALS],
+  ['InvalidToken', WRONG_CREDENTIALS],
+  ['ExpiredToken', EXPIRED],
+  ['ExpiredTokenException', EXPIRED],
+  ['TokenRefreshRequired', EXPIRED],
+  ['AccessDenied', NOT_ALLOWED],
+  ['PermanentRedirect', WRONG_REGION],
+  ['AuthorizationHeaderMalformed', WRONG_REGION],
+  // The client corrects its clock offset from the response, so a retry succeeds.
+  ['RequestTimeTooSkewed', ['unavailable', "this machine's clock is wrong"]]
+])
+
+interface SdkError {
+  readonly name?: string
+  readonly code?: unknown
+  readonly $metadata?: { readonly httpStatusCode?: number }
+}
+
+export function asStoreError(error: unknown): ObjectStoreError {
+  if (error instanceof ObjectStoreError) return error
+  const { name = '', code: errno, $metadata } = error as SdkError
+  const status = $metadata?.httpStatusCode
+  const isNetworkError = typeof errno === 'string'
+  const fallback = status === 401 || status === 403 ? NOT_ALLOWED : isNetworkError ? UNREACHABLE : FAILED
+  const [code, text] = MEANINGS.get(name) ?? fallback
+  const label = /^\w{1,60}$/.exec(isNetworkError ? errno : name)?.[0] ?? 'unknown error'
+  return new ObjectStoreError(code, `${text} (${label}${status === undefined ? '' : `, HTTP ${status}`})`)
+}

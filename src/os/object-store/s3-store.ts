@@ -1,0 +1,147 @@
+// Stores objects in S3 or a compatible server. It uses no conditional or multipart requests, which some servers ignore.
+
+import {
+  DeleteObjectsCommand,
+  GetObjectCommand,
+  ListObjectsV2Command,
+  PutObjectCommand,
+  S3Client,
+  type S3ClientConfig
+} from '@aws-sdk/client-s3'
+import { createHash } from 'node:crypto'
+import { addAbortSignal, type Readable } from 'node:stream'
+import { finished } from 'node:stream/promises'
+
+import { ObjectStoreError, type ObjectListRequest, type ObjectPage, type ObjectStoreLocation } from '../../ports.ts'
+import { asStoreError } from './s3-errors.ts'
+import { checkedKey, checkedSize, type GetRequest, type PutRequest, type StoreCalls } from './store-calls.ts'
+
+const DEFAULT_REGION = 'us-east-1'
+/** An idle connection closes after `timeout`, also that of a replaced client. */
+const AGENT = { keepAlive: true, maxSockets: 128, timeout: 5_000 }
+
+export class S3Store implements StoreCalls {
+  readonly #location: ObjectStoreLocation
+  readonly #bucket: string
+  readonly #prefix: string
+  #client: Promise<S3Client> | undefined
+
+  constructor(location: ObjectStoreLocation) {
+    const [bucket, ...path] = location.url.slice('s3://'.length).split('/')
+    this.#location = location
+    this.#bucket = bucket!
+    this.#prefix = path.map((part) => `${part}/`).join('')
+  }
+
+  async put({ key, bytes }: PutRequest, abortSignal: AbortSignal): Promise<void> {
+    const input = {
+      Bucket: this.#bucket,
+      Key: this.#nameOf(key),
+      Body: bytes,
+      ContentLength: checkedSize(bytes.length)
+    }
+    await this.#withClient((client) => client.send(new PutObjectCommand(input), { abortSignal }))
+  }
+
+  get({ key, range }: GetRequest, abortSignal: AbortSignal): Promise<Uint8Array> {
+    const span = range && `${range.position}-${range.position + range.length - 1}`
+    const input = { Bucket: this.#bucket, Key: this.#nameOf(key), Range: span && `bytes=${span}` }
+    return this.#withClient(async (client) => {
+      const response = await client.send(new GetObjectCommand(input), { abortSignal })
+      const body = addAbortSignal(abortSignal, response.Body as Readable)
+      try {
+        const isWhole = range?.position === 0 && range.length === response.ContentLength && !response.ContentRange
+        if (span !== undefined && !isWhole && response.ContentRange?.startsWith(`bytes ${span}/`) !== true)
+          throw new ObjectStoreError('corrupt', `the response does not contain the requested range ${span}`)
+        return await readBody(body, response.ContentLength ?? range?.length)
+      } finally {
+        body.destroy()
+      }
+    })
+  }
+
+  async list({ isShallow, prefix, token }: ObjectListRequest, abortSignal: AbortSignal): Promise<ObjectPage> {
+    const command = new ListObjectsV2Command({
+      Bucket: this.#bucket,
+      Prefix: this.#nameOf(prefix),
+      Delimiter: isShallow ? '/' : undefined,
+      ContinuationToken: token
+    })
+    const page = await this.#withClient((client) => client.send(command, { abortSignal }))
+    // An empty body would otherwise pass for an empty bucket.
+    if (page.IsTruncated === undefined || (page.IsTruncated && !page.NextContinuationToken))
+      throw new ObjectStoreError('corrupt', 'the listing is incomplete')
+    // Some servers list their directories as objects.
+    const objects = (page.Contents ?? []).map(({ Key = '' }) => Key).filter((name) => !name.endsWith('/'))
+    return {
+      keys: [...objects, ...(page.CommonPrefixes ?? []).map(({ Prefix = '' }) => Prefix)]
+        .filter((name) => name.startsWith(this.#prefix))
+        .map((name) => name.slice(this.#prefix.length)),
+      nextToken: page.IsTruncated ? page.NextContinuationToken : undefined
+    }
+  }
+
+  delete(keys: readonly string[], abortSignal: AbortSignal): Promise<void> {
+    const objects = keys.map((key) => ({ Key: this.#nameOf(key) }))
+    const command = new DeleteObjectsCommand({ Bucket: this.#bucket, Delete: { Objects: objects, Quiet: true } })
+    return this.#withClient(async (client) => {
+      const { Errors: errors } = await client.send(command, { abortSignal })
+      const failed = errors?.find(({ Code }) => Code !== 'NoSuchKey')
+      if (failed !== undefined) throw asStoreError({ name: failed.Code })
+    })
+  }
+
+  #nameOf(key: string): string {
+    return this.#prefix + checkedKey(key)
+  }
+
+  async #withClient<T>(use: (client: S3Client) => Promise<T>): Promise<T> {
+    const client = (this.#client ??= createClient(this.#location))
+    try {
+      return await use(await client)
+    } catch (cause) {
+      const error = asStoreError(cause)
+      // A client renews only credentials with a known expiry. A new one also finds a rotated credentials file.
+      if (error.code === 'denied' && this.#client === client) this.#client = undefined
+      throw error
+    }
+  }
+}
+
+async function createClient({ endpoint, region }: ObjectStoreLocation): Promise<S3Client> {
+  // The warning concerns later releases than the pinned one. A thread has its own copy of the environment.
+  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
+  const config: S3ClientConfig & { readonly ignoreCache: true } = {
+    region: region || (await new S3Client().config.region().catch(() => DEFAULT_REGION)),
+    ...(endpoint === '' ? { followRegionRedirects: true } : { endpoint, forcePathStyle: true }),
+    ignoreCache: true,
+    maxAttempts: 1,
+    // Many compatible servers reject the newer checksums.
+    requestChecksumCalculation: 'WHEN_REQUIRED',
+    responseChecksumValidation: 'WHEN_REQUIRED',
+    expectContinueHeader: false,
+    requestHandler: { httpAgent: AGENT, httpsAgent: AGENT }
+  }
+  const client = new S3Client(config)
+  client.middlewareStack.add(
+    (next) => (call) => {
+      const { body, headers } = call.request as { body?: string | Uint8Array; headers: Record<string, string> }
+      // Only Content-MD5 is verified by all servers. The signature covers it, so a second hash is not needed.
+      if (body !== undefined) {
+        headers['content-md5'] = createHash('md5').update(body).digest('base64')
+        headers['x-amz-content-sha256'] = 'UNSIGNED-PAYLOAD'
+      }
+      return next(call)
+    },
+    { step: 'build' }
+  )
+  return client
+}
+
+async function readBody(body: Readable, expectedBytes: number | undefined): Promise<Uint8Array> {
+  if (expectedBytes === undefined) throw new ObjectStoreError('corrupt', 'the response has no Content-Length')
+  const bytes = Buffer.allocUnsafeSlow(checkedSize(expectedBytes))
+  let length = 0
+  await finished(body.on('data', (chunk: Buffer) => (length += chunk.copy(bytes, length))))
+  return bytes.subarray(0, length)
+}
