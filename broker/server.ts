@@ -181,7 +181,8 @@ async function createComponents(
   const watchdog = new DiskWatchdog({ ...ports, dir: config['data.dir'], timeoutMs: () => config['log.io.timeout.ms'] })
   const memory = createMemoryBudget(
     budgetBytes(config['memory.budget.bytes'], options.memoryLimitBytes, live.processes),
-    ports
+    ports,
+    config['remote.storage.url'] !== ''
   )
   const logs = await openLogs(
     live,

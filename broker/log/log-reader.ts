@@ -178,7 +178,7 @@ export function largestTimestampOf(segments: readonly Segment[]): number {
  * Returns the largest timestamp of the records at or after `fromOffset`. The batch headers usually provide the
  * timestamps. A batch is decoded only if some of its records precede `fromOffset` and must be excluded.
  */
-function largestTimestampIn(bytes: Uint8Array, fromOffset: number): number {
+export function largestTimestampIn(bytes: Uint8Array, fromOffset: number): number {
   let largest = -1
   for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
     if (recordCount(bytes, at) === 0) continue

@@ -27,14 +27,19 @@ export function tailCacheBytes(
   return isChosen && config['memory.budget.bytes'] < 0 ? bytes : Math.min(bytes, budget.shareOf('tailCache'))
 }
 
-export function createMemoryBudget(bytes: number, { clock, logger, metrics, timers }: Ports): MemoryBudget {
+export function createMemoryBudget(
+  bytes: number,
+  { clock, logger, metrics, timers }: Ports,
+  hasBucket = false
+): MemoryBudget {
   let loggedMs = -Infinity
-  const budget = new MemoryBudget({ clock, timers }, bytes, (peer) => {
+  const onEvicted = (peer: string) => {
     metrics.count('weir_memory_evictions_total')
     if (clock.monotonicMs() - loggedMs < LOG_INTERVAL_MS) return
     loggedMs = clock.monotonicMs()
     logger.warn('memory.budget.bytes is exhausted, closing a stalled connection', { peer, budgetBytes: bytes })
-  })
+  }
+  const budget = new MemoryBudget({ clock, timers }, bytes, onEvicted, hasBucket)
   metrics.onScrape((samples) => {
     for (const [pool, { limitBytes, usedBytes, waitingCount }] of Object.entries(budget.pools)) {
       samples.add('weir_memory_limit_bytes', limitBytes, { pool })

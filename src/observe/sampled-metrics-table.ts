@@ -90,6 +90,7 @@ export const BROKER_METRICS: readonly MetricRow[] = [
     'weir_kafka_connection_limit_ratio',
     'Fraction in use of max.connections, or of max.connections.per.ip for the busiest address if that is higher.'
   ),
+  gauge('weir_remote_cache_bytes', 'Size of the cache for reads from the bucket.', []),
   gauge('weir_memory_limit_bytes', 'Size of a pool of the memory budget.', ['pool']),
   gauge('weir_memory_used_bytes', 'Bytes that clients hold in a pool of the memory budget.', ['pool']),
   gauge('weir_memory_waiting', 'Number of requests and reads that wait for a pool of the memory budget.', ['pool']),

@@ -9,21 +9,25 @@ import { MemoryPool, type MemoryDependencies } from './memory-pool.ts'
 
 /** The shares in 32nds. With a budget of 512 MiB, two requests of 100 MiB fit. */
 const SHARES = { requests: 4, largeRequests: 13, unauthenticated: 1, responses: 8, tailCache: 4, fetchSessions: 2 }
+const REMOTE_CACHE_BYTES_MAX = 160 * 1024 * 1024
 
 export class MemoryBudget {
   readonly bytes: number
   readonly pools: Pools
+  /** The cache for remote reads. A broker with a bucket takes it from the share for responses. */
+  readonly remoteCacheBytes: number
   readonly #onEvicted: (peer: string) => void
 
-  constructor(deps: MemoryDependencies, bytes: number, onEvicted: (peer: string) => void) {
+  constructor(deps: MemoryDependencies, bytes: number, onEvicted: (peer: string) => void, hasBucket = false) {
     this.bytes = bytes
+    this.remoteCacheBytes = Math.min(Math.floor(this.shareOf('responses') / 2), REMOTE_CACHE_BYTES_MAX)
     this.#onEvicted = onEvicted
     const pool = (name: keyof Pools) => new MemoryPool(deps, this.shareOf(name))
     this.pools = {
       requests: pool('requests'),
       largeRequests: pool('largeRequests'),
       unauthenticated: pool('unauthenticated'),
-      responses: pool('responses')
+      responses: new MemoryPool(deps, this.shareOf('responses') - (hasBucket ? this.remoteCacheBytes : 0))
     }
   }
 

@@ -1,0 +1,110 @@
+// Bounds the memory of the downloaded batches of all partitions, including the downloads in progress.
+//
+// A chunk is pinned from the start of its download until it is first read. Otherwise, more readers than fit into the
+// cache would evict each other's chunks before using them, and none would advance.
+
+import { deferred, type Deferred } from '../../../src/base/async.ts'
+import type { Ports, Timer } from '../../../src/ports.ts'
+
+/** How long a downloaded chunk stays pinned, and how long a partition counts as being read. */
+export const PIN_MS = 5_000
+const DOWNLOADS_MAX = 64
+/** Read-ahead may use this part of the memory and of the downloads. The rest is kept for reads that are waiting. */
+const READ_AHEAD_SHARE = 0.5
+const RECHECK_MS = 250
+
+export interface CacheEntry {
+  readonly memoryBytes: number
+  evict(): void
+}
+
+export class ChunkCache {
+  readonly #ports: Pick<Ports, 'clock' | 'timers'>
+  readonly #bytesMax: number
+  /** The downloaded entries that are pinned, in the order of their expiry times. */
+  readonly #unread = new Map<CacheEntry, number>()
+  /** The least recently used entry comes first. */
+  readonly #evictable = new Set<CacheEntry>()
+  /** The partitions that read ahead, in the order of their expiry times. */
+  readonly #streams = new Map<object, number>()
+  #bytes = 0
+  #pinnedBytes = 0
+  #downloads = 0
+  #waiting: { readonly change: Deferred<void>; readonly timer: Timer } | undefined
+
+  constructor(ports: Pick<Ports, 'clock' | 'timers'>, bytesMax: number) {
+    this.#ports = ports
+    this.#bytesMax = bytesMax
+  }
+
+  /** Exceeds the limit by at most one entry, so that a batch of any size can be read. */
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  hasRoom(purpose: 'read' | 'read-ahead'): boolean {
+    const nowMs = this.#ports.clock.monotonicMs()
+    for (const [entry, expiryMs] of this.#unread) {
+      if (expiryMs > nowMs) break
+      this.markUsed(entry)
+    }
+    const share = purpose === 'read' ? 1 : READ_AHEAD_SHARE
+    return this.#pinnedBytes < this.#bytesMax * share && this.#downloads < DOWNLOADS_MAX * share
+  }
+
+  /** Resolves when `hasRoom` should be called again. */
+  awaitChange(): Promise<void> {
+    this.#waiting ??= { change: deferred(), timer: this.#ports.timers.after(RECHECK_MS, () => this.wake()) }
+    return this.#waiting.change.promise
+  }
+
+  /** Returns how many bytes `stream` may read ahead, if all current streams get the same. */
+  claimReadAhead(stream: object): number {
+    const nowMs = this.#ports.clock.monotonicMs()
+    this.#streams.delete(stream)
+    this.#streams.set(stream, nowMs + PIN_MS)
+    for (const [other, expiryMs] of this.#streams) {
+      if (expiryMs > nowMs) break
+      this.#streams.delete(other)
+    }
+    return (this.#bytesMax * READ_AHEAD_SHARE) / this.#streams.size
+  }
+
+  startDownload({ memoryBytes }: CacheEntry): void {
+    this.#downloads++
+    this.#bytes += memoryBytes
+    this.#pinnedBytes += memoryBytes
+    for (const entry of this.#evictable) {
+      if (this.#bytes <= this.#bytesMax) break
+      this.#evictable.delete(entry)
+      this.#bytes -= entry.memoryBytes
+      entry.evict()
+    }
+  }
+
+  finishDownload(entry: CacheEntry, hasSucceeded: boolean): void {
+    this.#downloads--
+    if (hasSucceeded) this.#unread.set(entry, this.#ports.clock.monotonicMs() + PIN_MS)
+    else {
+      this.#bytes -= entry.memoryBytes
+      this.#pinnedBytes -= entry.memoryBytes
+      entry.evict()
+    }
+    this.wake()
+  }
+
+  markUsed(entry: CacheEntry): void {
+    this.#evictable.delete(entry)
+    this.#evictable.add(entry)
+    if (!this.#unread.delete(entry)) return
+    this.#pinnedBytes -= entry.memoryBytes
+    this.wake()
+  }
+
+  wake(): void {
+    if (this.#waiting === undefined) return
+    this.#ports.timers.cancel(this.#waiting.timer)
+    this.#waiting.change.resolve()
+    this.#waiting = undefined
+  }
+}

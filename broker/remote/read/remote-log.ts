@@ -1,0 +1,223 @@
+// Reads one partition's remote tier through the broker's caches, and downloads ahead of sequential readers. A download
+// belongs to no request: it finishes into the cache even if it takes longer than the fetch that started it.
+
+import { segmentAt, segmentsOf } from '../../../src/archive/manifest.ts'
+import type { ObjectRef, ObjectSource } from '../../../src/archive/object-ref.ts'
+import { noop } from '../../../src/base/async.ts'
+import { ObjectStoreError, type Ports } from '../../../src/ports.ts'
+import type { TimestampOffset } from '../../log/segment/index-file.ts'
+import type { SegmentReadRequest } from '../../log/segment/segment-reader.ts'
+import type { SearchBatches } from '../../log/segment/timestamp-search.ts'
+import type { ChunkCache } from './chunk-cache.ts'
+import { Chunk, emptyRead, type IndexedSegment, type RemoteRead } from './chunk.ts'
+import type { MetadataCache } from './metadata-cache.ts'
+import { largestTimestamp, offsetForTimestamp, type TimeSearch } from './remote-timestamps.ts'
+
+const MIB = 1024 * 1024
+/** The read-ahead window starts small, so that a reader of a few records costs little, and grows with each chunk. */
+const WINDOW_BYTES_MIN = 4 * MIB
+const WINDOW_BYTES_MAX = 64 * MIB
+const WINDOW_GROWTH = 4
+const CHUNK_BYTES_MAX = 8 * MIB
+const WINDOW_CHUNKS_MIN = 4
+const WINDOW_CHUNKS_MAX = 16
+const LOADS_MAX = 16
+/** How long reads get the error of a failed download before it is repeated. */
+const RETRY_MS = 500
+const ROOM_TIMEOUT_MS = 30_000
+
+export interface RemoteLogDependencies extends Pick<Ports, 'clock'> {
+  readonly source: ObjectSource
+  readonly search?: SearchBatches | undefined
+  readonly chunks: ChunkCache
+  readonly metadata: MetadataCache
+  isClosed(): boolean
+  onFailure(error: unknown): void
+}
+
+interface Slot {
+  readonly chunk: Chunk
+  readonly download: Promise<void>
+  /** How far to read ahead of this chunk. */
+  readonly windowBytes: number
+}
+
+export class RemoteLog {
+  readonly #deps: RemoteLogDependencies
+  readonly #root: () => ObjectRef | undefined
+  /** The chunks never overlap. They are found without the manifest, so a new root does not interrupt a reader. */
+  readonly #slots = new Set<Slot>()
+  /** Both maps are keyed by the requested offset. */
+  readonly #loads = new Map<number, Promise<void>>()
+  readonly #failures = new Map<number, { readonly error: unknown; readonly untilMs: number }>()
+  /** Infinity while read-ahead is starting downloads. */
+  #readAheadAfterMs = -Infinity
+
+  constructor(deps: RemoteLogDependencies, root: () => ObjectRef | undefined) {
+    this.#deps = deps
+    this.#root = root
+  }
+
+  /**
+   * Returns cached batches, or a promise that resolves when the read should be repeated. The promise never rejects, and
+   * may be abandoned. Throws ObjectStoreError if the download has just failed.
+   */
+  read(request: SegmentReadRequest): RemoteRead | Promise<void> {
+    if (request.offset >= request.endOffset) return emptyRead(request.offset)
+    const slot = this.#use(request.offset)
+    if (slot instanceof Promise) return slot
+    const read = slot.chunk.read(request)
+    const isSequential = slot.windowBytes > WINDOW_BYTES_MIN || read.nextOffset === slot.chunk.endOffset
+    if (isSequential) void this.#readAhead(slot, request.endOffset)
+    return read
+  }
+
+  /** Finds the first record in the range with a timestamp at or after `timestamp`. Rejects with ObjectStoreError. */
+  offsetForTimestamp(
+    timestamp: number,
+    fromOffset: number,
+    endOffset = Infinity
+  ): Promise<TimestampOffset | undefined> {
+    return this.#search(fromOffset, endOffset, (search) => offsetForTimestamp(search, timestamp))
+  }
+
+  /** Returns the largest timestamp from `fromOffset` on, or -1. Rejects with ObjectStoreError. */
+  async largestTimestamp(fromOffset: number, endOffset = Infinity): Promise<number> {
+    return (await this.#search(fromOffset, endOffset, largestTimestamp)) ?? -1
+  }
+
+  async #search<T>(fromOffset: number, endOffset: number, run: (search: TimeSearch) => Promise<T>) {
+    const root = this.#root()
+    if (root === undefined) return undefined
+    const { metadata, search: inThread } = this.#deps
+    return run({ metadata, inThread, root, fromOffset, endOffset, read: (from, end) => this.#readBlock(from, end) })
+  }
+
+  async #readBlock(offset: number, endOffset: number): Promise<Uint8Array> {
+    const deadlineMs = this.#deps.clock.monotonicMs() + ROOM_TIMEOUT_MS
+    for (;;) {
+      const slot = this.#use(offset)
+      if (!(slot instanceof Promise)) {
+        return slot.chunk.read({ offset, endOffset, maxBytes: Infinity, atLeastOneBatch: true }).bytes
+      }
+      if (this.#deps.clock.monotonicMs() > deadlineMs) {
+        throw new ObjectStoreError('timeout', `the cache for remote reads had no room for ${ROOM_TIMEOUT_MS} ms`)
+      }
+      await slot
+    }
+  }
+
+  #slotAt(offset: number): Slot | undefined {
+    for (const slot of this.#slots) if (slot.chunk.startOffset <= offset && offset < slot.chunk.endOffset) return slot
+    return undefined
+  }
+
+  #use(offset: number): Slot | Promise<void> {
+    const { chunks, clock } = this.#deps
+    if (this.#deps.isClosed()) throw new ObjectStoreError('unavailable', 'the broker is shutting down')
+    const slot = this.#slotAt(offset)
+    if (slot?.chunk.isReady === true) {
+      chunks.markUsed(slot.chunk)
+      return slot
+    }
+    for (const [failed, { error, untilMs }] of this.#failures) {
+      if (untilMs <= clock.monotonicMs()) this.#failures.delete(failed)
+      else if (failed === offset) throw error
+    }
+    const running = this.#loads.get(offset)
+    if (running !== undefined) return running
+    if (this.#loads.size >= LOADS_MAX || !chunks.hasRoom('read')) return chunks.awaitChange()
+    const load = this.#load(offset).finally(() => this.#loads.delete(offset))
+    this.#loads.set(offset, load)
+    return load
+  }
+
+  async #load(offset: number): Promise<void> {
+    const root = this.#root()
+    try {
+      // A failed read-ahead is repeated for a single block, because the corrupt block may be a later one.
+      await this.#slotAt(offset)?.download.catch(noop)
+      if (this.#slotAt(offset) === undefined) {
+        const segment = await this.#segmentAt(offset)
+        if (segment === undefined) throw new ObjectStoreError('unavailable', `offset ${offset} is not in the bucket`)
+        if (this.#slotAt(offset) === undefined && this.#deps.chunks.hasRoom('read')) {
+          this.#download(segment, offset, 0, WINDOW_BYTES_MIN)
+        }
+      }
+      await this.#slotAt(offset)?.download
+    } catch (error) {
+      // The objects of an outdated manifest may have been swept.
+      if (error instanceof ObjectStoreError && error.code === 'missing' && this.#root()?.key !== root?.key) return
+      this.#failures.set(offset, { error, untilMs: this.#deps.clock.monotonicMs() + RETRY_MS })
+      this.#deps.onFailure(error)
+    }
+  }
+
+  async #segmentAt(offset: number): Promise<IndexedSegment | undefined> {
+    const { metadata } = this.#deps
+    const root = this.#root()
+    const entry = root && (await segmentAt(metadata.loadNode, root, offset))
+    if (entry === undefined || entry.startOffset > offset) return undefined
+    return { ...(await metadata.loadIndex(entry.ref)), key: entry.ref.key }
+  }
+
+  #download(segment: IndexedSegment, offset: number, maxBytes: number, windowBytes: number): Slot {
+    let endOffset = Infinity
+    for (const { chunk } of this.#slots)
+      if (chunk.startOffset > offset) endOffset = Math.min(endOffset, chunk.startOffset)
+    const chunk = new Chunk(segment, { offset, endOffset, maxBytes }, () => this.#slots.delete(slot))
+    const slot: Slot = { chunk, windowBytes, download: chunk.download(this.#deps.source, this.#deps.chunks) }
+    this.#slots.add(slot)
+    slot.download.catch((error: unknown) => this.#pauseReadAhead(error))
+    return slot
+  }
+
+  async #readAhead(current: Slot, endOffset: number): Promise<void> {
+    const { chunks, clock } = this.#deps
+    if (clock.monotonicMs() < this.#readAheadAfterMs) return
+    this.#readAheadAfterMs = Infinity
+    const windowBytes = Math.min(current.windowBytes, chunks.claimReadAhead(this))
+    const chunkBytes = Math.min(CHUNK_BYTES_MAX, windowBytes / WINDOW_CHUNKS_MIN)
+    const nextWindowBytes = Math.min(WINDOW_BYTES_MAX, current.windowBytes * WINDOW_GROWTH)
+    let offset = current.chunk.endOffset
+    try {
+      for (let count = 0, bytes = 0; count < WINDOW_CHUNKS_MAX && bytes < windowBytes && offset < endOffset; count++) {
+        let slot = this.#slotAt(offset)
+        if (slot === undefined) {
+          const segment = chunks.hasRoom('read-ahead') ? await this.#segmentAt(offset) : undefined
+          if (segment === undefined || !chunks.hasRoom('read-ahead')) break
+          slot = this.#slotAt(offset) ?? this.#download(segment, offset, chunkBytes, nextWindowBytes)
+          if (offset === segment.startOffset) await this.#loadIndexesAhead(segment, windowBytes)
+        }
+        offset = slot.chunk.endOffset
+        bytes += slot.chunk.length
+      }
+      if (this.#readAheadAfterMs === Infinity) this.#readAheadAfterMs = -Infinity
+    } catch (error) {
+      this.#pauseReadAhead(error)
+    }
+  }
+
+  /** Without this, small segments would be read at one segment per round trip. */
+  async #loadIndexesAhead({ blocks }: IndexedSegment, windowBytes: number): Promise<void> {
+    const { metadata } = this.#deps
+    const root = this.#root()
+    if (root === undefined) return
+    let bytes = 0
+    for await (const next of segmentsOf(
+      metadata.loadNode,
+      root,
+      (entry) => entry.endOffset > blocks.at(-1)!.endOffset
+    )) {
+      Promise.resolve(metadata.loadIndex(next.ref)).catch(noop)
+      bytes += Math.max(next.bytes, windowBytes / WINDOW_CHUNKS_MAX)
+      if (bytes >= windowBytes) return
+    }
+  }
+
+  /** A fault of the bucket is reported when a read needs the same object. */
+  #pauseReadAhead(error: unknown): void {
+    this.#readAheadAfterMs = this.#deps.clock.monotonicMs() + RETRY_MS
+    if (!(error instanceof ObjectStoreError)) this.#deps.onFailure(error)
+  }
+}
