@@ -272,10 +272,10 @@ export class Durability {
     }
   }
 
-  /** Notes that the log is now empty, starts at `offset`, and is durable. */
-  restartedAt(offset: number): void {
+  /** Notes that the local log is now empty, starts at `offset`, and is durable. */
+  restartedAt(offset: number, logStartOffset: number): void {
     this.#flushedOffset = offset
-    this.#savedLogStart = offset
+    this.#savedLogStart = logStartOffset
   }
 
   /**

@@ -73,6 +73,18 @@ export class LeaderEpochs {
     return low === 0 ? -1 : this.#entries[low - 1]!.epoch
   }
 
+  /** Returns the epochs that start before `offset`. */
+  before(offset: number): readonly EpochStart[] {
+    return this.#entries.filter(({ startOffset }) => startOffset < offset)
+  }
+
+  /** Adds `earlier`, the epochs of the records before the known ones. The two lists may overlap. */
+  prepend(earlier: readonly EpochStart[]): void {
+    const later = this.#entries
+    this.#entries = []
+    for (const { epoch, startOffset } of [...earlier, ...later]) this.assign(epoch, startOffset)
+  }
+
   /** Removes the epochs that start at or after `offset`. Returns true if the list changed. */
   truncateFromEnd(offset: number): boolean {
     return this.#dropFrom(offset)

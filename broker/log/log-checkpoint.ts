@@ -21,11 +21,16 @@ const SNAPSHOT_BYTES = 16 * 1024 * 1024
 
 export type CheckpointOffsets = Pick<LogOffsets, 'recoveryPoint' | 'highWatermark' | 'cleanedOffset' | 'layout'>
 
+/** The part of a log that is only in the bucket. */
+export type RemotePart = Pick<ReplicaRecord, 'logStartOffset' | 'tier'>
+
 export class LogCheckpoint {
   readonly #core: LogCore
   #frozen: CheckpointOffsets | undefined
   #layout: Uint8Array | undefined
   #clearOffset = -1
+  /** The remote part of the log after the clear. */
+  #clearRemote: RemotePart | undefined
 
   constructor(core: LogCore) {
     this.#core = core
@@ -55,12 +60,12 @@ export class LogCheckpoint {
 
   /** Returns the same array for as long as the layout is unchanged, or undefined if the log is not protected yet. */
   #layoutAt(recoveryPoint: number): Uint8Array | undefined {
-    const { epochFile, epochs, logEndOffset, logStartOffset, segments } = this.#core
+    const { epochFile, epochs, localStartOffset, logEndOffset, segments } = this.#core
     if (logEndOffset === 0 || !epochFile.isProtectedFrom(recoveryPoint)) return undefined
     const flushed = segments.all.slice(0, -1).filter(({ nextOffset }) => nextOffset <= recoveryPoint)
     const layout = encodeLayout({
-      startOffset: logStartOffset,
-      epochs: epochs.entries.filter(({ startOffset }) => startOffset < logEndOffset),
+      startOffset: localStartOffset,
+      epochs: epochs.before(logEndOffset),
       sealed: flushed.flatMap(({ expectation }) => expectation ?? [])
     })
     if (this.#layout === undefined || Buffer.compare(layout, this.#layout) !== 0) this.#layout = layout
@@ -82,39 +87,45 @@ export class LogCheckpoint {
   }
 
   /** Sets `clearOffset`, and resolves once the replica state holds it. Rejects with DiskError. */
-  async saveClearOffset(offset: number): Promise<void> {
+  async saveClearOffset(offset: number, remote?: RemotePart): Promise<void> {
     if (offset === this.#clearOffset) return
     this.#clearOffset = offset
+    this.#clearRemote = remote
     this.#core.deps.onChange()
     await this.#core.deps.saveReplicaState()
   }
 
   /** Returns the record to store for this log. */
-  toRecord(topicId: string, damage: LogDamage | undefined, logStartOffset = this.#core.logStartOffset): ReplicaRecord {
-    const { compaction, config, producers } = this.#core
+  toRecord(
+    topicId: string,
+    damage: LogDamage | undefined,
+    localStartOffset = this.#core.localStartOffset
+  ): ReplicaRecord {
+    const { compaction, config, logStartOffset, producers, tierState } = this.#core
     const { clearOffset, offsets } = this
-    const checksums = producers.checksums(logStartOffset, offsets.recoveryPoint)
+    const checksums = producers.checksums(localStartOffset, offsets.recoveryPoint)
     return {
       topicId,
       damage,
-      logStartOffset,
+      logStartOffset: Math.min(logStartOffset, localStartOffset),
       clearOffset,
       ...offsets,
       purgedOffset: compaction.purgedOffset,
       ...checksums,
+      ...(clearOffset < 0 ? tierState && { tier: { ...tierState, localStartOffset } } : this.#clearRemote),
       ...(config.copy && { firstLocalEpoch: Math.min(config.copy.firstLocalEpoch, UNPROMOTED_EPOCH) })
     }
   }
 
   /** Returns the record from which to recover this log after it has gone offline. */
   toRecoveryRecord(topicId: string, damage: LogDamage | undefined): ReplicaRecord {
-    const { logStartOffset, segments } = this.#core
+    const { localStartOffset, segments } = this.#core
     // On a full disk, retention deletes segments without a checkpoint.
     const start = Math.max(this.savedLogStart, segments.all[0]!.baseOffset)
     const record = this.toRecord(topicId, damage, start)
     // Deleted records reappear after a crash unless the new log start offset was checkpointed. On a follower, those
     // records may differ from the leader's, so the high watermark must not mark them as committed.
-    const highWatermark = start < logStartOffset ? start : record.highWatermark
+    const highWatermark = start < localStartOffset ? start : record.highWatermark
     return { ...record, highWatermark, cleanedOffset: Math.min(record.cleanedOffset, highWatermark) }
   }
 

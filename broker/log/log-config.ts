@@ -1,6 +1,8 @@
 // The settings of a partition log, derived from the topic and broker configuration. A value of -1 means no limit.
 
+import type { StoredHead } from '../../src/storage/tier-state.ts'
 import type { CompactionRules } from './compaction/cleanable.ts'
+import type { RetentionLimits } from './retention.ts'
 
 export interface CompactionConfig extends CompactionRules {
   /** How long tombstones and markers are kept after compaction (delete.retention.ms). */
@@ -38,4 +40,11 @@ export interface LogConfig {
   readonly producerIdExpirationMs: number
   /** Set if a mirror created the topic. */
   readonly copy?: CopyConfig
+  /**
+   * Set if the topic is tiered. These limits then decide when uploaded segments leave this disk, and the leader's tier
+   * applies `retentionMs` and `retentionBytes`.
+   */
+  readonly localRetention?: RetentionLimits | undefined
+  /** The head of the partition's remote tier in the metadata. */
+  readonly tierHead?: StoredHead
 }

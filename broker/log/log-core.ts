@@ -3,6 +3,7 @@
 
 import { SerialQueue } from '../../src/base/async.ts'
 import type { Metrics } from '../../src/ports.ts'
+import type { StoredHead, TierState } from '../../src/storage/tier-state.ts'
 import { LogCompaction, type LogCompactionDependencies } from './compaction/log-compaction.ts'
 import type { FreeSpace } from './directory/free-space.ts'
 import { Durability, type DurabilityDependencies } from './durability.ts'
@@ -20,6 +21,7 @@ import type { CorruptRange } from './segment/corruption.ts'
 import { SegmentList } from './segment/segment-list.ts'
 import { Segment } from './segment/segment.ts'
 import { TailCache, type TailBudget } from './tail-cache.ts'
+import type { OpenRemoteRecords, RemoteRecords } from './tier/remote-records.ts'
 
 export interface PartitionLogDependencies
   extends DurabilityDependencies,
@@ -29,6 +31,7 @@ export interface PartitionLogDependencies
   readonly flusher: Pick<JournalFlusher, 'request'>
   readonly quarantine: LoadDependencies['quarantine']
   readonly tailBudget: TailBudget
+  readonly remote?: { readonly openRemote: OpenRemoteRecords | undefined }
   /** Called when `LogIntegrity.reset` has made the stored damage obsolete. */
   readonly onIntegrityReset: () => void
   readonly space: Pick<FreeSpace, 'isFull' | 'admitAppend' | 'recordWrite' | 'lowSpaceFault' | 'reservedBytes'>
@@ -56,6 +59,12 @@ export class LogCore {
   readonly exclusive = new SerialQueue()
   config: LogConfig
   logStartOffset: number
+  /** The first offset that is read from this disk. It exceeds `logStartOffset` only if `tierHead` is set. */
+  localStartOffset: number
+  /** See `LogTier.head`. */
+  tierHead: StoredHead | undefined
+  /** Opened by the first remote read. */
+  remote: RemoteRecords | undefined
   logEndOffset: number
   highWatermark: number
   bytesSinceSnapshot = 0
@@ -98,7 +107,7 @@ export class LogCore {
         source: () => ({
           dir: deps.dir,
           epochs: [...this.epochs.entries],
-          logStartOffset: this.logStartOffset,
+          logStartOffset: this.localStartOffset,
           listsGaps: deps.epochJournal.isEnabled
         }),
         stableEnd: () => Math.min(this.lastStableOffset, this.flushedOffset),
@@ -115,8 +124,10 @@ export class LogCore {
       loaded
     )
     this.logStartOffset = loaded.logStartOffset
+    this.localStartOffset = loaded.tier?.localStartOffset ?? loaded.logStartOffset
+    this.tierHead = loaded.tier?.head
     this.logEndOffset = this.segments.active.nextOffset
-    this.highWatermark = Math.min(Math.max(loaded.highWatermark, this.logStartOffset), this.logEndOffset)
+    this.highWatermark = Math.min(Math.max(loaded.highWatermark, this.localStartOffset), this.logEndOffset)
   }
 
   /** All records before this offset are durable. */
@@ -125,20 +136,36 @@ export class LogCore {
   }
 
   /**
-   * The last stable offset, in [logStartOffset, highWatermark]. Every transaction with a record before this offset has
+   * The last stable offset, in [localStartOffset, highWatermark]. Every transaction with a record before it has
    * completed, and the aborted ones are listed in `aborted`. While a truncation reloads the transaction state, the last
-   * stable offset equals the log start offset, which makes compaction and read_committed consumers wait.
+   * stable offset equals the local log start, which makes compaction and read_committed consumers wait.
    */
   get lastStableOffset(): number {
-    if (this.isTruncating) return this.logStartOffset
-    return Math.max(this.producers.stableBefore(this.highWatermark), this.logStartOffset)
+    if (this.isTruncating) return this.localStartOffset
+    return Math.max(this.producers.stableBefore(this.highWatermark), this.localStartOffset)
   }
 
   /** The corrupt ranges found so far by reads and recovery, ordered by offset. */
   get corruptRanges(): readonly CorruptRange[] {
     return this.segments.all.flatMap(({ corruptRanges }) =>
-      corruptRanges.filter(({ to }) => to.offset > this.logStartOffset)
+      corruptRanges.filter(({ to }) => to.offset > this.localStartOffset)
     )
+  }
+
+  get tierState(): TierState | undefined {
+    const { localStartOffset, tierHead: head } = this
+    return head && { localStartOffset, head, epochs: this.epochs.before(localStartOffset) }
+  }
+
+  /** See `LogRetention.deleteRecordsBefore`. */
+  advanceLogStart(offset: number): void {
+    if (offset <= this.logStartOffset) return
+    this.logStartOffset = offset
+    this.localStartOffset = Math.max(this.localStartOffset, offset)
+    this.highWatermark = Math.max(this.highWatermark, offset)
+    if (this.epochs.truncateFromStart(offset)) this.epochFile.changed()
+    this.deps.onChange()
+    this.listeners.onStartMoved?.()
   }
 
   /** Returns the leader epoch of the record at `offset`, or -1 if it is unknown. */

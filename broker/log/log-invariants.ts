@@ -8,6 +8,7 @@ import { STALE } from './segment/file-pool.ts'
 
 export interface CheckedLog {
   readonly logStartOffset: number
+  readonly localStartOffset: number
   readonly highWatermark: number
   readonly logEndOffset: number
   readonly durability: { readonly savedLogStart: number; readonly flushedOffset: number }
@@ -20,7 +21,7 @@ export interface CheckedLog {
  * so a faulty disk can cause a gap. That throws DiskError instead, and the log is recovered.
  */
 export function checkInvariants(log: CheckedLog, dir: string): void {
-  const { highWatermark, logEndOffset, logStartOffset } = log
+  const { highWatermark, localStartOffset, logEndOffset, logStartOffset } = log
   const { flushedOffset, savedLogStart } = log.durability
   const segments = log.segments.all
   for (const [index, { baseOffset, nextOffset }] of segments.entries()) {
@@ -30,12 +31,21 @@ export function checkInvariants(log: CheckedLog, dir: string): void {
   }
   const firstOffset = segments[0]!.baseOffset
   assert(
-    Math.max(firstOffset, savedLogStart) <= logStartOffset &&
-      logStartOffset <= highWatermark &&
+    savedLogStart <= logStartOffset &&
+      Math.max(firstOffset, logStartOffset) <= localStartOffset &&
+      localStartOffset <= highWatermark &&
       Math.max(highWatermark, flushedOffset) <= logEndOffset,
     () =>
       `the offsets of ${dir} must be in order: ` +
-      JSON.stringify({ firstOffset, savedLogStart, logStartOffset, highWatermark, flushedOffset, logEndOffset })
+      JSON.stringify({
+        firstOffset,
+        savedLogStart,
+        logStartOffset,
+        localStartOffset,
+        highWatermark,
+        flushedOffset,
+        logEndOffset
+      })
   )
   const { entries } = log.epochs
   assert(

@@ -1,7 +1,7 @@
 // Decides from the stored state how a log is opened: from its summary, by recovery, or as a new log.
 
 import { LOG_SUFFIX, partitionDirName } from '../../src/storage/file-names.ts'
-import { EMPTY_RECORD, type ReplicaRecord } from '../../src/storage/replica-state.ts'
+import { EMPTY_RECORD, localStartOf, type ReplicaRecord } from '../../src/storage/replica-state.ts'
 import type { DataDirectory } from './directory/data-directory.ts'
 import type { LogCheckpointer } from './log-checkpointer.ts'
 import type { LogConfig } from './log-config.ts'
@@ -68,7 +68,7 @@ export class LogLoader {
     const isVerified = stored === undefined ? checkpoints.usesStateFile : stored.topicId === topicId
     const record = stored ?? { ...EMPTY_RECORD, abortedChecksum: isVerified ? 0 : -1 }
     const damage = isNew ? NEW_LOG : record.damage
-    if (claimed === 'new' && record.logStartOffset === 0) return { ...(await createLog(deps, config)), damage }
+    if (claimed === 'new' && localStartOf(record) === 0) return { ...(await createLog(deps, config)), damage }
     const clean = claimed === 'owned' && previousBrokerEpoch >= 0 && failed === undefined && !isRetry
     // New fields come first, because V8 is much slower at adding fields to a spread copy.
     return loadLog(deps, config, { clean, isVerified, isRetry, ...record, damage })
@@ -79,7 +79,7 @@ export class LogLoader {
     const { dir, disk, partition, quarantine, topic } = deps
     if (!(await disk.exists(dir))) return
     const files = (await disk.list(dir)).filter((name) => name.endsWith(LOG_SUFFIX)).map((name) => `${dir}/${name}`)
-    const offsets = { fromOffset: log.logStartOffset, toOffset: log.logEndOffset }
+    const offsets = { fromOffset: log.localLogStartOffset, toOffset: log.logEndOffset }
     await quarantine.keep({ kind: 'replaced', reason: LOG_DISCARDED, topic, partition, files, ...offsets })
     await this.#directory.dirs.remove(partitionDirName(topic, partition), topicId)
   }
@@ -100,7 +100,7 @@ export class LogLoader {
     if (!isSameTopic && this.#directory.previousBrokerEpoch < 0) return undefined
     const logStartOffset = isSameTopic ? stored.logStartOffset : 0
     let damage = incomplete(DIRECTORY_LOST, stored)
-    if (damage.lostEnd <= stored.logStartOffset) damage = uncertain(DIRECTORY_LOST)
+    if (damage.lostEnd <= localStartOf(stored)) damage = uncertain(DIRECTORY_LOST)
     else {
       const { lostEnd, reason } = damage
       metrics.count('weir_log_lost_durable_total')
@@ -111,6 +111,6 @@ export class LogLoader {
         lostEnd
       })
     }
-    return { ...EMPTY_RECORD, topicId, logStartOffset, damage: worseOf(stored.damage, damage) }
+    return { ...EMPTY_RECORD, topicId, logStartOffset, tier: stored.tier, damage: worseOf(stored.damage, damage) }
   }
 }

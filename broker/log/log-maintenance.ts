@@ -86,6 +86,8 @@ export class LogMaintenance {
     const guard = this.createGuard()
     const limits = new Map<HostedLog, number>()
     const findLimit = async (hosted: HostedLog) => {
+      // A tiered log deletes only copies here. Its leader applies the holds when it moves the log start offset.
+      if (hosted.log.retention.isTiered) return 0
       const { expiredOffset, holds } = hosted.log.retention
       // The holds stop making way if nothing has expired, as after retention has been raised again.
       if (expiredOffset === undefined) holds.apply('retention', 0)

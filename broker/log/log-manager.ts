@@ -38,6 +38,7 @@ import type { StoredTopics } from './directory/stored-topics.ts'
 import { writeSummaries } from './directory/summary-file.ts'
 import { TailBudget } from './tail-cache.ts'
 import type { SearchBatches } from './segment/timestamp-search.ts'
+import type { OpenRemoteRecords } from './tier/remote-records.ts'
 
 const SPACE_CHECK_MS = 1_000
 /** The interval at which idle files are closed. A file is closed after one to two intervals without use. */
@@ -113,6 +114,8 @@ export class LogManager {
   #closed = false
   /** Called when a log has corrupt records or has lost producers, possibly more than once for the same damage. */
   onCorruption: ((hosted: HostedLog) => void) | undefined
+  /** Gives the logs access to the bucket. */
+  openRemote: OpenRemoteRecords | undefined
 
   private constructor(options: LogManagerOptions, opened: DataDirectory) {
     const { names } = opened
@@ -358,6 +361,7 @@ export class LogManager {
       epochJournal: this.#opened.epochJournal,
       quarantine: this.#quarantine,
       tailBudget: this.#tailBudget,
+      remote: this,
       space: this.#opened.space,
       files: this.#files,
       lowerRecoveryPoint: () => this.#lowerRecoveryPoint(hosted),

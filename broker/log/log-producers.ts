@@ -7,7 +7,7 @@ import { markProducersRestored } from './producer/lost-producers.ts'
 import type { OpenTransactions } from './producer/open-transactions.ts'
 import { removeSnapshots } from './producer/producer-snapshots.ts'
 import type { ActiveProducer, ProducerView } from './producer/producer-state.ts'
-import { mirrorStartSnapshot } from './producer/start-snapshot.ts'
+import { adoptStartSnapshot, saveStartSnapshot } from './producer/start-snapshot.ts'
 
 export class LogProducers {
   readonly #core: LogCore
@@ -68,21 +68,7 @@ export class LogProducers {
    * batches that were deleted before it could copy them. `needsSnapshot` must be true. The default has no producers.
    */
   adopt(snapshot: Uint8Array = encodeProducers([])): Promise<void> {
-    return this.#core.runExclusive(() => this.#adopt(snapshot))
-  }
-
-  async #adopt(snapshot: Uint8Array): Promise<void> {
-    const core = this.#core
-    const { clock, logger, partition, topic } = core.deps
-    const reason = core.producers.load(snapshot, clock.wallMs())
-    if (reason === undefined) await this.#saveStart(core.logEndOffset, snapshot)
-    else logger.error('ignoring an invalid producer snapshot from the leader', { topic, partition, reason })
-    core.deps.onChange()
-  }
-
-  async #saveStart(start: number, snapshot: Uint8Array): Promise<void> {
-    await this.#core.durability.saveStartSnapshot(start, snapshot)
-    await mirrorStartSnapshot(this.#core, start)
+    return this.#core.runExclusive(() => adoptStartSnapshot(this.#core, snapshot))
   }
 
   /** True while a truncation rebuilds the state. */
@@ -107,14 +93,14 @@ export class LogProducers {
     const { deps, producers } = core
     return core.runExclusive(async () => {
       if (start !== this.lostBefore) return
-      if (snapshot !== undefined && this.needsSnapshot) await this.#adopt(snapshot)
+      if (snapshot !== undefined && this.needsSnapshot) await adoptStartSnapshot(core, snapshot)
       else if (snapshot !== undefined && producers.merge(snapshot, deps.clock.wallMs())) {
         // Every snapshot that was taken since the loss lacks these producers.
         await core.durability.flushSealed(core.logEndOffset)
         await removeSnapshots(deps, () => true)
         producers.snapshotOffset = 0
         producers.snapshotChecksum = -1
-        await this.#saveStart(start, snapshot)
+        await saveStartSnapshot(core, start, snapshot)
         deps.onChange()
       }
       await markProducersRestored(deps, producers)

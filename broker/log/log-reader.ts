@@ -20,7 +20,7 @@ const CACHED_RANGE_FACTOR = 4
 
 /** A live view of the offsets and leader epochs of the log. */
 interface LogBounds extends KnownEpochs {
-  readonly logStartOffset: number
+  readonly localStartOffset: number
   readonly highWatermark: number
   readonly logEndOffset: number
 }
@@ -87,14 +87,15 @@ export class LogReader {
   /** See `PartitionLog.findRange`. */
   findRange(request: RangeRequest): BatchRange | undefined {
     const endOffset = Math.min(request.endOffset, this.#log.highWatermark)
-    if (request.offset >= endOffset || !this.#state.isOpen) return undefined
+    if (request.offset < this.#log.localStartOffset || request.offset >= endOffset || !this.#state.isOpen)
+      return undefined
     const minBytes = request.minBytes * (this.#tail.has(request.offset) ? CACHED_RANGE_FACTOR : 1)
     return this.#segments.find(request.offset).findRange(this.#deps, this.#log, { ...request, endOffset, minBytes })
   }
 
   /** True if another segment now holds `offset`, for example after compaction. */
   #wasReplaced(segment: Segment, offset: number): boolean {
-    return !this.#state.isClosed && offset >= this.#log.logStartOffset && !this.#segments.all.includes(segment)
+    return !this.#state.isClosed && offset >= this.#log.localStartOffset && !this.#segments.all.includes(segment)
   }
 
   #reportCorruption(segment: Segment): void {
@@ -119,7 +120,7 @@ export class LogReader {
     if (this.#state.isOffline) throw new DiskError('EIO', dir, `${dir}: the log is offline`)
     for (const segment of [...this.#segments.all]) {
       const isOlder = segment.largestTimestamp < timestamp && !segment.hasUnknownTimestamps
-      if (isOlder || segment.nextOffset <= this.#log.logStartOffset) continue
+      if (isOlder || segment.nextOffset <= this.#log.localStartOffset) continue
       const found = await this.#findTimestamp(segment, timestamp)
       if (found !== undefined) return found
       if (this.#wasReplaced(segment, segment.nextOffset - 1)) return this.offsetForTimestamp(timestamp)
@@ -132,11 +133,11 @@ export class LogReader {
    * reads the segment that contains the log start offset. Rejects with the same errors as `read`.
    */
   async largestTimestampSinceStart(): Promise<number> {
-    const whole = this.#segments.all.filter((segment) => segment.baseOffset >= this.#log.logStartOffset)
+    const whole = this.#segments.all.filter((segment) => segment.baseOffset >= this.#log.localStartOffset)
     const endOffset = whole[0]?.baseOffset ?? this.#log.logEndOffset
     let largest = largestTimestampOf(whole)
     for (let next = 0; ; ) {
-      const offset = Math.max(next, this.#log.logStartOffset)
+      const offset = Math.max(next, this.#log.localStartOffset)
       const { bytes, nextOffset } = await this.read(
         { offset, endOffset, maxBytes: SEARCH_BYTES, atLeastOneBatch: true },
         false
@@ -149,7 +150,7 @@ export class LogReader {
 
   async #findTimestamp(segment: Segment, timestamp: number): Promise<TimestampOffset | undefined> {
     try {
-      return await segment.offsetForTimestamp(timestamp, this.#log.logStartOffset, this.#log, this.#deps.search)
+      return await segment.offsetForTimestamp(timestamp, this.#log.localStartOffset, this.#log, this.#deps.search)
     } catch (error) {
       if (error instanceof CorruptRangeError) throw error
       if (!(error instanceof DiskError)) {

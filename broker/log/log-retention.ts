@@ -1,4 +1,5 @@
-// Removes records from the start of a partition log. See retention.ts for the policy.
+// Removes records from the start of a partition log. See retention.ts for the policy. In a tiered log, the policy
+// only moves the local log start, and the leader's tier calls `deleteRecordsBefore`.
 
 import { assert } from '../../src/base/assert.ts'
 import { CleanupHolds } from './cleanup-holds.ts'
@@ -7,19 +8,23 @@ import { removeOldSnapshots } from './producer/producer-snapshots.ts'
 import { mirrorStartSnapshot } from './producer/start-snapshot.ts'
 import {
   additionalDeletion,
+  NO_LIMITS,
   segmentsToDelete,
   type Deletion,
   type RetentionInput,
   type RetentionLimits
 } from './retention.ts'
+import type { LogTier } from './tier/log-tier.ts'
 
 export class LogRetention {
   readonly holds: CleanupHolds
   readonly #core: LogCore
+  readonly #tier: LogTier
   /** True if the last check has left expired segments. */
   #isPostponed = false
 
-  constructor(core: LogCore) {
+  constructor(core: LogCore, tier: LogTier) {
+    this.#tier = tier
     this.#core = core
     this.holds = new CleanupHolds(core)
   }
@@ -30,6 +35,11 @@ export class LogRetention {
   }
   get isCompacted(): boolean {
     return this.#core.config.compaction !== undefined
+  }
+
+  /** It stays true after tiering is turned off, until the tier has been emptied. */
+  get isTiered(): boolean {
+    return this.#core.config.localRetention !== undefined || this.#tier.endOffset >= 0
   }
 
   /** The offset up to which `apply` would delete. Undefined if a limit makes no difference at this time. */
@@ -50,11 +60,7 @@ export class LogRetention {
       offset <= core.logEndOffset,
       () => `log start offset ${offset} must not exceed the log end offset ${core.logEndOffset}`
     )
-    core.logStartOffset = offset
-    core.highWatermark = Math.max(core.highWatermark, offset)
-    if (core.epochs.truncateFromStart(offset)) core.epochFile.changed()
-    core.deps.onChange()
-    core.listeners.onStartMoved?.()
+    core.advanceLogStart(offset)
   }
 
   /**
@@ -64,6 +70,7 @@ export class LogRetention {
   apply(limit = Infinity): Promise<void> {
     const core = this.#core
     return core.runExclusive(async () => {
+      if (this.isTiered) await this.#tier.store()
       const nowMs = core.deps.clock.wallMs()
       core.producers.expire(nowMs - core.config.producerIdExpirationMs)
       for (const segment of core.segments.all) if (segment.needsWriteTime) await segment.loadWriteTime(nowMs)
@@ -78,7 +85,7 @@ export class LogRetention {
     return additionalDeletion(this.#inputAt(this.#core.deps.clock.wallMs()), limits)
   }
 
-  /** The segments and limits from which `apply` would decide now. */
+  /** The local segments, and the limits of the whole log. */
   get input(): RetentionInput {
     return this.#inputAt(this.#core.deps.clock.wallMs())
   }
@@ -90,7 +97,7 @@ export class LogRetention {
       retentionMs: core.config.retentionMs,
       retentionBytes: core.config.retentionBytes,
       highWatermark: core.highWatermark,
-      logStartOffset: core.logStartOffset,
+      logStartOffset: core.localStartOffset,
       nowMs
     }
   }
@@ -102,7 +109,8 @@ export class LogRetention {
   get expiryMs(): number {
     const core = this.#core
     if (core.segments.hasRetired || this.#isPostponed) return 0
-    const { producerIdExpirationMs, retentionMs } = core.config
+    const { localRetention, producerIdExpirationMs } = core.config
+    const { retentionMs } = localRetention ?? core.config
     const { newestMs } = core.segments.all[0]!
     return Math.min(
       retentionMs < 0 || newestMs < 0 ? Infinity : newestMs + retentionMs,
@@ -132,9 +140,14 @@ export class LogRetention {
       const { all } = core.segments
       const count = all.some(({ needsWriteTime }) => needsWriteTime) ? 0 : this.#countDeletable(this.input, limit)
       const start = this.#endOf(count)
-      if (start <= core.flushedOffset) this.deleteRecordsBefore(start)
+      if (start <= core.flushedOffset) this.#moveStart(start)
       return Promise.resolve()
     })
+  }
+
+  #moveStart(start: number): void {
+    if (this.isTiered) this.#tier.advanceLocalStart(start)
+    else this.deleteRecordsBefore(start)
   }
 
   #endOf(segmentCount: number): number {
@@ -142,6 +155,15 @@ export class LogRetention {
   }
 
   #countDeletable(input: RetentionInput, limit: number): number {
+    if (this.isTiered) {
+      const { localRetention = NO_LIMITS } = this.#core.config
+      const uploadedEnd = Math.min(input.highWatermark, this.#tier.replaceableEnd)
+      return segmentsToDelete({
+        ...input,
+        ...localRetention,
+        highWatermark: Math.max(uploadedEnd, input.logStartOffset)
+      })
+    }
     const count = segmentsToDelete(input)
     const end = this.#endOf(count)
     const { logger, partition, space, topic } = this.#core.deps
@@ -158,12 +180,13 @@ export class LogRetention {
     const core = this.#core
     if (count === core.segments.all.length) core.roll()
     const start = core.segments.all[count]!.baseOffset
-    this.deleteRecordsBefore(start)
+    this.#moveStart(start)
     core.deps.logger.info('segments deleted by retention', {
       topic: core.deps.topic,
       partition: core.deps.partition,
       segments: count,
-      logStartOffset: core.logStartOffset
+      logStartOffset: core.logStartOffset,
+      ...(this.isTiered && { localLogStartOffset: core.localStartOffset })
     })
     const unsavedSnapshot = await core.durability.prepareRetirement(start)
     // Recovery takes a missing first segment for a lost one, unless the stored log start offset explains it.

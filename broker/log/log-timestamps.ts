@@ -2,6 +2,7 @@
 
 import type { LogCore } from './log-core.ts'
 import { largestTimestampOf } from './log-reader.ts'
+import { searchRemote } from './tier/tiered-reads.ts'
 
 export interface TimestampMatch {
   readonly offset: number
@@ -16,10 +17,23 @@ export class LogTimestamps {
     this.#core = core
   }
 
-  /** Finds the first record with a timestamp at or after `timestamp`. Rejects with CorruptRangeError or DiskError. */
+  /**
+   * Finds the first record with a timestamp at or after `timestamp`. Rejects with CorruptRangeError, DiskError or
+   * RemoteReadError.
+   */
   async offsetForTimestamp(timestamp: number): Promise<TimestampMatch | undefined> {
     const core = this.#core
-    const found = await core.reader.offsetForTimestamp(timestamp)
+    const { localStartOffset, logStartOffset, tierHead } = core
+    const mayBeRemote = logStartOffset < localStartOffset && timestamp <= tierHead!.maxTimestamp
+    let found = mayBeRemote
+      ? await searchRemote(core, (remote) => remote.offsetForTimestamp(timestamp, logStartOffset, localStartOffset))
+      : undefined
+    if (found === undefined) {
+      found = await core.reader.offsetForTimestamp(timestamp)
+      // Neither search has seen the segments that left this disk in between.
+      if (core.localStartOffset > Math.max(localStartOffset, core.logStartOffset))
+        return this.offsetForTimestamp(timestamp)
+    }
     if (found === undefined) return undefined
     // The record may have been deleted during the search.
     if (found.offset < core.logStartOffset) return this.offsetForTimestamp(timestamp)
@@ -34,10 +48,18 @@ export class LogTimestamps {
     const core = this.#core
     const start = core.logStartOffset
     if (start >= core.logEndOffset) return undefined
+    const { localStartOffset } = core
+    const localMs = largestTimestampOf(core.segments.all)
+    const remoteMs =
+      start < localStartOffset
+        ? await searchRemote(core, (remote) => remote.largestTimestamp(start, localStartOffset))
+        : -1
     // The largest timestamp of a segment may belong to a deleted record.
     const found =
-      (await this.offsetForTimestamp(largestTimestampOf(core.segments.all))) ??
-      (await this.offsetForTimestamp(await core.reader.largestTimestampSinceStart()))
-    return found === undefined && core.logStartOffset > start ? this.offsetOfMaxTimestamp() : found
+      (await this.offsetForTimestamp(Math.max(localMs, remoteMs))) ??
+      (await this.offsetForTimestamp(Math.max(await core.reader.largestTimestampSinceStart(), remoteMs)))
+    const hasMoved = core.logStartOffset > start || core.localStartOffset > localStartOffset
+    const isExact = found?.timestamp === Math.max(localMs, remoteMs)
+    return hasMoved && !isExact ? this.offsetOfMaxTimestamp() : found
   }
 }

@@ -2,12 +2,17 @@
 
 import { assert } from '../../src/base/assert.ts'
 import { noop } from '../../src/base/async.ts'
+import type { EpochStart } from '../../src/storage/checkpoint-format.ts'
 import type { QuarantineKind } from '../../src/storage/quarantine-format.ts'
+import type { StoredHead } from '../../src/storage/tier-state.ts'
 import { beginClear, endClear } from './clear-marker.ts'
-import type { LogCheckpoint } from './log-checkpoint.ts'
+import type { LogCheckpoint, RemotePart } from './log-checkpoint.ts'
 import type { LogCore } from './log-core.ts'
+import { markProducersRestored } from './producer/lost-producers.ts'
 import { reloadProducers } from './producer/producer-recovery.ts'
 import { removeSnapshots } from './producer/producer-snapshots.ts'
+import { adoptStartSnapshot } from './producer/start-snapshot.ts'
+import type { LogTier } from './tier/log-tier.ts'
 import { truncateDurably } from './truncation-marker.ts'
 
 export interface RemovalOptions {
@@ -17,11 +22,26 @@ export interface RemovalOptions {
   readonly kind?: QuarantineKind
 }
 
+export interface RestartPoint extends RemovalOptions {
+  /** The new local start and end of the log. It must not be below the current local start. */
+  readonly offset: number
+  /** If it is below `offset`, the head must hold the records in between. The log start offset never decreases. */
+  readonly logStartOffset: number
+  /** The leader epochs of those records. Others are ignored. */
+  readonly epochs: readonly EpochStart[]
+  /** Default: the head that the log knows. */
+  readonly head?: StoredHead | undefined
+  /** The producer snapshot at `offset`. A follower omits it, and gets it from the leader when it subscribes. */
+  readonly producers?: Uint8Array | undefined
+}
+
 export class LogTruncation {
   readonly #core: LogCore
   readonly #checkpoint: LogCheckpoint
+  readonly #tier: LogTier
 
-  constructor(core: LogCore, checkpoint: LogCheckpoint) {
+  constructor(core: LogCore, checkpoint: LogCheckpoint, tier: LogTier) {
+    this.#tier = tier
     this.#core = core
     this.#checkpoint = checkpoint
   }
@@ -52,7 +72,7 @@ export class LogTruncation {
       reason,
       topic: deps.topic,
       partition: deps.partition,
-      fromOffset: Math.max(first.endBefore(offset), this.#core.logStartOffset),
+      fromOffset: Math.max(first.endBefore(offset), this.#core.localStartOffset),
       toOffset: logEndOffset,
       ranges: [{ path: first.files()[0]!, position: first.positionOf(offset), end: first.sizeBytes }],
       files: segments.all.slice(index + 1).map((segment) => segment.files()[0]!)
@@ -72,8 +92,8 @@ export class LogTruncation {
   async #truncate(offset: number, prepare?: () => Promise<void>): Promise<void> {
     const core = this.#core
     assert(
-      offset >= core.logStartOffset,
-      () => `cannot truncate to offset ${offset}, which is below the log start offset ${core.logStartOffset}`
+      offset >= core.localStartOffset,
+      () => `cannot truncate to offset ${offset}, which is below the log start offset ${core.localStartOffset}`
     )
     await core.durability.releaseJournal(core.logEndOffset)
     const probe = this.#probe(offset)
@@ -84,6 +104,7 @@ export class LogTruncation {
     core.flusher.schedule.offsetsChanged()
     // A removed batch may have started before the log start offset.
     core.logStartOffset = Math.min(core.logStartOffset, end)
+    core.localStartOffset = Math.min(core.localStartOffset, end)
     core.highWatermark = Math.min(core.highWatermark, end)
     core.isTruncating = true
     core.compaction.truncatedTo(end)
@@ -96,7 +117,7 @@ export class LogTruncation {
     await truncateDurably(core.deps, core.segments, end)
     core.durability.segmentsRemoved()
     if (core.epochs.truncateFromEnd(end)) core.epochFile.changed()
-    const { highWatermark, logStartOffset } = core
+    const { highWatermark, localStartOffset: logStartOffset } = core
     await reloadProducers(
       core.deps,
       {
@@ -121,7 +142,7 @@ export class LogTruncation {
         offset > core.logEndOffset,
         () => `new log start offset ${offset} must be greater than the log end offset ${core.logEndOffset}`
       )
-      if (quarantine !== undefined) await this.#quarantine(core.logStartOffset, quarantine, kind)
+      if (quarantine !== undefined) await this.#quarantine(core.localStartOffset, quarantine, kind)
       await this.#restartAt(offset)
     })
   }
@@ -134,28 +155,65 @@ export class LogTruncation {
   clearForCopy(purgedOffset: number, leaderLogStart = -1, { kind, quarantine }: RemovalOptions = {}): Promise<void> {
     const core = this.#core
     return core.runExclusive(async () => {
-      if (quarantine !== undefined) await this.#quarantine(core.logStartOffset, quarantine, kind)
-      const start = leaderLogStart === core.logEndOffset ? leaderLogStart : core.logStartOffset
-      const hasRecords = start < core.logEndOffset
-      if (hasRecords) {
-        this.#checkpoint.freeze()
-        await this.#truncate(start, async () => {
-          await beginClear(core.deps, start)
-          this.#checkpoint.unfreeze()
-          await this.#checkpoint.saveClearOffset(start)
-        })
-      }
-      await this.#restartAt(start)
-      if (hasRecords) await endClear(core.deps, start)
+      if (quarantine !== undefined) await this.#quarantine(core.localStartOffset, quarantine, kind)
+      const start = leaderLogStart === core.logEndOffset ? leaderLogStart : core.localStartOffset
+      const logStartOffset = start === leaderLogStart ? start : core.logStartOffset
+      await this.#clear(start, this.#remotePart({ offset: start, logStartOffset, epochs: core.epochs.entries }))
       await core.compaction.inheritPurgedOffset(purgedOffset)
     })
   }
 
-  /** Empties the log and restarts it at `offset`, which must be at or after the log end offset. */
-  async #restartAt(offset: number): Promise<void> {
+  /**
+   * Replaces the local log with an empty one that continues the records in the bucket. After a crash, the log is either
+   * unchanged or restarted, but may lack the producers (see `LogTier.needsRestart`). A disk error takes it offline.
+   */
+  restart(point: RestartPoint): Promise<void> {
+    const core = this.#core
+    const { kind, offset, producers, quarantine } = point
+    return core.runExclusive(async () => {
+      assert(
+        offset >= core.localStartOffset,
+        () => `cannot restart at offset ${offset}, before ${core.localStartOffset}`
+      )
+      const remote = this.#remotePart(point)
+      if (quarantine !== undefined) await this.#quarantine(core.localStartOffset, quarantine, kind)
+      await this.#clear(offset, remote)
+      if (producers === undefined) return
+      await adoptStartSnapshot(core, producers)
+      if (core.producers.lacksDeletedBatches) await markProducersRestored(core.deps, core.producers)
+    })
+  }
+
+  #remotePart({ epochs, head = this.#tier.head, offset, ...point }: RestartPoint): RemotePart | undefined {
+    const logStartOffset = Math.max(point.logStartOffset, this.#core.logStartOffset)
+    if (logStartOffset >= offset) return undefined
+    assert(head !== undefined, 'the records before the local log start must be in the bucket')
+    const earlier = epochs.filter(({ startOffset }) => startOffset < offset)
+    return { logStartOffset, tier: { localStartOffset: offset, epochs: earlier, head } }
+  }
+
+  /** Like `#restartAt`, but `offset` may be within the log. */
+  async #clear(offset: number, remote: RemotePart | undefined): Promise<void> {
+    const core = this.#core
+    const hasRecords = offset < core.logEndOffset
+    if (hasRecords) {
+      this.#checkpoint.freeze()
+      await this.#truncate(core.localStartOffset, async () => {
+        await beginClear(core.deps, offset)
+        this.#checkpoint.unfreeze()
+        await this.#checkpoint.saveClearOffset(offset, remote)
+      })
+    }
+    await this.#restartAt(offset, remote)
+    if (hasRecords) await endClear(core.deps, offset)
+  }
+
+  /** Empties the local log and restarts it at `offset`, which must be at or after the log end offset. */
+  async #restartAt(offset: number, remote?: RemotePart): Promise<void> {
     const core = this.#core
     await core.durability.releaseJournal(core.logEndOffset)
-    if (offset > core.segments.all[0]!.baseOffset) await this.#checkpoint.saveClearOffset(offset)
+    if (remote !== undefined || offset > core.segments.all[0]!.baseOffset)
+      await this.#checkpoint.saveClearOffset(offset, remote)
     // Clear the epochs first. After a crash, recovery rebuilds them from whichever batches remain.
     core.epochs.clear()
     core.epochFile.changed()
@@ -166,9 +224,12 @@ export class LogTruncation {
     core.tail.clear()
     const { active } = core.segments
     const first = active.baseOffset === offset ? active : core.createSegment(offset)
-    core.logStartOffset = offset
+    const logStartOffset = remote?.logStartOffset ?? offset
+    core.logStartOffset = Math.max(core.logStartOffset, logStartOffset)
+    core.localStartOffset = offset
     core.logEndOffset = offset
     core.highWatermark = offset
+    if (remote?.tier !== undefined) this.#tier.restarted(remote.tier)
     core.compaction.truncatedTo(0)
     core.producers.clear()
     await core.segments.restart(first)
@@ -178,7 +239,7 @@ export class LogTruncation {
     core.durability.segmentsRemoved()
     await core.producers.aborted.truncateTo(core.deps, 0)
     await core.deps.disk.syncDir(core.deps.dir)
-    core.durability.restartedAt(offset)
+    core.durability.restartedAt(offset, logStartOffset)
     core.deps.onChange()
     await this.#checkpoint.saveClearOffset(-1)
   }

@@ -1,6 +1,6 @@
 // The log of one partition. Appends are synchronous, and the flusher makes them durable later.
 //
-//   logStartOffset <= highWatermark <= logEndOffset,  flushedOffset <= logEndOffset
+//   logStartOffset <= localLogStartOffset <= highWatermark <= logEndOffset,  flushedOffset <= logEndOffset
 //
 // This class appends, reads and closes. Every other job belongs to a component, and the components share a `LogCore`.
 
@@ -38,9 +38,10 @@ import { checkReplicated } from './replicated-batches.ts'
 import type { BatchRange, RangeRequest } from './segment/batch-range.ts'
 import type { CorruptRange } from './segment/corruption.ts'
 import type { SegmentList } from './segment/segment-list.ts'
-import type { SegmentRead, SegmentReadRequest } from './segment/segment-reader.ts'
 import { mustRoll } from './segment/segment-roll.ts'
 import type { WriteMode } from './segment/segment.ts'
+import { LogTier } from './tier/log-tier.ts'
+import { readTiered, type LogRead, type ReadRequest } from './tier/tiered-reads.ts'
 
 /**
  * The result of an append. `logAppendTimeMs` is -1 unless the topic uses LogAppendTime. A duplicate batch gets the same
@@ -52,12 +53,7 @@ export type AppendResult = Result<{
   readonly logAppendTimeMs: number
 }>
 
-/**
- * Complete batches, the first of which may start before the requested offset. `bytes` is shared, so copy any part that
- * you keep or modify.
- */
-export type LogRead = SegmentRead
-export type ReadRequest = SegmentReadRequest
+export type { LogRead, ReadRequest }
 
 export class PartitionLog {
   readonly #core: LogCore
@@ -67,6 +63,7 @@ export class PartitionLog {
   readonly checkpoint: LogCheckpoint
   readonly truncation: LogTruncation
   readonly retention: LogRetention
+  readonly tier: LogTier
   readonly health: LogHealth
   readonly integrity: LogIntegrity
   readonly compaction: LogCompaction
@@ -88,8 +85,9 @@ export class PartitionLog {
     this.producers = new LogProducers(core)
     this.timestamps = new LogTimestamps(core)
     this.checkpoint = new LogCheckpoint(core)
-    this.truncation = new LogTruncation(core, this.checkpoint)
-    this.retention = new LogRetention(core)
+    this.tier = new LogTier(core)
+    this.truncation = new LogTruncation(core, this.checkpoint, this.tier)
+    this.retention = new LogRetention(core, this.tier)
     this.health = new LogHealth(core)
     this.integrity = new LogIntegrity(loaded.damage, loaded.wasClosedCleanly === true, deps.onIntegrityReset)
     this.compaction = core.compaction
@@ -99,6 +97,10 @@ export class PartitionLog {
 
   get logStartOffset(): number {
     return this.#core.logStartOffset
+  }
+  /** The records before this offset are read from the bucket. */
+  get localLogStartOffset(): number {
+    return this.#core.localStartOffset
   }
   get logEndOffset(): number {
     return this.#core.logEndOffset
@@ -141,6 +143,7 @@ export class PartitionLog {
     const core = this.#core
     core.config = config
     core.producers.firstLocalEpoch = config.copy?.firstLocalEpoch ?? 0
+    this.tier.setHead(config.tierHead)
     core.compaction.configChanged()
     core.deps.onChange()
     if (core.state.isOpen) core.flusher.schedule.setConfig(config)
@@ -329,10 +332,11 @@ export class PartitionLog {
    * Reads complete batches. Returns synchronously for cached data and small file reads, and returns a promise
    * otherwise. Errors other than EIO take the log offline. The result is empty if the log is offline or closed. Batches read
    * from a file are validated: a read stops before a corrupt range, and rejects with CorruptRangeError if it starts in
-   * one.
+   * one. A read before the local log start rejects with RemoteReadError if the bucket fails.
    */
   read(request: ReadRequest): LogRead | Promise<LogRead> {
-    return this.#core.reader.read(request)
+    const core = this.#core
+    return core.tierHead === undefined ? core.reader.read(request) : readTiered(core, request)
   }
 
   /** Returns committed batches of one segment that can be sent without a copy, or undefined if they must be read. */
@@ -360,7 +364,7 @@ export class PartitionLog {
       reader: core.reader,
       producers: core.producers,
       compaction: core.compaction,
-      logStartOffset: core.logStartOffset,
+      logStartOffset: core.localStartOffset,
       segmentOptions: {
         dir,
         indexIntervalBytes: core.config.indexIntervalBytes,

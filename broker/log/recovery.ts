@@ -19,11 +19,13 @@ import {
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
 import {
   EMPTY_RECORD,
+  localStartOf,
   UNKNOWN_PURGED_OFFSET,
   type LogDamage,
   type ReplicaRecord
 } from '../../src/storage/replica-state.ts'
 import { decodeLayout } from '../../src/storage/log-layout.ts'
+import type { TierState } from '../../src/storage/tier-state.ts'
 import { findClearMarker, finishClear } from './clear-marker.ts'
 import { incomplete, uncertain, worseOf } from './log-integrity.ts'
 import type { FilePool } from './segment/file-pool.ts'
@@ -75,6 +77,7 @@ export interface LoadedLog {
   readonly epochs: LeaderEpochs
   readonly producers: ProducerState
   readonly logStartOffset: number
+  readonly tier?: TierState | undefined
   readonly highWatermark: number
   /** See `LogCompaction.cleanedOffset`. */
   readonly cleanedOffset: number
@@ -99,7 +102,9 @@ export async function loadLog(deps: LoadDependencies, config: LogConfig, hints: 
     const cleared = {
       ...EMPTY_RECORD,
       clean: false,
-      logStartOffset: start,
+      isVerified: hints.isVerified === true,
+      logStartOffset: hints.tier === undefined ? start : hints.logStartOffset,
+      tier: hints.tier,
       recoveryPoint: start,
       cleanedOffset: Math.min(hints.cleanedOffset, 0),
       purgedOffset: hints.purgedOffset,
@@ -113,9 +118,32 @@ export async function loadLog(deps: LoadDependencies, config: LogConfig, hints: 
 }
 
 function withMarkedStart(hints: LoadHints, names: readonly string[]): LoadHints {
-  const logStartOffset = findStartMarker(names)
+  const start = findStartMarker(names)
+  if (start <= localStartOf(hints)) return hints
+  const marked =
+    hints.tier === undefined ? { logStartOffset: start } : { tier: { ...hints.tier, localStartOffset: start } }
   // The stored checksum includes the transaction indexes of the deleted segments.
-  return logStartOffset > hints.logStartOffset ? { ...hints, logStartOffset, abortedChecksum: -1 } : hints
+  return { ...hints, ...marked, abortedChecksum: -1 }
+}
+
+/** Returns the start of a log whose files begin at `localStartOffset`. */
+function startOf(
+  stored: LoadHints,
+  { tierHead }: LogConfig,
+  localStartOffset: number
+): Pick<LoadedLog, 'logStartOffset' | 'tier'> {
+  const { isVerified, logStartOffset, tier } = stored
+  // Without its record, the log must not take the local start for the log start, which would delete the tier.
+  const recovered = isVerified === true || tierHead === undefined ? undefined : { head: tierHead, epochs: [] }
+  const known = tier ?? recovered
+  if (known === undefined) return { logStartOffset: localStartOffset }
+  const { endOffset, root, startOffset } = known.head
+  const isCovered = tier !== undefined || (root !== undefined && endOffset >= localStartOffset)
+  const start = tier === undefined ? startOffset : logStartOffset
+  return {
+    logStartOffset: isCovered ? Math.min(start, localStartOffset) : localStartOffset,
+    tier: { ...known, localStartOffset }
+  }
 }
 
 /** Durably creates an empty log in the new directory `deps.dir`. Rejects with DiskError on an I/O failure. */
@@ -152,8 +180,8 @@ export function loadLogFromSummary(
   const producers = new ProducerState()
   if (
     summary.segments.at(-1)?.nextOffset !== end ||
-    logStartOffset < summary.segments[0]!.baseOffset ||
-    logStartOffset > end ||
+    localStartOf(offsets) < summary.segments[0]!.baseOffset ||
+    localStartOf(offsets) > end ||
     producers.load(summary.producers, deps.clock.wallMs()) !== undefined
   )
     return undefined
@@ -172,6 +200,7 @@ export function loadLogFromSummary(
     epochs,
     producers,
     logStartOffset,
+    tier: offsets.tier,
     highWatermark,
     cleanedOffset,
     purgedOffset,
@@ -199,10 +228,12 @@ export function segmentOptions(
 async function load(
   deps: LoadDependencies,
   config: LogConfig,
-  hints: LoadHints,
+  stored: LoadHints,
   names: readonly string[],
   opened: Segment[]
 ): Promise<LoadedLog> {
+  // The files are recovered as if the log began at its local start.
+  const hints = { ...stored, logStartOffset: localStartOf(stored) }
   await syncInterruptedTruncation(deps, names)
   await removeLeftoverFiles(deps, names)
   const optionsAt = (offset: number) => segmentOptions(deps, config, offset)
@@ -223,7 +254,7 @@ async function load(
   if (rejectedOffset !== undefined && hints.rejectedOffset === undefined) {
     await Promise.all(segments.map((segment) => segment.close()))
     opened.length = 0
-    return load(deps, config, { ...hints, rejectedOffset }, await deps.disk.list(deps.dir), opened)
+    return load(deps, config, { ...stored, rejectedOffset }, await deps.disk.list(deps.dir), opened)
   }
   const end = segments.at(-1)?.nextOffset ?? 0
   const epochs = epochRecovery.result(end)
@@ -243,7 +274,9 @@ async function load(
   }
   const logEndOffset = segments.at(-1)!.nextOffset
   const logStartOffset = Math.max(hints.logStartOffset, segments[0]!.baseOffset)
-  epochs.truncateFromStart(logStartOffset)
+  const start = startOf(stored, config, logStartOffset)
+  if (start.tier !== undefined) epochs.prepend(start.tier.epochs)
+  epochs.truncateFromStart(start.logStartOffset)
   await epochRecovery.save(epochs)
   let { purgedOffset } = hints
   if (purgedOffset === UNKNOWN_PURGED_OFFSET)
@@ -266,7 +299,8 @@ async function load(
     segments,
     epochs,
     producers,
-    logStartOffset,
+    logStartOffset: start.logStartOffset,
+    tier: start.tier,
     highWatermark: hints.highWatermark,
     cleanedOffset,
     damage: worseOf(

@@ -49,6 +49,8 @@ export function segmentsToDelete(input: RetentionInput): number {
 
 export type RetentionLimits = Pick<RetentionInput, 'retentionMs' | 'retentionBytes'>
 
+export const NO_LIMITS: RetentionLimits = { retentionMs: -1, retentionBytes: -1 }
+
 export interface Deletion {
   /** The number of offsets. A compacted log may have fewer records. */
   readonly records: number

@@ -61,6 +61,7 @@ export class Partition {
   /** The waiting batches while this broker passes from one of its leader epochs directly to the next. */
   #survivors: Waiter[] | undefined
   #isFollower = false
+  #preparation: AbortController | undefined
   #hasBeenInSync = false
   /** The latest high watermark received from the leader. */
   #leaderHighWatermark = 0
@@ -244,6 +245,13 @@ export class Partition {
     })
   }
 
+  /** Enters the epoch of `image` without a role. The signal is aborted by `lead` and by any other change of role. */
+  beginPreparation(image: PartitionImage): AbortSignal {
+    this.#leaveRole(image)
+    this.#preparation = new AbortController()
+    return this.#preparation.signal
+  }
+
   get #endsBeforeCopy(): boolean {
     return this.log.logEndOffset < (this.log.copy?.startOffset ?? 0)
   }
@@ -288,6 +296,8 @@ export class Partition {
     const leader = this.#leader
     this.#leader = undefined
     this.#isFollower = false
+    this.#preparation?.abort()
+    this.#preparation = undefined
     for (const waiter of this.#survivors?.splice(0) ?? []) waiter.wake(code)
     this.#survivors = leadsNextEpoch ? [] : undefined
     leader?.resign(code, this.#survivors)

@@ -9,6 +9,7 @@ import type { BrokerConfig } from '../../src/config/keys.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import { canJoinIsr, EMPTY_IMAGE, partitionOf, type MetadataImage } from '../../src/metadata/image.ts'
 import { localChanges, type LocalChange, type LocalChangeKind } from '../../src/metadata/local-changes.ts'
+import { changedHeads } from '../../src/metadata/remote.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { DiskError, type Ports, type Timer } from '../../src/ports.ts'
 import { LOG_CONCURRENCY } from '../log/hosted-log.ts'
@@ -17,6 +18,7 @@ import { REPORT_RETRY_MS, type ReportMissingRecords } from '../cluster/missing-r
 import type { LogManager } from '../log/log-manager.ts'
 import type { RemovalOptions } from '../log/log-truncation.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
+import { LeaderPreparations } from './leader-preparations.ts'
 import type { JobTopicMarker } from './produce/job-topic-marker.ts'
 import { ValidationQueue, type ValidateBatch } from './produce/validation-queue.ts'
 import type { FailedReplica, ReplicaName } from './recovery/failed-replicas.ts'
@@ -68,6 +70,7 @@ export class ReplicaManager {
   /** The recompression function, which all partitions share. */
   readonly recompress: PartitionDependencies['recompress']
   readonly validationQueue: ValidationQueue
+  readonly preparations: LeaderPreparations
   /** The throttle for the data that this broker sends to followers. */
   readonly leaderThrottle: ReplicationThrottle
   /** Called when a replica becomes leader in a new epoch. Its `watchers` are notified when it loses leadership. */
@@ -96,6 +99,7 @@ export class ReplicaManager {
     this.#deps = deps
     this.#configs = new TopicConfigs(deps.brokerId, deps.config)
     this.validationQueue = new ValidationQueue(deps.ports.timers, deps.validate)
+    this.preparations = new LeaderPreparations(deps.ports)
     this.leaderThrottle = new ReplicationThrottle(deps, 'leader')
     this.#followerThrottle = new ReplicationThrottle(deps, 'follower')
     const {
@@ -185,6 +189,10 @@ export class ReplicaManager {
     await forEachYielding(timers, of('delete'), LOG_CONCURRENCY, (change) =>
       this.#remove(change, next, mayHoldLostRecords(this.#deps.brokerId, change, previous, next))
     )
+    // A new leader must know the last head of its predecessor.
+    for (const { head, partition, topicId } of changedHeads(previous.remote, next.remote)) {
+      this.partition(topicId, partition)?.log.tier.setHead(head)
+    }
     // Start with internal topics, which all groups and transactions depend on, and handle leaders before followers.
     const roles = [...of('lead'), ...of('follow'), ...of('stop')].sort(
       (a, b) => Number(isInternalTopic(b.topic)) - Number(isInternalTopic(a.topic))
@@ -335,6 +343,21 @@ export class ReplicaManager {
       return this.#stop(change, image)
     }
     this.#unfollow(partition)
+    if (partition.log.offline || !this.preparations.isNeeded(partition)) return this.#serve(partition, change, logLevel)
+    if (!this.#closed) void this.#prepareAndServe(partition, change, logLevel)
+  }
+
+  async #prepareAndServe(partition: Partition, change: LocalChange, logLevel: 'info' | 'debug'): Promise<void> {
+    const signal = partition.beginPreparation(change.image)
+    await this.preparations.run(partition, signal)
+    await this.#changes.run(async () => {
+      if (signal.aborted) return
+      await this.#serve(partition, { ...change, image: partition.image }, logLevel)
+      this.#updateGauges([change])
+    })
+  }
+
+  async #serve(partition: Partition, change: LocalChange, logLevel: 'info' | 'debug'): Promise<void> {
     await this.#guard(change, () => partition.lead(change.image, logLevel))
     if (partition.leader === undefined) return
     if (partition.log.integrity.storedDamage !== undefined) void reportOwnLoss(this.#deps, partition)

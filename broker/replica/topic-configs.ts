@@ -13,6 +13,7 @@ import {
 import type { BrokerFile, Layer } from '../../src/config/resolver.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
 import { firstLocalEpoch, isMirrored } from '../../src/metadata/mirror.ts'
+import { NO_TIER, tierHeadOf } from '../../src/metadata/remote.ts'
 import { DEAD_JOBS_TOPIC, isInternalTopic } from '../../src/metadata/topic-name.ts'
 import type { LogConfig } from '../log/log-config.ts'
 import { buildLogConfig } from './topic-log-config.ts'
@@ -65,7 +66,9 @@ export class TopicConfigs {
 
   /** Returns the configuration of one partition's log. While a topic is mirrored, only the source's retention applies. */
   logOf(topicId: string, partition: number, image: MetadataImage): LogConfig {
-    const { log } = this.of(topicId, image)
+    const { log: shared } = this.of(topicId, image)
+    const tierHead = tierHeadOf(image, topicId, partition)
+    const log = tierHead === NO_TIER ? shared : { ...shared, tierHead }
     const topic = image.topics.get(topicId)
     const { mirror, restored } = topic ?? {}
     if (mirror === undefined && restored === undefined) return log

@@ -2,6 +2,10 @@
 
 import type { BrokerConfig, TopicConfig } from '../../src/config/keys.ts'
 import type { LogConfig } from '../log/log-config.ts'
+import { NO_LIMITS, type RetentionLimits } from '../log/retention.ts'
+
+/** The value of a local limit that stands for the limit of the whole log. */
+const SAME_AS_TOTAL = -2
 
 export function buildLogConfig(topic: TopicConfig, broker: BrokerConfig): LogConfig {
   const policies = topic['cleanup.policy'].split(',')
@@ -30,6 +34,16 @@ export function buildLogConfig(topic: TopicConfig, broker: BrokerConfig): LogCon
     flushMessages: topic['flush.messages'],
     flushMs: topic['flush.ms'],
     fileDeleteDelayMs: topic['file.delete.delay.ms'],
-    producerIdExpirationMs: broker['producer.id.expiration.ms']
+    producerIdExpirationMs: broker['producer.id.expiration.ms'],
+    ...(topic['remote.storage.enable'] && { localRetention: localLimits(topic) })
   }
+}
+
+function localLimits(topic: TopicConfig): RetentionLimits {
+  if (topic['remote.log.copy.disable']) return NO_LIMITS
+  const limit = (unit: 'ms' | 'bytes') => {
+    const local = topic[`local.retention.${unit}`]
+    return local === SAME_AS_TOTAL ? topic[`retention.${unit}`] : local
+  }
+  return { retentionMs: limit('ms'), retentionBytes: limit('bytes') }
 }

@@ -4,10 +4,12 @@
 //           (int32), directory id (string), broker epoch of a clean shutdown (int64), voters (string), then the records
 //   Record: partition directory name and topic id (strings), the `RECORD_NUMBERS` (varlongs), layout (uvarint length,
 //           bytes), condition (int8), and unless that is intact, the lost end (varlong) and the reason (string). If
-//           the condition has `COPY_FLAG`, the first local epoch (varlong) directly follows it.
+//           the condition has `COPY_FLAG`, the first local epoch (varlong) directly follows it. With `TIER_FLAG`,
+//           the tier state (see tier-state.ts) comes next.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { crc32c } from '../records/crc32c.ts'
+import { readTierState, writeTierState, type TierState } from './tier-state.ts'
 
 const VERSION = 1
 /** The problem that `decodeReplicaState` reports for a file that was changed or truncated. */
@@ -15,6 +17,7 @@ export const CHECKSUM_MISMATCH = 'checksum mismatch'
 const CRC_BYTES = 4
 const CONDITIONS = ['intact', 'uncertain', 'incomplete'] as const
 const COPY_FLAG = 0x40
+const TIER_FLAG = 0x20
 /** The stored first local epoch of a copy that has not been promoted. */
 export const UNPROMOTED_EPOCH = 2 ** 31 - 1
 
@@ -46,7 +49,7 @@ export interface ProducerChecksums {
   readonly snapshotOffset: number
   /** The checksum in that snapshot, or -1 if it is unknown. */
   readonly snapshotChecksum: number
-  /** The CRC-32C of the transaction index entries from the log start offset to `snapshotOffset`, or -1 if unknown. */
+  /** The CRC-32C of the transaction index entries from the local log start to `snapshotOffset`, or -1 if unknown. */
   readonly abortedChecksum: number
 }
 
@@ -58,6 +61,13 @@ export interface ReplicaRecord extends LogOffsets, ProducerChecksums {
   readonly damage: LogDamage | undefined
   /** Set if a mirror created the topic, for the restore of an earlier backup. See `CopyConfig.firstLocalEpoch`. */
   readonly firstLocalEpoch?: number
+  /** Set if the log has or had records in the bucket. */
+  readonly tier?: TierState | undefined
+}
+
+/** Returns the first offset that the segment files must hold. */
+export function localStartOf({ logStartOffset, tier }: Pick<ReplicaRecord, 'logStartOffset' | 'tier'>): number {
+  return Math.max(logStartOffset, tier?.localStartOffset ?? 0)
 }
 
 export const RECORD_NUMBERS = [
@@ -120,14 +130,16 @@ export function encodeReplicaState({ cleanEpoch, identity, records, sequence, vo
   writer.int64(cleanEpoch)
   writer.string(voters)
   for (const [name, record] of records) {
-    const { damage, firstLocalEpoch, layout, topicId } = record
+    const { damage, firstLocalEpoch, layout, tier, topicId } = record
     writer.string(name)
     writer.string(topicId)
     for (const field of RECORD_NUMBERS) writer.varlong(record[field])
     writer.uvarint(layout?.length ?? 0)
     if (layout !== undefined) writer.bytes(layout)
-    writer.int8(CONDITIONS.indexOf(damage?.condition ?? 'intact') | (firstLocalEpoch === undefined ? 0 : COPY_FLAG))
+    const flags = (firstLocalEpoch === undefined ? 0 : COPY_FLAG) | (tier === undefined ? 0 : TIER_FLAG)
+    writer.int8(CONDITIONS.indexOf(damage?.condition ?? 'intact') | flags)
     if (firstLocalEpoch !== undefined) writer.varlong(firstLocalEpoch)
+    if (tier !== undefined) writeTierState(writer, tier)
     if (damage === undefined) continue
     writer.varlong(damage.lostEnd)
     writer.string(damage.reason)
@@ -158,7 +170,8 @@ export function decodeReplicaState(bytes: Uint8Array): ReplicaState | string {
     if (layoutBytes > 0) record.layout = reader.bytes(layoutBytes)
     const flags = reader.int8()
     if ((flags & COPY_FLAG) !== 0) record.firstLocalEpoch = reader.varlong()
-    const condition = CONDITIONS[flags & ~COPY_FLAG]
+    if ((flags & TIER_FLAG) !== 0) record.tier = readTierState(reader)
+    const condition = CONDITIONS[flags & ~(COPY_FLAG | TIER_FLAG)]
     if (condition === undefined) return `the record of ${name} has an unknown condition`
     if (condition !== 'intact') record.damage = { condition, lostEnd: reader.varlong(), reason: reader.string() }
     records.set(name, record)

@@ -15,7 +15,7 @@ export async function scrubProducerFiles(core: LogCore): Promise<void> {
       const { baseOffset, nextOffset } = segment
       const end = Math.min(nextOffset, producers.snapshotOffset)
       if (!segments.all.includes(segment)) return
-      const path = await producers.aborted.restore(deps, baseOffset, Math.max(baseOffset, core.logStartOffset), end)
+      const path = await producers.aborted.restore(deps, baseOffset, Math.max(baseOffset, core.localStartOffset), end)
       if (path !== undefined) deps.logger.warn('rewriting a missing or corrupt file', { path })
     })
   }

@@ -10,6 +10,20 @@ import { readBytesOrEmpty } from '../../../src/storage/unreadable-file.ts'
 import type { LogCore } from '../log-core.ts'
 import { isValidSnapshot, snapshotPath } from './producer-snapshots.ts'
 
+/** Loads and saves the producers of an empty log. The caller must hold the log's lock. Rejects with DiskError. */
+export async function adoptStartSnapshot(core: LogCore, snapshot: Uint8Array): Promise<void> {
+  const { clock, logger, partition, topic } = core.deps
+  const reason = core.producers.load(snapshot, clock.wallMs())
+  if (reason === undefined) await saveStartSnapshot(core, core.logEndOffset, snapshot)
+  else logger.error('ignoring an invalid producer snapshot from the leader', { topic, partition, reason })
+  core.deps.onChange()
+}
+
+export async function saveStartSnapshot(core: LogCore, start: number, snapshot: Uint8Array): Promise<void> {
+  await core.durability.saveStartSnapshot(start, snapshot)
+  await mirrorStartSnapshot(core, start)
+}
+
 /**
  * Writes the missing or corrupt copies of the snapshot at `start`, and deletes other mirrors. On a full disk, the
  * scrubber does so later. The caller must hold the log's lock. Rejects with DiskError.

@@ -64,7 +64,7 @@ export class LogScrubber {
   /** Starts scrubbing the log's current records immediately, and includes the log in all later passes. */
   add(hosted: HostedLog): void {
     this.#logs.add(hosted)
-    const { logEndOffset: endOffset, logStartOffset: offset } = hosted.log
+    const { logEndOffset: endOffset, localLogStartOffset: offset } = hosted.log
     if (offset === endOffset || this.#unfinished.has(hosted)) return
     this.#unfinished.set(hosted, { hosted, offset, endOffset })
     if (!this.#isBusy) this.#stepAfter(0, true)
@@ -124,7 +124,7 @@ async function readNext(cursor: ScrubCursor): Promise<number> {
     endOffset,
     hosted: { log }
   } = cursor
-  const offset = Math.max(cursor.offset, log.logStartOffset)
+  const offset = Math.max(cursor.offset, log.localLogStartOffset)
   try {
     const { bytes, nextOffset } = await log.repairer.scrub({
       offset,

@@ -44,9 +44,9 @@ export class CorruptRangeError extends Error {
 
 export type KnownEpochs = Pick<LeaderEpochs, 'epochAt'>
 
-/** The parts of a log against which its batches are validated. Without `logStartOffset`, any segment may start early. */
+/** What the batches of a log are validated against. Without `localStartOffset`, any segment may start early. */
 export interface LogExpectations extends KnownEpochs {
-  readonly logStartOffset?: number
+  readonly localStartOffset?: number
 }
 
 /** A segment file, and what is known about its batches from other sources. */

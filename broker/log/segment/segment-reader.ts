@@ -105,7 +105,7 @@ export class SegmentReader {
     this.#timers = timers
     this.#content = content
     this.#epochs = log
-    this.#logStartOffset = log?.logStartOffset ?? Infinity
+    this.#logStartOffset = log?.localStartOffset ?? Infinity
   }
 
   /**

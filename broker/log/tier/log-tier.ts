@@ -1,0 +1,110 @@
+// Tracks the committed head of a log's remote tier, and decides which local segments it can replace.
+//
+// The records in [logStartOffset, localStartOffset) exist only in the bucket. A head that does not account for them is
+// ignored, so outdated or rolled-back metadata never moves the log start offset.
+
+import { DiskError } from '../../../src/ports.ts'
+import type { StoredHead, TierState } from '../../../src/storage/tier-state.ts'
+import type { LogCore } from '../log-core.ts'
+
+export class LogTier {
+  readonly #core: LogCore
+  /** True once the replica state says that this log is tiered. */
+  #isStored: boolean
+
+  constructor(core: LogCore) {
+    this.#core = core
+    this.#isStored = core.tierHead !== undefined
+  }
+
+  /** The newest committed head that this replica knows. It is newer than the metadata's after a rollback. */
+  get head(): StoredHead | undefined {
+    return this.#core.tierHead
+  }
+
+  /** The end of the records in the bucket, or -1 if it has none. */
+  get endOffset(): number {
+    const { head } = this
+    return head?.root === undefined ? -1 : head.endOffset
+  }
+
+  /** What a follower needs in order to start its log at this log's local start. */
+  get state(): TierState | undefined {
+    return this.#core.tierState
+  }
+
+  /** True if the log must restart at `head` before it leads. That includes a restart that a crash has interrupted. */
+  get needsRestart(): boolean {
+    const { logEndOffset, producers, segments } = this.#core
+    if (this.endOffset < 0) return false
+    return (
+      !this.contains(this.head!) ||
+      (producers.lacksDeletedBatches && segments.isEmpty && logEndOffset === this.endOffset)
+    )
+  }
+
+  /** True if the log reaches `endOffset` without diverging from the records that end there. */
+  contains({ endOffset, lastEpoch }: Pick<StoredHead, 'endOffset' | 'lastEpoch'>): boolean {
+    const { epochs, localStartOffset, logEndOffset } = this.#core
+    return endOffset <= localStartOffset || (endOffset <= logEndOffset && epochs.epochAt(endOffset - 1) === lastEpoch)
+  }
+
+  /** Accepts a committed head, unless the known one is newer. */
+  setHead(head: StoredHead | undefined): void {
+    const core = this.#core
+    if (head === undefined || head === this.head || head.sequence < (this.head?.sequence ?? 1)) return
+    if (core.logStartOffset < core.localStartOffset && this.#startOf(head) === undefined) return
+    core.tierHead = head
+    this.#followHeadStart()
+    core.deps.onChange()
+  }
+
+  /** Called when the log has been emptied and continues `state`. */
+  restarted({ epochs, head }: TierState): void {
+    const [core, known] = [this.#core, this.head]
+    core.epochs.prepend(epochs)
+    core.epochs.truncateFromStart(core.logStartOffset)
+    core.epochFile.changed()
+    core.tierHead = head
+    this.setHead(known)
+    this.#followHeadStart()
+  }
+
+  /** Returns the first offset that is readable with `head`, or undefined if records are missing for no reason. */
+  #startOf({ discardedOffset, endOffset, root, startOffset }: StoredHead): number | undefined {
+    const { localStartOffset } = this.#core
+    if (root !== undefined && endOffset >= localStartOffset) return Math.min(startOffset, localStartOffset)
+    return localStartOffset <= discardedOffset ? localStartOffset : undefined
+  }
+
+  #followHeadStart(): void {
+    this.#core.advanceLogStart(this.#startOf(this.head!) ?? 0)
+  }
+
+  /** The local records before this offset can be read from the bucket instead, even after a crash. */
+  get replaceableEnd(): number {
+    return this.#isStored && this.endOffset >= 0 && this.contains(this.head!) ? this.endOffset : 0
+  }
+
+  /** Stores the first head. A disk error postpones that, and with it the deletion of local segments. */
+  async store(): Promise<void> {
+    const { deps } = this.#core
+    if (this.#isStored || this.head === undefined || !deps.epochJournal.isEnabled) return
+    try {
+      await deps.saveReplicaState()
+      this.#isStored = true
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      deps.onChange()
+    }
+  }
+
+  /** Sends the reads before `offset` to the bucket. It must not exceed `replaceableEnd`. */
+  advanceLocalStart(offset: number): void {
+    const core = this.#core
+    if (offset <= core.localStartOffset) return
+    core.localStartOffset = offset
+    this.#followHeadStart()
+    core.deps.onChange()
+  }
+}

@@ -1,0 +1,29 @@
+// What a partition log needs in order to read the records that are only in the bucket.
+
+import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
+import type { TierRoot } from '../../../src/storage/tier-state.ts'
+import type { TimestampOffset } from '../segment/index-file.ts'
+import type { SegmentRead, SegmentReadRequest } from '../segment/segment-reader.ts'
+
+export interface RemoteRead extends SegmentRead {
+  /** The aborted transactions that overlap the batches, ordered by marker offset. */
+  readonly aborted: readonly AbortedTransaction[]
+}
+
+/** The log reports any error as a `RemoteReadError`. A download never rejects; the next read throws instead. */
+export interface RemoteRecords {
+  /** Returns cached batches of one remote segment. Otherwise starts a download, after which the caller reads again. */
+  read(request: SegmentReadRequest): RemoteRead | Promise<void>
+  /** Finds the first record in the offsets [from, end) with a timestamp at or after `timestamp`. */
+  offsetForTimestamp(timestamp: number, from: number, end: number): Promise<TimestampOffset | undefined>
+  /** Resolves with the largest timestamp in the offsets [from, end), or -1. */
+  largestTimestamp(from: number, end: number): Promise<number>
+}
+
+/** Opens the tier whose current root is `root()`. */
+export type OpenRemoteRecords = (root: () => TierRoot) => RemoteRecords
+
+/** Records in the bucket cannot be read at the moment. The log stays online, and the reader must retry. */
+export class RemoteReadError extends Error {
+  override readonly name = 'RemoteReadError'
+}

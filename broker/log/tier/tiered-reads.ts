@@ -1,0 +1,82 @@
+// Reads a log that has a remote tier. One read returns either local or remote batches, never both.
+
+import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
+import type { LogCore } from '../log-core.ts'
+import type { SegmentRead, SegmentReadRequest } from '../segment/segment-reader.ts'
+import { RemoteReadError, type RemoteRecords } from './remote-records.ts'
+
+const NO_BYTES = new Uint8Array(0)
+/** A read needs a download for each level of the manifest, the index and the batches, unless they are evicted. */
+const DOWNLOADS_MAX = 32
+
+export interface ReadRequest extends SegmentReadRequest {
+  /**
+   * If set, a read does not wait for the bucket. It returns no batches and passes on the download, after which the
+   * caller should read again.
+   */
+  readonly onDownload?: ((download: Promise<void>) => void) | undefined
+}
+
+/**
+ * Complete batches, the first of which may start before the requested offset. `bytes` is shared, so copy any part that
+ * you keep or modify.
+ */
+export interface LogRead extends SegmentRead {
+  /** Set if the batches are from the bucket. The local transaction index does not cover those. */
+  readonly aborted?: readonly AbortedTransaction[] | undefined
+}
+
+/** See `PartitionLog.read`. */
+export function readTiered(core: LogCore, request: ReadRequest, downloads = 0): LogRead | Promise<LogRead> {
+  const { offset, onDownload } = request
+  if (offset >= core.localStartOffset) return readLocal(core, request)
+  const nothing = { bytes: NO_BYTES, nextOffset: offset }
+  if (offset < core.logStartOffset)
+    return offset < core.segments.all[0]!.baseOffset ? nothing : core.reader.read(request)
+  if (offset >= request.endOffset || !core.state.isOpen) return nothing
+  let read: LogRead | Promise<void>
+  try {
+    if (downloads > DOWNLOADS_MAX) throw new Error('the cache has evicted the records before they could be read')
+    read = openRemote(core).read({
+      ...request,
+      endOffset: Math.min(request.endOffset, core.localStartOffset),
+      onlyIfImmediate: false
+    })
+  } catch (error) {
+    return Promise.reject(remoteReadError(core, error))
+  }
+  if (!(read instanceof Promise)) return read
+  if (onDownload === undefined) return read.then(() => readTiered(core, request, downloads + 1))
+  onDownload(read)
+  return nothing
+}
+
+function readLocal(core: LogCore, request: ReadRequest): LogRead | Promise<LogRead> {
+  const read = core.reader.read(request)
+  if (!(read instanceof Promise)) return read
+  // The segment and its transaction index may have been deleted during the read.
+  return read.then((result) => (request.offset < core.localStartOffset ? readTiered(core, request) : result))
+}
+
+/** Rejects with RemoteReadError. */
+export async function searchRemote<T>(core: LogCore, search: (remote: RemoteRecords) => Promise<T>): Promise<T> {
+  try {
+    return await search(openRemote(core))
+  } catch (error) {
+    throw remoteReadError(core, error)
+  }
+}
+
+function openRemote(core: LogCore): RemoteRecords {
+  // A search may outlive the tier.
+  let root = core.tierHead?.root
+  if (root !== undefined) core.remote ??= core.deps.remote?.openRemote?.(() => (root = core.tierHead?.root ?? root!))
+  if (core.remote === undefined) throw new Error('this broker has not opened it')
+  return core.remote
+}
+
+function remoteReadError({ deps: { partition, topic } }: LogCore, cause: unknown): RemoteReadError {
+  return new RemoteReadError(`failed to read ${topic}-${partition} from the bucket: ${(cause as Error).message}`, {
+    cause
+  })
+}
