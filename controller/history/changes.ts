@@ -141,6 +141,7 @@ class ChangeList {
         this.list.push(...copyChanges(before, record))
         return
       case 'archive':
+      case 'backup':
       case 'tierHead':
       case 'purgeTier':
       case 'removeTier':

@@ -34,6 +34,7 @@ const CAUSES: Readonly<Partial<Record<CommandKind, HistoryCause>>> = {
 /** Returns the origin of a command that is evaluated against `image`. `known` is what only its submitter knows. */
 export function originOf(image: MetadataImage, command: Command, known: Partial<Origin>): Origin | undefined {
   if (command.kind === 'allocateProducerIds' || command.kind === 'markJobTopic') return undefined
+  if (command.kind === 'commitBackup') return undefined
   return { cause: CAUSES[command.kind] ?? 'admin-request', ...detailsOf(image, command), ...known }
 }
 

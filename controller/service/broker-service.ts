@@ -85,6 +85,10 @@ export function brokerService(deps: BrokerServiceDependencies): readonly Handler
         return { status: okStatus }
       })
     ),
+    unary(methods.brokerLink.commitBackup, async (request) => {
+      await controller.submit({ ...request, kind: 'commitBackup' })
+      return {}
+    }),
     unary(methods.brokerLink.markJobTopic, async ({ brokerId, brokerEpoch, topicId }) => {
       await controller.submit({ kind: 'markJobTopic', brokerId, brokerEpoch, topicId })
       return {}

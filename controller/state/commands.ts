@@ -34,6 +34,7 @@ import { alterPartition } from './alter-partition.ts'
 import { addPartitions, createTopics, deleteTopics } from './topic-commands.ts'
 import { withAbandonedRecords } from './abandoned-records.ts'
 import { createAcls, deleteAcls } from './acl-commands.ts'
+import { commitBackup } from './backup-commands.ts'
 import { markJobTopic } from './job-topics.ts'
 import { alterMirror } from './mirror/alter-mirror.ts'
 import { withMirrorManagers } from './mirror/managers.ts'
@@ -87,6 +88,7 @@ const HANDLERS = {
   applyPlannedMoves,
   decommissionBroker,
   allocateProducerIds,
+  commitBackup,
   markJobTopic,
   alterMirror,
   failReplicas,

@@ -4,6 +4,26 @@ import { BUCKET_URL, BUCKET_URL_FORMS } from '../base/bucket-url.ts'
 import type { KeyTable } from './key.ts'
 
 export const REMOTE_KEYS = {
+  'remote.backup.retention.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 0,
+    max: 31_622_400_000,
+    default: 86_400_000,
+    dynamic: true,
+    featureLevel: 3,
+    doc: 'How far back the cluster can be restored. A restore point expires this long after the next one was taken'
+  },
+  'remote.upload.interval.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 100,
+    max: 86_400_000,
+    default: 60_000,
+    dynamic: true,
+    featureLevel: 3,
+    doc: 'The interval between restore points. A restore loses the records that were written after the newest one'
+  },
   'remote.storage.url': {
     type: 'text',
     default: '',

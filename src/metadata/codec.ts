@@ -7,6 +7,7 @@
 // To add a field, append it as `extended`. A record that does not set it is still written in the previous version.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
+import type { BackupState, RoundRef } from './backup.ts'
 import { RELEASE_VERSION } from '../base/release.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES, type Acl } from './acl.ts'
 import { NEWEST_FEATURE_LEVEL } from './feature-level.ts'
@@ -187,6 +188,8 @@ function struct<T>(fields: { readonly [Name in keyof T]: MetadataFieldCodec<T[Na
 }
 const nameFilter = struct<NameFilter>({ include: listOf(text), exclude: listOf(text) })
 const objectRef = struct<StoredRef>({ key: text, bytes: int, crc: offset })
+const round = struct<RoundRef>({ sequence: offset, key: text, timeMs: offset })
+const backup = struct<BackupState>({ archiveId: text, latest: round, newest: optional(round), floor: optional(round) })
 const tierHead = struct<TierHead>({
   sequence: offset,
   root: optional(objectRef),
@@ -406,6 +409,7 @@ const SCHEMAS: Schemas = {
   tierHead: { number: 39, version: 0, level: 3, fields: { topicId, partition: int, head: tierHead } },
   purgeTier: { number: 40, version: 0, level: 3, fields: { topicId, metadataOffset: offset } },
   removeTier: { number: 41, version: 0, level: 3, fields: { topicId } },
+  backup: { number: 42, version: 0, level: 3, fields: { state: optional(backup) } },
   origin: { number: 23, version: 0, level: 2, fields: { timeMs: offset, json: longText } },
   restore: {
     number: 44,

@@ -67,6 +67,7 @@ export class MetadataDelta {
   readonly #moves: MoveQueueDraft
   readonly #mirrors: MirrorsDraft
   readonly #remote: RemoteDraft
+  #backup: MetadataImage['backup']
   readonly #brokers = new Map<number, BrokerImage | undefined>()
   readonly #topicConfigs = new Map<string, Map<string, string>>()
   readonly #brokerConfigs = new Map<number, Map<string, string>>()
@@ -87,6 +88,7 @@ export class MetadataDelta {
     this.#moves = new MoveQueueDraft(base.moveQueue)
     this.#mirrors = new MirrorsDraft(base.mirrors)
     this.#remote = new RemoteDraft(base.remote)
+    this.#backup = base.backup
     this.#clusterId = base.clusterId
     this.#featureLevel = base.featureLevel
     this.#nextProducerId = base.nextProducerId
@@ -220,6 +222,9 @@ export class MetadataDelta {
       case 'purgeTier':
       case 'removeTier':
         return this.#remote.replay(record)
+      case 'backup':
+        this.#backup = record.state
+        return
       case 'topicMirror':
         return this.#setMirror(record)
       // The history is not part of the image.
@@ -246,6 +251,7 @@ export class MetadataDelta {
       moveQueue: this.#moves.queue,
       mirrors: this.#mirrors.mirrors,
       remote: this.#remote.remote,
+      backup: this.#backup,
       configs: this.#applyConfigs(),
       users: patched(this.base.users, emptyAsRemoved(this.#users)),
       acls: patched(this.base.acls, this.#acls),
@@ -526,6 +532,7 @@ function* difference(base: MetadataImage, next: MetadataImage): Generator<Metada
   for (const name of base.mirrors.keys()) yield { kind: 'removeMirror', name }
   yield* mirrorRecords(next.mirrors)
   yield* remoteDifference(base.remote, next.remote)
+  if (base.backup !== next.backup) yield { kind: 'backup', state: next.backup }
   // Evicted requests need no record. `apply` enforces the size limits itself, so it evicts exactly the requests that
   // are missing from `next`.
   for (const [requestId, completed] of next.requests) {

@@ -3,6 +3,7 @@
 
 import { byNumber, byText } from '../base/compare.ts'
 import type { Acl } from './acl.ts'
+import type { BackupState } from './backup.ts'
 import { encodeRecords } from './codec.ts'
 import { deletedNameRecords, type DeletedTopicNames } from './deleted-topic-names.ts'
 import { OLDEST_FEATURE_LEVEL } from './feature-level.ts'
@@ -105,6 +106,8 @@ export interface MetadataImage {
   /** All mirrors, keyed by name. They contain secrets. */
   readonly mirrors: ReadonlyMap<string, MirrorImage>
   readonly remote: RemoteImage
+  /** It may belong to an earlier archive; use `currentBackup`. */
+  readonly backup: BackupState | undefined
   readonly configs: ConfigsImage
   /** Credentials, keyed by user name. */
   readonly users: ReadonlyMap<string, UserCredentials>
@@ -132,6 +135,7 @@ export const EMPTY_IMAGE: MetadataImage = {
   moveQueue: new Map(),
   mirrors: new Map(),
   remote: NO_REMOTE,
+  backup: undefined,
   configs: { topics: new Map(), brokers: new Map(), cluster: NO_CONFIGS, files: new Map(), groups: new Map() },
   users: new Map(),
   acls: new Map(),
@@ -239,6 +243,7 @@ export function recordsOf(image: MetadataImage): MetadataRecord[] {
   }
   for (const record of mirrorRecords(image.mirrors)) records.push(record)
   for (const record of remoteRecords(image.remote)) records.push(record)
+  if (image.backup !== undefined) records.push({ kind: 'backup', state: image.backup })
   for (const [requestId, completed] of image.requests) records.push({ kind: 'request', requestId, ...completed })
   return records
 }

@@ -3,6 +3,7 @@
 // Records are applied only by `MetadataDelta.replay`. Their order matters, but their offsets in the log do not.
 
 import type { Acl } from './acl.ts'
+import type { BackupRecord } from './backup.ts'
 import type { MirrorDefinition, MirrorManager, TopicMirror } from './mirror.ts'
 import type { QuotaEntityKey } from './quota.ts'
 import type { RemoteRecord } from './remote.ts'
@@ -340,6 +341,7 @@ export type MetadataRecord =
   | MirrorChangeRecord
   | TopicMirrorRecord
   | RemoteRecord
+  | BackupRecord
   | OriginRecord
   | HistoryRecord
 

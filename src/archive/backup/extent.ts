@@ -3,9 +3,8 @@
 
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import { batchBytes, checkBatch, lastOffset } from '../../records/batch.ts'
-import { decodeObject, readList, writeList, type ObjectFormat } from '../envelope.ts'
-import { CorruptObjectError, verifyBytes } from '../object-ref.ts'
-import { download, type BackupSource } from './objects.ts'
+import { corruptObject, decodeObject, readList, writeList, type ObjectFormat } from '../envelope.ts'
+import { verifyBytes, type ObjectSource } from '../object-ref.ts'
 
 export interface Pack {
   readonly key: string
@@ -80,17 +79,17 @@ export function batchBytesOf(extents: readonly Extent[]): number {
   return extents.reduce((sum, extent) => sum + extent.batchBytes, 0)
 }
 
-function downloadExtent<T>(source: BackupSource, extent: Extent, decode: (bytes: Uint8Array) => T): Promise<T> {
+function downloadExtent<T>(source: ObjectSource, extent: Extent, decode: (bytes: Uint8Array) => T): Promise<T> {
   const verified = (bytes: Uint8Array) => {
-    verifyBytes(extent.pack.key, bytes, extent)
+    verifyBytes(bytes, extent)
     return decode(bytes)
   }
-  return download(source, extent.pack.key, verified, { position: extent.position, length: extent.bytes })
+  return source.get(extent.pack.key, verified, { position: extent.position, length: extent.bytes })
 }
 
 /** Yields the extents that end after `fromOffset`, in order. A page precedes the extents that it lists. */
 export async function* walkExtents(
-  source: BackupSource,
+  source: ObjectSource,
   extents: readonly Extent[],
   fromOffset: number
 ): AsyncGenerator<Extent> {
@@ -99,21 +98,21 @@ export async function* walkExtents(
     yield extent
     if (extent.level === 0) continue
     const listed = await downloadExtent(source, extent, (bytes) => {
-      const page = decodeObject(PAGE_FORMAT, extent.pack.key, bytes)
+      const page = decodeObject(PAGE_FORMAT, bytes)
       if (page.every(({ level }) => level < extent.level)) return page
-      throw new CorruptObjectError(extent.pack.key, `a page of level ${extent.level} lists one that is not lower`)
+      throw corruptObject(`a page of level ${extent.level} lists one that is not lower`)
     })
     yield* walkExtents(source, listed, fromOffset)
   }
 }
 
 /** Returns the verified batches of an extent of level 0, without those that end before `fromOffset`. */
-export function readExtent(source: BackupSource, extent: Extent, fromOffset: number): Promise<Uint8Array> {
+export function readExtent(source: ObjectSource, extent: Extent, fromOffset: number): Promise<Uint8Array> {
   return downloadExtent(source, extent, (bytes) => {
     let start = 0
     for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
       const wrong = checkBatch(bytes, at, bytes.length)
-      if (wrong !== undefined) throw new CorruptObjectError(extent.pack.key, `a batch is corrupt: ${wrong}`)
+      if (wrong !== undefined) throw corruptObject(`a batch is corrupt: ${wrong}`)
       if (lastOffset(bytes, at) < fromOffset) start = at + batchBytes(bytes, at)
     }
     return bytes.subarray(start)

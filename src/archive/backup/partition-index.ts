@@ -3,7 +3,7 @@
 import { noop } from '../../base/async.ts'
 import { readList, writeList, type ObjectFormat } from '../envelope.ts'
 import { extentReader, extentWriter, readExtent, walkExtents, type Extent } from './extent.ts'
-import type { BackupSource } from './objects.ts'
+import type { ObjectSource } from '../object-ref.ts'
 
 /** A copy of a log, from `baseOffset` to the end of the last extent. */
 export interface Chain {
@@ -98,7 +98,7 @@ export function chainEnd({ baseOffset, extents }: Chain): number {
  * Yields the verified batches from `fromOffset` on, one extent at a time, while the next extent is being downloaded.
  * The first batch may start before that offset. Throws ObjectStoreError.
  */
-export async function* readBatches(source: BackupSource, chain: Chain, fromOffset = 0): AsyncGenerator<Uint8Array> {
+export async function* readBatches(source: ObjectSource, chain: Chain, fromOffset = 0): AsyncGenerator<Uint8Array> {
   const from = Math.max(fromOffset, chain.baseOffset)
   let previous: Promise<Uint8Array> | undefined
   for await (const extent of walkExtents(source, chain.extents, from)) {

@@ -9,9 +9,9 @@ import { withoutMirrorSecrets } from '../../metadata/mirror-records.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { Bucket } from '../bucket.ts'
 import { decodeObject, readBlob, readList, writeBlob, writeList, type ObjectFormat } from '../envelope.ts'
-import { readRef, writeRef, type ObjectRef } from '../object-ref.ts'
+import { readRef, writeRef, type ObjectRef, type ObjectSource } from '../object-ref.ts'
 import { markerPrefix, parseMarkerKey, type ListedPoint, type PointTimes, type RoundTarget } from './keys.ts'
-import { download, encodeSliced, readSliced, type BackupSource, type Pause } from './objects.ts'
+import { encodeSliced, readSliced, type Pause } from './slices.ts'
 import { INDEX_FORMAT, partitionKey, type PartitionBackup } from './partition-index.ts'
 
 export interface Round extends RoundTarget, PointTimes {
@@ -73,7 +73,7 @@ const METADATA_FORMAT: ObjectFormat<readonly MetadataRecord[]> = {
 
 /** Returns the part of the metadata that a restore point has. */
 export function backedUpMetadata(image: MetadataImage): MetadataImage {
-  return { ...image, offset: -1, requests: EMPTY_IMAGE.requests }
+  return { ...image, offset: -1, backup: undefined, requests: EMPTY_IMAGE.requests }
 }
 
 export function encodeMetadata(image: MetadataImage, pause?: Pause): Promise<Uint8Array> {
@@ -95,11 +95,11 @@ export function pointAt(points: readonly ListedPoint[], atMs = Infinity): Listed
 }
 
 /** `key` is that of a round or a marker. */
-export function readRound(source: BackupSource, key: string): Promise<Round> {
-  return download(source, key, (bytes) => decodeObject(ROUND_FORMAT, key, bytes))
+export function readRound(source: ObjectSource, key: string): Promise<Round> {
+  return source.get(key, (bytes) => decodeObject(ROUND_FORMAT, bytes))
 }
 
-export async function readMetadata(source: BackupSource, round: Round, pause?: Pause): Promise<MetadataImage> {
+export async function readMetadata(source: ObjectSource, round: Round, pause?: Pause): Promise<MetadataImage> {
   const delta = new MetadataDelta(EMPTY_IMAGE)
   for await (const records of readSliced(source, METADATA_FORMAT, round.metadata, pause)) {
     for (const record of records) delta.replay(record)
@@ -107,7 +107,7 @@ export async function readMetadata(source: BackupSource, round: Round, pause?: P
   return delta.apply(round.metadataOffset)
 }
 
-export async function readPoint(source: BackupSource, key: string, pause?: Pause): Promise<RestorePoint> {
+export async function readPoint(source: ObjectSource, key: string, pause?: Pause): Promise<RestorePoint> {
   const round = await readRound(source, key)
   const partitions = new Map<string, PartitionBackup>()
   for (const index of round.indexes) {

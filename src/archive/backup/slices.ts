@@ -1,33 +1,14 @@
-// Downloads the objects of a backup, and encodes long lists in slices so that they do not block the event loop.
+// Encodes and decodes long lists in slices, so that they do not block the event loop.
 
 import { ByteReader, ByteWriter } from '../../base/bytes.ts'
-import { ObjectStoreError, type ObjectRange } from '../../ports.ts'
-import type { Bucket } from '../bucket.ts'
-import { decodeObject, encodeObject, readBlob, readList, writeBlob, writeList, type ObjectFormat } from '../envelope.ts'
-import { CorruptObjectError, verifyBytes, type ObjectRef } from '../object-ref.ts'
+import { ObjectStoreError } from '../../ports.ts'
+import { encodeObject, readBlob, readList, writeBlob, writeList, type ObjectFormat } from '../envelope.ts'
+import { readObject, type ObjectRef, type ObjectSource } from '../object-ref.ts'
 
 const ITEMS_PER_SLICE = 256
 
-export type BackupSource = Pick<Bucket, 'get'>
 /** Called between slices of work. A broker yields to the event loop. */
 export type Pause = () => Promise<void>
-
-/** Like `Bucket.get`, for a `decode` that throws CorruptObjectError. */
-export function download<T>(
-  source: BackupSource,
-  key: string,
-  decode: (bytes: Uint8Array) => T,
-  range?: ObjectRange
-): Promise<T> {
-  const verified = (bytes: Uint8Array) => {
-    try {
-      return decode(bytes)
-    } catch (error) {
-      throw error instanceof CorruptObjectError ? new ObjectStoreError('corrupt', error.message) : error
-    }
-  }
-  return source.get(key, verified, range)
-}
 
 function slicesOf<T>({ kind, version }: ObjectFormat<T>): ObjectFormat<{ slices: Uint8Array[]; version: number }> {
   return {
@@ -55,15 +36,12 @@ export async function encodeSliced<T>(
 }
 
 export async function* readSliced<T>(
-  source: BackupSource,
+  source: ObjectSource,
   format: ObjectFormat<readonly T[]>,
   ref: ObjectRef,
   pause?: Pause
 ): AsyncGenerator<readonly T[]> {
-  const { slices, version } = await download(source, ref.key, (bytes) => {
-    verifyBytes(ref.key, bytes, ref)
-    return decodeObject(slicesOf(format), ref.key, bytes)
-  })
+  const { slices, version } = await readObject(source, ref, slicesOf(format))
   for (const [index, slice] of slices.entries()) {
     if (index > 0) await pause?.()
     const reader = new ByteReader(slice)
