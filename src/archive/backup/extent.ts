@@ -3,8 +3,8 @@
 
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import { batchBytes, checkBatch, lastOffset } from '../../records/batch.ts'
-import { corruptObject, decodeObject, readList, writeList, type ObjectFormat } from '../envelope.ts'
-import { verifyBytes, type ObjectSource } from '../object-ref.ts'
+import { decodeObject, readList, writeList, type ObjectFormat } from '../envelope.ts'
+import { corruptObject, verifyBytes, type ObjectSource } from '../object-ref.ts'
 
 export interface Pack {
   readonly key: string

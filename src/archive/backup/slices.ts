@@ -2,8 +2,8 @@
 
 import { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import { ObjectStoreError } from '../../ports.ts'
-import { encodeObject, readBlob, readList, writeBlob, writeList, type ObjectFormat } from '../envelope.ts'
-import { readObject, type ObjectRef, type ObjectSource } from '../object-ref.ts'
+import { encodeObject, readBlob, readList, readObject, writeBlob, writeList, type ObjectFormat } from '../envelope.ts'
+import type { ObjectRef, ObjectSource } from '../object-ref.ts'
 
 const ITEMS_PER_SLICE = 256
 

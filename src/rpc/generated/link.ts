@@ -43,6 +43,8 @@ import type { BucketStatus as _weir_v1_BucketStatus, BucketStatus__Output as _we
 import type { CheckStopRequest as _weir_v1_CheckStopRequest, CheckStopRequest__Output as _weir_v1_CheckStopRequest__Output } from './weir/v1/CheckStopRequest.ts';
 import type { CheckStopResponse as _weir_v1_CheckStopResponse, CheckStopResponse__Output as _weir_v1_CheckStopResponse__Output } from './weir/v1/CheckStopResponse.ts';
 import type { ClusterHealth as _weir_v1_ClusterHealth, ClusterHealth__Output as _weir_v1_ClusterHealth__Output } from './weir/v1/ClusterHealth.ts';
+import type { CommitBackupRequest as _weir_v1_CommitBackupRequest, CommitBackupRequest__Output as _weir_v1_CommitBackupRequest__Output } from './weir/v1/CommitBackupRequest.ts';
+import type { CommitBackupResponse as _weir_v1_CommitBackupResponse, CommitBackupResponse__Output as _weir_v1_CommitBackupResponse__Output } from './weir/v1/CommitBackupResponse.ts';
 import type { CompactionProgress as _weir_v1_CompactionProgress, CompactionProgress__Output as _weir_v1_CompactionProgress__Output } from './weir/v1/CompactionProgress.ts';
 import type { ComparedLog as _weir_v1_ComparedLog, ComparedLog__Output as _weir_v1_ComparedLog__Output } from './weir/v1/ComparedLog.ts';
 import type { ComparedReplica as _weir_v1_ComparedReplica, ComparedReplica__Output as _weir_v1_ComparedReplica__Output } from './weir/v1/ComparedReplica.ts';
@@ -306,6 +308,8 @@ export interface ProtoGrpcType {
       CheckStopRequest: MessageTypeDefinition<_weir_v1_CheckStopRequest, _weir_v1_CheckStopRequest__Output>
       CheckStopResponse: MessageTypeDefinition<_weir_v1_CheckStopResponse, _weir_v1_CheckStopResponse__Output>
       ClusterHealth: MessageTypeDefinition<_weir_v1_ClusterHealth, _weir_v1_ClusterHealth__Output>
+      CommitBackupRequest: MessageTypeDefinition<_weir_v1_CommitBackupRequest, _weir_v1_CommitBackupRequest__Output>
+      CommitBackupResponse: MessageTypeDefinition<_weir_v1_CommitBackupResponse, _weir_v1_CommitBackupResponse__Output>
       CompactionProgress: MessageTypeDefinition<_weir_v1_CompactionProgress, _weir_v1_CompactionProgress__Output>
       ComparedLog: MessageTypeDefinition<_weir_v1_ComparedLog, _weir_v1_ComparedLog__Output>
       ComparedReplica: MessageTypeDefinition<_weir_v1_ComparedReplica, _weir_v1_ComparedReplica__Output>

@@ -6,6 +6,8 @@ import type { AllowCompactionResponse as _weir_v1_AllowCompactionResponse, Allow
 import type { AlterJobResponse as _weir_v1_AlterJobResponse, AlterJobResponse__Output as _weir_v1_AlterJobResponse__Output } from './weir/v1/AlterJobResponse.ts';
 import type { AlterShareJobRequest as _weir_v1_AlterShareJobRequest, AlterShareJobRequest__Output as _weir_v1_AlterShareJobRequest__Output } from './weir/v1/AlterShareJobRequest.ts';
 import type { AssignedPartition as _weir_v1_AssignedPartition, AssignedPartition__Output as _weir_v1_AssignedPartition__Output } from './weir/v1/AssignedPartition.ts';
+import type { BackupProblem as _weir_v1_BackupProblem, BackupProblem__Output as _weir_v1_BackupProblem__Output } from './weir/v1/BackupProblem.ts';
+import type { BackupsClient as _weir_v1_BackupsClient, BackupsDefinition as _weir_v1_BackupsDefinition } from './weir/v1/Backups.ts';
 import type { BrokerUsage as _weir_v1_BrokerUsage, BrokerUsage__Output as _weir_v1_BrokerUsage__Output } from './weir/v1/BrokerUsage.ts';
 import type { BucketStatus as _weir_v1_BucketStatus, BucketStatus__Output as _weir_v1_BucketStatus__Output } from './weir/v1/BucketStatus.ts';
 import type { CommitOffsetsRequest as _weir_v1_CommitOffsetsRequest, CommitOffsetsRequest__Output as _weir_v1_CommitOffsetsRequest__Output } from './weir/v1/CommitOffsetsRequest.ts';
@@ -15,6 +17,8 @@ import type { CommittedPartition as _weir_v1_CommittedPartition, CommittedPartit
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from './weir/v1/ConfigEntry.ts';
 import type { CopyGroupsRequest as _weir_v1_CopyGroupsRequest, CopyGroupsRequest__Output as _weir_v1_CopyGroupsRequest__Output } from './weir/v1/CopyGroupsRequest.ts';
 import type { CopyGroupsResponse as _weir_v1_CopyGroupsResponse, CopyGroupsResponse__Output as _weir_v1_CopyGroupsResponse__Output } from './weir/v1/CopyGroupsResponse.ts';
+import type { CutBackupRequest as _weir_v1_CutBackupRequest, CutBackupRequest__Output as _weir_v1_CutBackupRequest__Output } from './weir/v1/CutBackupRequest.ts';
+import type { CutBackupResponse as _weir_v1_CutBackupResponse, CutBackupResponse__Output as _weir_v1_CutBackupResponse__Output } from './weir/v1/CutBackupResponse.ts';
 import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from './weir/v1/DamagedRange.ts';
 import type { DelayingQueue as _weir_v1_DelayingQueue, DelayingQueue__Output as _weir_v1_DelayingQueue__Output } from './weir/v1/DelayingQueue.ts';
 import type { DeleteGroupsRequest as _weir_v1_DeleteGroupsRequest, DeleteGroupsRequest__Output as _weir_v1_DeleteGroupsRequest__Output } from './weir/v1/DeleteGroupsRequest.ts';
@@ -22,12 +26,16 @@ import type { DeleteGroupsResponse as _weir_v1_DeleteGroupsResponse, DeleteGroup
 import type { DeleteQueueRequest as _weir_v1_DeleteQueueRequest, DeleteQueueRequest__Output as _weir_v1_DeleteQueueRequest__Output } from './weir/v1/DeleteQueueRequest.ts';
 import type { DeleteQueueResponse as _weir_v1_DeleteQueueResponse, DeleteQueueResponse__Output as _weir_v1_DeleteQueueResponse__Output } from './weir/v1/DeleteQueueResponse.ts';
 import type { DeletedGroup as _weir_v1_DeletedGroup, DeletedGroup__Output as _weir_v1_DeletedGroup__Output } from './weir/v1/DeletedGroup.ts';
+import type { DescribeBackupRequest as _weir_v1_DescribeBackupRequest, DescribeBackupRequest__Output as _weir_v1_DescribeBackupRequest__Output } from './weir/v1/DescribeBackupRequest.ts';
+import type { DescribeBackupResponse as _weir_v1_DescribeBackupResponse, DescribeBackupResponse__Output as _weir_v1_DescribeBackupResponse__Output } from './weir/v1/DescribeBackupResponse.ts';
 import type { DescribeGroupsRequest as _weir_v1_DescribeGroupsRequest, DescribeGroupsRequest__Output as _weir_v1_DescribeGroupsRequest__Output } from './weir/v1/DescribeGroupsRequest.ts';
 import type { DescribeGroupsResponse as _weir_v1_DescribeGroupsResponse, DescribeGroupsResponse__Output as _weir_v1_DescribeGroupsResponse__Output } from './weir/v1/DescribeGroupsResponse.ts';
 import type { DescribeNodeRequest as _weir_v1_DescribeNodeRequest, DescribeNodeRequest__Output as _weir_v1_DescribeNodeRequest__Output } from './weir/v1/DescribeNodeRequest.ts';
 import type { DescribeNodeResponse as _weir_v1_DescribeNodeResponse, DescribeNodeResponse__Output as _weir_v1_DescribeNodeResponse__Output } from './weir/v1/DescribeNodeResponse.ts';
 import type { DescribeQueueRequest as _weir_v1_DescribeQueueRequest, DescribeQueueRequest__Output as _weir_v1_DescribeQueueRequest__Output } from './weir/v1/DescribeQueueRequest.ts';
 import type { DescribeQueueResponse as _weir_v1_DescribeQueueResponse, DescribeQueueResponse__Output as _weir_v1_DescribeQueueResponse__Output } from './weir/v1/DescribeQueueResponse.ts';
+import type { DescribeRestoreRequest as _weir_v1_DescribeRestoreRequest, DescribeRestoreRequest__Output as _weir_v1_DescribeRestoreRequest__Output } from './weir/v1/DescribeRestoreRequest.ts';
+import type { DescribeRestoreResponse as _weir_v1_DescribeRestoreResponse, DescribeRestoreResponse__Output as _weir_v1_DescribeRestoreResponse__Output } from './weir/v1/DescribeRestoreResponse.ts';
 import type { Divergence as _weir_v1_Divergence, Divergence__Output as _weir_v1_Divergence__Output } from './weir/v1/Divergence.ts';
 import type { FailedSettlement as _weir_v1_FailedSettlement, FailedSettlement__Output as _weir_v1_FailedSettlement__Output } from './weir/v1/FailedSettlement.ts';
 import type { FetchOffsetsRequest as _weir_v1_FetchOffsetsRequest, FetchOffsetsRequest__Output as _weir_v1_FetchOffsetsRequest__Output } from './weir/v1/FetchOffsetsRequest.ts';
@@ -85,6 +93,8 @@ import type { NodeEndpoint as _weir_v1_NodeEndpoint, NodeEndpoint__Output as _we
 import type { OffsetToCommit as _weir_v1_OffsetToCommit, OffsetToCommit__Output as _weir_v1_OffsetToCommit__Output } from './weir/v1/OffsetToCommit.ts';
 import type { PingRequest as _weir_v1_PingRequest, PingRequest__Output as _weir_v1_PingRequest__Output } from './weir/v1/PingRequest.ts';
 import type { PingResponse as _weir_v1_PingResponse, PingResponse__Output as _weir_v1_PingResponse__Output } from './weir/v1/PingResponse.ts';
+import type { ProbeBucketRequest as _weir_v1_ProbeBucketRequest, ProbeBucketRequest__Output as _weir_v1_ProbeBucketRequest__Output } from './weir/v1/ProbeBucketRequest.ts';
+import type { ProbeBucketResponse as _weir_v1_ProbeBucketResponse, ProbeBucketResponse__Output as _weir_v1_ProbeBucketResponse__Output } from './weir/v1/ProbeBucketResponse.ts';
 import type { QueueCounts as _weir_v1_QueueCounts, QueueCounts__Output as _weir_v1_QueueCounts__Output } from './weir/v1/QueueCounts.ts';
 import type { QueueJob as _weir_v1_QueueJob, QueueJob__Output as _weir_v1_QueueJob__Output } from './weir/v1/QueueJob.ts';
 import type { QueuePartition as _weir_v1_QueuePartition, QueuePartition__Output as _weir_v1_QueuePartition__Output } from './weir/v1/QueuePartition.ts';
@@ -124,8 +134,12 @@ import type { RequeuedShare as _weir_v1_RequeuedShare, RequeuedShare__Output as 
 import type { ResetOffsetsRequest as _weir_v1_ResetOffsetsRequest, ResetOffsetsRequest__Output as _weir_v1_ResetOffsetsRequest__Output } from './weir/v1/ResetOffsetsRequest.ts';
 import type { ResetOffsetsResponse as _weir_v1_ResetOffsetsResponse, ResetOffsetsResponse__Output as _weir_v1_ResetOffsetsResponse__Output } from './weir/v1/ResetOffsetsResponse.ts';
 import type { ResetPartition as _weir_v1_ResetPartition, ResetPartition__Output as _weir_v1_ResetPartition__Output } from './weir/v1/ResetPartition.ts';
+import type { RestoreClusterRequest as _weir_v1_RestoreClusterRequest, RestoreClusterRequest__Output as _weir_v1_RestoreClusterRequest__Output } from './weir/v1/RestoreClusterRequest.ts';
+import type { RestoreClusterResponse as _weir_v1_RestoreClusterResponse, RestoreClusterResponse__Output as _weir_v1_RestoreClusterResponse__Output } from './weir/v1/RestoreClusterResponse.ts';
 import type { RestoreDelay as _weir_v1_RestoreDelay, RestoreDelay__Output as _weir_v1_RestoreDelay__Output } from './weir/v1/RestoreDelay.ts';
+import type { RestorePointSummary as _weir_v1_RestorePointSummary, RestorePointSummary__Output as _weir_v1_RestorePointSummary__Output } from './weir/v1/RestorePointSummary.ts';
 import type { RestoredPartitions as _weir_v1_RestoredPartitions, RestoredPartitions__Output as _weir_v1_RestoredPartitions__Output } from './weir/v1/RestoredPartitions.ts';
+import type { RestoredTopic as _weir_v1_RestoredTopic, RestoredTopic__Output as _weir_v1_RestoredTopic__Output } from './weir/v1/RestoredTopic.ts';
 import type { Settlement as _weir_v1_Settlement, Settlement__Output as _weir_v1_Settlement__Output } from './weir/v1/Settlement.ts';
 import type { ShareInspection as _weir_v1_ShareInspection, ShareInspection__Output as _weir_v1_ShareInspection__Output } from './weir/v1/ShareInspection.ts';
 import type { SharePage as _weir_v1_SharePage, SharePage__Output as _weir_v1_SharePage__Output } from './weir/v1/SharePage.ts';
@@ -136,9 +150,12 @@ import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Outp
 import type { SuggestVotersResponse as _weir_v1_SuggestVotersResponse, SuggestVotersResponse__Output as _weir_v1_SuggestVotersResponse__Output } from './weir/v1/SuggestVotersResponse.ts';
 import type { SyncShareStatesRequest as _weir_v1_SyncShareStatesRequest, SyncShareStatesRequest__Output as _weir_v1_SyncShareStatesRequest__Output } from './weir/v1/SyncShareStatesRequest.ts';
 import type { SyncShareStatesResponse as _weir_v1_SyncShareStatesResponse, SyncShareStatesResponse__Output as _weir_v1_SyncShareStatesResponse__Output } from './weir/v1/SyncShareStatesResponse.ts';
+import type { TopicToBackUp as _weir_v1_TopicToBackUp, TopicToBackUp__Output as _weir_v1_TopicToBackUp__Output } from './weir/v1/TopicToBackUp.ts';
 import type { Transaction as _weir_v1_Transaction, Transaction__Output as _weir_v1_Transaction__Output } from './weir/v1/Transaction.ts';
 import type { TransactionMarker as _weir_v1_TransactionMarker, TransactionMarker__Output as _weir_v1_TransactionMarker__Output } from './weir/v1/TransactionMarker.ts';
 import type { UnlistedPartition as _weir_v1_UnlistedPartition, UnlistedPartition__Output as _weir_v1_UnlistedPartition__Output } from './weir/v1/UnlistedPartition.ts';
+import type { UploadBackupRequest as _weir_v1_UploadBackupRequest, UploadBackupRequest__Output as _weir_v1_UploadBackupRequest__Output } from './weir/v1/UploadBackupRequest.ts';
+import type { UploadBackupResponse as _weir_v1_UploadBackupResponse, UploadBackupResponse__Output as _weir_v1_UploadBackupResponse__Output } from './weir/v1/UploadBackupResponse.ts';
 import type { WorkOpen as _weir_v1_WorkOpen, WorkOpen__Output as _weir_v1_WorkOpen__Output } from './weir/v1/WorkOpen.ts';
 import type { WorkRequest as _weir_v1_WorkRequest, WorkRequest__Output as _weir_v1_WorkRequest__Output } from './weir/v1/WorkRequest.ts';
 import type { WorkResponse as _weir_v1_WorkResponse, WorkResponse__Output as _weir_v1_WorkResponse__Output } from './weir/v1/WorkResponse.ts';
@@ -159,6 +176,8 @@ export interface ProtoGrpcType {
       AlterJobResponse: MessageTypeDefinition<_weir_v1_AlterJobResponse, _weir_v1_AlterJobResponse__Output>
       AlterShareJobRequest: MessageTypeDefinition<_weir_v1_AlterShareJobRequest, _weir_v1_AlterShareJobRequest__Output>
       AssignedPartition: MessageTypeDefinition<_weir_v1_AssignedPartition, _weir_v1_AssignedPartition__Output>
+      BackupProblem: MessageTypeDefinition<_weir_v1_BackupProblem, _weir_v1_BackupProblem__Output>
+      Backups: SubtypeConstructor<typeof grpc.Client, _weir_v1_BackupsClient> & { service: _weir_v1_BackupsDefinition }
       BrokerUsage: MessageTypeDefinition<_weir_v1_BrokerUsage, _weir_v1_BrokerUsage__Output>
       BucketStatus: MessageTypeDefinition<_weir_v1_BucketStatus, _weir_v1_BucketStatus__Output>
       CommitOffsetsRequest: MessageTypeDefinition<_weir_v1_CommitOffsetsRequest, _weir_v1_CommitOffsetsRequest__Output>
@@ -168,6 +187,8 @@ export interface ProtoGrpcType {
       ConfigEntry: MessageTypeDefinition<_weir_v1_ConfigEntry, _weir_v1_ConfigEntry__Output>
       CopyGroupsRequest: MessageTypeDefinition<_weir_v1_CopyGroupsRequest, _weir_v1_CopyGroupsRequest__Output>
       CopyGroupsResponse: MessageTypeDefinition<_weir_v1_CopyGroupsResponse, _weir_v1_CopyGroupsResponse__Output>
+      CutBackupRequest: MessageTypeDefinition<_weir_v1_CutBackupRequest, _weir_v1_CutBackupRequest__Output>
+      CutBackupResponse: MessageTypeDefinition<_weir_v1_CutBackupResponse, _weir_v1_CutBackupResponse__Output>
       DamagedRange: MessageTypeDefinition<_weir_v1_DamagedRange, _weir_v1_DamagedRange__Output>
       DelayingQueue: MessageTypeDefinition<_weir_v1_DelayingQueue, _weir_v1_DelayingQueue__Output>
       DeleteGroupsRequest: MessageTypeDefinition<_weir_v1_DeleteGroupsRequest, _weir_v1_DeleteGroupsRequest__Output>
@@ -175,12 +196,16 @@ export interface ProtoGrpcType {
       DeleteQueueRequest: MessageTypeDefinition<_weir_v1_DeleteQueueRequest, _weir_v1_DeleteQueueRequest__Output>
       DeleteQueueResponse: MessageTypeDefinition<_weir_v1_DeleteQueueResponse, _weir_v1_DeleteQueueResponse__Output>
       DeletedGroup: MessageTypeDefinition<_weir_v1_DeletedGroup, _weir_v1_DeletedGroup__Output>
+      DescribeBackupRequest: MessageTypeDefinition<_weir_v1_DescribeBackupRequest, _weir_v1_DescribeBackupRequest__Output>
+      DescribeBackupResponse: MessageTypeDefinition<_weir_v1_DescribeBackupResponse, _weir_v1_DescribeBackupResponse__Output>
       DescribeGroupsRequest: MessageTypeDefinition<_weir_v1_DescribeGroupsRequest, _weir_v1_DescribeGroupsRequest__Output>
       DescribeGroupsResponse: MessageTypeDefinition<_weir_v1_DescribeGroupsResponse, _weir_v1_DescribeGroupsResponse__Output>
       DescribeNodeRequest: MessageTypeDefinition<_weir_v1_DescribeNodeRequest, _weir_v1_DescribeNodeRequest__Output>
       DescribeNodeResponse: MessageTypeDefinition<_weir_v1_DescribeNodeResponse, _weir_v1_DescribeNodeResponse__Output>
       DescribeQueueRequest: MessageTypeDefinition<_weir_v1_DescribeQueueRequest, _weir_v1_DescribeQueueRequest__Output>
       DescribeQueueResponse: MessageTypeDefinition<_weir_v1_DescribeQueueResponse, _weir_v1_DescribeQueueResponse__Output>
+      DescribeRestoreRequest: MessageTypeDefinition<_weir_v1_DescribeRestoreRequest, _weir_v1_DescribeRestoreRequest__Output>
+      DescribeRestoreResponse: MessageTypeDefinition<_weir_v1_DescribeRestoreResponse, _weir_v1_DescribeRestoreResponse__Output>
       Divergence: MessageTypeDefinition<_weir_v1_Divergence, _weir_v1_Divergence__Output>
       FailedSettlement: MessageTypeDefinition<_weir_v1_FailedSettlement, _weir_v1_FailedSettlement__Output>
       FetchOffsetsRequest: MessageTypeDefinition<_weir_v1_FetchOffsetsRequest, _weir_v1_FetchOffsetsRequest__Output>
@@ -240,6 +265,8 @@ export interface ProtoGrpcType {
       OffsetToCommit: MessageTypeDefinition<_weir_v1_OffsetToCommit, _weir_v1_OffsetToCommit__Output>
       PingRequest: MessageTypeDefinition<_weir_v1_PingRequest, _weir_v1_PingRequest__Output>
       PingResponse: MessageTypeDefinition<_weir_v1_PingResponse, _weir_v1_PingResponse__Output>
+      ProbeBucketRequest: MessageTypeDefinition<_weir_v1_ProbeBucketRequest, _weir_v1_ProbeBucketRequest__Output>
+      ProbeBucketResponse: MessageTypeDefinition<_weir_v1_ProbeBucketResponse, _weir_v1_ProbeBucketResponse__Output>
       QueueCounts: MessageTypeDefinition<_weir_v1_QueueCounts, _weir_v1_QueueCounts__Output>
       QueueJob: MessageTypeDefinition<_weir_v1_QueueJob, _weir_v1_QueueJob__Output>
       QueuePartition: MessageTypeDefinition<_weir_v1_QueuePartition, _weir_v1_QueuePartition__Output>
@@ -279,8 +306,12 @@ export interface ProtoGrpcType {
       ResetOffsetsRequest: MessageTypeDefinition<_weir_v1_ResetOffsetsRequest, _weir_v1_ResetOffsetsRequest__Output>
       ResetOffsetsResponse: MessageTypeDefinition<_weir_v1_ResetOffsetsResponse, _weir_v1_ResetOffsetsResponse__Output>
       ResetPartition: MessageTypeDefinition<_weir_v1_ResetPartition, _weir_v1_ResetPartition__Output>
+      RestoreClusterRequest: MessageTypeDefinition<_weir_v1_RestoreClusterRequest, _weir_v1_RestoreClusterRequest__Output>
+      RestoreClusterResponse: MessageTypeDefinition<_weir_v1_RestoreClusterResponse, _weir_v1_RestoreClusterResponse__Output>
       RestoreDelay: MessageTypeDefinition<_weir_v1_RestoreDelay, _weir_v1_RestoreDelay__Output>
+      RestorePointSummary: MessageTypeDefinition<_weir_v1_RestorePointSummary, _weir_v1_RestorePointSummary__Output>
       RestoredPartitions: MessageTypeDefinition<_weir_v1_RestoredPartitions, _weir_v1_RestoredPartitions__Output>
+      RestoredTopic: MessageTypeDefinition<_weir_v1_RestoredTopic, _weir_v1_RestoredTopic__Output>
       Settlement: MessageTypeDefinition<_weir_v1_Settlement, _weir_v1_Settlement__Output>
       ShareInspection: MessageTypeDefinition<_weir_v1_ShareInspection, _weir_v1_ShareInspection__Output>
       SharePage: MessageTypeDefinition<_weir_v1_SharePage, _weir_v1_SharePage__Output>
@@ -291,9 +322,12 @@ export interface ProtoGrpcType {
       SuggestVotersResponse: MessageTypeDefinition<_weir_v1_SuggestVotersResponse, _weir_v1_SuggestVotersResponse__Output>
       SyncShareStatesRequest: MessageTypeDefinition<_weir_v1_SyncShareStatesRequest, _weir_v1_SyncShareStatesRequest__Output>
       SyncShareStatesResponse: MessageTypeDefinition<_weir_v1_SyncShareStatesResponse, _weir_v1_SyncShareStatesResponse__Output>
+      TopicToBackUp: MessageTypeDefinition<_weir_v1_TopicToBackUp, _weir_v1_TopicToBackUp__Output>
       Transaction: MessageTypeDefinition<_weir_v1_Transaction, _weir_v1_Transaction__Output>
       TransactionMarker: MessageTypeDefinition<_weir_v1_TransactionMarker, _weir_v1_TransactionMarker__Output>
       UnlistedPartition: MessageTypeDefinition<_weir_v1_UnlistedPartition, _weir_v1_UnlistedPartition__Output>
+      UploadBackupRequest: MessageTypeDefinition<_weir_v1_UploadBackupRequest, _weir_v1_UploadBackupRequest__Output>
+      UploadBackupResponse: MessageTypeDefinition<_weir_v1_UploadBackupResponse, _weir_v1_UploadBackupResponse__Output>
       WorkOpen: MessageTypeDefinition<_weir_v1_WorkOpen, _weir_v1_WorkOpen__Output>
       WorkRequest: MessageTypeDefinition<_weir_v1_WorkRequest, _weir_v1_WorkRequest__Output>
       WorkResponse: MessageTypeDefinition<_weir_v1_WorkResponse, _weir_v1_WorkResponse__Output>

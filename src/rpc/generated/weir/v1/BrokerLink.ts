@@ -10,6 +10,8 @@ import type { AlterPartitionsRequest as _weir_v1_AlterPartitionsRequest, AlterPa
 import type { AlterPartitionsResponse as _weir_v1_AlterPartitionsResponse, AlterPartitionsResponse__Output as _weir_v1_AlterPartitionsResponse__Output } from '../../weir/v1/AlterPartitionsResponse.ts';
 import type { AlterRestoreRequest as _weir_v1_AlterRestoreRequest, AlterRestoreRequest__Output as _weir_v1_AlterRestoreRequest__Output } from '../../weir/v1/AlterRestoreRequest.ts';
 import type { AlterRestoreResponse as _weir_v1_AlterRestoreResponse, AlterRestoreResponse__Output as _weir_v1_AlterRestoreResponse__Output } from '../../weir/v1/AlterRestoreResponse.ts';
+import type { CommitBackupRequest as _weir_v1_CommitBackupRequest, CommitBackupRequest__Output as _weir_v1_CommitBackupRequest__Output } from '../../weir/v1/CommitBackupRequest.ts';
+import type { CommitBackupResponse as _weir_v1_CommitBackupResponse, CommitBackupResponse__Output as _weir_v1_CommitBackupResponse__Output } from '../../weir/v1/CommitBackupResponse.ts';
 import type { FailReplicasRequest as _weir_v1_FailReplicasRequest, FailReplicasRequest__Output as _weir_v1_FailReplicasRequest__Output } from '../../weir/v1/FailReplicasRequest.ts';
 import type { FailReplicasResponse as _weir_v1_FailReplicasResponse, FailReplicasResponse__Output as _weir_v1_FailReplicasResponse__Output } from '../../weir/v1/FailReplicasResponse.ts';
 import type { MarkJobTopicRequest as _weir_v1_MarkJobTopicRequest, MarkJobTopicRequest__Output as _weir_v1_MarkJobTopicRequest__Output } from '../../weir/v1/MarkJobTopicRequest.ts';
@@ -61,6 +63,15 @@ export interface BrokerLinkClient extends grpc.Client {
   alterRestore(argument: _weir_v1_AlterRestoreRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AlterRestoreResponse__Output>): grpc.ClientUnaryCall;
   alterRestore(argument: _weir_v1_AlterRestoreRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AlterRestoreResponse__Output>): grpc.ClientUnaryCall;
   alterRestore(argument: _weir_v1_AlterRestoreRequest, callback: grpc.requestCallback<_weir_v1_AlterRestoreResponse__Output>): grpc.ClientUnaryCall;
+  
+  CommitBackup(argument: _weir_v1_CommitBackupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CommitBackupResponse__Output>): grpc.ClientUnaryCall;
+  CommitBackup(argument: _weir_v1_CommitBackupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_CommitBackupResponse__Output>): grpc.ClientUnaryCall;
+  CommitBackup(argument: _weir_v1_CommitBackupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CommitBackupResponse__Output>): grpc.ClientUnaryCall;
+  CommitBackup(argument: _weir_v1_CommitBackupRequest, callback: grpc.requestCallback<_weir_v1_CommitBackupResponse__Output>): grpc.ClientUnaryCall;
+  commitBackup(argument: _weir_v1_CommitBackupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CommitBackupResponse__Output>): grpc.ClientUnaryCall;
+  commitBackup(argument: _weir_v1_CommitBackupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_CommitBackupResponse__Output>): grpc.ClientUnaryCall;
+  commitBackup(argument: _weir_v1_CommitBackupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CommitBackupResponse__Output>): grpc.ClientUnaryCall;
+  commitBackup(argument: _weir_v1_CommitBackupRequest, callback: grpc.requestCallback<_weir_v1_CommitBackupResponse__Output>): grpc.ClientUnaryCall;
   
   FailReplicas(argument: _weir_v1_FailReplicasRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_FailReplicasResponse__Output>): grpc.ClientUnaryCall;
   FailReplicas(argument: _weir_v1_FailReplicasRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_FailReplicasResponse__Output>): grpc.ClientUnaryCall;
@@ -132,6 +143,8 @@ export interface BrokerLinkHandlers extends grpc.UntypedServiceImplementation {
   
   AlterRestore: grpc.handleUnaryCall<_weir_v1_AlterRestoreRequest__Output, _weir_v1_AlterRestoreResponse>;
   
+  CommitBackup: grpc.handleUnaryCall<_weir_v1_CommitBackupRequest__Output, _weir_v1_CommitBackupResponse>;
+  
   FailReplicas: grpc.handleUnaryCall<_weir_v1_FailReplicasRequest__Output, _weir_v1_FailReplicasResponse>;
   
   MarkJobTopic: grpc.handleUnaryCall<_weir_v1_MarkJobTopicRequest__Output, _weir_v1_MarkJobTopicResponse>;
@@ -153,6 +166,7 @@ export interface BrokerLinkDefinition extends grpc.ServiceDefinition {
   AlterMirror: MethodDefinition<_weir_v1_AlterMirrorRequest, _weir_v1_AlterMirrorResponse, _weir_v1_AlterMirrorRequest__Output, _weir_v1_AlterMirrorResponse__Output>
   AlterPartitions: MethodDefinition<_weir_v1_AlterPartitionsRequest, _weir_v1_AlterPartitionsResponse, _weir_v1_AlterPartitionsRequest__Output, _weir_v1_AlterPartitionsResponse__Output>
   AlterRestore: MethodDefinition<_weir_v1_AlterRestoreRequest, _weir_v1_AlterRestoreResponse, _weir_v1_AlterRestoreRequest__Output, _weir_v1_AlterRestoreResponse__Output>
+  CommitBackup: MethodDefinition<_weir_v1_CommitBackupRequest, _weir_v1_CommitBackupResponse, _weir_v1_CommitBackupRequest__Output, _weir_v1_CommitBackupResponse__Output>
   FailReplicas: MethodDefinition<_weir_v1_FailReplicasRequest, _weir_v1_FailReplicasResponse, _weir_v1_FailReplicasRequest__Output, _weir_v1_FailReplicasResponse__Output>
   MarkJobTopic: MethodDefinition<_weir_v1_MarkJobTopicRequest, _weir_v1_MarkJobTopicResponse, _weir_v1_MarkJobTopicRequest__Output, _weir_v1_MarkJobTopicResponse__Output>
   Register: MethodDefinition<_weir_v1_RegisterBrokerRequest, _weir_v1_RegisterBrokerResponse, _weir_v1_RegisterBrokerRequest__Output, _weir_v1_RegisterBrokerResponse__Output>

@@ -8,6 +8,8 @@ import type { AlterJobResponse as _weir_v1_AlterJobResponse, AlterJobResponse__O
 import type { AlterShareJobRequest as _weir_v1_AlterShareJobRequest, AlterShareJobRequest__Output as _weir_v1_AlterShareJobRequest__Output } from '../../weir/v1/AlterShareJobRequest.ts';
 import type { CopyGroupsRequest as _weir_v1_CopyGroupsRequest, CopyGroupsRequest__Output as _weir_v1_CopyGroupsRequest__Output } from '../../weir/v1/CopyGroupsRequest.ts';
 import type { CopyGroupsResponse as _weir_v1_CopyGroupsResponse, CopyGroupsResponse__Output as _weir_v1_CopyGroupsResponse__Output } from '../../weir/v1/CopyGroupsResponse.ts';
+import type { CutBackupRequest as _weir_v1_CutBackupRequest, CutBackupRequest__Output as _weir_v1_CutBackupRequest__Output } from '../../weir/v1/CutBackupRequest.ts';
+import type { CutBackupResponse as _weir_v1_CutBackupResponse, CutBackupResponse__Output as _weir_v1_CutBackupResponse__Output } from '../../weir/v1/CutBackupResponse.ts';
 import type { InspectCopiesRequest as _weir_v1_InspectCopiesRequest, InspectCopiesRequest__Output as _weir_v1_InspectCopiesRequest__Output } from '../../weir/v1/InspectCopiesRequest.ts';
 import type { InspectCopiesResponse as _weir_v1_InspectCopiesResponse, InspectCopiesResponse__Output as _weir_v1_InspectCopiesResponse__Output } from '../../weir/v1/InspectCopiesResponse.ts';
 import type { InspectRestoreRequest as _weir_v1_InspectRestoreRequest, InspectRestoreRequest__Output as _weir_v1_InspectRestoreRequest__Output } from '../../weir/v1/InspectRestoreRequest.ts';
@@ -40,6 +42,8 @@ import type { RequeueSharesResponse as _weir_v1_RequeueSharesResponse, RequeueSh
 import type { SuggestVotersResponse as _weir_v1_SuggestVotersResponse, SuggestVotersResponse__Output as _weir_v1_SuggestVotersResponse__Output } from '../../weir/v1/SuggestVotersResponse.ts';
 import type { SyncShareStatesRequest as _weir_v1_SyncShareStatesRequest, SyncShareStatesRequest__Output as _weir_v1_SyncShareStatesRequest__Output } from '../../weir/v1/SyncShareStatesRequest.ts';
 import type { SyncShareStatesResponse as _weir_v1_SyncShareStatesResponse, SyncShareStatesResponse__Output as _weir_v1_SyncShareStatesResponse__Output } from '../../weir/v1/SyncShareStatesResponse.ts';
+import type { UploadBackupRequest as _weir_v1_UploadBackupRequest, UploadBackupRequest__Output as _weir_v1_UploadBackupRequest__Output } from '../../weir/v1/UploadBackupRequest.ts';
+import type { UploadBackupResponse as _weir_v1_UploadBackupResponse, UploadBackupResponse__Output as _weir_v1_UploadBackupResponse__Output } from '../../weir/v1/UploadBackupResponse.ts';
 import type { WorkerHeartbeatRequest as _weir_v1_WorkerHeartbeatRequest, WorkerHeartbeatRequest__Output as _weir_v1_WorkerHeartbeatRequest__Output } from '../../weir/v1/WorkerHeartbeatRequest.ts';
 import type { WorkerHeartbeatResponse as _weir_v1_WorkerHeartbeatResponse, WorkerHeartbeatResponse__Output as _weir_v1_WorkerHeartbeatResponse__Output } from '../../weir/v1/WorkerHeartbeatResponse.ts';
 import type { WriteMarkersRequest as _weir_v1_WriteMarkersRequest, WriteMarkersRequest__Output as _weir_v1_WriteMarkersRequest__Output } from '../../weir/v1/WriteMarkersRequest.ts';
@@ -72,6 +76,15 @@ export interface ReplicaClient extends grpc.Client {
   copyGroups(argument: _weir_v1_CopyGroupsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_CopyGroupsResponse__Output>): grpc.ClientUnaryCall;
   copyGroups(argument: _weir_v1_CopyGroupsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CopyGroupsResponse__Output>): grpc.ClientUnaryCall;
   copyGroups(argument: _weir_v1_CopyGroupsRequest, callback: grpc.requestCallback<_weir_v1_CopyGroupsResponse__Output>): grpc.ClientUnaryCall;
+  
+  CutBackup(argument: _weir_v1_CutBackupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CutBackupResponse__Output>): grpc.ClientUnaryCall;
+  CutBackup(argument: _weir_v1_CutBackupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_CutBackupResponse__Output>): grpc.ClientUnaryCall;
+  CutBackup(argument: _weir_v1_CutBackupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CutBackupResponse__Output>): grpc.ClientUnaryCall;
+  CutBackup(argument: _weir_v1_CutBackupRequest, callback: grpc.requestCallback<_weir_v1_CutBackupResponse__Output>): grpc.ClientUnaryCall;
+  cutBackup(argument: _weir_v1_CutBackupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CutBackupResponse__Output>): grpc.ClientUnaryCall;
+  cutBackup(argument: _weir_v1_CutBackupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_CutBackupResponse__Output>): grpc.ClientUnaryCall;
+  cutBackup(argument: _weir_v1_CutBackupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CutBackupResponse__Output>): grpc.ClientUnaryCall;
+  cutBackup(argument: _weir_v1_CutBackupRequest, callback: grpc.requestCallback<_weir_v1_CutBackupResponse__Output>): grpc.ClientUnaryCall;
   
   FetchStream(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse__Output>;
   FetchStream(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse__Output>;
@@ -205,6 +218,15 @@ export interface ReplicaClient extends grpc.Client {
   syncShareStates(argument: _weir_v1_SyncShareStatesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
   syncShareStates(argument: _weir_v1_SyncShareStatesRequest, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
   
+  UploadBackup(argument: _weir_v1_UploadBackupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_UploadBackupResponse__Output>): grpc.ClientUnaryCall;
+  UploadBackup(argument: _weir_v1_UploadBackupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_UploadBackupResponse__Output>): grpc.ClientUnaryCall;
+  UploadBackup(argument: _weir_v1_UploadBackupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_UploadBackupResponse__Output>): grpc.ClientUnaryCall;
+  UploadBackup(argument: _weir_v1_UploadBackupRequest, callback: grpc.requestCallback<_weir_v1_UploadBackupResponse__Output>): grpc.ClientUnaryCall;
+  uploadBackup(argument: _weir_v1_UploadBackupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_UploadBackupResponse__Output>): grpc.ClientUnaryCall;
+  uploadBackup(argument: _weir_v1_UploadBackupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_UploadBackupResponse__Output>): grpc.ClientUnaryCall;
+  uploadBackup(argument: _weir_v1_UploadBackupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_UploadBackupResponse__Output>): grpc.ClientUnaryCall;
+  uploadBackup(argument: _weir_v1_UploadBackupRequest, callback: grpc.requestCallback<_weir_v1_UploadBackupResponse__Output>): grpc.ClientUnaryCall;
+  
   WorkerHeartbeat(argument: _weir_v1_WorkerHeartbeatRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_WorkerHeartbeatResponse__Output>): grpc.ClientUnaryCall;
   WorkerHeartbeat(argument: _weir_v1_WorkerHeartbeatRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_WorkerHeartbeatResponse__Output>): grpc.ClientUnaryCall;
   WorkerHeartbeat(argument: _weir_v1_WorkerHeartbeatRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_WorkerHeartbeatResponse__Output>): grpc.ClientUnaryCall;
@@ -231,6 +253,8 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
   AlterShareJob: grpc.handleUnaryCall<_weir_v1_AlterShareJobRequest__Output, _weir_v1_AlterJobResponse>;
   
   CopyGroups: grpc.handleUnaryCall<_weir_v1_CopyGroupsRequest__Output, _weir_v1_CopyGroupsResponse>;
+  
+  CutBackup: grpc.handleUnaryCall<_weir_v1_CutBackupRequest__Output, _weir_v1_CutBackupResponse>;
   
   FetchStream: grpc.handleBidiStreamingCall<_weir_v1_ReplicaRequest__Output, _weir_v1_ReplicaResponse>;
   
@@ -264,6 +288,8 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
   
   SyncShareStates: grpc.handleUnaryCall<_weir_v1_SyncShareStatesRequest__Output, _weir_v1_SyncShareStatesResponse>;
   
+  UploadBackup: grpc.handleUnaryCall<_weir_v1_UploadBackupRequest__Output, _weir_v1_UploadBackupResponse>;
+  
   WorkerHeartbeat: grpc.handleUnaryCall<_weir_v1_WorkerHeartbeatRequest__Output, _weir_v1_WorkerHeartbeatResponse>;
   
   WriteMarkers: grpc.handleUnaryCall<_weir_v1_WriteMarkersRequest__Output, _weir_v1_WriteMarkersResponse>;
@@ -274,6 +300,7 @@ export interface ReplicaDefinition extends grpc.ServiceDefinition {
   AllowCompaction: MethodDefinition<_weir_v1_AllowCompactionRequest, _weir_v1_AllowCompactionResponse, _weir_v1_AllowCompactionRequest__Output, _weir_v1_AllowCompactionResponse__Output>
   AlterShareJob: MethodDefinition<_weir_v1_AlterShareJobRequest, _weir_v1_AlterJobResponse, _weir_v1_AlterShareJobRequest__Output, _weir_v1_AlterJobResponse__Output>
   CopyGroups: MethodDefinition<_weir_v1_CopyGroupsRequest, _weir_v1_CopyGroupsResponse, _weir_v1_CopyGroupsRequest__Output, _weir_v1_CopyGroupsResponse__Output>
+  CutBackup: MethodDefinition<_weir_v1_CutBackupRequest, _weir_v1_CutBackupResponse, _weir_v1_CutBackupRequest__Output, _weir_v1_CutBackupResponse__Output>
   FetchStream: MethodDefinition<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse, _weir_v1_ReplicaRequest__Output, _weir_v1_ReplicaResponse__Output>
   InspectCopies: MethodDefinition<_weir_v1_InspectCopiesRequest, _weir_v1_InspectCopiesResponse, _weir_v1_InspectCopiesRequest__Output, _weir_v1_InspectCopiesResponse__Output>
   InspectRestore: MethodDefinition<_weir_v1_InspectRestoreRequest, _weir_v1_InspectRestoreResponse, _weir_v1_InspectRestoreRequest__Output, _weir_v1_InspectRestoreResponse__Output>
@@ -290,6 +317,7 @@ export interface ReplicaDefinition extends grpc.ServiceDefinition {
   RequeueShares: MethodDefinition<_weir_v1_RequeueSharesRequest, _weir_v1_RequeueSharesResponse, _weir_v1_RequeueSharesRequest__Output, _weir_v1_RequeueSharesResponse__Output>
   SuggestVoters: MethodDefinition<_weir_v1_QuorumHint, _weir_v1_SuggestVotersResponse, _weir_v1_QuorumHint__Output, _weir_v1_SuggestVotersResponse__Output>
   SyncShareStates: MethodDefinition<_weir_v1_SyncShareStatesRequest, _weir_v1_SyncShareStatesResponse, _weir_v1_SyncShareStatesRequest__Output, _weir_v1_SyncShareStatesResponse__Output>
+  UploadBackup: MethodDefinition<_weir_v1_UploadBackupRequest, _weir_v1_UploadBackupResponse, _weir_v1_UploadBackupRequest__Output, _weir_v1_UploadBackupResponse__Output>
   WorkerHeartbeat: MethodDefinition<_weir_v1_WorkerHeartbeatRequest, _weir_v1_WorkerHeartbeatResponse, _weir_v1_WorkerHeartbeatRequest__Output, _weir_v1_WorkerHeartbeatResponse__Output>
   WriteMarkers: MethodDefinition<_weir_v1_WriteMarkersRequest, _weir_v1_WriteMarkersResponse, _weir_v1_WriteMarkersRequest__Output, _weir_v1_WriteMarkersResponse__Output>
 }

@@ -1,0 +1,15 @@
+// Original file: proto/replica.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface CutBackupRequest {
+  'attempt'?: (string);
+  'step'?: (string);
+  'metadataOffset'?: (number | string | Long);
+}
+
+export interface CutBackupRequest__Output {
+  'attempt': (string);
+  'step': (string);
+  'metadataOffset': (number);
+}
