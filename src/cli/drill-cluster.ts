@@ -17,7 +17,8 @@ export async function withDrillCluster<T>(
   const removeHandler = run.io.onInterrupt(() => {
     stop.abort()
   }, 'withParent')
-  const cluster = await LocalCluster.start({ ...options, port: 'free', signal: stop.signal })
+  // A drill must not write to the bucket of the real cluster on whose machine it runs.
+  const cluster = await LocalCluster.start({ bucket: { url: '' }, ...options, port: 'free', signal: stop.signal })
   const interrupted = new Promise<never>((_resolve, reject) => {
     stop.signal.addEventListener('abort', () => {
       reject(weirError('REQUEST_TIMED_OUT', 'the drill was interrupted', 'run the drill again'))

@@ -27,6 +27,7 @@ import type {
   GroupSummary,
   ResetTarget
 } from './group/group-types.ts'
+import type { BucketAdmin } from './admin/bucket-types.ts'
 import type { JobAdmin } from './admin/job-types.ts'
 import type { MirrorAdmin } from './admin/mirror-types.ts'
 import type { QueueAdmin } from './admin/queue-types.ts'
@@ -75,6 +76,7 @@ export type * from './diagnosis/diagnosis-types.ts'
 export type * from './group/group-types.ts'
 export type * from './admin/election-types.ts'
 export type * from './admin/health-types.ts'
+export type * from './admin/bucket-types.ts'
 export type * from './admin/history-types.ts'
 export type * from './admin/job-types.ts'
 export type * from './admin/mirror-types.ts'
@@ -372,6 +374,7 @@ export interface Admin
     BalanceAdmin,
     DataLossAdmin,
     HostAdmin,
+    BucketAdmin,
     DiagnosisAdmin,
     HistoryAdmin,
     MirrorAdmin,

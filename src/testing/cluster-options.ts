@@ -30,6 +30,8 @@ export interface ClusterOptions {
    * cluster is resumed, and `controllers` must be unchanged.
    */
   readonly directory?: string
+  /** The brokers' `remote.storage.url`, such as `file:///tmp/bucket`. Uploads then run every second. */
+  readonly bucket?: string
   /** Topics to create before `startCluster` resolves. A topic that already exists in `directory` is left unchanged. */
   readonly topics?: readonly NewTopic[]
   /** The rack of each broker, in order of broker id. Default: no racks. */
@@ -51,6 +53,7 @@ const CLUSTER_OPTIONS = shape<ClusterOptions>(
     controllers: defaultingTo(INTEGER, NODES_DEFAULT),
     brokers: defaultingTo(INTEGER, NODES_DEFAULT),
     directory: STRING,
+    bucket: STRING,
     topics: orOneOf(listOf(NEW_TOPIC), ''),
     hostIds: listOf(CHECKED_ON_USE),
     racks: orOneOf(listOf(CHECKED_ON_USE, { allowsGaps: true }), false, '', 0),

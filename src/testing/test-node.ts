@@ -195,6 +195,7 @@ export class TestNode {
           rack: options.racks?.[this.id - 1] ?? '',
           'broker.host.id': options.hostIds?.[this.id - 1] ?? '',
           ...LOCAL_GROUPS,
+          ...(options.bucket && { 'remote.storage.url': options.bucket, 'remote.upload.interval.ms': '1000' }),
           ...options.brokerConfig
         }
       })

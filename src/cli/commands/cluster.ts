@@ -11,6 +11,7 @@ import { parseDuration } from '../parse.ts'
 import { pollCheck } from '../poll-check.ts'
 import { balance } from '../run-plan.ts'
 import { keyValueTable, table } from '../output/table.ts'
+import { addBackup } from './backup.ts'
 import { addUpgrade } from './upgrade.ts'
 
 interface HealthOptions {
@@ -32,6 +33,7 @@ export function addCluster(program: Command, cli: CommandLine): void {
     )
     .action(cli.action(health))
   addUpgrade(cluster, cli)
+  addBackup(cluster, cli)
   cluster
     .command('balance')
     .description('spread replicas, data and leaders evenly over the brokers (prints a plan unless --execute)')

@@ -10,6 +10,7 @@ import { openTransactions } from '../records/blocking-transactions.ts'
 import { alterSettings, type SettingChanges } from '../alter-settings.ts'
 import { alterReplicationFactor } from '../run-plan.ts'
 import { keyValueTable, table } from '../output/table.ts'
+import { tierText } from '../output/bucket-text.ts'
 import { partitionCells, partitionHeaders } from '../output/partition-text.ts'
 
 interface CreateOptions {
@@ -163,11 +164,14 @@ async function describe(run: CommandRun, name: string): Promise<void> {
   const { admin } = await run.connect()
   const topic = await admin.describeTopic(name)
   // Only brokers know the transactions, and none may be running.
-  const transactions = topic.partitions.some(({ leader }) => leader !== -1) ? await openTransactions(admin, name) : []
+  const isLed = topic.partitions.some(({ leader }) => leader !== -1)
+  const transactions = isLed ? await openTransactions(admin, name) : []
+  const tier = isLed && topic.configs['remote.storage.enable'] === 'true' ? await admin.describeTier(name) : []
   await run.print(
-    { ...topic, openTransactions: transactions },
+    { ...topic, openTransactions: transactions, ...(tier.length > 0 && { tier }) },
     () =>
       textOf(topic) +
+      (tier.length === 0 ? '' : `\n${tierText(tier)}`) +
       (transactions.length === 0
         ? ''
         : '\n' +

@@ -8,6 +8,7 @@ import { ignoredVariables } from '../../config/environment.ts'
 import { readEnv } from '../../os/process.ts'
 import { findConnectFailure, isExposed, parseAdvertisedHost, parseBindHost } from '../local/local-hosts.ts'
 import { BASE_MAX, NODES_MAX } from '../local/local-ports.ts'
+import { parseBucket, type BucketOptions } from '../parse-bucket.ts'
 import { integer, parseDirectory, UsageError } from '../parse.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
 import { keyValueTable, table } from '../output/table.ts'
@@ -15,7 +16,7 @@ import type { LocalCluster, LocalNode } from '../local/local-cluster.ts'
 
 const BASE_MIN = 1_024
 
-interface UpOptions {
+interface UpOptions extends BucketOptions {
   readonly controllers: number
   readonly brokers: number
   readonly data?: string
@@ -53,6 +54,8 @@ export function addUp(program: Command, cli: CommandLine): void {
         '127.0.0.1 for a wildcard)',
       option(parseAdvertisedHost)
     )
+    .option('--bucket <url>', 'back up and tier to this directory or s3://BUCKET/PREFIX')
+    .option('--endpoint <url>', 'address of the S3-compatible server of --bucket (default: AWS)')
     .option('--secure', 'enable TLS and require authentication on all connections')
     .option('--restart', 'restart nodes that exit')
     .action(cli.action(up))
@@ -62,6 +65,7 @@ async function up(run: CommandRun, options: UpOptions): Promise<void> {
   if (options.ephemeral === true && options.data !== undefined) {
     throw new UsageError('--ephemeral cannot be used with --data', 'remove one of these options')
   }
+  const bucket = parseBucket(options)
   const stop = new AbortController()
   const interrupted = new Promise<void>((resolve) => {
     stop.signal.addEventListener('abort', () => {
@@ -78,6 +82,7 @@ async function up(run: CommandRun, options: UpOptions): Promise<void> {
       controllers: options.controllers,
       brokers: options.brokers,
       port: options.port,
+      bucket,
       bind: options.bind,
       advertise: options.advertise,
       restart: options.restart === true,

@@ -19,6 +19,7 @@ import { lockData } from './local-lock.ts'
 import { LocalNode } from './local-node.ts'
 import { fixedPorts, freePorts, type NodePorts, type PortPlan } from './local-ports.ts'
 import { RestartBackoff } from './restart-backoff.ts'
+import type { BucketLocation } from '../parse-bucket.ts'
 import { fileError, UsageError } from '../parse.ts'
 
 export type { LocalNode } from './local-node.ts'
@@ -65,6 +66,8 @@ export interface LocalClusterOptions extends HostOptions {
    * was created as secure in `data` stays secure.
    */
   readonly secure?: boolean
+  /** Replaces a bucket that the environment names. An empty URL means no bucket. */
+  readonly bucket?: BucketLocation | undefined
   /** Additional settings for every broker or controller, in configuration file form. */
   readonly brokerConfig?: Readonly<Record<string, string>>
   readonly controllerConfig?: Readonly<Record<string, string>>
@@ -232,6 +235,9 @@ class NodeSupervisor {
   #environment(): Readonly<Record<string, string | undefined>> {
     const env: Record<string, string | undefined> = { ...process.env }
     for (const name of NODE_SPECIFIC_VARIABLES) env[name] = undefined
+    const { bucket } = this.#options
+    if (bucket !== undefined) env['WEIR_REMOTE_STORAGE_URL'] = undefined
+    if (bucket?.endpoint !== undefined) env['WEIR_REMOTE_STORAGE_ENDPOINT'] = undefined
     env[EPHEMERAL_DIR_VARIABLE] = this.#temporary ? this.data : undefined
     return env
   }
@@ -462,6 +468,10 @@ function writeConfig(
       : {
           'drain.timeout.ms': DRAIN_TIMEOUT_MS,
           ...LOCAL_GROUPS,
+          ...(options.bucket?.url && {
+            'remote.storage.url': options.bucket.url,
+            'remote.storage.endpoint': options.bucket.endpoint
+          }),
           // Release 0.2 does not start with a setting that it does not know.
           ...(options.release !== undefined && { 'group.grpc.connection.loss.grace.ms': undefined })
         }),

@@ -47,6 +47,7 @@ import type {
   TopicPartition,
   DecommissionOptions
 } from '../types.ts'
+import { BUCKET_PARAMETERS } from './bucket-arguments.ts'
 import { MIRROR_PARAMETERS } from './mirror-arguments.ts'
 
 const NAME = required(STRING)
@@ -463,6 +464,7 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
     ['job', required(JOB)]
   ],
   ...MIRROR_PARAMETERS,
+  ...BUCKET_PARAMETERS,
   listTransactions: [],
   describeTransaction: [['transactionalId', NAME]],
   abortTransaction: [['transactionalId', NAME]],

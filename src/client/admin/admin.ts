@@ -19,6 +19,7 @@ import { previewRetention } from './retention-preview.ts'
 import { groupAdmin } from './group-admin.ts'
 import { assessHealth } from './health-assessment.ts'
 import { HealthObserver } from './health-observer.ts'
+import { bucketAdmin } from './bucket-admin.ts'
 import { listHistory } from './history-admin.ts'
 import { hostAdmin } from './host-admin.ts'
 import { mirrorAdmin } from './mirror-admin.ts'
@@ -70,6 +71,7 @@ export function createAdmin(cluster: ClusterClient, diagnosis: DiagnosisAdmin): 
     ...transactionAdmin(cluster),
     ...accessAdmin(cluster),
     ...mirrorAdmin(cluster),
+    ...bucketAdmin(cluster),
     ...diagnosis,
     pauseQueue: (group) => setPaused(cluster, group, true),
     resumeQueue: (group) => setPaused(cluster, group, false),

@@ -37,7 +37,11 @@ export function assessHealth(observation: ClusterObservation): HealthReport {
           ...disconnectedPairs(probes),
           ...partitionProblems(metadata.cluster)
         ]
-  const notices = [...probes.flatMap(strayNotices), ...colocationNotices(metadata?.cluster.health.colocated)]
+  const notices = [
+    ...bucketNotices(probes),
+    ...probes.flatMap(strayNotices),
+    ...colocationNotices(metadata?.cluster.health.colocated)
+  ]
   for (const message of metadata?.cluster.health.retentionMismatches?.messages ?? []) {
     notices.push({ code: 'retention-mismatch', message })
   }
@@ -309,6 +313,20 @@ function warningsOf({
     })
   }
   return warnings
+}
+
+/** A failing bucket is not a problem, because that would block the rolling restart that corrects its settings. */
+export function bucketNotices(probes: readonly NodeProbe[]): HealthFinding<HealthNoticeCode>[] {
+  const notices: HealthFinding<HealthNoticeCode>[] = probes.flatMap(({ id, node }) =>
+    (node?.bucket?.problems ?? []).map((problem) => ({ code: 'bucket-failing', message: `broker ${id}: ${problem}` }))
+  )
+  for (const message of new Set(probes.flatMap(({ node }) => node?.bucket?.warnings ?? [])))
+    notices.push({ code: 'bucket-warning', message })
+  if (probes.some(({ node }) => node?.bucket?.restoring === true)) {
+    const message = 'the cluster is being restored from a bucket: repeat `weir cluster restore` to follow the progress'
+    notices.push({ code: 'restore-running', message })
+  }
+  return notices
 }
 
 function strayNotices({ id, node }: NodeProbe): HealthFinding<HealthNoticeCode>[] {

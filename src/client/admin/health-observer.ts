@@ -123,8 +123,16 @@ export class HealthObserver {
       return { ...probe, error: `the address belongs to ${node.kind} ${node.id}` }
     const { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled, unavailableCoordinators } = node
     const status = { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled, unavailableCoordinators }
-    const { strayReplicas = 0, usage } = node
-    return { ...probe, node: { ...status, ...(usage && { usage }), ...(strayReplicas > 0 && { strayReplicas }) } }
+    const { bucket, strayReplicas = 0, usage } = node
+    return {
+      ...probe,
+      node: {
+        ...status,
+        ...(usage && { usage }),
+        ...(bucket && { bucket }),
+        ...(strayReplicas > 0 && { strayReplicas })
+      }
+    }
   }
 
   /** Reads the cluster and quorum state. Returns undefined if no node reaches an active controller in time. */

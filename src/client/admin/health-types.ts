@@ -43,6 +43,18 @@ export interface NodeStatus {
   readonly usage?: BrokerUsage | undefined
   /** The number of `-stray` directories in a broker's `data.dir`, if it has any. */
   readonly strayReplicas?: number | undefined
+  /** Present if the broker has a bucket or reads from one. */
+  readonly bucket?: BucketStatus | undefined
+}
+
+export interface BucketStatus {
+  /** The broker's `remote.storage.url`. */
+  readonly url: string
+  /** Why the broker cannot use the bucket, or cannot finish its uploads. */
+  readonly problems: readonly string[]
+  readonly warnings: readonly string[]
+  /** True while the cluster is being restored. */
+  readonly restoring: boolean
 }
 
 /** A broker's disk usage and client traffic. To compute a rate, compare two results with the same `startTimeMs`. */
@@ -111,7 +123,14 @@ export type HealthWarningCode =
   | 'upgrade-not-finalized'
 
 /** Identifies a warning in `HealthReport.notices`. Future releases may add codes. */
-export type HealthNoticeCode = 'colocated-replicas' | 'mirror-stopped' | 'retention-mismatch' | 'stray-replicas'
+export type HealthNoticeCode =
+  | 'bucket-failing'
+  | 'bucket-warning'
+  | 'restore-running'
+  | 'colocated-replicas'
+  | 'mirror-stopped'
+  | 'retention-mismatch'
+  | 'stray-replicas'
 
 export interface HealthFinding<Code> {
   readonly code: Code

@@ -3,7 +3,6 @@
 import { weirError } from '../../base/error-code.ts'
 import type { Method } from '../../ports.ts'
 import { methods } from '../../rpc/protos.ts'
-import { integerOption } from '../arguments/numeric-options.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { isRetriableError } from '../errors.ts'
 import { callBroker, deadlineOf } from './admin-caller.ts'
@@ -17,12 +16,10 @@ import type {
   WaitForMirrorOptions
 } from './mirror-types.ts'
 import { verifyMirror } from './mirror-verification.ts'
+import { attempts, durationOption } from './polling.ts'
 
 /** The timeout of one attempt of a call for which the broker contacts the source. */
 const SOURCE_ATTEMPT_MS = 25_000
-const POLL_FIRST_MS = 100
-/** Each poll reads the offsets of all partitions and groups at the source. */
-const POLL_MAX_MS = 2_000
 
 export function mirrorAdmin(cluster: ClusterClient): MirrorAdmin {
   const { mirrors } = methods
@@ -130,18 +127,4 @@ async function promoteMirror(
     `mirror ${name} was not promoted: ${reason}`,
     'resolve this and try again; force the promotion only if the source is lost'
   )
-}
-
-function durationOption(cluster: ClusterClient, name: string, value: number | undefined): number {
-  return integerOption(value, { name, min: 0, max: Number.MAX_SAFE_INTEGER, defaultValue: cluster.timeoutMs })
-}
-
-/** Yields immediately, then after growing pauses, and for the last time when `durationMs` has passed. */
-async function* attempts(cluster: ClusterClient, durationMs: number): AsyncGenerator<void> {
-  const deadlineMs = cluster.nowMs + durationMs
-  yield
-  for (let pauseMs = POLL_FIRST_MS; cluster.nowMs < deadlineMs; pauseMs = Math.min(2 * pauseMs, POLL_MAX_MS)) {
-    await cluster.lifetime.sleep(Math.max(Math.min(pauseMs, deadlineMs - cluster.nowMs), 1))
-    yield
-  }
 }

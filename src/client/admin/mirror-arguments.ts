@@ -16,7 +16,7 @@ import {
 import { shape, type FieldRules } from '../arguments/argument-shape.ts'
 import type * as types from './mirror-types.ts'
 
-function strict<T>(fields: FieldRules<T>): ArgumentRule {
+export function strict<T>(fields: FieldRules<T>): ArgumentRule {
   return shape<T>(fields, { unknownKeys: 'reject', completeWith: [] })
 }
 
@@ -38,7 +38,7 @@ const PEM = expecting(
 )
 const NON_EMPTY = expecting('an array of at least one topic', (value) => Array.isArray(value) && value.length > 0)
 /** On the wire, an empty list selects every topic. */
-const TOPICS: ArgumentRule = {
+export const TOPICS: ArgumentRule = {
   check: (value, call, path) => {
     for (const rule of [NAMES, NON_EMPTY]) applyRule(rule, value, call, path)
   }

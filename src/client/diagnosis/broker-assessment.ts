@@ -1,10 +1,10 @@
 // Derives the explanation of a broker from what `broker-observer.ts` collects. This module performs no I/O.
 
-import { problemsOfBroker } from '../admin/health-assessment.ts'
+import { bucketNotices, problemsOfBroker } from '../admin/health-assessment.ts'
 import type { Diagnosis, Finding, PartitionListing } from '../types.ts'
 import type { BrokerObservation } from './broker-observer.ts'
 import { conclude, groupBy } from './findings.ts'
-import { inactiveBrokerFindings, problemFinding, quorumFindings } from './health-findings.ts'
+import { inactiveBrokerFindings, problemFinding, quorumFindings, warningFinding } from './health-findings.ts'
 import { bytesText, command, count, durationText, list, sentence, timeText } from './wording.ts'
 
 /** The health problems for which this module has more to say. */
@@ -37,6 +37,7 @@ export function assessBroker(observation: BrokerObservation): Diagnosis {
   const problems = health === undefined ? [] : problemsOfBroker(health.observation, id)
   const findings = [
     ...inactiveBrokerFindings({ id, address, state, error }, health),
+    ...bucketNotices(health?.observation.probes.filter((probe) => probe.id === id) ?? []).map(warningFinding),
     ...(state === 'active' && error !== undefined
       ? [
           problemFinding({

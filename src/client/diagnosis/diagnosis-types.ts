@@ -106,6 +106,10 @@ export type FindingCode =
   | 'mirror-difference'
   | 'mirror-paused'
   | 'mirror-retrying'
+  | 'bucket-unusable'
+  | 'backup-behind'
+  | 'not-backed-up'
+  | 'tiered'
 
 export type PartitionFindingCode =
   | 'not-found'

@@ -4,6 +4,7 @@ import { WeirError } from '../../base/error-code.ts'
 import { RELEASE_VERSION, versionText } from '../../base/release.ts'
 import { nodeVersions } from '../admin/upgrade-status.ts'
 import type { DoctorReport } from '../types.ts'
+import { assessBucket } from './bucket-assessment.ts'
 import type { SetupObservation } from './doctor-observer.ts'
 import { assessEndpoints, replyOf } from './endpoint-assessment.ts'
 import { conclude, groupBy, noProblemText, type Assessment } from './findings.ts'
@@ -26,6 +27,7 @@ export function assessSetup(observation: SetupObservation): DoctorReport {
     assessClocks,
     assessVersions,
     assessHealthReport,
+    assessBucket,
     assessMirrors,
     assessSettings
   ].map((assess): Assessment => assess(observation))

@@ -20,6 +20,7 @@ import type {
   SkippedCheck,
   TopicListing
 } from '../types.ts'
+import { observeBucket, type BucketObservation } from './bucket-observer.ts'
 import { observeMirrors } from './mirror-observer.ts'
 import { OptionalChecks } from './optional-checks.ts'
 
@@ -82,6 +83,7 @@ export interface SetupObservation {
   readonly health: HealthReport | undefined
   readonly brokerSettings: ReadonlyMap<number, Settings>
   readonly topics: readonly (TopicListing & { readonly settings: Settings })[]
+  readonly bucket?: BucketObservation | undefined
   readonly mirrors?: readonly MirrorStatus[]
   readonly skipped: readonly SkippedCheck[]
 }
@@ -131,7 +133,8 @@ export class SetupObserver {
       this.#checks.skip('the Kafka and HTTP addresses, versions and settings', reason)
     }
     const running = cluster?.brokers.filter(({ state }) => state === 'active' || state === 'draining') ?? []
-    const [mirrors, others, controllers, brokerSettings, topics] = await Promise.all([
+    const [bucket, mirrors, others, controllers, brokerSettings, topics] = await Promise.all([
+      observeBucket(this.#checks, this.#admin, health, { shouldProbe: true }),
       observeMirrors(this.#checks, this.#admin, cluster),
       Promise.all(running.flatMap((broker) => this.#examineListeners(broker))),
       Promise.all(
@@ -151,6 +154,7 @@ export class SetupObserver {
       health,
       brokerSettings,
       topics,
+      bucket,
       mirrors,
       skipped: this.#checks.skipped
     }

@@ -43,6 +43,8 @@ export function problemFinding({ code, message }: HealthFinding<HealthProblemCod
 export function warningFinding({ code, message }: HealthFinding<HealthWarningCode | HealthNoticeCode>): Finding {
   const at = message.lastIndexOf(': ')
   const severity: Severity = code === 'unbalanced' ? 'info' : 'warning'
+  if (code === 'bucket-failing' || code === 'bucket-warning')
+    return { code, severity, message: sentence(message), nextStep: 'See "If the bucket fails" in the manual.' }
   if (at < 0 || code === 'moves-stalled') return { code, severity, message: sentence(message) }
   return { code, severity, message: sentence(message.slice(0, at)), nextStep: sentence(message.slice(at + 2)) }
 }

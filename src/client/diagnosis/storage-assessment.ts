@@ -2,7 +2,7 @@
 // leader's log, with the leader's clock and settings. This module performs no I/O.
 
 import { isInternalTopic } from '../../metadata/topic-name.ts'
-import type { LocalReplica, ReplicaStorage, SegmentDescription } from '../../rpc/messages.ts'
+import type { LocalReplica, ReplicaStorage, ReplicaTier, SegmentDescription } from '../../rpc/messages.ts'
 import { leaderReport } from '../admin/replica-description.ts'
 import type { ObservedPartition, ReplicaObservation } from '../admin/replica-observer.ts'
 import type { Finding } from '../types.ts'
@@ -56,6 +56,7 @@ export function assessStorage({ brokers, topic }: ReplicaObservation, observed: 
       }
     ]
   }
+  if (log.storage.tier) return [tiered(log, log.storage.tier)]
   const policy = text('cleanup.policy') ?? ''
   const isLimited =
     policy.includes('delete') && (log.setting('retention.ms') >= 0 || log.setting('retention.bytes') >= 0)
@@ -79,6 +80,26 @@ function unlimited(log: Log, policy: string): Finding {
     ? [UNLIMITED, 'retention.ms']
     : ['cleanup.policy is empty', 'cleanup.policy']
   return info('retention-unlimited', `${kept}: ${reason}.`, `To delete old records, run ${log.alter(key)}.`)
+}
+
+function tiered(log: Log, { endOffset, localStartOffset, sizeBytes }: ReplicaTier): Finding {
+  const { active, name, replica, storage } = log
+  const remote =
+    endOffset > replica.logStartOffset
+      ? `The bucket has offsets ${replica.logStartOffset} to ${endOffset - 1} of ${name} (${bytesText(sizeBytes)})`
+      : `No segment of ${name} is in the bucket yet`
+  const next =
+    Math.max(endOffset, localStartOffset) >= active.baseOffset
+      ? `The active segment is uploaded once it is closed. ${rollText(log)}`
+      : replica.lastStableOffset < active.baseOffset
+        ? `Uploads cannot pass the last stable offset, which is ${replica.lastStableOffset}.`
+        : `The closed segments before offset ${active.baseOffset} are waiting for their upload.`
+  return info(
+    'tiered',
+    `${remote}, and the leader keeps ${bytesText(storage.sizeBytes)} from offset ${localStartOffset} on. ${next} ` +
+      'retention.ms and retention.bytes apply to both tiers together.',
+    `To keep less of what is uploaded on the disks, run ${log.alter('local.retention.ms')}.`
+  )
 }
 
 function retention(log: Log): Finding {

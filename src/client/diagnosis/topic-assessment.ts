@@ -6,6 +6,7 @@ import { describePartition, leaderReport } from '../admin/replica-description.ts
 import type { ObservedPartition, ReplicaObservation } from '../admin/replica-observer.ts'
 import { failureReason } from '../errors.ts'
 import type { Diagnosis, Finding, SkippedCheck } from '../types.ts'
+import { assessTopicBackup } from './bucket-assessment.ts'
 import { conclude, mergePartitions } from './findings.ts'
 import { hasQuorum, quorumFindings } from './health-findings.ts'
 import { assessLosses } from './loss-assessment.ts'
@@ -44,6 +45,7 @@ export function assessTopic(observation: TopicObservation): Diagnosis {
     ...losses,
     ...(copy === undefined ? [] : assessCopy(topic, copy)),
     ...mergePartitions(perPartition.sort((a, b) => isKnown(b) - isKnown(a))),
+    ...assessTopicBackup(topic, observation.bucket, health),
     ...quorumFindings(health),
     ...accessFindings(replicas)
   ]

@@ -17,6 +17,7 @@ import type {
   TopicPartition,
   TransactionListing
 } from '../types.ts'
+import { observeBucket, type BucketObservation } from './bucket-observer.ts'
 import { lastDeletion, lastLeaderChange, type PastChange } from './history-lookup.ts'
 import { observeCopy, type CopyObservation } from './mirror-observer.ts'
 import { OptionalChecks } from './optional-checks.ts'
@@ -50,6 +51,7 @@ export interface TopicObservation {
   readonly lastChange: PastChange | undefined
   /** Set if a mirror copies the topic. */
   readonly copy?: CopyObservation | undefined
+  readonly bucket?: BucketObservation | undefined
   readonly skipped: readonly SkippedCheck[]
 }
 
@@ -88,18 +90,19 @@ export async function observeTopic(
     }
   }
   const isInSync = replicas.partitions.every(({ isr, replicas: assigned }) => isr.length === assigned.length)
-  const [listed = [], listings = [], transactions, lastChange, copy] = await Promise.all([
+  const [listed = [], listings = [], transactions, lastChange, copy, bucket] = await Promise.all([
     isInSync ? [] : checks.askController('partition moves', () => admin.listMoves([topic])),
     isInSync && !health?.observation.metadata?.cluster.health.logConflicts
       ? []
       : checks.askController('the comparison of the logs', () => admin.listPartitions([topic], true)),
     findBlockingTransactions(checks, admin, replicas),
     lastLeaderChange(checks, admin, topic, partition),
-    observeCopy(checks, admin, topic)
+    observeCopy(checks, admin, topic),
+    observeBucket(checks, admin, health)
   ])
   const moves = new Map(listed.map((move) => [move.partition, move]))
   const unhealthy = new Map(listings.map((listing) => [listing.partition, listing]))
-  return { ...observed, nowMs: client.ports.clock.wallMs(), moves, unhealthy, transactions, lastChange, copy }
+  return { ...observed, nowMs: client.ports.clock.wallMs(), moves, unhealthy, transactions, lastChange, copy, bucket }
 }
 
 async function findLosses(

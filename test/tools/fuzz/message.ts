@@ -60,8 +60,8 @@ export function fieldsByPath(fields: readonly FuzzField[], prefix = ''): (readon
 }
 
 /**
- * True if the field holds an address or URL that a node may open. The fuzzer always sets such a field to the address of
- * its own broker, or leaves it empty. It never edits the field, and never corrupts a message that contains the field.
+ * True if the field holds an address or URL that a node may open. The fuzzer sets an address to that of its own
+ * broker, and leaves a URL empty. It never edits the field, and never corrupts a message that contains the field.
  */
 export function isAddress({ name }: FuzzField): boolean {
   return /(address(es)?|endpoint|urls?)$/i.test(name)

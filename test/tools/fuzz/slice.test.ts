@@ -35,7 +35,7 @@ describe('fuzzer', () => {
     const fields = LISTENERS.filter(({ name }) => name.endsWith('-grpc'))
       .flatMap(({ protocol }) => protocol.messages.flatMap(({ versions }) => fieldsByPath(versions[0]!)))
       .filter(([, { kind, name }]) => kind === 'string' && /address|endpoint|url/i.test(name))
-    expect(fields.map(([path]) => path)).to.include.members(['source.addresses', 'source.tokenEndpoint'])
+    expect(fields.map(([path]) => path)).to.include.members(['source.addresses', 'source.tokenEndpoint', 'url'])
     expect(fields.filter(([, field]) => !isAddress(field)).map(([path]) => path)).to.deep.equal([])
   })
 

@@ -117,7 +117,7 @@ type SampleRule = readonly [
 
 /** Sample values for string fields. The first rule whose pattern matches `Message:path.of.field` applies. */
 const STRINGS: readonly SampleRule[] = [
-  [/endpoint$/i, ['']],
+  [/(endpoint|urls?)$/i, ['']],
   [/address(es)?$/i, ({ brokerAddress }) => [brokerAddress]],
   [/\/console\/api\/queue.*\.id$/, [SHARED_QUEUE]],
   [/\/console\/api\/(group|transaction).*\.id$/, ({ fresh }) => [EXISTING_ID, fresh]],

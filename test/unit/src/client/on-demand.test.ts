@@ -26,7 +26,13 @@ describe('loading the SDK on demand', () => {
       for (const { kind, path } of metafile.inputs[file]?.imports ?? []) if (kind !== 'dynamic-import') loaded.add(path)
     }
     const upper = [...loaded].flatMap((file) => /client\/(?:admin|diagnosis|search)\/(.*)\.js/.exec(file)?.[1] ?? [])
-    expect(upper).to.have.members(['admin-arguments', 'health-assessment', 'mirror-arguments', 'upgrade-status'])
+    expect(upper).to.have.members([
+      'admin-arguments',
+      'bucket-arguments',
+      'health-assessment',
+      'mirror-arguments',
+      'upgrade-status'
+    ])
   })
 
   it('runs deferred calls in order, with the arguments as they were at the time of the call', async () => {

@@ -1,0 +1,76 @@
+// The gRPC Backups service: authorization, auditing, and hiding the topics that the caller may not describe.
+
+import { NO_METADATA, type Access } from '../../../src/access/authorizer.ts'
+import { bucketUrlFault, withoutCredentials } from '../../../src/base/bucket-url.ts'
+import { throwIf, valueOf } from '../../../src/base/error-code.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { unary, type Handler, type Method } from '../../../src/ports.ts'
+import type {
+  BackupProblem,
+  DescribeBackupResponse,
+  DescribeRestoreResponse,
+  ProbeBucketResponse,
+  RestoreClusterRequest,
+  RestoreClusterResponse
+} from '../../../src/rpc/messages.ts'
+import { methods } from '../../../src/rpc/protos.ts'
+import { resultOf } from '../../cluster/admin-calls.ts'
+import type { RoutedCaller } from '../../cluster/coordinator-routing.ts'
+
+const HIDDEN = { topic: '', message: 'a topic that this user may not describe has a problem' }
+
+export interface BackupServiceDependencies {
+  readonly access: Access
+  readonly image: () => MetadataImage
+  probeBucket(): Promise<ProbeBucketResponse>
+  describeBackup(caller: RoutedCaller): Promise<DescribeBackupResponse>
+  restoreCluster(request: RestoreClusterRequest, caller: RoutedCaller): Promise<RestoreClusterResponse>
+  describeRestore(caller: RoutedCaller): Promise<DescribeRestoreResponse>
+}
+
+export function backupService(deps: BackupServiceDependencies): readonly Handler[] {
+  const { access, image } = deps
+  const { backups } = methods
+  const serve = <Req, Res>(
+    action: 'describeCluster' | 'backUpCluster',
+    method: Method<Req, Res>,
+    handle: (caller: RoutedCaller, request: Req) => Promise<Res>
+  ) =>
+    unary(method, async (request, { forwarded, principal, signal, timeoutMs }) => {
+      throwIf(access.authorize(principal, action) ?? (image().offset < 0 ? NO_METADATA : undefined))
+      return await handle({ forwarded, principal, signal, timeoutMs }, request)
+    })
+  const isVisible = ({ principal }: RoutedCaller, { topic }: BackupProblem) =>
+    topic === '' || access.isAuthorized(principal, 'describeTopic', topic)
+  // Omitting a problem would make a failing backup look healthy.
+  const redact = (caller: RoutedCaller, problems: readonly BackupProblem[]) =>
+    problems.map((problem) => (isVisible(caller, problem) ? problem : { ...problem, ...HIDDEN }))
+  const restore = async (caller: RoutedCaller, request: RestoreClusterRequest) => {
+    throwIf(bucketUrlFault(request.url))
+    return await deps.restoreCluster(request, caller)
+  }
+  return [
+    serve('describeCluster', backups.probeBucket, () => deps.probeBucket()),
+    serve('describeCluster', backups.describeBackup, async (caller) => {
+      const status = await deps.describeBackup(caller)
+      const leftOut = status.leftOut.filter((topic) => isVisible(caller, topic))
+      return { ...status, leftOut, problems: redact(caller, status.problems) }
+    }),
+    serve('describeCluster', backups.describeRestore, async (caller) => {
+      const status = await deps.describeRestore(caller)
+      return { ...status, problems: redact(caller, status.problems) }
+    }),
+    serve('backUpCluster', backups.restoreCluster, async (caller, request) => {
+      const result = await resultOf(restore(caller, request))
+      const { dryRun, url, ...selection } = request
+      if (dryRun) return valueOf(result)
+      access.audit(caller.principal, {
+        method: 'RestoreCluster',
+        resource: 'CLUSTER',
+        request: { url: withoutCredentials(url), ...selection },
+        fault: result.ok ? undefined : result.fault
+      })
+      return valueOf(result)
+    })
+  ]
+}

@@ -1,0 +1,35 @@
+// Parses the options that name a bucket.
+
+import { resolve } from 'node:path'
+
+import { bucketUrlFault } from '../base/bucket-url.ts'
+import { REMOTE_KEYS } from '../config/remote-keys.ts'
+import { parseDirectory, UsageError } from './parse.ts'
+
+/** Accepts a URL or the path of a directory. Call it from the action, because Commander quotes an invalid value. */
+export function parseBucketUrl(text: string): string {
+  const url = /^\w+:/.test(text) ? text : `file://${resolve(parseDirectory(text))}`
+  const fault = bucketUrlFault(url)
+  if (fault !== undefined) throw new UsageError(fault.message)
+  return url.replace(/\/$/, '')
+}
+
+export interface BucketOptions {
+  readonly bucket?: string
+  readonly endpoint?: string
+}
+
+export interface BucketLocation {
+  readonly url: string
+  readonly endpoint?: string | undefined
+}
+
+export function parseBucket({ bucket, endpoint }: BucketOptions): BucketLocation | undefined {
+  const { expected, form } = REMOTE_KEYS['remote.storage.endpoint']
+  if (endpoint !== undefined) {
+    if (bucket?.startsWith('s3:') !== true) throw new UsageError('--endpoint requires --bucket s3://BUCKET/PREFIX')
+    // An empty value, as from an unset variable, would select AWS.
+    if (endpoint === '' || !form.test(endpoint)) throw new UsageError('invalid --endpoint', `expected ${expected}`)
+  }
+  return bucket === undefined ? undefined : { url: parseBucketUrl(bucket), endpoint }
+}

@@ -1,0 +1,100 @@
+// The admin operations for the bucket. Only brokers access it, so the client needs no credentials for it.
+
+import { bucketUrlFault } from '../../base/bucket-url.ts'
+import { throwIf, weirError } from '../../base/error-code.ts'
+import { methods } from '../../rpc/protos.ts'
+import { NO_TOPIC, type ClusterClient } from '../cluster/cluster-client.ts'
+import { asWeirError, failureReason, isRetriableError } from '../errors.ts'
+import { callBroker, deadlineOf } from './admin-caller.ts'
+import type { BucketAdmin, BucketProbe, PartitionTier, RestoreStatus, WaitForRestoreOptions } from './bucket-types.ts'
+import { attempts, durationOption } from './polling.ts'
+import { leaderReport } from './replica-description.ts'
+import { observeReplicas } from './replica-observer.ts'
+
+/** The timeout of one attempt of a call for which the broker reads a restore point. */
+const RESTORE_ATTEMPT_MS = 120_000
+/** A broker responds within 5 s even if its bucket does not. */
+const PROBE_TIMEOUT_MS = 7_000
+/** How long an upload may take before the backup counts as late. */
+const UPLOAD_MS = 10_000
+
+export function bucketAdmin(cluster: ClusterClient): BucketAdmin {
+  const { backups } = methods
+  return {
+    describeBackup: async () => {
+      const { newest, oldest, ...status } = await callBroker(cluster, backups.describeBackup, {})
+      const isRecent = status.ageMs >= 0 && status.ageMs <= 3 * status.intervalMs + UPLOAD_MS
+      const current = isRecent && status.problems.length === 0
+      return { ...status, current, ...(newest && { newest }), ...(oldest && { oldest }) }
+    },
+    describeTier: (topic) => describeTier(cluster, topic),
+    probeBucket: () => probeBucket(cluster),
+    restoreCluster: async ({ archiveId = '', atMs, from, topics = [], validateOnly = false }) => {
+      throwIf(bucketUrlFault(from))
+      const request = { url: from, archiveId, topics, atMs, dryRun: validateOnly }
+      const plan = await cluster.callBroker(backups.restoreCluster, request, deadlineOf(cluster), RESTORE_ATTEMPT_MS)
+      return { ...plan, point: plan.point! }
+    },
+    describeRestore: () => describeRestore(cluster),
+    waitForRestore: (options = {}) => waitForRestore(cluster, options)
+  }
+}
+
+async function describeTier(cluster: ClusterClient, topic: string): Promise<PartitionTier[]> {
+  const { partitions } = await observeReplicas(cluster, { topic, includeStorage: true })
+  return partitions.flatMap((observed) => {
+    const leader = leaderReport(observed)
+    if (!leader?.storage?.tier) return []
+    return {
+      partition: observed.partition,
+      logStartOffset: leader.logStartOffset,
+      localStartOffset: leader.storage.tier.localStartOffset,
+      remoteEndOffset: leader.storage.tier.endOffset,
+      highWatermark: leader.highWatermark,
+      localBytes: leader.storage.sizeBytes,
+      remoteBytes: leader.storage.tier.sizeBytes
+    }
+  })
+}
+
+async function probeBucket(cluster: ClusterClient): Promise<BucketProbe[]> {
+  const { brokers } = await callBroker(cluster, methods.data.getMetadata, { topics: [NO_TOPIC] })
+  const probe = async (broker: number, address: string): Promise<BucketProbe[]> => {
+    try {
+      const { error, url } = await cluster.callAt(address, methods.backups.probeBucket, {}, PROBE_TIMEOUT_MS)
+      return url === '' ? [] : [{ broker, url, ...(error !== '' && { error }) }]
+    } catch (caught) {
+      const error = asWeirError(caught)
+      if (!isRetriableError(error)) throw error
+      return [{ broker, url: '', error: failureReason(error) }]
+    }
+  }
+  const running = brokers.filter(({ fenced }) => !fenced).sort((a, b) => a.id - b.id)
+  return (await Promise.all(running.map(({ address, id }) => probe(id, address)))).flat()
+}
+
+async function describeRestore(cluster: ClusterClient): Promise<RestoreStatus> {
+  const { point, state, ...status } = await callBroker(cluster, methods.backups.describeRestore, {})
+  return { state: state as RestoreStatus['state'], ...status, ...(point && { point }) }
+}
+
+async function waitForRestore(cluster: ClusterClient, options: WaitForRestoreOptions): Promise<RestoreStatus> {
+  const timeoutMs = durationOption(cluster, 'timeoutMs', options.timeoutMs)
+  let failure: unknown
+  for await (const _ of attempts(cluster, timeoutMs)) {
+    const status = await describeRestore(cluster).catch((error: unknown) => {
+      if (!isRetriableError(error)) throw error
+      failure = error
+    })
+    if (status === undefined) continue
+    options.onProgress?.(status)
+    const { partitions, problems, restoredPartitions, state } = status
+    if (state === 'done') return status
+    // A broker with outdated metadata does not know the restore yet.
+    const progress =
+      state === 'none' ? 'none has started' : `${restoredPartitions} of ${partitions} partitions are done`
+    const reason = problems[0]?.message ?? progress
+    failure = weirError('REQUEST_TIMED_OUT', `the restore did not finish within ${timeoutMs} ms: ${reason}`)
+  }
+  throw failure
+}
