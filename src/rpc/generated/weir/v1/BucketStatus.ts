@@ -5,10 +5,12 @@ export interface BucketStatus {
   'url'?: (string);
   'problems'?: (string)[];
   'warnings'?: (string)[];
+  'restoring'?: (boolean);
 }
 
 export interface BucketStatus__Output {
   'url': (string);
   'problems': (string)[];
   'warnings': (string)[];
+  'restoring': (boolean);
 }
