@@ -19,6 +19,9 @@ export interface RestoreImage extends RestoreSource {
   readonly epochBase: number
 }
 
+/** The end offset of a partition about which the restore point says nothing. It starts again at offset 0. */
+export const UNKNOWN_END = -1
+
 /** The origin of a restored topic. The lists cover the partitions that the restore point has. */
 export interface TopicRestore {
   /** The first leader epoch in this cluster. The batches of earlier epochs are copies, like those of a mirror. */

@@ -1,0 +1,62 @@
+// The calls that a restore makes to the active controller and to the other brokers.
+
+import { weirError } from '../../../src/base/error-code.ts'
+import { NODE } from '../../../src/base/principal.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { NetworkError, type Ports } from '../../../src/ports.ts'
+import type { AlterRestoreRequest, BackupProblem, DescribeRestoreResponse } from '../../../src/rpc/messages.ts'
+import { methods } from '../../../src/rpc/protos.ts'
+import { resultOf, type BrokerIdentity } from '../../cluster/admin-calls.ts'
+import type { BrokerCalls } from '../../cluster/broker-calls.ts'
+import type { ControllerLink } from '../../cluster/controller-link.ts'
+import type { Archives } from '../archives.ts'
+
+const ALTER_TIMEOUT_MS = 15_000
+const INSPECT_TIMEOUT_MS = 2_000
+export const PROBLEMS_MAX = 10
+
+export interface RestoreDependencies extends BrokerIdentity, Pick<Ports, 'clock' | 'logger' | 'onInternalError' | 'timers'> {
+  readonly archives: Archives
+  readonly brokerCalls: BrokerCalls
+  readonly link: Pick<ControllerLink, 'call'>
+  image(): MetadataImage
+}
+
+/** Rejects with a WeirError. */
+export async function alterRestore(deps: RestoreDependencies, change: Pick<AlterRestoreRequest, 'begin' | 'finish' | 'step'>): Promise<void> {
+  const request = { brokerId: deps.brokerId, brokerEpoch: deps.brokerEpoch(), ...change }
+  try {
+    await deps.link.call(methods.brokerLink.alterRestore, request, ALTER_TIMEOUT_MS, { isIdempotent: true })
+  } catch (error) {
+    if (!(error instanceof NetworkError)) throw error
+    throw weirError('NETWORK_EXCEPTION', `lost the connection to the active controller: ${error.message}`, 'retry')
+  }
+}
+
+/** Asks every unfenced broker which of the partitions in `image` are complete. */
+export async function measureProgress(
+  { brokerCalls }: RestoreDependencies,
+  image: MetadataImage
+): Promise<Pick<DescribeRestoreResponse, 'partitions' | 'problems' | 'restoredPartitions'>> {
+  const pending = new Map([...image.topics].map(([id, { restored }]) => [id, new Set(restored?.endOffsets.keys())]))
+  const countPending = () => [...pending.values()].reduce((sum, { size }) => sum + size, 0)
+  const partitions = countPending()
+  if (image.restore?.state === 'done') return { partitions, restoredPartitions: partitions, problems: [] }
+  const caller = { principal: NODE, timeoutMs: INSPECT_TIMEOUT_MS }
+  const results = await Promise.all(
+    [...image.brokers.values()]
+      .filter(({ fenced }) => !fenced)
+      .map(({ id }) => resultOf(brokerCalls.call(id, methods.replica.inspectRestore, {}, caller)))
+  )
+  const problems = results.flatMap((result): readonly BackupProblem[] =>
+    result.ok ? result.value.problems : [{ code: 'broker', message: result.fault.message, topic: '' }]
+  )
+  for (const restored of results.flatMap((result) => (result.ok ? result.value.restored : []))) {
+    for (const partition of restored.partitions) pending.get(restored.topicId)?.delete(partition)
+  }
+  for (const { id, name, partitions: states } of image.topics.values()) {
+    const offline = [...pending.get(id)!].find((partition) => states[partition]!.leader === -1)
+    if (offline !== undefined) problems.push({ code: 'leader', message: `${name}-${offline} has no leader`, topic: name })
+  }
+  return { partitions, restoredPartitions: partitions - countPending(), problems: problems.slice(0, PROBLEMS_MAX) }
+}

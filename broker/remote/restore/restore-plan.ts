@@ -1,0 +1,88 @@
+// Describes what a restore creates, and how the result differs from the old cluster.
+
+import { batchBytesOf } from '../../../src/archive/backup/extent.ts'
+import type { RestorePoint } from '../../../src/archive/backup/point.ts'
+import { weirError } from '../../../src/base/error-code.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { currentArchive } from '../../../src/metadata/remote.ts'
+import type { BackupProblem, RestoreClusterResponse } from '../../../src/rpc/messages.ts'
+import { selectMirrors } from './metadata-steps.ts'
+import { inheritedHead, selectTopics, type SelectedTopic } from './restored-topics.ts'
+import { timeText } from './select-point.ts'
+
+export interface RestoreTarget {
+  readonly image: MetadataImage
+  readonly enforcesAcls: boolean
+}
+
+/** Throws a WeirError if the point lacks one of the topics in `names`. */
+export function planRestore(point: RestorePoint, names: readonly string[], target: RestoreTarget): RestoreClusterResponse {
+  const { archiveId, image, sequence, timeMs } = point
+  const unknown = names.find((name) => !image.topicIdByName.has(name))
+  if (unknown !== undefined) {
+    throw weirError(
+      'RESOURCE_NOT_FOUND',
+      `the restore point of ${timeText(timeMs)} has no topic ${unknown}`,
+      'if the topic was deleted, choose an earlier point with --at'
+    )
+  }
+  const topics = selectTopics(point, names)
+  return {
+    archiveId,
+    sourceClusterId: point.clusterId,
+    point: { sequence, timeMs },
+    topics: topics.map(({ backups, name, replicationFactor }) => ({
+      name,
+      partitions: backups.length,
+      replicationFactor: Math.min(replicationFactor, target.image.brokers.size),
+      downloadBytes: backups.reduce((sum, backup) => sum + batchBytesOf(backup?.extents ?? []), 0),
+      tieredBytes: backups.reduce((sum, backup) => sum + (inheritedHead(point, backup)?.bytes ?? 0), 0)
+    })),
+    users: image.users.size,
+    acls: image.acls.size,
+    warnings: [...topicWarnings(point, topics, target), ...clusterWarnings(image, target),
+      ...selectMirrors(image, names, topics).filter(({ state }) => state !== 'promoted').map(({ name }) =>
+        warning('mirror', `mirror ${name} returns paused, and without its password or key`))]
+  }
+}
+
+function warning(code: string, message: string, topic = ''): BackupProblem {
+  return { code, message, topic }
+}
+
+function* topicWarnings(point: RestorePoint, topics: readonly SelectedTopic[], { image }: RestoreTarget): Generator<BackupProblem> {
+  const factor = topics.reduce((most, { replicationFactor }) => Math.max(most, replicationFactor), 0)
+  if (factor > image.brokers.size) {
+    yield warning('replication-factor', `replication factors of up to ${factor} shrink to ${image.brokers.size}, the number of brokers`)
+  }
+  for (const { backups, name } of topics) {
+    if (backups.some((backup) => backup?.isExcluded !== false)) {
+      yield warning('excluded', `topic ${name} returns empty, because it has remote.backup.enable=false`, name)
+    }
+  }
+  if (topics.some(({ backups }) => backups.some((backup) => inheritedHead(point, backup)))) {
+    yield warning(
+      'shared-objects',
+      "tiered records stay in the old cluster's objects; do not delete them, and keep the old cluster stopped, " +
+        'because its retention would'
+    )
+  }
+}
+
+function* clusterWarnings(old: MetadataImage, { enforcesAcls, image }: RestoreTarget): Generator<BackupProblem> {
+  if (old.acls.size > 0 && !enforcesAcls) {
+    yield warning('acls', 'the backup has ACLs, but this cluster has no super.users, so every client can read every record')
+  }
+  const kept = [...old.users.keys()].filter((user) => image.users.has(user)).length
+  if (kept > 0 && image.restore === undefined) {
+    yield warning('users', `the users that this cluster already has keep their passwords (${kept} of ${old.users.size})`)
+  }
+  if (currentArchive(image) === undefined) {
+    yield warning('no-bucket', 'this cluster has no bucket of its own, so new records are neither backed up nor tiered')
+  }
+  yield warning(
+    'cleanup-paused',
+    'retention and compaction are paused; check the retention of every topic, and then run ' +
+      '`weir config alter broker --unset log.cleanup.paused`'
+  )
+}

@@ -1,0 +1,34 @@
+// Selects the topics of a restore point that a restore creates.
+
+import { partitionKey, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
+import type { RestorePoint } from '../../../src/archive/backup/point.ts'
+import { byText } from '../../../src/base/compare.ts'
+import type { TopicImage } from '../../../src/metadata/image.ts'
+import { replicationFactor } from '../../../src/metadata/reassignment.ts'
+import { tierHeadOf, type TierHead } from '../../../src/metadata/remote.ts'
+import { DEAD_JOBS_TOPIC, isInternalTopic, OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
+
+export interface SelectedTopic extends TopicImage {
+  readonly replicationFactor: number
+  /** Indexed by partition. An excluded partition that had no leader has none. */
+  readonly backups: readonly (PartitionBackup | undefined)[]
+}
+
+/** The offsets topic comes last, because a group coordinator deletes the offsets of topics that do not exist. */
+export function selectTopics({ image, partitions }: RestorePoint, names: readonly string[]): readonly SelectedTopic[] {
+  const named = new Set([...names.filter((name) => !isInternalTopic(name)), DEAD_JOBS_TOPIC, OFFSETS_TOPIC])
+  return [...image.topics.values()]
+    .filter(({ name }) => named.has(name) || (names.length === 0 && !isInternalTopic(name)))
+    .sort((a, b) => Number(a.name === OFFSETS_TOPIC) - Number(b.name === OFFSETS_TOPIC) || byText(a.name, b.name))
+    .map((topic) => ({
+      ...topic,
+      replicationFactor: Math.max(...topic.partitions.map(replicationFactor)),
+      backups: topic.partitions.map((_, partition) => partitions.get(partitionKey({ topicId: topic.id, partition })))
+    }))
+}
+
+/** Returns the head of the tier that the restored partition keeps reading, if it needs one. */
+export function inheritedHead({ image }: RestorePoint, backup: PartitionBackup | undefined): TierHead | undefined {
+  if (backup === undefined || backup.baseOffset <= backup.logStartOffset) return undefined
+  return tierHeadOf(image, backup.topicId, backup.partition)
+}
