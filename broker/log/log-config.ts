@@ -9,7 +9,7 @@ export interface CompactionConfig extends CompactionRules {
   readonly deleteRetentionMs: number
 }
 
-/** Describes the part of a log that a mirror has copied from another cluster. */
+/** Describes the part of a log that a mirror or a restore has copied from another cluster. */
 export interface CopyConfig {
   /** The batches of earlier leader epochs are copies. It is Infinity until the topic is promoted. */
   readonly firstLocalEpoch: number
@@ -38,7 +38,7 @@ export interface LogConfig {
   readonly flushMs: number
   readonly fileDeleteDelayMs: number
   readonly producerIdExpirationMs: number
-  /** Set if a mirror created the topic. */
+  /** Set if a mirror or a restore created the topic. */
   readonly copy?: CopyConfig
   /**
    * Set if the topic is tiered. These limits then decide when uploaded segments leave this disk, and the leader's tier

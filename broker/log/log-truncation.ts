@@ -8,6 +8,7 @@ import type { StoredHead } from '../../src/storage/tier-state.ts'
 import { beginClear, endClear } from './clear-marker.ts'
 import type { LogCheckpoint, RemotePart } from './log-checkpoint.ts'
 import type { LogCore } from './log-core.ts'
+import { toCopiedSnapshot } from './producer/copied-snapshot.ts'
 import { markProducersRestored } from './producer/lost-producers.ts'
 import { reloadProducers } from './producer/producer-recovery.ts'
 import { removeSnapshots } from './producer/producer-snapshots.ts'
@@ -179,7 +180,8 @@ export class LogTruncation {
       if (quarantine !== undefined) await this.#quarantine(core.localStartOffset, quarantine, kind)
       await this.#clear(offset, remote)
       if (producers === undefined) return
-      await adoptStartSnapshot(core, producers)
+      const isCopy = ((point.head ?? this.#tier.head)?.lastEpoch ?? Infinity) < core.producers.firstLocalEpoch
+      await adoptStartSnapshot(core, isCopy ? toCopiedSnapshot(producers) : producers)
       if (core.producers.lacksDeletedBatches) await markProducersRestored(core.deps, core.producers)
     })
   }

@@ -134,7 +134,7 @@ export class PartitionLog {
   get corruptRanges(): readonly CorruptRange[] {
     return this.#core.corruptRanges
   }
-  /** Set if a mirror created the topic. */
+  /** Set if a mirror or a restore created the topic. */
   get copy(): CopyConfig | undefined {
     return this.#core.config.copy
   }

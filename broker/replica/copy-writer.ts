@@ -1,5 +1,6 @@
 // What the leader of a partition that a mirror created writes on the mirror's behalf: the source's batches, and after the
 // promotion, the abort markers of the transactions that they left open. An instance lives for one leader epoch.
+// A partition that was restored from a bucket is treated like a promoted one.
 
 import { err, type Err, type Result } from '../../src/base/error-code.ts'
 import type { Ports } from '../../src/ports.ts'
@@ -80,7 +81,7 @@ export class CopyWriter {
       const result = log.append(marker, leaderEpoch, true)
       if (!result.ok) return result
       this.#onAppended(result.value.baseOffset, marker.length)
-      logger.warn('aborted a copied transaction after a promotion', { topic, partition, producerId, firstOffset })
+      logger.warn('aborted a copied transaction that was left open', { topic, partition, producerId, firstOffset })
     }
     this.#mustAbort = false
     return undefined

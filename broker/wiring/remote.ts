@@ -9,6 +9,7 @@ import type { Archives } from '../remote/archives.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { Coordinators } from './coordinators.ts'
 import type { ClusterMembership } from './membership.ts'
+import { createRestore } from './restore.ts'
 
 export interface Remote {
   readonly forClients: readonly Handler[]
@@ -38,7 +39,8 @@ interface RemotePart {
 
 export function createRemote(ports: Ports, membership: ClusterMembership, backends: RemoteBackends): Remote {
   const { archives } = backends
-  const parts: RemotePart[] = []
+  const restore = createRestore(ports, membership, backends)
+  const parts: RemotePart[] = [restore]
   return {
     forClients: parts.flatMap((part) => part.forClients ?? []),
     forBrokers: parts.flatMap((part) => part.forBrokers ?? []),

@@ -27,7 +27,8 @@ export class GroupRepairs {
     for (const at of batchesIn(bytes)) {
       const id = producerId(bytes, at)
       if (isControl(bytes, at)) {
-        if (markerAt(bytes, at)?.type === 'COMMIT') for (const record of this.#pending.get(id) ?? []) this.#apply(record)
+        if (markerAt(bytes, at)?.type === 'COMMIT')
+          for (const record of this.#pending.get(id) ?? []) this.#apply(record)
         this.#pending.delete(id)
         continue
       }
@@ -76,7 +77,8 @@ function repairOf(record: GroupRecord, image: MetadataImage, nowMs: number): Gro
   if (record.kind !== 'offset') return undefined
   const old = record.value!
   // The retention of the offset starts again, however old the backup is.
-  const expireTimestamp = old.expireTimestamp < 0 ? -1 : Math.min(old.expireTimestamp - old.commitTimestamp + nowMs, Number.MAX_SAFE_INTEGER)
+  const expireTimestamp =
+    old.expireTimestamp < 0 ? -1 : Math.min(old.expireTimestamp - old.commitTimestamp + nowMs, Number.MAX_SAFE_INTEGER)
   const capped = old.offset > end && { offset: end, leaderEpoch: -1 }
   return { ...record, value: { ...old, ...capped, commitTimestamp: nowMs, expireTimestamp } }
 }

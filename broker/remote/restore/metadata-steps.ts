@@ -84,10 +84,16 @@ function* settingUnits(image: MetadataImage): Generator<Unit> {
 }
 
 function settingRecords(scope: 'broker' | 'topic', name: string, entries: Iterable<[string, string]> = []) {
-  return [...configDifference(scope, name, undefined, new Map(entries))].filter(({ key }) => !UNRESTORED_SETTING.test(key))
+  return [...configDifference(scope, name, undefined, new Map(entries))].filter(
+    ({ key }) => !UNRESTORED_SETTING.test(key)
+  )
 }
 
-export function selectMirrors(image: MetadataImage, names: readonly string[], topics: readonly SelectedTopic[]): readonly MirrorImage[] {
+export function selectMirrors(
+  image: MetadataImage,
+  names: readonly string[],
+  topics: readonly SelectedTopic[]
+): readonly MirrorImage[] {
   const used = new Set(topics.map(({ mirror }) => mirror?.name))
   return [...image.mirrors.values()].filter(({ name }) => names.length === 0 || used.has(name))
 }
@@ -95,7 +101,9 @@ export function selectMirrors(image: MetadataImage, names: readonly string[], to
 /** A mirror returns paused. It has no secrets, and its topics may have been promoted after the point. */
 function mirrorUnit(mirror: MirrorImage): Unit {
   const paused: MirrorImage = { ...mirror, state: mirror.state === 'active' ? 'paused' : mirror.state }
-  return { records: [...mirrorRecords(new Map([[mirror.name, paused]]))].filter(({ kind }) => kind !== 'mirrorManager') }
+  return {
+    records: [...mirrorRecords(new Map([[mirror.name, paused]]))].filter(({ kind }) => kind !== 'mirrorManager')
+  }
 }
 
 function topicUnit(point: RestorePoint, topic: SelectedTopic): Unit {

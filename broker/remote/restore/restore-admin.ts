@@ -12,7 +12,12 @@ import { REMOTE_LEVEL } from '../../../src/metadata/remote.ts'
 import { epochCeiling, isRestoring } from '../../../src/metadata/restore.ts'
 import { topicNameFault } from '../../../src/metadata/topic-name.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
-import type { DescribeRestoreResponse, RestoreClusterRequest, RestoreClusterResponse, RestoredArchive } from '../../../src/rpc/messages.ts'
+import type {
+  DescribeRestoreResponse,
+  RestoreClusterRequest,
+  RestoreClusterResponse,
+  RestoredArchive
+} from '../../../src/rpc/messages.ts'
 import { alterRestore, measureProgress, type RestoreDependencies } from './restore-calls.ts'
 import { planRestore } from './restore-plan.ts'
 import { selectPoint } from './select-point.ts'
@@ -30,7 +35,10 @@ export class RestoreAdmin {
     this.#access = access
   }
 
-  async start(request: RestoreClusterRequest, { principal }: { readonly principal: Principal }): Promise<RestoreClusterResponse> {
+  async start(
+    request: RestoreClusterRequest,
+    { principal }: { readonly principal: Principal }
+  ): Promise<RestoreClusterResponse> {
     const deps = this.#deps
     checkItemCount(request.topics)
     throwIf(
@@ -52,7 +60,10 @@ export class RestoreAdmin {
         archives: archivesOf(point, url),
         epochCeiling: epochCeiling(point.image),
         partitions: plan.topics.reduce((sum, { partitions }) => sum + partitions, 0),
-        replicas: plan.topics.reduce((sum, { partitions, replicationFactor }) => sum + partitions * replicationFactor, 0),
+        replicas: plan.topics.reduce(
+          (sum, { partitions, replicationFactor }) => sum + partitions * replicationFactor,
+          0
+        ),
         validateOnly: request.dryRun,
         principal: principalText(principal),
         host: principal.host
@@ -73,7 +84,11 @@ export class RestoreAdmin {
 
   async #findPoint({ archiveId, atMs, url }: RestoreClusterRequest): Promise<RestorePoint> {
     if (this.#searches === SEARCHES_MAX) {
-      throw weirError('REQUEST_TIMED_OUT', `${SEARCHES_MAX} earlier restore requests are still waiting for a bucket`, 'retry')
+      throw weirError(
+        'REQUEST_TIMED_OUT',
+        `${SEARCHES_MAX} earlier restore requests are still waiting for a bucket`,
+        'retry'
+      )
     }
     const { archives, timers } = this.#deps
     const image = this.#deps.image()
@@ -87,11 +102,15 @@ export class RestoreAdmin {
     const pause = () => yieldToEventLoop(timers)
     this.#searches++
     try {
-      return await archives.withBucket(url, async (bucket) => readPoint(bucket, (await selectPoint(bucket, query, pause)).key, pause))
+      return await archives.withBucket(url, async (bucket) =>
+        readPoint(bucket, (await selectPoint(bucket, query, pause)).key, pause)
+      )
     } catch (error) {
       if (!(error instanceof ObjectStoreError)) throw error
       const isDamaged = error.code === 'missing' || error.code === 'corrupt'
-      const hint = isDamaged ? 'choose another point with --at or --archive' : "check the URL, and the brokers' remote.storage.endpoint and credentials"
+      const hint = isDamaged
+        ? 'choose another point with --at or --archive'
+        : "check the URL, and the brokers' remote.storage.endpoint and credentials"
       // A retriable code would hide the cause until the client's timeout.
       throw weirError('INVALID_REQUEST', error.message, hint)
     } finally {

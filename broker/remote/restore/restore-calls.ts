@@ -15,7 +15,9 @@ const ALTER_TIMEOUT_MS = 15_000
 const INSPECT_TIMEOUT_MS = 2_000
 export const PROBLEMS_MAX = 10
 
-export interface RestoreDependencies extends BrokerIdentity, Pick<Ports, 'clock' | 'logger' | 'onInternalError' | 'timers'> {
+export interface RestoreDependencies
+  extends BrokerIdentity,
+    Pick<Ports, 'clock' | 'logger' | 'onInternalError' | 'timers'> {
   readonly archives: Archives
   readonly brokerCalls: BrokerCalls
   readonly link: Pick<ControllerLink, 'call'>
@@ -23,7 +25,10 @@ export interface RestoreDependencies extends BrokerIdentity, Pick<Ports, 'clock'
 }
 
 /** Rejects with a WeirError. */
-export async function alterRestore(deps: RestoreDependencies, change: Pick<AlterRestoreRequest, 'begin' | 'finish' | 'step'>): Promise<void> {
+export async function alterRestore(
+  deps: RestoreDependencies,
+  change: Pick<AlterRestoreRequest, 'begin' | 'finish' | 'step'>
+): Promise<void> {
   const request = { brokerId: deps.brokerId, brokerEpoch: deps.brokerEpoch(), ...change }
   try {
     await deps.link.call(methods.brokerLink.alterRestore, request, ALTER_TIMEOUT_MS, { isIdempotent: true })
@@ -56,7 +61,8 @@ export async function measureProgress(
   }
   for (const { id, name, partitions: states } of image.topics.values()) {
     const offline = [...pending.get(id)!].find((partition) => states[partition]!.leader === -1)
-    if (offline !== undefined) problems.push({ code: 'leader', message: `${name}-${offline} has no leader`, topic: name })
+    if (offline !== undefined)
+      problems.push({ code: 'leader', message: `${name}-${offline} has no leader`, topic: name })
   }
   return { partitions, restoredPartitions: partitions - countPending(), problems: problems.slice(0, PROBLEMS_MAX) }
 }

@@ -16,7 +16,11 @@ export interface RestoreTarget {
 }
 
 /** Throws a WeirError if the point lacks one of the topics in `names`. */
-export function planRestore(point: RestorePoint, names: readonly string[], target: RestoreTarget): RestoreClusterResponse {
+export function planRestore(
+  point: RestorePoint,
+  names: readonly string[],
+  target: RestoreTarget
+): RestoreClusterResponse {
   const { archiveId, image, sequence, timeMs } = point
   const unknown = names.find((name) => !image.topicIdByName.has(name))
   if (unknown !== undefined) {
@@ -40,9 +44,13 @@ export function planRestore(point: RestorePoint, names: readonly string[], targe
     })),
     users: image.users.size,
     acls: image.acls.size,
-    warnings: [...topicWarnings(point, topics, target), ...clusterWarnings(image, target),
-      ...selectMirrors(image, names, topics).filter(({ state }) => state !== 'promoted').map(({ name }) =>
-        warning('mirror', `mirror ${name} returns paused, and without its password or key`))]
+    warnings: [
+      ...topicWarnings(point, topics, target),
+      ...clusterWarnings(image, target),
+      ...selectMirrors(image, names, topics)
+        .filter(({ state }) => state !== 'promoted')
+        .map(({ name }) => warning('mirror', `mirror ${name} returns paused, and without its password or key`))
+    ]
   }
 }
 
@@ -50,10 +58,17 @@ function warning(code: string, message: string, topic = ''): BackupProblem {
   return { code, message, topic }
 }
 
-function* topicWarnings(point: RestorePoint, topics: readonly SelectedTopic[], { image }: RestoreTarget): Generator<BackupProblem> {
+function* topicWarnings(
+  point: RestorePoint,
+  topics: readonly SelectedTopic[],
+  { image }: RestoreTarget
+): Generator<BackupProblem> {
   const factor = topics.reduce((most, { replicationFactor }) => Math.max(most, replicationFactor), 0)
   if (factor > image.brokers.size) {
-    yield warning('replication-factor', `replication factors of up to ${factor} shrink to ${image.brokers.size}, the number of brokers`)
+    yield warning(
+      'replication-factor',
+      `replication factors of up to ${factor} shrink to ${image.brokers.size}, the number of brokers`
+    )
   }
   for (const { backups, name } of topics) {
     if (backups.some((backup) => backup?.isExcluded !== false)) {
@@ -71,11 +86,17 @@ function* topicWarnings(point: RestorePoint, topics: readonly SelectedTopic[], {
 
 function* clusterWarnings(old: MetadataImage, { enforcesAcls, image }: RestoreTarget): Generator<BackupProblem> {
   if (old.acls.size > 0 && !enforcesAcls) {
-    yield warning('acls', 'the backup has ACLs, but this cluster has no super.users, so every client can read every record')
+    yield warning(
+      'acls',
+      'the backup has ACLs, but this cluster has no super.users, so every client can read every record'
+    )
   }
   const kept = [...old.users.keys()].filter((user) => image.users.has(user)).length
   if (kept > 0 && image.restore === undefined) {
-    yield warning('users', `the users that this cluster already has keep their passwords (${kept} of ${old.users.size})`)
+    yield warning(
+      'users',
+      `the users that this cluster already has keep their passwords (${kept} of ${old.users.size})`
+    )
   }
   if (currentArchive(image) === undefined) {
     yield warning('no-bucket', 'this cluster has no bucket of its own, so new records are neither backed up nor tiered')

@@ -72,14 +72,25 @@ async function findCandidates(bucket: Bucket, query: PointQuery): Promise<readon
   if (candidates.length > 0) return candidates
   const place = query.archiveId === '' ? bucket.url : `${bucket.url}/${query.archiveId}`
   throw oldestMs === Infinity
-    ? weirError('RESOURCE_NOT_FOUND', `${place} has no restore point of another cluster`, 'use the remote.storage.url of the old cluster')
-    : weirError('RESOURCE_NOT_FOUND', `the oldest restore point in ${place} is from ${timeText(oldestMs)}`, 'choose a later time')
+    ? weirError(
+        'RESOURCE_NOT_FOUND',
+        `${place} has no restore point of another cluster`,
+        'use the remote.storage.url of the old cluster'
+      )
+    : weirError(
+        'RESOURCE_NOT_FOUND',
+        `the oldest restore point in ${place} is from ${timeText(oldestMs)}`,
+        'choose a later time'
+      )
 }
 
 async function listArchives(bucket: Bucket, { archiveId, ownIds }: PointQuery): Promise<readonly string[]> {
   if (ARCHIVE_ID.test(archiveId)) return [archiveId]
   if (archiveId !== '') {
-    throw weirError('INVALID_REQUEST', `invalid archive id ${JSON.stringify(archiveId.slice(0, 40))}: expected 32 hex digits`)
+    throw weirError(
+      'INVALID_REQUEST',
+      `invalid archive id ${JSON.stringify(archiveId.slice(0, 40))}: expected 32 hex digits`
+    )
   }
   const ids = new Set<string>()
   for await (const keys of bucket.list('', { isShallow: true })) {

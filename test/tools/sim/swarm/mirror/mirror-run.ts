@@ -27,7 +27,7 @@ const RECOVERED_WITHIN_MS = 20_000
 /** A mirror promises to follow its source within a minute. */
 const COPIED_WITHIN_MS = 60_000
 const PROMOTION_FAULTS_MS = 5_000
-const ABORTED = 'aborted a copied transaction after a promotion'
+const ABORTED = 'aborted a copied transaction that was left open'
 const COMPARED_SETTINGS = ['cleanup.policy', 'retention.ms', 'retention.bytes', 'delete.retention.ms'] as const
 
 export class MirrorRun {
