@@ -49,6 +49,7 @@ import { historyService } from './service/history-service.ts'
 import { CancellableDelays } from './service/cancellable-delays.ts'
 import { membershipService } from './service/membership-service.ts'
 import { mirrorService } from './service/mirror-service.ts'
+import { tierService } from './service/tier-service.ts'
 import { restoreService } from './service/restore-service.ts'
 import { nodeService } from './service/node-service.ts'
 import { raftService } from './service/raft-service.ts'
@@ -403,6 +404,7 @@ function createServices(ports: Ports, services: ServiceDependencies) {
     ...forNodesOnly('broker', ({ brokerId }: WatchRequest) => brokerId, [
       ...brokerService({ ...ports, ...services, clusterId, nodeId, stranded }),
       ...restoreService({ ...services, clock, random }),
+      ...tierService(services),
       ...mirrorService({ ...services, random })
     ]),
     ...authenticateClients(ports, authenticator, config['tls.mode'], [

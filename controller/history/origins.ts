@@ -35,6 +35,7 @@ const CAUSES: Readonly<Partial<Record<CommandKind, HistoryCause>>> = {
 export function originOf(image: MetadataImage, command: Command, known: Partial<Origin>): Origin | undefined {
   if (command.kind === 'allocateProducerIds' || command.kind === 'markJobTopic') return undefined
   if (command.kind === 'commitBackup') return undefined
+  if (command.kind === 'startArchive' || command.kind === 'commitTiers') return undefined
   return { cause: CAUSES[command.kind] ?? 'admin-request', ...detailsOf(image, command), ...known }
 }
 

@@ -41,6 +41,8 @@ import { withMirrorManagers } from './mirror/managers.ts'
 import { alterQuotas } from './quota-commands.ts'
 import { electNewestLogs } from './recovery-elections.ts'
 import { beginRestore, finishRestore, importRestored } from './restore-commands.ts'
+import { startArchive } from './remote/archive-commands.ts'
+import { commitTiers, withPurgedTiers } from './remote/tier-commands.ts'
 import { alterUsers } from './user-commands.ts'
 
 export { canStoreHostId } from './broker-commands.ts'
@@ -91,6 +93,8 @@ const HANDLERS = {
   commitBackup,
   markJobTopic,
   alterMirror,
+  startArchive,
+  commitTiers,
   failReplicas,
   alterUsers,
   createAcls,
@@ -130,7 +134,7 @@ export function handle<C extends Command>(
   const result = handler(image, command, keepAlive)
   if (!result.ok) return result
   const { reply } = result.value
-  const records = withMirrorManagers(image, withAbandonedRecords(image, result.value.records))
+  const records = withMirrorManagers(image, withAbandonedRecords(image, withPurgedTiers(image, result.value.records)))
   if (tracksEligibility(image)) return accept(reply, withEligibility(image, records))
   return accept(reply, COMPARING_COMMANDS.has(command.kind) ? records : withUnknownLosses(image, records))
 }

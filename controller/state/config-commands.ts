@@ -31,6 +31,7 @@ import { checkTopicSettingLevels } from './feature-commands.ts'
 import { checkGroup, checkGroupCount, checkGroupKey, checkGroupValue } from './group-settings.ts'
 import { compactionFault } from './internal-topic-commands.ts'
 import { electUncleanly } from './legacy-elections.ts'
+import { checkTierSettings } from './remote/tier-settings.ts'
 
 export interface ConfigAlteration {
   readonly scope: AdminScope
@@ -101,6 +102,7 @@ function alterTopic(
       set.map(({ key, value }) => [key, value])
     ) ??
     checkUnset(resource, checkTopicKey) ??
+    checkTierSettings(image, topic.name, after, topic.id) ??
     (isForMirror ? undefined : checkMirroredSettings(topic, before, after)) ??
     (isCoordinators ? compactionFault(topic.name, after) : undefined)
   if (invalid !== undefined) return errFrom(invalid)

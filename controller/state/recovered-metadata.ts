@@ -6,6 +6,7 @@ import type { MetadataImage, PartitionImage, TopicImage } from '../../src/metada
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import { PRODUCER_ID_BLOCK } from './broker-commands.ts'
 import { withPausedMirrors } from './mirror/recovered-mirrors.ts'
+import { rolledBackRemote } from './remote/archive-commands.ts'
 
 /**
  * Returns the metadata image that the recovered quorum starts from. `epoch` must exceed every `epochCeiling` of the
@@ -31,6 +32,7 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
   return withPausedMirrors({
     ...image,
     offset: epoch,
+    remote: rolledBackRemote(image, epoch),
     ...(image.restore && { restore: { ...image.restore, epochBase: 0 } }),
     nextProducerId: epoch * PRODUCER_ID_BLOCK,
     // Treat every topic name as previously used, because the surviving controller may have missed topic creations.

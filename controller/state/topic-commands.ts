@@ -19,6 +19,7 @@ import { accept, type CommandResult } from './command-result.ts'
 import { deletedTopicLossRecords } from './data-loss-commands.ts'
 import { addReplicas, compactionFault, newTopicConfigs, replacedTopic } from './internal-topic-commands.ts'
 import { defaultReplicasMax, Placement, replicasFault } from './placement.ts'
+import { checkTierSettings } from './remote/tier-settings.ts'
 
 const RESTORING = err('LEADER_NOT_AVAILABLE', 'a restore is creating the topics of this cluster', 'retry')
 
@@ -129,6 +130,7 @@ function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopi
     checkName(batch, topic.name, replaced) ??
     checkTopicConfigs(configs) ??
     checkTopicSettingLevels(batch.image, configs) ??
+    checkTierSettings(batch.image, topic.name, configs) ??
     compactionFault(topic.name, configs)
   if (invalid !== undefined) return errFrom(invalid)
   const chosen = topic.assignment.length > 0 ? checkAssignment(batch, topic) : assign(batch, topic, defaults)

@@ -181,6 +181,8 @@ export const ACTIONS = {
     'BrokerLink/CommitBackup',
     'BrokerLink/MarkJobTopic',
     'BrokerLink/AlterMirror',
+    'BrokerLink/StartArchive',
+    'BrokerLink/CommitTiers',
     'BrokerLink/FailReplicas',
     'Replica/FetchStream',
     'Replica/KnownEpoch',

@@ -22,6 +22,7 @@ const PUBLISHED: ReadonlySet<string> = new Set([
   'broker.heartbeat.interval.ms',
   'group.min.session.timeout.ms',
   'group.max.session.timeout.ms',
+  'remote.storage.url',
   ...DELETION_SETTINGS.keys(),
   ...Object.keys(GROUP_KEYS).flatMap(groupDefaultsOf)
 ])

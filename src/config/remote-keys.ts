@@ -49,6 +49,19 @@ export const REMOTE_KEYS = {
     expected: 'a region such as eu-west-1',
     doc: 'The region of the bucket. If empty, it comes from AWS_REGION or the AWS profile, or is us-east-1'
   },
+  'remote.storage.generation': {
+    type: 'int',
+    unit: '',
+    min: 0,
+    max: 2 ** 31 - 1,
+    default: 0,
+    dynamic: true,
+    clusterWide: true,
+    featureLevel: 3,
+    doc:
+      'Raising this for the cluster with `weir config set` starts a new archive at remote.storage.url, after the bucket ' +
+      'was lost or replaced. Earlier objects are still read from their old URL, and are never deleted'
+  },
   'remote.storage.timeout.ms': {
     type: 'int',
     unit: 'ms',

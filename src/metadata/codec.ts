@@ -403,7 +403,8 @@ const SCHEMAS: Schemas = {
       id: text,
       url: text,
       state: named({ current: 0, retired: 1, 'rolled-back': 2, foreign: 3 }),
-      generation: int
+      generation: int,
+      nextSequence: optional(offset)
     }
   },
   tierHead: { number: 39, version: 0, level: 3, fields: { topicId, partition: int, head: tierHead } },

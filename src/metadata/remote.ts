@@ -18,6 +18,8 @@ export interface Archive {
   readonly state: ArchiveState
   /** The value of remote.storage.generation when the archive was started. */
   readonly generation: number
+  /** Set by a rollback. It exceeds the sequence of every head that was committed before. */
+  readonly nextSequence?: number
 }
 
 /** The metadata's form of an `ObjectRef`. `key` starts with the id of an archive. */
@@ -59,6 +61,17 @@ export const NO_TIER: TierHead = {
   discardedOffset: 0
 }
 
+/** A leader's request to replace the head that has `baseSequence`. */
+export interface HeadProposal {
+  readonly topicId: string
+  readonly partition: number
+  readonly leaderEpoch: number
+  readonly baseSequence: number
+  /** True if the head repeats one that a rollback of the metadata has lost. */
+  readonly isRecovered: boolean
+  readonly head: TierHead
+}
+
 export interface RemoteImage {
   /** Keyed by archive id. At most one is current. */
   readonly archives: ReadonlyMap<string, Archive>
@@ -79,6 +92,27 @@ export type RemoteRecord =
 
 interface HasRemote {
   readonly remote: RemoteImage
+}
+
+interface HasClusterSettings {
+  readonly configs: { readonly cluster: ReadonlyMap<string, string> }
+}
+
+export function archiveGeneration({ configs }: HasClusterSettings): number {
+  return Number(configs.cluster.get('remote.storage.generation') ?? 0)
+}
+
+export function needsArchive(image: HasRemote & HasClusterSettings): boolean {
+  return (currentArchive(image)?.generation ?? -1) < archiveGeneration(image)
+}
+
+/** A head with a lower sequence predates a rollback of the metadata, so a newer one may exist. */
+export function recoveredSequence({ remote }: HasRemote): number {
+  return Math.max(0, ...Array.from(remote.archives.values(), ({ nextSequence = 0 }) => nextSequence))
+}
+
+export function isTieringEnabled(topicSettings: ReadonlyMap<string, string> | undefined): boolean {
+  return topicSettings?.get('remote.storage.enable') === 'true'
 }
 
 export function currentArchive({ remote }: HasRemote): Archive | undefined {

@@ -45,6 +45,8 @@ import type { CheckStopResponse as _weir_v1_CheckStopResponse, CheckStopResponse
 import type { ClusterHealth as _weir_v1_ClusterHealth, ClusterHealth__Output as _weir_v1_ClusterHealth__Output } from './weir/v1/ClusterHealth.ts';
 import type { CommitBackupRequest as _weir_v1_CommitBackupRequest, CommitBackupRequest__Output as _weir_v1_CommitBackupRequest__Output } from './weir/v1/CommitBackupRequest.ts';
 import type { CommitBackupResponse as _weir_v1_CommitBackupResponse, CommitBackupResponse__Output as _weir_v1_CommitBackupResponse__Output } from './weir/v1/CommitBackupResponse.ts';
+import type { CommitTiersRequest as _weir_v1_CommitTiersRequest, CommitTiersRequest__Output as _weir_v1_CommitTiersRequest__Output } from './weir/v1/CommitTiersRequest.ts';
+import type { CommitTiersResponse as _weir_v1_CommitTiersResponse, CommitTiersResponse__Output as _weir_v1_CommitTiersResponse__Output } from './weir/v1/CommitTiersResponse.ts';
 import type { CompactionProgress as _weir_v1_CompactionProgress, CompactionProgress__Output as _weir_v1_CompactionProgress__Output } from './weir/v1/CompactionProgress.ts';
 import type { ComparedLog as _weir_v1_ComparedLog, ComparedLog__Output as _weir_v1_ComparedLog__Output } from './weir/v1/ComparedLog.ts';
 import type { ComparedReplica as _weir_v1_ComparedReplica, ComparedReplica__Output as _weir_v1_ComparedReplica__Output } from './weir/v1/ComparedReplica.ts';
@@ -224,6 +226,8 @@ import type { ResumeTopicsChange as _weir_v1_ResumeTopicsChange, ResumeTopicsCha
 import type { ScramCredential as _weir_v1_ScramCredential, ScramCredential__Output as _weir_v1_ScramCredential__Output } from './weir/v1/ScramCredential.ts';
 import type { SegmentDescription as _weir_v1_SegmentDescription, SegmentDescription__Output as _weir_v1_SegmentDescription__Output } from './weir/v1/SegmentDescription.ts';
 import type { StalledMoves as _weir_v1_StalledMoves, StalledMoves__Output as _weir_v1_StalledMoves__Output } from './weir/v1/StalledMoves.ts';
+import type { StartArchiveRequest as _weir_v1_StartArchiveRequest, StartArchiveRequest__Output as _weir_v1_StartArchiveRequest__Output } from './weir/v1/StartArchiveRequest.ts';
+import type { StartArchiveResponse as _weir_v1_StartArchiveResponse, StartArchiveResponse__Output as _weir_v1_StartArchiveResponse__Output } from './weir/v1/StartArchiveResponse.ts';
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from './weir/v1/Status.ts';
 import type { StopReason as _weir_v1_StopReason, StopReason__Output as _weir_v1_StopReason__Output } from './weir/v1/StopReason.ts';
 import type { StopTopicsChange as _weir_v1_StopTopicsChange, StopTopicsChange__Output as _weir_v1_StopTopicsChange__Output } from './weir/v1/StopTopicsChange.ts';
@@ -235,6 +239,7 @@ import type { StoredNameFilter as _weir_v1_StoredNameFilter, StoredNameFilter__O
 import type { SuspectDisks as _weir_v1_SuspectDisks, SuspectDisks__Output as _weir_v1_SuspectDisks__Output } from './weir/v1/SuspectDisks.ts';
 import type { SyncAclsChange as _weir_v1_SyncAclsChange, SyncAclsChange__Output as _weir_v1_SyncAclsChange__Output } from './weir/v1/SyncAclsChange.ts';
 import type { SyncTopicsChange as _weir_v1_SyncTopicsChange, SyncTopicsChange__Output as _weir_v1_SyncTopicsChange__Output } from './weir/v1/SyncTopicsChange.ts';
+import type { TierProposal as _weir_v1_TierProposal, TierProposal__Output as _weir_v1_TierProposal__Output } from './weir/v1/TierProposal.ts';
 import type { TopicDescription as _weir_v1_TopicDescription, TopicDescription__Output as _weir_v1_TopicDescription__Output } from './weir/v1/TopicDescription.ts';
 import type { TopicListing as _weir_v1_TopicListing, TopicListing__Output as _weir_v1_TopicListing__Output } from './weir/v1/TopicListing.ts';
 import type { TopicMetadata as _weir_v1_TopicMetadata, TopicMetadata__Output as _weir_v1_TopicMetadata__Output } from './weir/v1/TopicMetadata.ts';
@@ -310,6 +315,8 @@ export interface ProtoGrpcType {
       ClusterHealth: MessageTypeDefinition<_weir_v1_ClusterHealth, _weir_v1_ClusterHealth__Output>
       CommitBackupRequest: MessageTypeDefinition<_weir_v1_CommitBackupRequest, _weir_v1_CommitBackupRequest__Output>
       CommitBackupResponse: MessageTypeDefinition<_weir_v1_CommitBackupResponse, _weir_v1_CommitBackupResponse__Output>
+      CommitTiersRequest: MessageTypeDefinition<_weir_v1_CommitTiersRequest, _weir_v1_CommitTiersRequest__Output>
+      CommitTiersResponse: MessageTypeDefinition<_weir_v1_CommitTiersResponse, _weir_v1_CommitTiersResponse__Output>
       CompactionProgress: MessageTypeDefinition<_weir_v1_CompactionProgress, _weir_v1_CompactionProgress__Output>
       ComparedLog: MessageTypeDefinition<_weir_v1_ComparedLog, _weir_v1_ComparedLog__Output>
       ComparedReplica: MessageTypeDefinition<_weir_v1_ComparedReplica, _weir_v1_ComparedReplica__Output>
@@ -492,6 +499,8 @@ export interface ProtoGrpcType {
       ScramCredential: MessageTypeDefinition<_weir_v1_ScramCredential, _weir_v1_ScramCredential__Output>
       SegmentDescription: MessageTypeDefinition<_weir_v1_SegmentDescription, _weir_v1_SegmentDescription__Output>
       StalledMoves: MessageTypeDefinition<_weir_v1_StalledMoves, _weir_v1_StalledMoves__Output>
+      StartArchiveRequest: MessageTypeDefinition<_weir_v1_StartArchiveRequest, _weir_v1_StartArchiveRequest__Output>
+      StartArchiveResponse: MessageTypeDefinition<_weir_v1_StartArchiveResponse, _weir_v1_StartArchiveResponse__Output>
       Status: MessageTypeDefinition<_weir_v1_Status, _weir_v1_Status__Output>
       StopReason: MessageTypeDefinition<_weir_v1_StopReason, _weir_v1_StopReason__Output>
       StopTopicsChange: MessageTypeDefinition<_weir_v1_StopTopicsChange, _weir_v1_StopTopicsChange__Output>
@@ -503,6 +512,7 @@ export interface ProtoGrpcType {
       SuspectDisks: MessageTypeDefinition<_weir_v1_SuspectDisks, _weir_v1_SuspectDisks__Output>
       SyncAclsChange: MessageTypeDefinition<_weir_v1_SyncAclsChange, _weir_v1_SyncAclsChange__Output>
       SyncTopicsChange: MessageTypeDefinition<_weir_v1_SyncTopicsChange, _weir_v1_SyncTopicsChange__Output>
+      TierProposal: MessageTypeDefinition<_weir_v1_TierProposal, _weir_v1_TierProposal__Output>
       TopicDescription: MessageTypeDefinition<_weir_v1_TopicDescription, _weir_v1_TopicDescription__Output>
       TopicListing: MessageTypeDefinition<_weir_v1_TopicListing, _weir_v1_TopicListing__Output>
       TopicMetadata: MessageTypeDefinition<_weir_v1_TopicMetadata, _weir_v1_TopicMetadata__Output>

@@ -215,6 +215,8 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   }),
   'BrokerLink/MarkJobTopic': of({ brokerId: 1, brokerEpoch: 0, topicId: '' }),
   'BrokerLink/AllocateProducerIds': of({ brokerId: 1, brokerEpoch: 0 }),
+  'BrokerLink/StartArchive': of({ brokerId: 1, brokerEpoch: 0, archiveId: '', url: '' }),
+  'BrokerLink/CommitTiers': of({ brokerId: 1, brokerEpoch: 0, archiveId: '', proposals: [], sweptTopicIds: [] }),
   'BrokerLink/ReportMissingRecords': of({ brokerId: 1, brokerEpoch: 0, reports: [] }),
   'BrokerLink/ReportLogEnds': of({ brokerId: 1, brokerEpoch: 0, logEnds: [] }),
   'BrokerLink/ReportLoad': of({ brokerId: 1, brokerEpoch: 0, replicas: [] }),

@@ -252,6 +252,8 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'BrokerLink/CommitBackup',
   'BrokerLink/MarkJobTopic',
   'BrokerLink/AlterMirror',
+  'BrokerLink/StartArchive',
+  'BrokerLink/CommitTiers',
   'BrokerLink/ReportLogEnds',
   'BrokerLink/ReportMissingRecords',
   'BrokerLink/ReportLoad',

@@ -12,6 +12,8 @@ import type { AlterRestoreRequest as _weir_v1_AlterRestoreRequest, AlterRestoreR
 import type { AlterRestoreResponse as _weir_v1_AlterRestoreResponse, AlterRestoreResponse__Output as _weir_v1_AlterRestoreResponse__Output } from '../../weir/v1/AlterRestoreResponse.ts';
 import type { CommitBackupRequest as _weir_v1_CommitBackupRequest, CommitBackupRequest__Output as _weir_v1_CommitBackupRequest__Output } from '../../weir/v1/CommitBackupRequest.ts';
 import type { CommitBackupResponse as _weir_v1_CommitBackupResponse, CommitBackupResponse__Output as _weir_v1_CommitBackupResponse__Output } from '../../weir/v1/CommitBackupResponse.ts';
+import type { CommitTiersRequest as _weir_v1_CommitTiersRequest, CommitTiersRequest__Output as _weir_v1_CommitTiersRequest__Output } from '../../weir/v1/CommitTiersRequest.ts';
+import type { CommitTiersResponse as _weir_v1_CommitTiersResponse, CommitTiersResponse__Output as _weir_v1_CommitTiersResponse__Output } from '../../weir/v1/CommitTiersResponse.ts';
 import type { FailReplicasRequest as _weir_v1_FailReplicasRequest, FailReplicasRequest__Output as _weir_v1_FailReplicasRequest__Output } from '../../weir/v1/FailReplicasRequest.ts';
 import type { FailReplicasResponse as _weir_v1_FailReplicasResponse, FailReplicasResponse__Output as _weir_v1_FailReplicasResponse__Output } from '../../weir/v1/FailReplicasResponse.ts';
 import type { MarkJobTopicRequest as _weir_v1_MarkJobTopicRequest, MarkJobTopicRequest__Output as _weir_v1_MarkJobTopicRequest__Output } from '../../weir/v1/MarkJobTopicRequest.ts';
@@ -24,6 +26,8 @@ import type { ReportLogEndsRequest as _weir_v1_ReportLogEndsRequest, ReportLogEn
 import type { ReportLogEndsResponse as _weir_v1_ReportLogEndsResponse, ReportLogEndsResponse__Output as _weir_v1_ReportLogEndsResponse__Output } from '../../weir/v1/ReportLogEndsResponse.ts';
 import type { ReportMissingRecordsRequest as _weir_v1_ReportMissingRecordsRequest, ReportMissingRecordsRequest__Output as _weir_v1_ReportMissingRecordsRequest__Output } from '../../weir/v1/ReportMissingRecordsRequest.ts';
 import type { ReportMissingRecordsResponse as _weir_v1_ReportMissingRecordsResponse, ReportMissingRecordsResponse__Output as _weir_v1_ReportMissingRecordsResponse__Output } from '../../weir/v1/ReportMissingRecordsResponse.ts';
+import type { StartArchiveRequest as _weir_v1_StartArchiveRequest, StartArchiveRequest__Output as _weir_v1_StartArchiveRequest__Output } from '../../weir/v1/StartArchiveRequest.ts';
+import type { StartArchiveResponse as _weir_v1_StartArchiveResponse, StartArchiveResponse__Output as _weir_v1_StartArchiveResponse__Output } from '../../weir/v1/StartArchiveResponse.ts';
 import type { WatchRequest as _weir_v1_WatchRequest, WatchRequest__Output as _weir_v1_WatchRequest__Output } from '../../weir/v1/WatchRequest.ts';
 import type { WatchResponse as _weir_v1_WatchResponse, WatchResponse__Output as _weir_v1_WatchResponse__Output } from '../../weir/v1/WatchResponse.ts';
 
@@ -72,6 +76,15 @@ export interface BrokerLinkClient extends grpc.Client {
   commitBackup(argument: _weir_v1_CommitBackupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_CommitBackupResponse__Output>): grpc.ClientUnaryCall;
   commitBackup(argument: _weir_v1_CommitBackupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CommitBackupResponse__Output>): grpc.ClientUnaryCall;
   commitBackup(argument: _weir_v1_CommitBackupRequest, callback: grpc.requestCallback<_weir_v1_CommitBackupResponse__Output>): grpc.ClientUnaryCall;
+  
+  CommitTiers(argument: _weir_v1_CommitTiersRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CommitTiersResponse__Output>): grpc.ClientUnaryCall;
+  CommitTiers(argument: _weir_v1_CommitTiersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_CommitTiersResponse__Output>): grpc.ClientUnaryCall;
+  CommitTiers(argument: _weir_v1_CommitTiersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CommitTiersResponse__Output>): grpc.ClientUnaryCall;
+  CommitTiers(argument: _weir_v1_CommitTiersRequest, callback: grpc.requestCallback<_weir_v1_CommitTiersResponse__Output>): grpc.ClientUnaryCall;
+  commitTiers(argument: _weir_v1_CommitTiersRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CommitTiersResponse__Output>): grpc.ClientUnaryCall;
+  commitTiers(argument: _weir_v1_CommitTiersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_CommitTiersResponse__Output>): grpc.ClientUnaryCall;
+  commitTiers(argument: _weir_v1_CommitTiersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CommitTiersResponse__Output>): grpc.ClientUnaryCall;
+  commitTiers(argument: _weir_v1_CommitTiersRequest, callback: grpc.requestCallback<_weir_v1_CommitTiersResponse__Output>): grpc.ClientUnaryCall;
   
   FailReplicas(argument: _weir_v1_FailReplicasRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_FailReplicasResponse__Output>): grpc.ClientUnaryCall;
   FailReplicas(argument: _weir_v1_FailReplicasRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_FailReplicasResponse__Output>): grpc.ClientUnaryCall;
@@ -127,6 +140,15 @@ export interface BrokerLinkClient extends grpc.Client {
   reportMissingRecords(argument: _weir_v1_ReportMissingRecordsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReportMissingRecordsResponse__Output>): grpc.ClientUnaryCall;
   reportMissingRecords(argument: _weir_v1_ReportMissingRecordsRequest, callback: grpc.requestCallback<_weir_v1_ReportMissingRecordsResponse__Output>): grpc.ClientUnaryCall;
   
+  StartArchive(argument: _weir_v1_StartArchiveRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_StartArchiveResponse__Output>): grpc.ClientUnaryCall;
+  StartArchive(argument: _weir_v1_StartArchiveRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_StartArchiveResponse__Output>): grpc.ClientUnaryCall;
+  StartArchive(argument: _weir_v1_StartArchiveRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_StartArchiveResponse__Output>): grpc.ClientUnaryCall;
+  StartArchive(argument: _weir_v1_StartArchiveRequest, callback: grpc.requestCallback<_weir_v1_StartArchiveResponse__Output>): grpc.ClientUnaryCall;
+  startArchive(argument: _weir_v1_StartArchiveRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_StartArchiveResponse__Output>): grpc.ClientUnaryCall;
+  startArchive(argument: _weir_v1_StartArchiveRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_StartArchiveResponse__Output>): grpc.ClientUnaryCall;
+  startArchive(argument: _weir_v1_StartArchiveRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_StartArchiveResponse__Output>): grpc.ClientUnaryCall;
+  startArchive(argument: _weir_v1_StartArchiveRequest, callback: grpc.requestCallback<_weir_v1_StartArchiveResponse__Output>): grpc.ClientUnaryCall;
+  
   Watch(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_WatchRequest, _weir_v1_WatchResponse__Output>;
   Watch(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_WatchRequest, _weir_v1_WatchResponse__Output>;
   watch(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_WatchRequest, _weir_v1_WatchResponse__Output>;
@@ -145,6 +167,8 @@ export interface BrokerLinkHandlers extends grpc.UntypedServiceImplementation {
   
   CommitBackup: grpc.handleUnaryCall<_weir_v1_CommitBackupRequest__Output, _weir_v1_CommitBackupResponse>;
   
+  CommitTiers: grpc.handleUnaryCall<_weir_v1_CommitTiersRequest__Output, _weir_v1_CommitTiersResponse>;
+  
   FailReplicas: grpc.handleUnaryCall<_weir_v1_FailReplicasRequest__Output, _weir_v1_FailReplicasResponse>;
   
   MarkJobTopic: grpc.handleUnaryCall<_weir_v1_MarkJobTopicRequest__Output, _weir_v1_MarkJobTopicResponse>;
@@ -157,6 +181,8 @@ export interface BrokerLinkHandlers extends grpc.UntypedServiceImplementation {
   
   ReportMissingRecords: grpc.handleUnaryCall<_weir_v1_ReportMissingRecordsRequest__Output, _weir_v1_ReportMissingRecordsResponse>;
   
+  StartArchive: grpc.handleUnaryCall<_weir_v1_StartArchiveRequest__Output, _weir_v1_StartArchiveResponse>;
+  
   Watch: grpc.handleBidiStreamingCall<_weir_v1_WatchRequest__Output, _weir_v1_WatchResponse>;
   
 }
@@ -167,11 +193,13 @@ export interface BrokerLinkDefinition extends grpc.ServiceDefinition {
   AlterPartitions: MethodDefinition<_weir_v1_AlterPartitionsRequest, _weir_v1_AlterPartitionsResponse, _weir_v1_AlterPartitionsRequest__Output, _weir_v1_AlterPartitionsResponse__Output>
   AlterRestore: MethodDefinition<_weir_v1_AlterRestoreRequest, _weir_v1_AlterRestoreResponse, _weir_v1_AlterRestoreRequest__Output, _weir_v1_AlterRestoreResponse__Output>
   CommitBackup: MethodDefinition<_weir_v1_CommitBackupRequest, _weir_v1_CommitBackupResponse, _weir_v1_CommitBackupRequest__Output, _weir_v1_CommitBackupResponse__Output>
+  CommitTiers: MethodDefinition<_weir_v1_CommitTiersRequest, _weir_v1_CommitTiersResponse, _weir_v1_CommitTiersRequest__Output, _weir_v1_CommitTiersResponse__Output>
   FailReplicas: MethodDefinition<_weir_v1_FailReplicasRequest, _weir_v1_FailReplicasResponse, _weir_v1_FailReplicasRequest__Output, _weir_v1_FailReplicasResponse__Output>
   MarkJobTopic: MethodDefinition<_weir_v1_MarkJobTopicRequest, _weir_v1_MarkJobTopicResponse, _weir_v1_MarkJobTopicRequest__Output, _weir_v1_MarkJobTopicResponse__Output>
   Register: MethodDefinition<_weir_v1_RegisterBrokerRequest, _weir_v1_RegisterBrokerResponse, _weir_v1_RegisterBrokerRequest__Output, _weir_v1_RegisterBrokerResponse__Output>
   ReportLoad: MethodDefinition<_weir_v1_ReportLoadRequest, _weir_v1_ReportLoadResponse, _weir_v1_ReportLoadRequest__Output, _weir_v1_ReportLoadResponse__Output>
   ReportLogEnds: MethodDefinition<_weir_v1_ReportLogEndsRequest, _weir_v1_ReportLogEndsResponse, _weir_v1_ReportLogEndsRequest__Output, _weir_v1_ReportLogEndsResponse__Output>
   ReportMissingRecords: MethodDefinition<_weir_v1_ReportMissingRecordsRequest, _weir_v1_ReportMissingRecordsResponse, _weir_v1_ReportMissingRecordsRequest__Output, _weir_v1_ReportMissingRecordsResponse__Output>
+  StartArchive: MethodDefinition<_weir_v1_StartArchiveRequest, _weir_v1_StartArchiveResponse, _weir_v1_StartArchiveRequest__Output, _weir_v1_StartArchiveResponse__Output>
   Watch: MethodDefinition<_weir_v1_WatchRequest, _weir_v1_WatchResponse, _weir_v1_WatchRequest__Output, _weir_v1_WatchResponse__Output>
 }

@@ -1,0 +1,97 @@
+// Commits the heads of remote tiers, and tracks the tiers of purged topics until their objects have been swept.
+
+import { err, errFrom, fault, type Fault } from '../../../src/base/error-code.ts'
+import { partitionOf, type MetadataImage } from '../../../src/metadata/image.ts'
+import type { MetadataRecord } from '../../../src/metadata/records.ts'
+import {
+  currentArchive,
+  isTieringEnabled,
+  recoveredSequence,
+  tierHeadOf,
+  type HeadProposal
+} from '../../../src/metadata/remote.ts'
+import { checkBrokerEpoch } from '../broker-epoch.ts'
+import { accept, type CommandResult } from '../command-result.ts'
+
+export interface CommitTiers {
+  readonly kind: 'commitTiers'
+  readonly brokerId: number
+  readonly brokerEpoch: number
+  /** The archive in which the broker has written or deleted objects. */
+  readonly archiveId: string
+  readonly proposals: readonly HeadProposal[]
+  /** Purged topics that have no objects left. */
+  readonly sweptTopicIds: readonly string[]
+}
+
+/** Replies with the error of each proposal. */
+export function commitTiers(image: MetadataImage, command: CommitTiers): CommandResult<readonly (Fault | undefined)[]> {
+  const { archiveId, brokerEpoch, brokerId } = command
+  const stale = checkBrokerEpoch(image, brokerId, brokerEpoch)
+  if (stale !== undefined) return errFrom(stale)
+  if (currentArchive(image)?.id !== archiveId)
+    return err('INVALID_REQUEST', `archive ${archiveId} is not the current one`)
+  const records = command.sweptTopicIds
+    .filter((topicId) => image.remote.purgedTiers.has(topicId))
+    .map((topicId): MetadataRecord => ({ kind: 'removeTier', topicId }))
+  const committed = new Set<string>()
+  const reply = command.proposals.map((proposal) => {
+    const { head, partition, topicId } = proposal
+    const key = `${topicId} ${partition}`
+    const error = committed.has(key)
+      ? fault('INVALID_REQUEST', 'the partition appears more than once in the request')
+      : (checkLeader(image, brokerId, proposal) ?? checkHead(image, proposal))
+    if (error !== undefined) return error
+    committed.add(key)
+    records.push({ kind: 'tierHead', topicId, partition, head })
+    return undefined
+  })
+  return accept(reply, records)
+}
+
+function checkLeader(
+  image: MetadataImage,
+  brokerId: number,
+  { leaderEpoch, partition, topicId }: HeadProposal
+): Fault | undefined {
+  const state = partitionOf(image, topicId, partition)
+  if (state === undefined) return fault('UNKNOWN_TOPIC_ID', `partition ${partition} of topic ${topicId} does not exist`)
+  if (state.leader === brokerId && state.leaderEpoch === leaderEpoch) return undefined
+  return fault(
+    'FENCED_LEADER_EPOCH',
+    `broker ${brokerId} in epoch ${leaderEpoch} is not the leader of epoch ${state.leaderEpoch}`
+  )
+}
+
+function checkHead(
+  image: MetadataImage,
+  { baseSequence, head, isRecovered, partition, topicId }: HeadProposal
+): Fault | undefined {
+  const old = tierHeadOf(image, topicId, partition)
+  if (baseSequence !== old.sequence || head.sequence <= old.sequence || head.sequence < recoveredSequence(image)) {
+    return fault(
+      'INVALID_UPDATE_VERSION',
+      `head ${head.sequence}, based on ${baseSequence}, cannot follow head ${old.sequence}`
+    )
+  }
+  if (isRecovered || head.root === undefined) return undefined
+  const oldEnd = old.root === undefined ? 0 : old.endOffset
+  if (head.endOffset < oldEnd)
+    return fault('INVALID_REQUEST', `the end of a tier cannot move from ${oldEnd} to ${head.endOffset}`)
+  // The topic may be compacted by now.
+  if (head.endOffset > oldEnd && !isTieringEnabled(image.configs.topics.get(topicId))) {
+    return fault('POLICY_VIOLATION', 'remote.storage.enable was turned off during the upload')
+  }
+  return undefined
+}
+
+/** Adds an entry for the sweeper for each tiered topic that `records` remove for good. */
+export function withPurgedTiers(image: MetadataImage, records: readonly MetadataRecord[]): readonly MetadataRecord[] {
+  if (image.remote.heads.size === 0) return records
+  const purges = records.flatMap((record): MetadataRecord[] =>
+    record.kind === 'removeTopic' && image.remote.heads.has(record.topicId)
+      ? [{ kind: 'purgeTier', topicId: record.topicId, metadataOffset: image.offset + 1 }]
+      : []
+  )
+  return purges.length === 0 ? records : [...records, ...purges]
+}

@@ -1,0 +1,63 @@
+// Validates the settings of a topic that is, was or becomes tiered.
+
+import { fault, type Fault } from '../../../src/base/error-code.ts'
+import type { TopicConfig } from '../../../src/config/keys.ts'
+import { clusterLayers, topicConfig, topicLayers } from '../../../src/config/resolver.ts'
+import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../../src/metadata/image.ts'
+import { hasRemoteRecords, isTieringEnabled } from '../../../src/metadata/remote.ts'
+import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
+
+/** `topicId` is empty for a new topic. A conflict that a changed default has caused does not block other changes. */
+export function checkTierSettings(
+  image: MetadataImage,
+  name: string,
+  after: ConfigEntries,
+  topicId = ''
+): Fault | undefined {
+  const before = image.configs.topics.get(topicId) ?? NO_CONFIGS
+  const [wasEnabled, isEnabled] = [isTieringEnabled(before), isTieringEnabled(after)]
+  const isTiered = isEnabled || hasRemoteRecords(image, topicId)
+  if (!wasEnabled && !isTiered) return undefined
+  const config = topicConfig(topicLayers(name, after, clusterLayers(image)))
+  const isTurnedOn = isEnabled && !wasEnabled
+  const changes = (...keys: string[]) => isTurnedOn || keys.some((key) => before.get(key) !== after.get(key))
+  if (wasEnabled && !isEnabled && !config['remote.log.delete.on.disable']) {
+    return fault(
+      'INVALID_CONFIG',
+      `turning remote.storage.enable off deletes the records of topic ${name} that are only in the bucket`,
+      'confirm with remote.log.delete.on.disable=true, or keep them and set remote.log.copy.disable=true instead'
+    )
+  }
+  if (isTiered && changes('cleanup.policy') && config['cleanup.policy'].includes('compact')) {
+    return fault(
+      'INVALID_CONFIG',
+      `topic ${name} cannot be both compacted and tiered`,
+      isEnabled
+        ? 'set cleanup.policy=delete or remote.storage.enable=false'
+        : 'retry once its remote tier has been deleted'
+    )
+  }
+  const limits = (['retention.ms', 'retention.bytes'] as const).filter(
+    (key) => isEnabled && changes(key, `local.${key}`)
+  )
+  return (
+    (isTurnedOn ? checkAvailable(image, name) : undefined) ??
+    limits.map((key) => checkLocalLimit(config, key)).find(Boolean)
+  )
+}
+
+function checkAvailable({ configs }: MetadataImage, name: string): Fault | undefined {
+  if (isInternalTopic(name)) return fault('INVALID_CONFIG', `the internal topic ${name} cannot be tiered`)
+  if ([...configs.files.values()].some((file) => file.has('remote.storage.url'))) return undefined
+  return fault('INVALID_CONFIG', 'remote.storage.enable=true needs a bucket', 'set remote.storage.url on every broker')
+}
+
+function checkLocalLimit(config: TopicConfig, key: 'retention.ms' | 'retention.bytes'): Fault | undefined {
+  const [local, total] = [config[`local.${key}`], config[key]]
+  if (total < 0 || (local !== -1 && local <= total)) return undefined
+  return fault(
+    'INVALID_CONFIG',
+    `local.${key}=${local} exceeds ${key}=${total}`,
+    `lower local.${key}, or set it to -2 to follow ${key}`
+  )
+}

@@ -1,0 +1,14 @@
+// Original file: proto/link.proto
+
+import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from '../../weir/v1/Status.ts';
+import type { Long } from '@grpc/proto-loader';
+
+export interface CommitTiersResponse {
+  'statuses'?: (_weir_v1_Status)[];
+  'metadataOffset'?: (number | string | Long);
+}
+
+export interface CommitTiersResponse__Output {
+  'statuses': (_weir_v1_Status__Output)[];
+  'metadataOffset': (number);
+}

@@ -1,0 +1,17 @@
+// Original file: proto/link.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface StartArchiveRequest {
+  'brokerId'?: (number);
+  'brokerEpoch'?: (number | string | Long);
+  'archiveId'?: (string);
+  'url'?: (string);
+}
+
+export interface StartArchiveRequest__Output {
+  'brokerId': (number);
+  'brokerEpoch': (number);
+  'archiveId': (string);
+  'url': (string);
+}

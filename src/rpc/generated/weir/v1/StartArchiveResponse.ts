@@ -1,0 +1,11 @@
+// Original file: proto/link.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface StartArchiveResponse {
+  'metadataOffset'?: (number | string | Long);
+}
+
+export interface StartArchiveResponse__Output {
+  'metadataOffset': (number);
+}

@@ -1,0 +1,39 @@
+// Original file: proto/link.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface TierProposal {
+  'topicId'?: (string);
+  'partition'?: (number);
+  'leaderEpoch'?: (number);
+  'baseSequence'?: (number | string | Long);
+  'isRecovered'?: (boolean);
+  'sequence'?: (number | string | Long);
+  'rootKey'?: (string);
+  'rootBytes'?: (number);
+  'rootCrc'?: (number);
+  'startOffset'?: (number | string | Long);
+  'endOffset'?: (number | string | Long);
+  'lastEpoch'?: (number);
+  'bytes'?: (number | string | Long);
+  'maxTimestamp'?: (number | string | Long);
+  'discardedOffset'?: (number | string | Long);
+}
+
+export interface TierProposal__Output {
+  'topicId': (string);
+  'partition': (number);
+  'leaderEpoch': (number);
+  'baseSequence': (number);
+  'isRecovered': (boolean);
+  'sequence': (number);
+  'rootKey': (string);
+  'rootBytes': (number);
+  'rootCrc': (number);
+  'startOffset': (number);
+  'endOffset': (number);
+  'lastEpoch': (number);
+  'bytes': (number);
+  'maxTimestamp': (number);
+  'discardedOffset': (number);
+}
