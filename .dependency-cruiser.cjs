@@ -172,7 +172,7 @@ module.exports = {
       'broker/(log|cluster)/',
       ports,
       keys,
-      'src/storage/aborted-index[.]ts$',
+      'src/storage/(aborted-index|tier-state)[.]ts$',
       'src/(access|base|records|metadata|rpc)/'
     ),
     only('broker/remote/', 'broker/(log|replica|cluster|coordinator|group|transaction)/', ports, keys, 'src/(access|archive|base|records|metadata|rpc|storage)/'),

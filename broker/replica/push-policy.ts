@@ -2,6 +2,7 @@
 
 import type { Fault } from '../../src/base/error-code.ts'
 import type { ClientMemory } from '../../src/base/memory/client-memory.ts'
+import type { AbortedTransaction } from '../../src/storage/aborted-index.ts'
 import type { Partition } from './partition.ts'
 import type { DecodedRecords } from './fetch/record-decoder.ts'
 
@@ -24,17 +25,19 @@ export interface PushSubscription {
 export interface Push {
   readonly subscription: PushSubscription
   readonly code: number
-  /** The detailed error, if the subscription is closed because the next records are corrupt. */
-  readonly corruption?: Fault
+  /** The detailed error, if the subscription is closed because the next records cannot be read. */
+  readonly fault?: Fault
   /** The first offset that the reader needs. The first batch may start before it. */
   readonly from: number
   readonly bytes: Uint8Array
+  /** See `LogRead.aborted`. */
+  readonly aborted?: readonly AbortedTransaction[] | undefined
   /** The result of `PushPolicy.decode` for `bytes`. */
   readonly decoded?: DecodedRecords | undefined
 }
 
 /** Whole batches that were read from the position of a subscription. */
-export interface BatchRead extends Pick<Push, 'bytes' | 'decoded'> {
+export interface BatchRead extends Pick<Push, 'aborted' | 'bytes' | 'decoded'> {
   readonly nextOffset: number
 }
 

@@ -7,8 +7,7 @@ import type { Timer } from '../../src/ports.ts'
 import { codecOf } from '../../src/records/batch.ts'
 import { batchesIn } from '../../src/records/record.ts'
 import { releaseBuffer } from '../log/buffer-pool.ts'
-import { CorruptRangeError } from '../log/segment/corruption.ts'
-import { corruptionFault } from './fetch/corruption-fault.ts'
+import { readFault } from './fetch/corruption-fault.ts'
 import type { BatchRead, Push, PushPolicy, PushSubscription } from './push-policy.ts'
 import type { Watcher } from './watchers.ts'
 import { ReadMemory } from './fetch/read-memory.ts'
@@ -34,6 +33,8 @@ interface SubscriptionEvents<Subscription extends PushSubscription> {
 class SubscriptionState<Subscription extends PushSubscription> implements Watcher {
   readonly subscription: Subscription
   reading = false
+  /** True while the next records are being downloaded. Unlike a read, that holds no memory and delays nothing else. */
+  downloading = false
   ended = false
   readonly #events: SubscriptionEvents<Subscription>
 
@@ -184,7 +185,7 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
   }
 
   #readSoon(entry: SubscriptionState<Subscription>): void {
-    if (entry.reading || entry.ended || this.#awaitingDisk.has(entry)) return
+    if (entry.reading || entry.downloading || entry.ended || this.#awaitingDisk.has(entry)) return
     this.#ready.add(entry)
     this.#schedule()
   }
@@ -273,7 +274,14 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
     for (const { subscription } of this.#movedOffsets) {
       const { highWatermark, logStartOffset } = subscription.partition.log
       if (highWatermark === subscription.sentHighWatermark && logStartOffset === subscription.sentLogStart) continue
-      pushes.push({ subscription, code: 0, from: subscription.offset, bytes: NO_BYTES, decoded: undefined })
+      pushes.push({
+        subscription,
+        code: 0,
+        from: subscription.offset,
+        bytes: NO_BYTES,
+        decoded: undefined,
+        aborted: undefined
+      })
     }
     this.#movedOffsets.clear()
     this.#hasUrgentOffsets = false
@@ -320,7 +328,9 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
     const { partition } = subscription
     const lost = partition.checkLeader(subscription.leaderEpoch)
     if (lost !== 0) return this.#lastPush(entry, lost)
-    if (subscription.offset < partition.log.logStartOffset) return this.#lastPush(entry, ErrorCode.OFFSET_OUT_OF_RANGE)
+    // A follower restarts at the local log start instead of copying from the bucket.
+    const start = this.#policy.followsAppends ? partition.log.localLogStartOffset : partition.log.logStartOffset
+    if (subscription.offset < start) return this.#lastPush(entry, ErrorCode.OFFSET_OUT_OF_RANGE)
     const endOffset = this.#policy.bound(partition)
     if (subscription.offset >= endOffset) return undefined
     const budget = this.#policy.budget(subscription)
@@ -367,11 +377,12 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
         atLeastOneBatch: true,
         borrows: true,
         admit: memory?.admit,
-        onlyIfImmediate: !this.#canStartRead
+        onlyIfImmediate: !this.#canStartRead,
+        onDownload: partition.log.tier.head && ((download) => this.#awaitDownload(entry, download))
       })
     )
     if (!(read instanceof Promise)) {
-      if (read.bytes.length === 0 && !this.#canStartRead) this.#awaitingDisk.add(entry)
+      if (read.bytes.length === 0 && !this.#canStartRead && !entry.downloading) this.#awaitingDisk.add(entry)
       return this.#pushOf(entry, read)
     }
     entry.reading = true
@@ -390,18 +401,28 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
           }
           const push = this.#pushOf(entry, result)
           if (push !== undefined) this.#emit([push])
-          // Retention deleted the records during the read. The next attempt reports that to the reader.
-          else if (subscription.offset < partition.log.logStartOffset) this.#readSoon(entry)
+          // Retention deleted the records during the read. The next attempt reports that, or reads the bucket.
+          else if (subscription.offset < partition.log.localLogStartOffset) this.#readSoon(entry)
         },
         (error: unknown) => {
           this.#readEnded(entry, memory)
-          if (!(error instanceof CorruptRangeError)) throw error
-          const corruption = corruptionFault(partition.topic, partition.index, error)
-          if (!entry.ended) this.#emit([{ ...this.#lastPush(entry, corruption.code), corruption }])
+          const fault = readFault(partition.topic, partition.index, error)
+          if (fault === undefined) throw error
+          if (!entry.ended) this.#emit([{ ...this.#lastPush(entry, fault.code), fault }])
         }
       )
     )
     return undefined
+  }
+
+  #awaitDownload(entry: SubscriptionState<Subscription>, download: Promise<void>): void {
+    entry.downloading = true
+    this.#boundary.spawn(
+      download.then(() => {
+        entry.downloading = false
+        this.#readSoon(entry)
+      })
+    )
   }
 
   #withDecoded(
@@ -431,7 +452,7 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
     if (this.#entries.delete(subscription.id)) this.#entries.set(subscription.id, entry)
     this.#policy.spent(subscription, read.bytes.length)
     if (subscription.offset < this.#policy.bound(subscription.partition)) this.#readSoon(entry)
-    return { subscription, code: 0, from, bytes: read.bytes, decoded: read.decoded }
+    return { subscription, code: 0, from, bytes: read.bytes, decoded: read.decoded, aborted: read.aborted }
   }
 
   /** Closes the subscription, and returns the final push that carries the error code to the reader. */

@@ -117,15 +117,16 @@ function open(
       subscription: { offset, partition }
     } = push
     if (bytes.length === 0) return push
-    const parts = withoutAborted([bytes], partition.log.producers.aborted.within(from, offset))
+    const parts = withoutAborted([bytes], push.aborted ?? partition.log.producers.aborted.within(from, offset))
     const kept = parts.length === 1 ? parts[0]! : Buffer.concat(parts)
     if (kept.length === bytes.length) return push
     credit.bytes += bytes.length - kept.length
     session.replenished()
     return { ...push, bytes: kept }
   }
-  const decode: PushPolicy['decode'] = ({ offset: from, partition }, { bytes, nextOffset }) => {
-    const aborted = isolation === 'committed' ? partition.log.producers.aborted.within(from, nextOffset) : []
+  const decode: PushPolicy['decode'] = ({ offset: from, partition }, { aborted: remote, bytes, nextOffset }) => {
+    const aborted =
+      isolation === 'committed' ? (remote ?? partition.log.producers.aborted.within(from, nextOffset)) : []
     const availableBytes = Math.min(
       Math.max(credit.bytes - bytes.length, 0),
       quotaBytesMax(deps, caller),
@@ -253,7 +254,7 @@ function toFetchResult(deps: FetchDependencies, push: Push): FetchResult {
     topic: partition.topic,
     partition: partition.index,
     subscription: subscription.id,
-    status: statusOf(code === 0 ? read.fault : (push.corruption ?? subscriptionError(deps, subscription, code))),
+    status: statusOf(code === 0 ? read.fault : (push.fault ?? subscriptionError(deps, subscription, code))),
     highWatermark: partition.log.highWatermark,
     logStartOffset: partition.log.logStartOffset,
     records: read.records,

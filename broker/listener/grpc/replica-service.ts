@@ -9,6 +9,7 @@ import type { ReplicaPush, ReplicaRequest, ReplicaResponse, ReplicaSubscribe } f
 import { methods } from '../../../src/rpc/protos.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { mustRebuild } from '../../replica/replication/follower-rebuild.ts'
+import { tierStateFor } from '../../replica/replication/follower-restart.ts'
 import { checkPosition, FollowerStream, subscriptionFault } from '../../replica/replication/follower-stream.ts'
 import type { Push } from '../../replica/push-policy.ts'
 import { readProducers } from '../../replica/recovery/producer-repairs.ts'
@@ -172,7 +173,8 @@ function subscribeAll(
     }
     const rejection = subscribe(requested, follower, deps)
     // Each snapshot is sent separately, because several of them could exceed the maximum message size.
-    if (rejection?.producerSnapshot !== undefined) incoming.send({ partitions: [rejection] })
+    if (rejection?.producerSnapshot !== undefined || rejection?.tierState !== undefined)
+      incoming.send({ partitions: [rejection] })
     else if (rejection !== undefined) rejections.push(rejection)
   }
   if (rejections.length > 0) incoming.send({ partitions: rejections })
@@ -188,7 +190,11 @@ function subscribe(
   // The follower may have learned of the partition before this broker did. It will retry.
   if (partition === undefined) return emptyPush(requested, subscriptionFault(ErrorCode.UNKNOWN_TOPIC_ID), undefined)
   const checked = checkPosition(partition, follower.replicaId, requested)
-  if (!checked.ok) return emptyPush(requested, checked.fault, partition)
+  if (!checked.ok) {
+    const isOutOfRange = checked.fault.code === ErrorCode.OFFSET_OUT_OF_RANGE
+    const tierState = isOutOfRange ? tierStateFor(partition, requested.fetchOffset) : undefined
+    return { ...emptyPush(requested, checked.fault, partition), ...(tierState && { tierState }) }
+  }
   if (checked.value !== undefined) return { ...emptyPush(requested, undefined, partition), diverging: checked.value }
   const rebuilds = mustRebuild(partition, follower, requested)
   if (!rebuilds.ok) return emptyPush(requested, rebuilds.fault, partition)

@@ -1,30 +1,44 @@
 // The ListOffsets handler, which looks up offsets by timestamp on the partition leader.
 
+import { withTimeout } from '../../../src/base/async.ts'
 import { err, ErrorCode, ok, type Result } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
-import { EARLIEST, LATEST, MAX_TIMESTAMP, lookUpOffset, type OffsetLookup } from '../../replica/fetch/list-offsets.ts'
+import {
+  EARLIEST,
+  EARLIEST_LOCAL,
+  EARLIEST_PENDING_UPLOAD,
+  LATEST,
+  LATEST_TIERED,
+  MAX_TIMESTAMP,
+  lookUpOffset,
+  lookUpTierOffset,
+  type OffsetLookup
+} from '../../replica/fetch/list-offsets.ts'
 import { authorizeAndFindLeader, type LookupDependencies, type RequestedPartition } from '../../replica/lookup.ts'
 import { isolationOf } from '../../replica/fetch/partition-read.ts'
 import { readPacer, type ReadPacerDependencies } from '../../replica/fetch/read-pacer.ts'
 import type { ApiHandler } from './dispatch.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
 
-/** Special timestamp values. `FIRST_VERSION_OF` gives the first ListOffsets version that supports each value. */
-const EARLIEST_LOCAL = -4
-const LATEST_TIERED = -5
+/** How long a request without a timeout may search the bucket, as in Kafka. */
+const REMOTE_TIMEOUT_MS = 30_000
+const TIMED_OUT = new Error('the search in the bucket timed out')
+/** The first ListOffsets version that supports each special timestamp. */
 const FIRST_VERSION_OF = new Map([
   [LATEST, 0],
   [EARLIEST, 0],
   [MAX_TIMESTAMP, 7],
   [EARLIEST_LOCAL, 8],
-  [LATEST_TIERED, 9]
+  [LATEST_TIERED, 9],
+  [EARLIEST_PENDING_UPLOAD, 11]
 ])
 
 export function listOffsetsHandler(deps: LookupDependencies & ReadPacerDependencies): ApiHandler {
-  return pacedHandler(listOffsets, async ({ isolationLevel, topics }, { client, version }, mapPaced) => {
+  return pacedHandler(listOffsets, async ({ isolationLevel, timeoutMs, topics }, { client, version }, mapPaced) => {
     const paced = readPacer(deps)
+    const deadlineMs = deps.clock.monotonicMs() + (timeoutMs > 0 ? timeoutMs : REMOTE_TIMEOUT_MS)
     return {
       topics: await mapPaced(await indexPartitions(topics, mapPaced), async ([name, partitions]) => ({
         name,
@@ -35,7 +49,7 @@ export function listOffsetsHandler(deps: LookupDependencies & ReadPacerDependenc
           const { currentLeaderEpoch: leaderEpoch, timestamp } = requested
           const partition = { topic: name, partition: partitionIndex, leaderEpoch }
           const found = await paced(() =>
-            find(deps, client.principal, version, { isolationLevel, timestamp }, partition)
+            find(deps, client.principal, version, { deadlineMs, isolationLevel, timestamp }, partition)
           )
           return found.ok
             ? { partitionIndex, errorCode: 0, ...found.value }
@@ -61,10 +75,10 @@ async function indexPartitions<T extends { readonly partitionIndex: number }>(
 
 /** Looks up the offset for a timestamp. The value is undefined if no offset matches. */
 async function find(
-  deps: LookupDependencies,
+  deps: LookupDependencies & ReadPacerDependencies,
   principal: Principal,
   version: number,
-  { isolationLevel, timestamp }: { readonly isolationLevel: number; readonly timestamp: number },
+  { deadlineMs, isolationLevel, timestamp }: Readonly<Record<'deadlineMs' | 'isolationLevel' | 'timestamp', number>>,
   requested: RequestedPartition
 ): Promise<Result<OffsetLookup | undefined>> {
   if (timestamp < 0 && (FIRST_VERSION_OF.get(timestamp) ?? Infinity) > version) {
@@ -72,12 +86,15 @@ async function find(
   }
   const found = authorizeAndFindLeader(deps, principal, 'findOffsets', requested)
   if (!found.ok) return found
-  // Weir has no tiered storage, so there is never a tiered offset.
-  if (timestamp === LATEST_TIERED) return ok(undefined)
-  const result = await lookUpOffset(
-    found.value,
-    timestamp === EARLIEST_LOCAL ? EARLIEST : timestamp,
-    isolationOf(isolationLevel)
-  )
+  if (timestamp <= EARLIEST_LOCAL) return ok(lookUpTierOffset(found.value, timestamp))
+  let lookup = lookUpOffset(found.value, timestamp, isolationOf(isolationLevel))
+  if (found.value.log.tier.endOffset >= 0) {
+    const leftMs = Math.max(deadlineMs - deps.clock.monotonicMs(), 1)
+    lookup = withTimeout(deps.timers, lookup, leftMs, () => TIMED_OUT).catch((error: unknown) => {
+      if (error !== TIMED_OUT) throw error
+      return err('REQUEST_TIMED_OUT', TIMED_OUT.message)
+    })
+  }
+  const result = await lookup
   return result.ok && result.value.offset < 0 ? ok(undefined) : result
 }

@@ -28,6 +28,12 @@ export class LogTier {
     return head?.root === undefined ? -1 : head.endOffset
   }
 
+  /** True if the log has records, but no local batches. */
+  get isOnlyRemote(): boolean {
+    const { localStartOffset, logStartOffset, segments } = this.#core
+    return logStartOffset < localStartOffset && segments.isEmpty
+  }
+
   /** What a follower needs in order to start its log at this log's local start. */
   get state(): TierState | undefined {
     return this.#core.tierState
@@ -54,6 +60,8 @@ export class LogTier {
     const core = this.#core
     if (head === undefined || head === this.head || head.sequence < (this.head?.sequence ?? 1)) return
     if (core.logStartOffset < core.localStartOffset && this.#startOf(head) === undefined) return
+    // Batches are cached by offset, and the offsets of a discarded tier are no longer final.
+    if (head.discardedOffset !== this.head?.discardedOffset) core.remote = undefined
     core.tierHead = head
     this.#followHeadStart()
     core.deps.onChange()
@@ -65,6 +73,7 @@ export class LogTier {
     core.epochs.prepend(epochs)
     core.epochs.truncateFromStart(core.logStartOffset)
     core.epochFile.changed()
+    core.remote = undefined
     core.tierHead = head
     this.setHead(known)
     this.#followHeadStart()

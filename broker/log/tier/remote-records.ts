@@ -21,7 +21,7 @@ export interface RemoteRecords {
 }
 
 /** Opens the tier whose current root is `root()`. */
-export type OpenRemoteRecords = (root: () => TierRoot) => RemoteRecords
+export type OpenRemoteRecords = (root: () => TierRoot | undefined) => RemoteRecords
 
 /** Records in the bucket cannot be read at the moment. The log stays online, and the reader must retry. */
 export class RemoteReadError extends Error {

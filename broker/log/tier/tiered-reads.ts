@@ -6,8 +6,8 @@ import type { SegmentRead, SegmentReadRequest } from '../segment/segment-reader.
 import { RemoteReadError, type RemoteRecords } from './remote-records.ts'
 
 const NO_BYTES = new Uint8Array(0)
-/** A read needs a download for each level of the manifest, the index and the batches, unless they are evicted. */
-const DOWNLOADS_MAX = 32
+/** After this time, a read starts no further download. The bucket's own timeout bounds the last one. */
+const READ_TIMEOUT_MS = 30_000
 
 export interface ReadRequest extends SegmentReadRequest {
   /**
@@ -27,16 +27,16 @@ export interface LogRead extends SegmentRead {
 }
 
 /** See `PartitionLog.read`. */
-export function readTiered(core: LogCore, request: ReadRequest, downloads = 0): LogRead | Promise<LogRead> {
+export function readTiered(core: LogCore, request: ReadRequest, deadlineMs?: number): LogRead | Promise<LogRead> {
   const { offset, onDownload } = request
   if (offset >= core.localStartOffset) return readLocal(core, request)
   const nothing = { bytes: NO_BYTES, nextOffset: offset }
   if (offset < core.logStartOffset)
     return offset < core.segments.all[0]!.baseOffset ? nothing : core.reader.read(request)
   if (offset >= request.endOffset || !core.state.isOpen) return nothing
+  const nowMs = core.deps.clock.monotonicMs()
   let read: LogRead | Promise<void>
   try {
-    if (downloads > DOWNLOADS_MAX) throw new Error('the cache has evicted the records before they could be read')
     read = openRemote(core).read({
       ...request,
       endOffset: Math.min(request.endOffset, core.localStartOffset),
@@ -46,7 +46,9 @@ export function readTiered(core: LogCore, request: ReadRequest, downloads = 0): 
     return Promise.reject(remoteReadError(core, error))
   }
   if (!(read instanceof Promise)) return read
-  if (onDownload === undefined) return read.then(() => readTiered(core, request, downloads + 1))
+  if (nowMs > (deadlineMs ?? Infinity))
+    return Promise.reject(remoteReadError(core, new Error(`timed out after ${READ_TIMEOUT_MS} ms`)))
+  if (onDownload === undefined) return read.then(() => readTiered(core, request, deadlineMs ?? nowMs + READ_TIMEOUT_MS))
   onDownload(read)
   return nothing
 }
@@ -68,9 +70,7 @@ export async function searchRemote<T>(core: LogCore, search: (remote: RemoteReco
 }
 
 function openRemote(core: LogCore): RemoteRecords {
-  // A search may outlive the tier.
-  let root = core.tierHead?.root
-  if (root !== undefined) core.remote ??= core.deps.remote?.openRemote?.(() => (root = core.tierHead?.root ?? root!))
+  core.remote ??= core.deps.remote?.openRemote?.(() => core.tierHead?.root)
   if (core.remote === undefined) throw new Error('this broker has not opened it')
   return core.remote
 }

@@ -76,9 +76,9 @@ export class PurgeChecker {
       readCopy: async (offset) => {
         await yieldToEventLoop(timers)
         if (offset >= endOffset || !link.isCurrent) return undefined
-        const { bytes, nextOffset } = await link.readCopy(offset, PAGE_BYTES)
+        const { aborted, bytes, nextOffset } = await link.readCopy(offset, PAGE_BYTES)
         // The bytes may belong to the tail cache, which reuses its buffers.
-        return { bytes: Buffer.from(bytes), aborted: log.producers.aborted.within(offset, nextOffset) }
+        return { bytes: Buffer.from(bytes), aborted: aborted ?? log.producers.aborted.within(offset, nextOffset) }
       }
     }
     const replaced = link.isUnproven ? await findReplaced(check) : undefined

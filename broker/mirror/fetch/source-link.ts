@@ -6,6 +6,7 @@ import type { SourceConnection } from '../../../src/kafka-client/kafka-source.ts
 import type { Clock } from '../../../src/ports.ts'
 import { baseOffset, crcOf, maxTimestamp, partitionLeaderEpoch, recordCount } from '../../../src/records/batch.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
+import { RemoteReadError } from '../../log/tier/remote-records.ts'
 import { compareBatches, scanBatches, trimPadding, withoutUnconfirmed, type FetchedBatches } from './fetched-batches.ts'
 import type { PartitionCopy, StopCode } from './partition-copy.ts'
 import type { SourceLeader } from './source-leaders.ts'
@@ -170,7 +171,7 @@ export class SourceLink implements FetchPosition {
       const read = await this.copy.partition.log.read({ offset, endOffset: this.#end, maxBytes, atLeastOneBatch: true })
       if (read.bytes.length > 0) return read
     } catch (error) {
-      if (!(error instanceof CorruptRangeError)) throw error
+      if (!(error instanceof CorruptRangeError || error instanceof RemoteReadError)) throw error
     }
     throw weirError('KAFKA_STORAGE_ERROR', `cannot read the copy at offset ${offset} to compare it with the source`)
   }

@@ -1,14 +1,25 @@
-// Builds the error that a consumer receives when it reads corrupt records.
+// Builds the error that a consumer receives when it reads corrupt or unavailable records.
 
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
+import { RemoteReadError } from '../../log/tier/remote-records.ts'
 import type { Partition } from '../partition.ts'
+
+/** Returns the error for a rejected read of a log, or undefined if the rejection is unexpected. */
+export function readFault(topic: string, partition: number, error: unknown): Fault | undefined {
+  if (error instanceof RemoteReadError) return bucketFault(error.message)
+  return error instanceof CorruptRangeError ? corruptionFault(topic, partition, error) : undefined
+}
+
+export function bucketFault(message: string): Fault {
+  return fault('KAFKA_STORAGE_ERROR', message, 'retry; `weir cluster health` shows the state of the bucket')
+}
 
 /**
  * Returns a retriable storage error while a repair is still possible. If no replica has an intact copy, returns
  * CORRUPT_MESSAGE, which clients pass on to the application.
  */
-export function corruptionFault(topic: string, partition: number, { range, message }: CorruptRangeError): Fault {
+function corruptionFault(topic: string, partition: number, { range, message }: CorruptRangeError): Fault {
   const prefix = `${topic}-${partition}: ${message}`
   return range.hasNoCopy === true
     ? fault(

@@ -8,6 +8,7 @@ import type { Principal } from '../../../src/base/principal.ts'
 import type { Caller, Clock, Metrics, Timers } from '../../../src/ports.ts'
 import { releaseBuffer } from '../../log/buffer-pool.ts'
 import { authorizeAndFindReplica, type ReadScope } from '../lookup.ts'
+import { downloadWaitMs, failOverdueDownloads } from './download-wait.ts'
 import {
   readPartition,
   type FetchOutcome,
@@ -90,7 +91,7 @@ interface FetchProgress {
  * Resolves as soon as one of the following happens:
  * - `minBytes` are available, or as many bytes as the size limits allow.
  * - A partition gets an error.
- * - `maxWaitMs` has elapsed.
+ * - `maxWaitMs` has elapsed. A download from the bucket can extend it; see download-wait.ts.
  * - The caller cancels the request.
  *
  * No records are kept in memory during the wait. New records are read only to count their size.
@@ -132,7 +133,8 @@ export async function fetch(
         firstFaults = faults
         deadlineMs = startMs + Math.min(request.maxWaitMs, maxWaitWithErrors(faults, request))
       }
-      const leftMs = deadlineMs - deps.clock.monotonicMs()
+      const minWaitMs = progress === start && !waiterLimit.full ? downloadWaitMs(request.maxWaitMs, outcomes) : 0
+      const leftMs = Math.max(deadlineMs, startMs + minWaitMs) - deps.clock.monotonicMs()
       const isOver = leftMs <= 0 || signal.aborted || memory?.isWaiting === true
       if (isOver || hasNewFault(firstFaults, faults) || isEnough(request, progress, outcomes)) {
         if (progress !== start) release(outcomes)
@@ -145,8 +147,9 @@ export async function fetch(
         deps.metrics.count('weir_fetched_bytes_total', fetched)
         for (const { bytes, source } of response) if (source !== undefined) source.fetchedBytes += bytes
         deps.quotas.record(caller, 'consumer_byte_rate', fetched)
-        return response
+        return failOverdueDownloads(request.maxWaitMs, response)
       }
+      for (const { download } of outcomes) void download?.then(move.signalChange)
       memory?.release()
       release(outcomes)
       if (outcomes.some(({ bytes }) => bytes > 0)) progress = advanceProgress(progress, outcomes)
@@ -283,7 +286,8 @@ async function readAll(
       atLeastOneBatch: isFirst,
       borrows: request.releases === true,
       fileRangeBytesMin: request.fileRangeBytesMin,
-      admit: memory?.admit
+      admit: memory?.admit,
+      defersDownload: true
     })
     const outcome = read instanceof Promise ? await read : read
     work += outcome.bytes > 0 ? READ_WEIGHT : 1
@@ -337,6 +341,8 @@ function watchPartitions(
     stop: () => {
       wake = undefined
       for (const partition of partitions) partition.watchers.remove(watcher)
+      // A slow download keeps `move` alive.
+      partitions.length = 0
     }
   }
 }

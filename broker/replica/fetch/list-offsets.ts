@@ -2,13 +2,17 @@
 // or the offset for a timestamp.
 
 import { err, errFrom, ok, type Result } from '../../../src/base/error-code.ts'
-import { unknownOutcomesFault } from './corruption-fault.ts'
+import { RemoteReadError } from '../../log/tier/remote-records.ts'
+import { bucketFault, unknownOutcomesFault } from './corruption-fault.ts'
 import type { Isolation } from './partition-read.ts'
 import type { Partition } from '../partition.ts'
 
 export const LATEST = -1
 export const EARLIEST = -2
 export const MAX_TIMESTAMP = -3
+export const EARLIEST_LOCAL = -4
+export const LATEST_TIERED = -5
+export const EARLIEST_PENDING_UPLOAD = -6
 
 export interface OffsetLookup {
   readonly offset: number
@@ -52,6 +56,7 @@ export async function lookUpOffset(
       ? log.timestamps.offsetOfMaxTimestamp()
       : log.timestamps.offsetForTimestamp(timestamp))
   } catch (error) {
+    if (error instanceof RemoteReadError) return errFrom(bucketFault(error.message))
     return err(
       'KAFKA_STORAGE_ERROR',
       `failed to search the log of ${partition.topic}-${partition.index}: ${(error as Error).message}`,
@@ -62,4 +67,19 @@ export async function lookUpOffset(
   if (partition.checkLeader(leaderEpoch) !== 0) return notAvailable
   if (found === undefined || found.offset >= end()) return knowsEnd ? result(-1) : notAvailable
   return result(found.offset, found.timestamp, found.leaderEpoch)
+}
+
+/** Looks up one of the three offsets that describe the tiers. Returns undefined if the partition has no such offset. */
+export function lookUpTierOffset({ leaderEpoch, log }: Partition, timestamp: number): OffsetLookup | undefined {
+  const { endOffset, head } = log.tier
+  const { isTiered } = log.retention
+  const at = (offset: number) => ({
+    offset,
+    timestamp: -1,
+    leaderEpoch: isTiered ? log.epochs.epochAt(offset) : leaderEpoch
+  })
+  if (timestamp === EARLIEST_LOCAL) return at(log.localLogStartOffset)
+  if (timestamp === LATEST_TIERED)
+    return endOffset < 0 ? undefined : { ...at(endOffset - 1), leaderEpoch: head!.lastEpoch }
+  return isTiered ? at(Math.max(endOffset, log.logStartOffset)) : undefined
 }

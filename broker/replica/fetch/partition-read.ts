@@ -1,4 +1,4 @@
-// Reads as many whole batches from one partition as the limits of a fetch allow, from the cache or from disk.
+// Reads as many whole batches from one partition as the limits of a fetch allow, from memory, disk or the bucket.
 
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import type { FileRange } from '../../../src/base/file-range.ts'
@@ -8,7 +8,8 @@ import { isOnlyPadding } from '../../../src/records/padding.ts'
 import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
 import type { LogRead } from '../../log/partition-log.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
-import { corruptionFault, unknownOutcomesFault } from './corruption-fault.ts'
+import { RemoteReadError } from '../../log/tier/remote-records.ts'
+import { readFault, unknownOutcomesFault } from './corruption-fault.ts'
 import {
   authorizeAndFindReadable,
   type LookupDependencies,
@@ -50,6 +51,8 @@ export interface ReadLimits {
   readonly admit?: ((bytes: number) => boolean) | undefined
   /** See `Connection.fileRangeBytesMin`. If it is set, the outcome may have `ranges`. */
   readonly fileRangeBytesMin?: number | undefined
+  /** If true, the read does not wait for the bucket, and the outcome may have a `download` instead. */
+  readonly defersDownload?: boolean
 }
 
 export interface FetchOutcome {
@@ -73,6 +76,8 @@ export interface FetchOutcome {
   readonly nextOffset: number
   /** True if another batch is available but does not fit in `maxBytes`. */
   readonly isFull: boolean
+  /** Set if the next batches are being downloaded. It resolves when the read should be repeated. */
+  readonly download?: Promise<void> | undefined
 }
 
 const NONE_ABORTED: readonly AbortedTransaction[] = []
@@ -110,7 +115,8 @@ export function readPartition(
 }
 
 function failedOutcome(deps: ReadDependencies, from: ReadPosition, error: unknown): FetchOutcome {
-  if (error instanceof CorruptRangeError) return errorOutcome(from, corruptionFault(from.topic, from.partition, error))
+  const expected = readFault(from.topic, from.partition, error)
+  if (expected !== undefined) return errorOutcome(from, expected)
   deps.onInternalError(error, { request: 'fetch', topic: from.topic, partition: from.partition, offset: from.offset })
   return errorOutcome(
     from,
@@ -126,6 +132,9 @@ function failedOutcome(deps: ReadDependencies, from: ReadPosition, error: unknow
 class BatchCollector {
   readonly parts: Uint8Array[] = []
   ranges: FileRange[] | undefined
+  /** Set if the batches are from the bucket. */
+  remoteAborted: readonly AbortedTransaction[] | undefined
+  download: Promise<void> | undefined
   bytes = 0
   nextOffset: number
   readonly endOffset: number
@@ -171,7 +180,8 @@ class BatchCollector {
 
   /** Returns the first read that has to wait, or undefined if a limit was reached. */
   #collectAvailable(): Promise<LogRead> | undefined {
-    const { admit, atLeastOneBatch, borrows } = this.#limits
+    const { admit, atLeastOneBatch, borrows, defersDownload } = this.#limits
+    const defers = defersDownload === true && this.#log.tier.head !== undefined
     const maxBytes = this.#limits.maxBytes === 0 && atLeastOneBatch ? 1 : this.#limits.maxBytes
     while (this.nextOffset < this.endOffset && this.bytes < maxBytes) {
       const result = this.#log.read({
@@ -181,7 +191,8 @@ class BatchCollector {
         // kafkajs does not advance after a response without records, so padding does not count as the first batch.
         atLeastOneBatch: atLeastOneBatch && this.ranges === undefined && this.parts.every(isOnlyPadding),
         borrows,
-        admit
+        admit,
+        onDownload: defers ? (download) => void (this.download = download) : undefined
       })
       if (result instanceof Promise) return result
       if (!this.#add(result)) break
@@ -195,16 +206,19 @@ class BatchCollector {
       while (pending !== undefined && this.#add(await pending)) pending = this.#collectAvailable()
     } catch (error) {
       // Return the records before the corrupt range now. The reader gets the error on its next fetch.
-      if (!(error instanceof CorruptRangeError) || this.bytes === 0) throw error
+      if (!(error instanceof CorruptRangeError || error instanceof RemoteReadError) || this.bytes === 0) throw error
     }
   }
 
-  #add({ bytes, nextOffset }: LogRead): boolean {
+  /** Returns true if more may be read. A remote read is never combined with other records, so one index covers all. */
+  #add({ aborted, bytes, nextOffset }: LogRead): boolean {
     if (bytes.length === 0) return false
+    if (aborted !== undefined && (this.ranges !== undefined || !this.parts.every(isOnlyPadding))) return false
+    this.remoteAborted = aborted
     this.parts.push(bytes)
     this.bytes += bytes.length
     this.nextOffset = nextOffset
-    return true
+    return aborted === undefined || isOnlyPadding(bytes)
   }
 }
 
@@ -224,8 +238,8 @@ function read(deps: ReadDependencies, from: ReadPosition, limits: ReadLimits): F
   return pending.then(() => {
     // This replica may have lost leadership during the read and truncated the records that were read.
     if (!isUnchanged(deps, from, limits, { partition, leaderEpoch })) return read(deps, from, limits)
-    if (limits.isolation === 'committed' && log.producers.aborted.generation !== generation)
-      return read(deps, from, limits)
+    const usesLocalIndex = limits.isolation === 'committed' && batches.remoteAborted === undefined
+    if (usesLocalIndex && log.producers.aborted.generation !== generation) return read(deps, from, limits)
     // Retention may have deleted the records during the read.
     const rangeNow = batches.bytes === 0 ? checkRange(partition, from.offset) : undefined
     return rangeNow === undefined
@@ -238,7 +252,7 @@ function outcomeOf(
   partition: Partition,
   from: ReadPosition,
   { atLeastOneBatch, isolation }: ReadLimits,
-  { bytes, endOffset, nextOffset, parts, ranges }: BatchCollector
+  { bytes, download, endOffset, nextOffset, parts, ranges, remoteAborted }: BatchCollector
 ): FetchOutcome {
   const { log } = partition
   return {
@@ -253,10 +267,13 @@ function outcomeOf(
     bytes,
     nextOffset,
     aborted:
-      isolation === 'committed' && bytes > 0 ? log.producers.aborted.within(from.offset, nextOffset) : NONE_ABORTED,
+      isolation === 'committed' && bytes > 0
+        ? (remoteAborted ?? log.producers.aborted.within(from.offset, nextOffset))
+        : NONE_ABORTED,
     // If the read returned nothing although `atLeastOneBatch` is set, the log is closing. That does not count as
     // reaching the size limit.
-    isFull: nextOffset < endOffset && (bytes > 0 || !atLeastOneBatch)
+    isFull: nextOffset < endOffset && (bytes > 0 || !atLeastOneBatch) && download === undefined,
+    download
   }
 }
 

@@ -1,5 +1,5 @@
 // Serves records to another replica that is repairing corruption. Any replica can do this, even one that is not in
-// sync.
+// sync. Records that have left its disk are read from the bucket.
 
 import { weirError } from '../../../src/base/error-code.ts'
 import { baseOffset, batchBytes, lastOffset, recordCount } from '../../../src/records/batch.ts'
@@ -7,6 +7,7 @@ import type { ReadCopyResponse } from '../../../src/rpc/messages.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
 import type { CopyRequest } from '../../log/repair/segment-repair.ts'
+import { RemoteReadError } from '../../log/tier/remote-records.ts'
 
 const COPY_BYTES = 512 * 1024
 const NO_COPY: ReadCopyResponse = { found: false, batches: new Uint8Array(0), compactionChecked: true }
@@ -31,7 +32,7 @@ export async function readCopy(log: PartitionLog | undefined, request: CopyReque
     return hasRange(log, request) ? { found: true, batches: bytes, compactionChecked: true } : NO_COPY
   } catch (error) {
     if (error instanceof CorruptRangeError) return NO_COPY
-    throw error
+    throw error instanceof RemoteReadError ? weirError('KAFKA_STORAGE_ERROR', error.message, 'retry') : error
   }
 }
 

@@ -153,10 +153,10 @@ export class Repairs {
     const endOffset = log.logEndOffset
     const request = { endOffset, leaderEpoch: log.epochs.epochAt(endOffset - 1), minCleanedOffset: 0 }
     const read = (offset: number) =>
-      this.#fetch(hosted, { ...request, offset: Math.max(offset, log.logStartOffset) }, unresponsive, [leader])
+      this.#fetch(hosted, { ...request, offset: Math.max(offset, log.localLogStartOffset) }, unresponsive, [leader])
     // Start where a failure is most likely, so that a retry does not read the whole log again.
     if ((await read(this.#leaderFaults.get(hosted) ?? corrupt.from.offset)) === undefined) return false
-    for (let offset = log.logStartOffset; offset < endOffset; ) {
+    for (let offset = log.localLogStartOffset; offset < endOffset; ) {
       const bytes = await read(offset)
       if (bytes === undefined) {
         this.#leaderFaults.set(hosted, offset)

@@ -71,7 +71,7 @@ export function truncateDiverged(
 ): Promise<void> {
   const { image, index, leaderEpoch, log, topic } = partition
   const { highWatermark, logEndOffset } = log
-  const offset = Math.max(target, log.logStartOffset)
+  const offset = Math.max(target, log.localLogStartOffset)
   const isCommitted = offset < highWatermark
   assert(!isCommitted || isLossRecorded, 'committed records must not be truncated before their loss is recorded')
   const fields = { topic, partition: index, leader: image.leader, leaderEpoch, offset, logEndOffset, highWatermark }

@@ -28,7 +28,7 @@ function decide(partition: Partition, replicaId: number, request: FollowRequest)
   // start offset, which is at most the high watermark.
   if (mayDivergeBeforeStart(partition, request) && !partition.isInSync(replicaId)) return 'rebuild'
   if (request.fetchOffset >= purgedOffset) return 'resume'
-  const isEmpty = request.lastFetchedEpoch < 0
+  const isEmpty = request.lastFetchedEpoch < 0 || request.isOnlyRemote === true
   if (isEmpty ? request.purgedOffset >= purgedOffset : leader.hasKeptFor(replicaId, request.fetchOffset))
     return 'resume'
   // An ISR member can be elected at any time, so it keeps its log until it has been removed for lagging.
@@ -49,6 +49,7 @@ function mayDivergeBeforeStart({ log }: Partition, request: FollowRequest): bool
   const { fetchOffset, lastFetchedEpoch, logStartOffset } = request
   return (
     lastFetchedEpoch >= 0 &&
+    request.isOnlyRemote !== true &&
     logStartOffset < fetchOffset &&
     log.epochs.epochAt(fetchOffset - 1) < 0 &&
     log.epochs.epochAt(fetchOffset) !== lastFetchedEpoch

@@ -93,6 +93,8 @@ export interface FollowRequest extends FollowerProgress {
   readonly fetchOffset: number
   /** The leader epoch of the follower's last batch, or -1 if its log is empty. */
   readonly lastFetchedEpoch: number
+  /** True if that batch is in the bucket, and the follower has no local ones. */
+  readonly isOnlyRemote?: boolean | undefined
   /** See `LogCompaction.purgedOffset`. Undefined if the follower runs a release that cannot rebuild a replica. */
   readonly purgedOffset?: number | undefined
 }
@@ -125,7 +127,7 @@ export function checkPosition(
     return errFrom(subscriptionFault(ErrorCode.UNKNOWN_LEADER_EPOCH))
   }
   const { log } = partition
-  if (request.fetchOffset < log.logStartOffset) return errFrom(subscriptionFault(ErrorCode.OFFSET_OUT_OF_RANGE))
+  if (request.fetchOffset < log.localLogStartOffset) return errFrom(subscriptionFault(ErrorCode.OFFSET_OUT_OF_RANGE))
   if (request.lastFetchedEpoch >= 0) {
     const end = log.epochs.endOffsetFor(request.lastFetchedEpoch)
     if (end === undefined) return errFrom(subscriptionFault(ErrorCode.OFFSET_OUT_OF_RANGE))

@@ -47,7 +47,7 @@ export class LogVerifier {
 async function verifyNext({ leader, log }: Partition, replicaId: number, endOffset: number): Promise<boolean> {
   const follower = leader?.followers.get(replicaId)
   if (follower === undefined || !log.isOpen) return false
-  const offset = Math.max(follower.verifiedOffset ?? 0, log.logStartOffset)
+  const offset = Math.max(follower.verifiedOffset ?? 0, log.localLogStartOffset)
   let nextOffset: number
   try {
     const request = { offset, endOffset: log.logEndOffset, maxBytes: READ_BYTES, atLeastOneBatch: true, borrows: true }

@@ -18,6 +18,7 @@ import {
 import { REPORT_RETRY_MS, type ReportMissingRecords } from '../../cluster/missing-records-reporter.ts'
 import type { RemovalOptions } from '../../log/log-truncation.ts'
 import { committedFrom, truncateDiverged, truncationOffset } from './divergence.ts'
+import { restartPointOf } from './follower-restart.ts'
 import type {
   Divergence,
   MissingRecords,
@@ -232,7 +233,8 @@ export class ReplicaFollower {
         logStartOffset: followed.ackedLogStart,
         purgedOffset: partition.log.compaction.purgedOffset,
         needsProducers: partition.log.producers.needsSnapshot && !followed.hasLeaderProducers,
-        sendLimit: followed.sendLimit
+        sendLimit: followed.sendLimit,
+        ...(partition.log.tier.isOnlyRemote && { isOnlyRemote: true })
       }
     })
     // Computing a limit can wake other partitions, which adds them to the set again.
@@ -350,6 +352,7 @@ export class ReplicaFollower {
     } else if (push.rebuildPurgedOffset !== undefined) {
       this.#rebuild(followed, push.rebuildPurgedOffset, push.logStartOffset)
     } else if (push.producerSnapshot !== undefined) this.#adoptProducers(followed, push.producerSnapshot)
+    else if (push.tierState !== undefined) this.#restart(followed, push.tierState, push.logStartOffset)
     else if (code !== 0) this.#handleError(followed, code, push.logStartOffset)
     else this.#append(followed, push)
   }
@@ -386,7 +389,11 @@ export class ReplicaFollower {
     const { index, log, topic } = followed.partition
     const details = { topic, partition: index, leader: this.#deps.leaderId, code: errorName(code), reason: message }
     const lastOffset = log.logEndOffset - 1
-    if (code === ErrorCode.OFFSET_OUT_OF_RANGE && lastOffset < leaderLogStart && lastOffset >= log.logStartOffset) {
+    if (
+      code === ErrorCode.OFFSET_OUT_OF_RANGE &&
+      lastOffset < leaderLogStart &&
+      lastOffset >= log.localLogStartOffset
+    ) {
       // The leader's log starts inside the rejected batch, so the leader cannot detect that the two logs diverge at an
       // earlier offset. Remove the last local batch. The local log then ends before the leader's log start offset,
       // which makes the follower reset its log to that offset.
@@ -474,7 +481,7 @@ export class ReplicaFollower {
     this.#rewrite(followed, async () => {
       await truncateDiverged(this.#deps, partition, { target, isLossRecorded: committed !== undefined })
       if (committed !== undefined) partition.conflict = undefined
-      if (target >= partition.log.logStartOffset || partition.log.offline) return
+      if (target >= partition.log.localLogStartOffset || partition.log.offline) return
       this.remove(partition)
       this.#deps.recreate(partition)
     })
@@ -513,7 +520,7 @@ export class ReplicaFollower {
           leaderLogStart
         }
       )
-    } else if (log.logStartOffset < log.logEndOffset) {
+    } else if (log.localLogStartOffset < log.logEndOffset) {
       this.#deps.logger.warn("replica cannot resume from the leader's compacted log; rebuilding the replica", {
         topic,
         partition: index,
@@ -524,6 +531,16 @@ export class ReplicaFollower {
     this.#rewrite(followed, () =>
       log.truncation.clearForCopy(purgedOffset, leaderLogStart, this.#deps.beginDiscard(followed.partition))
     )
+  }
+
+  #restart(followed: FollowedPartition, tierState: Uint8Array, leaderLogStart: number): void {
+    const { partition } = followed
+    const { index, log, topic } = partition
+    const point = restartPointOf(partition, tierState, leaderLogStart)
+    if (point === undefined) return this.#subscribeLater(followed)
+    const fields = { topic, partition: index, logEndOffset: log.logEndOffset, offset: point.offset }
+    this.#deps.logger.info("restarting the replica at the leader's local log start", fields)
+    this.#rewrite(followed, () => log.truncation.restart({ ...point, ...this.#deps.beginDiscard(partition) }))
   }
 
   #adoptProducers(followed: FollowedPartition, borrowed: Uint8Array): void {

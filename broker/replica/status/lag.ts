@@ -1,21 +1,23 @@
 // Computes consumer lag for one partition: the number of unread records and the timestamp of the oldest one.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
+import { withTimeout, yieldToEventLoop } from '../../../src/base/async.ts'
 import { err, ok, WeirError, type Result } from '../../../src/base/error-code.ts'
 import type { Timers } from '../../../src/ports.ts'
 import { walkRecordsIn } from '../../../src/records/record.ts'
+import { RemoteReadError } from '../../log/tier/remote-records.ts'
 import type { Partition } from '../partition.ts'
 import { checkNotAborted } from '../fetch/read-pacer.ts'
 
 /** The read size for skipping control batches. One read covers about 200 transaction markers. */
 const SKIP_BYTES = 16 * 1024
+const BUCKET_TIMEOUT_MS = 1_000
 
 export interface PartitionLag {
   readonly logStartOffset: number
   readonly highWatermark: number
   /** The distance from the first unread record to the high watermark. */
   readonly records: number
-  /** The timestamp of the first unread record, or -1 if there is none. */
+  /** The timestamp of the first unread record, or -1 if there is none or the bucket does not deliver it. */
   readonly timestamp: number
 }
 
@@ -71,10 +73,22 @@ async function firstRecord(timers: Timers, { log }: Partition, from: number, end
     checkNotAborted(signal)
     const offset = Math.max(next, log.logStartOffset)
     const maxBytes = reads === 0 ? 1 : SKIP_BYTES
-    const { bytes, nextOffset } = await log.read({ offset, endOffset, maxBytes, atLeastOneBatch: true })
+    const pending = log.read({ offset, endOffset, maxBytes, atLeastOneBatch: true })
+    const isDownloading = pending instanceof Promise && offset < log.localLogStartOffset
+    const read = await (isDownloading ? unlessBucketFails(timers, pending) : pending)
+    if (read === undefined) return { offset, timestamp: -1 }
+    const { bytes, nextOffset } = read
     for (const record of walkRecordsIn(bytes)) if (record.offset >= offset) return record
     if (nextOffset <= offset) return undefined
     next = nextOffset
   }
   return undefined
+}
+
+/** The lag matters most while a failing bucket stalls the consumer, so it must not depend on the bucket. */
+function unlessBucketFails<T>(timers: Timers, read: Promise<T>): Promise<T | undefined> {
+  return withTimeout(timers, read, BUCKET_TIMEOUT_MS, () => new RemoteReadError()).catch((error: unknown) => {
+    if (error instanceof RemoteReadError) return undefined
+    throw error
+  })
 }

@@ -66,7 +66,7 @@ export class MoveReports {
       if (copies.length >= COPIES_WITH_QUEUED_MAX) return
       const partition = this.#deps.partition(topicId, index)
       if (partition?.leader === undefined) continue
-      const totalBytes = partition.log.segments.estimateBytesFrom(partition.log.logStartOffset)
+      const totalBytes = partition.log.segments.estimateBytesFrom(partition.log.localLogStartOffset)
       for (const replicaId of replicas.filter((id) => !partition.image.replicas.includes(id))) {
         copies.push({ ...NOT_MEASURED, topicId, partition: index, replicaId, totalBytes, remainingBytes: totalBytes })
       }
@@ -84,8 +84,8 @@ export class MoveReports {
       topicId,
       partition: index,
       replicaId: follower.id,
-      totalBytes: log.segments.estimateBytesFrom(log.logStartOffset),
-      remainingBytes: log.segments.estimateBytesFrom(Math.max(follower.ackOffset, log.logStartOffset)),
+      totalBytes: log.segments.estimateBytesFrom(log.localLogStartOffset),
+      remainingBytes: log.segments.estimateBytesFrom(Math.max(follower.ackOffset, log.localLogStartOffset)),
       bytesPerSecond: perSecond(last.sentBytes - first.sentBytes),
       inflowBytesPerSecond: perSecond(last.appendedBytes - first.appendedBytes),
       measuredMs

@@ -12,7 +12,7 @@ import { batchBytes } from '../../../src/records/batch.ts'
 import { batchesIn, RecordWalker } from '../../../src/records/record.ts'
 import type { Cleanup } from '../../log/cleanup-holds.ts'
 import type { HostedLog } from '../../log/hosted-log.ts'
-import { offsetAfterCorruption } from '../../replica/fetch/corruption-fault.ts'
+import { offsetAfterCorruption, readFault } from '../../replica/fetch/corruption-fault.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { hasRecords } from '../batch-reader.ts'
 import { openRecords } from '../decoded-batch.ts'
@@ -112,7 +112,7 @@ export class UncheckedRecords {
   }
 
   /** Resolves with the offset up to which there is no job. */
-  async #step({ log, topicId }: HostedLog, search: Search): Promise<number> {
+  async #step({ log, partition, topic, topicId }: HostedLog, search: Search): Promise<number> {
     await yieldToEventLoop(this.#boundary)
     const offset = Math.max(search.offset, log.logStartOffset)
     if (!log.isOpen || !this.#isUnmarked(topicId)) return offset
@@ -123,10 +123,9 @@ export class UncheckedRecords {
       this.#deps.replicas.jobTopics!.markEventually(topicId)
       return offset
     } catch (error) {
-      // Retention must be able to delete records that cannot be repaired.
-      const next = offsetAfterCorruption(error)
-      if (next === undefined) throw error
-      return next
+      if (readFault(topic, partition, error) === undefined) throw error
+      // Retention must be able to delete records that cannot be repaired. A fault of the bucket only pauses the search.
+      return offsetAfterCorruption(error) ?? offset
     }
   }
 

@@ -11,7 +11,12 @@ import {
   RECOVERY_POINTS_FILE,
   REPLICA_STATE_FILES
 } from '../../storage/file-names.ts'
-import { decodeReplicaState, type DataDirIdentity, type ReplicaRecord } from '../../storage/replica-state.ts'
+import {
+  decodeReplicaState,
+  localStartOf,
+  type DataDirIdentity,
+  type ReplicaRecord
+} from '../../storage/replica-state.ts'
 import { readOffsets } from './log-files.ts'
 
 export interface StoredState {
@@ -39,7 +44,11 @@ export function readStoredState(dataDir: string): StoredState {
   }
   const isClean = isMarkedClean && state.cleanEpoch >= 0
   const missing = REPLICA_STATE_FILES.filter((name) => isClean && !existsSync(join(dataDir, name)))
-  return { ...state, isClean, problems: [...problems, ...missing.map((name) => `${name} is missing`)] }
+  // The files of a tiered log begin at its local start.
+  const records = new Map(
+    Array.from(state.records, ([name, one]) => [name, { ...one, logStartOffset: localStartOf(one) }])
+  )
+  return { ...state, records, isClean, problems: [...problems, ...missing.map((name) => `${name} is missing`)] }
 }
 
 /** Decodes the copies of a mirrored file that exist. `decode` returns an error message for an invalid copy. */

@@ -112,7 +112,7 @@ export const listOffsets = api({
   name: 'ListOffsets',
   key: 2,
   first: 1,
-  last: 9,
+  last: 11,
   flexibleFrom: 6,
   request: {
     replicaId: int32,
@@ -120,7 +120,8 @@ export const listOffsets = api({
     topics: list({
       name: string,
       partitions: list({ partitionIndex: int32, currentLeaderEpoch: int32.from(4).or(-1), timestamp: int64 })
-    })
+    }),
+    timeoutMs: int32.from(10).or(0)
   },
   response: {
     throttleTimeMs: int32.from(2),
