@@ -14,8 +14,10 @@ export interface ReplicaPush {
   'diverging'?: (_weir_v1_Divergence | null);
   'rebuildPurgedOffset'?: (number | string | Long);
   'producerSnapshot'?: (Buffer | Uint8Array | string);
+  'tierState'?: (Buffer | Uint8Array | string);
   '_rebuildPurgedOffset'?: "rebuildPurgedOffset";
   '_producerSnapshot'?: "producerSnapshot";
+  '_tierState'?: "tierState";
 }
 
 export interface ReplicaPush__Output {
@@ -28,6 +30,8 @@ export interface ReplicaPush__Output {
   'diverging': (_weir_v1_Divergence__Output | null);
   'rebuildPurgedOffset'?: (number);
   'producerSnapshot'?: (Buffer);
+  'tierState'?: (Buffer);
   '_rebuildPurgedOffset'?: "rebuildPurgedOffset";
   '_producerSnapshot'?: "producerSnapshot";
+  '_tierState'?: "tierState";
 }

@@ -13,9 +13,11 @@ export interface ReplicaSubscribe {
   'logStartOffset'?: (number | string | Long);
   'purgedOffset'?: (number | string | Long);
   'needsProducers'?: (boolean);
+  'isOnlyRemote'?: (boolean);
   'sendLimit'?: (number | string | Long);
   '_purgedOffset'?: "purgedOffset";
   '_needsProducers'?: "needsProducers";
+  '_isOnlyRemote'?: "isOnlyRemote";
   '_sendLimit'?: "sendLimit";
 }
 
@@ -30,8 +32,10 @@ export interface ReplicaSubscribe__Output {
   'logStartOffset': (number);
   'purgedOffset'?: (number);
   'needsProducers'?: (boolean);
+  'isOnlyRemote'?: (boolean);
   'sendLimit'?: (number);
   '_purgedOffset'?: "purgedOffset";
   '_needsProducers'?: "needsProducers";
+  '_isOnlyRemote'?: "isOnlyRemote";
   '_sendLimit'?: "sendLimit";
 }
