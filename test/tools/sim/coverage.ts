@@ -83,8 +83,8 @@ const EXEMPTIONS = [
 ] as const
 export type Exemption = (typeof EXEMPTIONS)[number]
 
-/** The states that only a swarm seed with a mirror can reach. */
-type MirrorState = `mirror: ${string}`
+/** The states that only a swarm seed with a mirror or a bucket can reach. */
+type SwarmState = `${'mirror' | 'bucket'}: ${string}`
 
 const RARE_STATES = [...LOGGED, ...OBSERVED, ...EXEMPTIONS] as const
 export type RareState = (typeof RARE_STATES)[number]
@@ -98,7 +98,7 @@ export class Coverage {
     this.counts = this.#counts
   }
 
-  reached(state: RareState | MirrorState): void {
+  reached(state: RareState | SwarmState): void {
     this.#counts[state] = (this.#counts[state] ?? 0) + 1
   }
 

@@ -41,6 +41,8 @@ export class CommittedLog {
   /** The epoch of the leader that last advanced `endOffset`. An earlier leader may lack committed records. */
   leaderEpoch = 0
   isDeleted = false
+  /** How often the topic has been deleted. It may have been undeleted since. */
+  deletions = 0
   /** The offset before which a mirror has copied the log from another cluster. */
   copiedEnd = 0
 

@@ -96,7 +96,7 @@ export class CopiedLog {
   /** Returns true if something has happened at the source that is a reason to stop the copy with `code`. */
   justifiesStop(code: string): boolean {
     const { copy, source } = this
-    if (source.isDeleted) return true
+    if (source.isDeleted || source.deletions > 0) return true
     if (code === 'gap') return this.#hasFallenBehind
     if (code !== 'purged' || !source.identity.mayBeCompacted) return false
     const isMissed = (record: LoggedRecord) =>

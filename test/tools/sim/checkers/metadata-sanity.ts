@@ -29,7 +29,7 @@ export class MetadataSanity {
     for (const [id, topic] of next.topics) {
       const before = previous?.topics.get(id)
       if (before === topic) continue
-      if (before === undefined) this.#checkNewTopic(id, topic.name)
+      if (before === undefined && previous?.deletedTopics.has(id) !== true) this.#checkNewTopic(id, topic.name)
       topic.partitions.forEach((partition, index) => {
         this.#check(`${topic.name}-${index}`, before?.partitions[index], partition)
         // Check elections only between consecutive images, because the ISR may have changed in a skipped image.

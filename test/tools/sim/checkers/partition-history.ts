@@ -103,10 +103,11 @@ export class PartitionHistories {
     return mayBeCompacted(partition.topic) || this.of(partition).hasCompactableSegment
   }
 
-  /** Returns the offset at which a mirror begins to copy. It is in the metadata, so no replica has to store it. */
+  /** Returns the offset at which a mirror or a restore begins. It is in the metadata, so no replica has to store it. */
   copyStartOf({ index, topicId }: PartitionName): number {
     const history = this.of({ index, topicId })
-    history.copyStart = this.#cluster.image?.topics.get(topicId)?.mirror?.startOffsets[index] ?? history.copyStart
+    const topic = this.#cluster.image?.topics.get(topicId)
+    history.copyStart = (topic?.restored ?? topic?.mirror)?.startOffsets[index] ?? history.copyStart
     return history.copyStart
   }
 

@@ -40,9 +40,9 @@ export class ProducerLogs {
       const { log, role, topic } = partition
       // The producers of copied batches belong to another cluster. `CopiedLog` and the readers check such a log.
       if (role !== 'leader' || log.offline || log.copy !== undefined) continue
-      // Skip trimmed and compacted logs, because their producer state includes batches that are no longer on disk.
+      // Skip trimmed, tiered and compacted logs, because their producer state includes batches that are no longer on disk.
       const isReadable =
-        log.logStartOffset === 0 && !this.#replication.mayBeCompacted(partition) && !isDamaged(node, partition)
+        log.localLogStartOffset === 0 && !this.#replication.mayBeCompacted(partition) && !isDamaged(node, partition)
       if (isReadable) this.#read(node, partition)
       if (topic === TRANSACTIONS_TOPIC) this.#unreadStates[isReadable ? 'delete' : 'add'](partition.index)
     }

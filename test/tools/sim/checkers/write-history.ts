@@ -42,6 +42,10 @@ export class WriteHistory {
     return id
   }
 
+  originOf(id: string): RecordOrigin | undefined {
+    return this.#writes.get(id)
+  }
+
   /**
    * Checks an acknowledgment. `offset` is -1 if the write was a duplicate and the broker no longer knows the offset of
    * the original record.

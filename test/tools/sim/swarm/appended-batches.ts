@@ -20,6 +20,8 @@ import { copyOf } from '../slab.ts'
 
 export class AppendedBatches implements RetentionHistory {
   readonly log: CommittedLog
+  /** The batch that contains each committed offset. */
+  readonly committed: Uint8Array[] = []
   /** The batches of all leader epochs, keyed by base offset. */
   readonly #batches = new Map<number, Uint8Array[]>()
   /** The timestamp by which retention must keep each committed offset. */
@@ -61,7 +63,10 @@ export class AppendedBatches implements RetentionHistory {
   commit(offset: number, leaderEpoch: number): Uint8Array | undefined {
     const batch = this.#batches.get(offset)?.findLast((one) => partitionLeaderEpoch(one) === leaderEpoch)
     if (batch === undefined) return undefined
-    for (let at = offset; at <= lastOffset(batch); at++) this.#timestamps[at] = maxTimestamp(batch)
+    for (let at = offset; at <= lastOffset(batch); at++) {
+      this.committed[at] = batch
+      this.#timestamps[at] = maxTimestamp(batch)
+    }
     // Compaction can remove the newest record of a batch.
     if (this.log.identity.mayBeCompacted)
       for (const one of recordsOf(batch, 0)) this.#timestamps[one.offset] = one.timestamp

@@ -100,7 +100,9 @@ export class ConfigOperations implements OperationGroup {
    * reject every record.
    */
   async #setExtremeBriefly({ random, trace, topic: { configs, name } }: OperationStep): Promise<void> {
-    const settings = Object.fromEntries([1, 2, 3].map(() => drawExtremeSetting(this.#swarm.plan.features, random)))
+    const settings = Object.fromEntries(
+      [1, 2, 3].map(() => drawExtremeSetting(name, this.#swarm.plan.features, random))
+    )
     const keys = Object.keys(settings)
     trace(`${name} ${JSON.stringify(settings)}`)
     await this.#operator.admin.alterConfigs({ scope: 'topic', name }, { set: settings }).then(() => {
@@ -185,7 +187,7 @@ function defaultOn(
   key: string
 ): string {
   const { brokers, cluster, files } = image.configs
-  const { name } = defaultsOf(key)[0]!
+  const name = defaultsOf(key)[0]?.name ?? key
   const configured = (id: number) =>
     brokers.get(id)?.get(name) ?? cluster.get(name) ?? file[name] ?? formatValue(lookup(ADMIN_KEYS.topic, key)!.default)
   const own = configured(brokerId)

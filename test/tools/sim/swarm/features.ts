@@ -41,7 +41,10 @@ export const FEATURES = [
   'queues',
   'disk faults',
   'shared hosts',
-  'mirrors'
+  'mirrors',
+  'tiering',
+  'bucket restore',
+  'undelete'
 ] as const
 export type Feature = (typeof FEATURES)[number]
 
@@ -53,7 +56,14 @@ function only(feature: Feature, related: readonly Feature[]): readonly string[] 
   return FEATURES.filter((name) => !related.includes(name)).map((name) => (name === feature ? name : `-${name}`))
 }
 
+/** No topic can have both features. */
+const IMPOSSIBLE_PAIR = 'tiering × compaction'
+const LOG_FEATURES: readonly Feature[] = ['retention', 'trim', 'old transactions', 'new transactions']
+
 const PRESETS = new Map([
+  ['only tiering', only('tiering', [...LOG_FEATURES, 'moved replicas', 'absent replica', 'follower fetch'])],
+  ['only bucket restore', only('bucket restore', [...LOG_FEATURES, 'tiering', 'compaction', 'SDK exactly-once'])],
+  ['only undelete', only('undelete', [...LOG_FEATURES, 'classic group', 'SDK exactly-once', 'absent replica'])],
   ['only queues', only('queues', ['retention', 'trim', 'new transactions', 'finalized upgrade'])],
   [
     'only mirrors',
@@ -113,6 +123,7 @@ export class FeatureTable {
       FEATURES.slice(0, row + 1)
         .filter((_, column) => this.#counts[row]![column] === 0)
         .map((other) => `${one} × ${other}`)
+        .filter((pair) => pair !== IMPOSSIBLE_PAIR)
     )
   }
 

@@ -59,7 +59,7 @@ export class KafkaFetcher {
     // Versions before 13 have no topic id, and those before 11 cannot read from followers.
     this.#version = pick(
       random,
-      swarm.has('re-created topic')
+      swarm.reusesTopicNames
         ? [13, fetch.last]
         : options.brokerId === undefined
           ? [4, 11, 12, fetch.last]
@@ -146,6 +146,11 @@ export class KafkaFetcher {
     this.#swarm.reads += read.length
     if (read.length > 0 && from !== leader) this.#swarm.used('follower fetch', topic)
     if (read.length < log.countCommitted(fetchOffset, nextOffset)) this.#swarm.used('compaction', topic)
+    const replica = this.#swarm.cluster.brokers
+      .find(({ id }) => id === from)
+      ?.broker?.replicas.partition(topicId, partition)
+    const isCold = fetchOffset >= log.startOffset && fetchOffset < (replica?.log.localLogStartOffset ?? 0)
+    if (read.length > 0 && isCold) this.#swarm.used('tiering', topic)
     this.position = nextOffset
     if (currentLeaderEpoch >= 0 && lastEpoch >= 0) this.positionEpoch = lastEpoch
     this.isAtEnd = result.preferredReadReplica < 0 && nextOffset >= result.lastStableOffset

@@ -110,7 +110,7 @@ interface FetchProgress {
 export async function runKafkaGroup(swarm: Swarm, groupId: SwarmGroup['groupId']): Promise<void> {
   const history = new GroupHistory((rule, what) => {
     // Assignments identify partitions by name, so the checker cannot distinguish a deleted topic from a re-created one.
-    if (swarm.has('re-created topic') && (rule === 'two-owners' || rule === 'early-handover')) return
+    if (swarm.reusesTopicNames && (rule === 'two-owners' || rule === 'early-handover')) return
     swarm.world.fail('group', `${rule}: ${what}`)
   })
   const reading = swarm.reading(`group ${groupId}`, { isolation: 'read_committed', delivery: 'at-least-once' })
@@ -231,7 +231,7 @@ class SwarmMember {
 
   /** Returns the key of a partition in the history of committed offsets. */
   #offsetKey({ identity, name }: CommittedLog): string {
-    return this.#swarm.has('re-created topic') ? `${name} of ${identity.topicId}` : name
+    return this.#swarm.reusesTopicNames ? `${name} of ${identity.topicId}` : name
   }
 
   async #commit(progress: readonly FetchProgress[]): Promise<void> {

@@ -57,6 +57,11 @@ export class LogRecorder {
     return this.#byTopicId.get(topicId)?.[partition]?.log
   }
 
+  /** Returns the committed batch that contains `offset`, as its leader appended it. */
+  batchAt({ identity }: CommittedLog, offset: number): Uint8Array | undefined {
+    return this.#byTopicId.get(identity.topicId)![identity.partition]!.committed[offset]
+  }
+
   /** Records the changes that have occurred on `node`. Must be called after every event on that node. */
   observe(node: SimNode): void {
     if (node.kind === 'controller') return this.#followMetadata()
@@ -80,8 +85,8 @@ export class LogRecorder {
   #observeLog(node: SimNode, replica: Partition, batches: AppendedBatches): void {
     const { log } = replica
     if (this.#committedEpochs.has(log)) return
-    // The leader of a promoted topic may write abort markers in the event in which the replica appears.
-    if (log.copy !== undefined && replica.role === 'leader')
+    // The leader of a promoted or undeleted topic may write markers in the event in which the replica appears.
+    if ((log.copy !== undefined || batches.log.deletions > 0) && replica.role === 'leader')
       batches.addStored(node.files, logDir(node, replica), replica.leaderEpoch)
     const epochs = new Map<number, number>()
     this.#committedEpochs.set(log, epochs)
@@ -111,7 +116,11 @@ export class LogRecorder {
     const { image } = this.#cluster
     if (image === undefined || image.topics === this.#image?.topics) return
     this.#image = image
-    for (const log of this.logs) log.isDeleted = !image.topics.has(log.identity.topicId)
+    for (const log of this.logs) {
+      const isDeleted = !image.topics.has(log.identity.topicId)
+      if (isDeleted && !log.isDeleted) log.deletions++
+      log.isDeleted = isDeleted
+    }
     for (const topic of image.topics.values()) {
       if (!this.#plan.topics.some(({ name }) => name === topic.name)) continue
       const logs = this.#byTopicId.get(topic.id) ?? []

@@ -3,6 +3,7 @@
 import type { Admin, NewAcl } from '../../../../src/client/types.ts'
 import type { Random } from '../../../../src/ports.ts'
 import { BalanceOperations } from './balance-operations.ts'
+import { BucketOperations } from './bucket/bucket-operations.ts'
 import { ConfigOperations } from './config-operations.ts'
 import { MoveOperations } from './move-operations.ts'
 import { ignoreUnknownTopic, Operator, type Operation, type OperationGroup, type OperationStep } from './operator.ts'
@@ -10,6 +11,7 @@ import { QuorumOperations } from './quorum-operations.ts'
 import { OUTSIDER, UNCOMPRESSED_WRITER } from './records.ts'
 import { pick } from './swarm-plan.ts'
 import type { Swarm } from './swarm.ts'
+import { UndeleteOperations } from './undelete-operations.ts'
 
 const PARTITIONS_MAX = 3
 const ALL_CLIENTS = { clientId: null }
@@ -31,9 +33,14 @@ export class Operations {
     this.#swarm = swarm
     this.#admin = admin
     this.#operator = new Operator(swarm, admin)
-    this.#groups = [ConfigOperations, MoveOperations, BalanceOperations, QuorumOperations].map(
-      (Group) => new Group(this.#operator)
-    )
+    this.#groups = [
+      ConfigOperations,
+      MoveOperations,
+      BalanceOperations,
+      QuorumOperations,
+      BucketOperations,
+      UndeleteOperations
+    ].map((Group) => new Group(this.#operator))
   }
 
   async setUp(): Promise<void> {
@@ -136,7 +143,10 @@ export class Operations {
 
   async #recreate({ random, trace, topic }: OperationStep): Promise<void> {
     trace(topic.name)
-    await this.#operator.retryUntilSuccess(() => this.#admin.deleteTopic(topic.name).catch(ignoreUnknownTopic))
+    const purge = random.fork('purge').below(2) === 0
+    await this.#operator.retryUntilSuccess(() =>
+      this.#admin.deleteTopic(topic.name, { purge }).catch(ignoreUnknownTopic)
+    )
     await this.#swarm.world.sleep(pick(random, [0, 0, 1_000]))
     await this.#operator.undo(() =>
       this.#admin.createTopic({ ...topic, partitions: 1 + random.below(2), ifNotExists: true })

@@ -99,7 +99,7 @@ export async function consumeInGroup(swarm: Swarm): Promise<void> {
           })
         )
         // Seeking to an offset from a deleted topic would skip records in the re-created topic.
-        const maySeek = delivery === 'at-least-once' && !swarm.has('re-created topic')
+        const maySeek = delivery === 'at-least-once' && !swarm.reusesTopicNames
         return consume(
           swarm,
           process,

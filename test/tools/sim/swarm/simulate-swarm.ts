@@ -22,6 +22,8 @@ import {
 } from '../simulate.ts'
 import { TRUSTED_ROLLBACK } from '../checkers/raft-safety.ts'
 import { Violation, World } from '../world.ts'
+import { hasBucket } from './bucket/bucket-plan.ts'
+import { BucketRun } from './bucket/bucket-run.ts'
 import { parseFeatures, type Feature } from './features.ts'
 import { KafkaConnections } from './kafka-connections.ts'
 import { readReplicas, rereadPartitions, runKafkaGroup, runDeniedClient } from './kafka-readers.ts'
@@ -123,7 +125,10 @@ function runUntilExempt(swarm: Swarm, nemesis: Nemesis): Promise<void> {
     }
   }
   return new Promise((resolve, reject) => {
-    observeEvents(swarm, checkers, resolve)
+    observeEvents(swarm, checkers, () => {
+      swarm.isExempt = true
+      resolve()
+    })
     const mirror = swarm.has('mirrors') ? new MirrorRun(swarm, resolve) : undefined
     runPhases(swarm, nemesis, checkers, mirror).then(resolve, reject)
   })
@@ -138,6 +143,7 @@ async function runPhases(
   const { cluster, plan, running, start, world } = swarm
   const { script } = plan
   world.note('swarm', 'features', [...plan.features].join(', '))
+  const bucket = hasBucket(plan.features) ? new BucketRun(swarm) : undefined
   const first = [...cluster.controllers, ...cluster.brokers.slice(0, plan.initialBrokers)]
   for (const node of first) node.start()
   await expectSoon(
@@ -160,6 +166,7 @@ async function runPhases(
     start('queue-admin', () => queue.operate())
     start('queue', () => queue.consume())
   }
+  bucket?.start()
   await world.sleep(plan.warmupMs)
   if (script.take('outage 0')) await runOutage(swarm, prober, script.randomFor('outage'))
   if (swarm.has('absent replica')) start('absence', () => keepReplicaAway(swarm, script.randomFor('absence')))
@@ -193,9 +200,11 @@ async function runPhases(
   // A read that overlaps with compaction may miss a tombstone, so only a persistent difference is a violation.
   const connections = new KafkaConnections(swarm, 'last')
   await swarm.expectNo('every replica has the same content', READABLE_WITHIN_MS, () => readReplicas(swarm, connections))
+  if (bucket !== undefined) await bucket.checkAtRest()
   if (mirror !== undefined) await mirror.finish()
   checkers.checkAtEnd()
   await checkMemoryReleased(cluster)
+  if (bucket !== undefined) await bucket.finish()
 }
 
 async function expectSettled(swarm: Swarm): Promise<void> {

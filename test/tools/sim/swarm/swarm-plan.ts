@@ -3,11 +3,13 @@
 
 import { GROUP_KEYS, GROUP_RANGES, type GroupKeyName } from '../../../../src/config/group-keys.ts'
 import { TOPIC_KEYS, type Key } from '../../../../src/config/keys.ts'
+import { TIER_KEYS } from '../../../../src/config/tier-keys.ts'
 import { defaultsOf } from '../../../../src/config/topic-default-keys.ts'
 import type { Random } from '../../../../src/ports.ts'
-import { COMPACTED_TOPIC } from '../checkers/keyed-history.ts'
+import { COMPACTED_TOPIC, mayBeCompacted } from '../checkers/keyed-history.ts'
 import { drawPlan, FAST_SCRUB, type FaultName, type Plan, type TopicPlan } from '../plan.ts'
 import { prefixSteps, type Script } from '../script.ts'
+import { drawBucketSettings, drawTierSettings, hasBucket } from './bucket/bucket-plan.ts'
 import { FEATURES, type Feature, type ForcedFeatures } from './features.ts'
 
 /** The faults of a regular seed that swarm mode replaces with features. */
@@ -25,8 +27,14 @@ const OWNERS: Readonly<Record<string, Feature>> = {
 /** The settings that are never changed, because their non-default value can lose acknowledged records. */
 const LOSSY_SETTINGS: ReadonlySet<string> = new Set(['flush.mode', 'unclean.leader.election.enable'])
 
-/** The features that fewer than half of the seeds enable, because they need more nodes, which makes a run slower. */
-const ONE_IN: Readonly<Partial<Record<Feature, number>>> = { 'shared hosts': 3, mirrors: 4 }
+/** The features that fewer than half of the seeds enable, because they make a run slower or its topics unavailable. */
+const ONE_IN: Readonly<Partial<Record<Feature, number>>> = {
+  'shared hosts': 3,
+  mirrors: 4,
+  tiering: 3,
+  'bucket restore': 4,
+  undelete: 4
+}
 
 const QUORUM_FEATURES: readonly Feature[] = ['added controller', 'removed controller', 'replaced controllers']
 
@@ -62,7 +70,7 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number, for
   if (features.has('disk faults')) weights.push(['brokerDisk', 15])
   const hosts = features.has('shared hosts') ? pick(script.randomFor('hosts'), HOST_LAYOUTS) : undefined
   if (hosts !== undefined) weights.push(['hostFailure', 8])
-  const prefix = features.has('compaction') ? COMPACTED_TOPIC : 'mixed'
+  const levels = hasBucket(features) || features.has('undelete') ? ['0'] : ['2', '0', '0', '0', '0', '0']
   return {
     ...base,
     features,
@@ -76,6 +84,7 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number, for
     brokerConfig: {
       ...base.brokerConfig,
       ...access,
+      ...(hasBucket(features) && drawBucketSettings(script.randomFor('bucket'))),
       ...(features.has('topic defaults') && asDefaults(drawTopic('', features, script.randomFor('defaults')).configs)),
       // Delivery states make `__consumer_offsets` several times larger, and moves have the same deadline either way.
       ...(features.has('throttled moves') && {
@@ -92,21 +101,13 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number, for
       ...(features.has('queues') && widestShareLimits()),
       'initial.feature.level': pick(
         script.randomFor('level'),
-        features.has('finalized upgrade') ? ['1', '1', '2'] : ['2', '0', '0', '0', '0', '0']
+        features.has('finalized upgrade') ? ['1', '1', '2'] : levels
       ),
       ...(hosts !== undefined && { 'balance.interval.ms': '1000' }),
       ...(features.has('automatic balancing') && { 'balance.interval.ms': '300', 'balance.broker.timeout.ms': '2000' }),
       'move.max.concurrent': pick(script.randomFor('concurrent moves'), ['1', '1', '2'])
     },
-    topics: ['a', 'b'].map((suffix) => {
-      const random = script.randomFor(`topic ${suffix}`)
-      const topic = drawTopic(`${prefix}.${suffix}`, features, random)
-      if (!features.has('topic defaults')) return topic
-      return {
-        ...topic,
-        configs: Object.fromEntries(Object.entries(topic.configs).filter(() => random.below(4) === 0))
-      }
-    })
+    topics: ['a', 'b'].map((suffix) => drawInitialTopic(suffix, features, script.randomFor(`topic ${suffix}`)))
   }
 }
 
@@ -154,7 +155,26 @@ export function asDefaults(settings: Readonly<Record<string, string>>): Record<s
   return Object.fromEntries(Object.entries(settings).map(([name, value]) => [defaultsOf(name)[0]!.name, value]))
 }
 
-function drawTopic(name: string, features: ReadonlySet<Feature>, random: Random): TopicPlan {
+/** A tiered topic cannot be compacted, so with both features, the first topic is compacted and the second is tiered. */
+function drawInitialTopic(suffix: string, features: ReadonlySet<Feature>, random: Random): TopicPlan {
+  const isTiered = features.has('tiering') && (suffix === 'b' || !features.has('compaction'))
+  const prefix = features.has('compaction') && !isTiered ? COMPACTED_TOPIC : 'mixed'
+  const topic = drawTopic(`${prefix}.${suffix}`, features, random)
+  const own = Object.entries(topic.configs).filter(() => !features.has('topic defaults') || random.below(4) === 0)
+  const tiering = isTiered && {
+    'cleanup.policy': 'delete',
+    ...(!features.has('finalized upgrade') && drawTierSettings(random))
+  }
+  return { ...topic, configs: { ...Object.fromEntries(own), ...tiering } }
+}
+
+/** An empty name stands for the topic defaults. */
+function featuresOfTopic(name: string, all: ReadonlySet<Feature>): ReadonlySet<Feature> {
+  return name === '' || mayBeCompacted(name) ? all : new Set([...all].filter((one) => one !== 'compaction'))
+}
+
+function drawTopic(name: string, all: ReadonlySet<Feature>, random: Random): TopicPlan {
+  const features = featuresOfTopic(name, all)
   const configs: Record<string, string> = {
     'min.insync.replicas': pick(random, ['1', '2', '2']),
     'segment.bytes': pick(random, ['1024', '2048', '8192']),
@@ -178,11 +198,17 @@ function drawTopic(name: string, features: ReadonlySet<Feature>, random: Random)
  * Picks a random topic setting and a value for it. A numeric setting gets its minimum or maximum, and any other setting
  * gets a random valid value.
  */
-export function drawExtremeSetting(features: ReadonlySet<Feature>, random: Random): readonly [string, string] {
+export function drawExtremeSetting(
+  topic: string,
+  all: ReadonlySet<Feature>,
+  random: Random
+): readonly [string, string] {
+  const features = featuresOfTopic(topic, all)
   const [name, key] = pick(
     random,
     Object.entries<Key>(TOPIC_KEYS).filter(
-      ([one]) => !LOSSY_SETTINGS.has(one) && (OWNERS[one] === undefined || features.has(OWNERS[one]))
+      ([one]) =>
+        !(one in TIER_KEYS) && !LOSSY_SETTINGS.has(one) && (OWNERS[one] === undefined || features.has(OWNERS[one]))
     )
   )
   const values = 'min' in key ? [key.min, key.max] : 'values' in key ? key.values : [true, false]

@@ -33,6 +33,8 @@ export class Swarm {
   /** In the `draining` phase, clients write no new records, and SDK programs neither stall nor close. */
   phase: 'running' | 'draining' | 'stopping' = 'running'
   reads = 0
+  /** True after a loss that the fault model allows, which ends the run. */
+  isExempt = false
   readonly #used: ReadonlyMap<string, Set<Feature>>
 
   constructor(cluster: SimCluster, plan: SwarmPlan) {
@@ -52,6 +54,9 @@ export class Swarm {
   }
   get isStopping(): boolean {
     return this.phase === 'stopping'
+  }
+  get reusesTopicNames(): boolean {
+    return this.has('re-created topic') || this.has('undelete')
   }
   get featureUse(): FeatureUse {
     return [...this.#used.values()].map((features) => [...features])

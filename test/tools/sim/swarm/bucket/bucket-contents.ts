@@ -1,0 +1,60 @@
+// Reads the simulated bucket for the checkers, without faults and without virtual time passing.
+
+import type { Bucket } from '../../../../../src/archive/bucket.ts'
+import { decodeObject } from '../../../../../src/archive/envelope.ts'
+import { partKey } from '../../../../../src/archive/keys.ts'
+import { MANIFEST_NODE } from '../../../../../src/archive/manifest-node.ts'
+import { verifyBytes, type ObjectRef } from '../../../../../src/archive/object-ref.ts'
+import { SEGMENT_INDEX, type SegmentIndex } from '../../../../../src/archive/segment-index.ts'
+import { batchBytes } from '../../../../../src/records/batch.ts'
+import { batchesIn } from '../../../../../src/records/record.ts'
+import { BUCKET_URL } from '../../bucket-scenario.ts'
+import type { SimObjectStore } from '../../sim-object-store.ts'
+
+export interface RemoteSegment extends SegmentIndex {
+  readonly key: string
+  readonly batches: readonly Uint8Array[]
+}
+
+/** Every method throws if an object is missing or corrupt. */
+export class BucketContents {
+  /** The keys that have been read. */
+  readonly keys = new Set<string>()
+  readonly #store: SimObjectStore
+
+  constructor(store: SimObjectStore) {
+    this.#store = store
+  }
+
+  readonly get: Bucket['get'] = async (key, decode, range) =>
+    decode(this.#object(key).slice(range?.position, range && range.position + range.length))
+
+  segments(root: ObjectRef | undefined): readonly RemoteSegment[] {
+    if (root === undefined) return []
+    const node = decodeObject(MANIFEST_NODE, verifyBytes(this.#object(root.key), root))
+    return node.flatMap(({ level, ref }) => (level > 0 ? this.segments(ref) : this.#segment(ref.key)))
+  }
+
+  #segment(key: string): RemoteSegment {
+    const index = decodeObject(SEGMENT_INDEX, this.#object(key))
+    const blocks = index.blocks.map(({ bytes, part, position }) =>
+      this.#object(partKey(key, part)).subarray(position, position + bytes)
+    )
+    return { ...index, key, batches: blocks.flatMap(splitBatches) }
+  }
+
+  #object(key: string): Uint8Array {
+    const bytes = this.#store.objects.get(`${BUCKET_URL}/${key}`)
+    if (bytes === undefined) throw new Error(`object ${key} is missing`)
+    this.keys.add(key)
+    return bytes
+  }
+}
+
+export function keyOf(url: string): string {
+  return url.slice(BUCKET_URL.length + 1)
+}
+
+export function splitBatches(bytes: Uint8Array): Uint8Array[] {
+  return Array.from(batchesIn(bytes), (at) => bytes.subarray(at, at + batchBytes(bytes, at)))
+}

@@ -1,0 +1,35 @@
+// The settings of a swarm simulation that has a bucket.
+
+import { FOREVER } from '../../../../../src/config/key.ts'
+import type { Random } from '../../../../../src/ports.ts'
+import { BUCKET_URL } from '../../bucket-scenario.ts'
+import type { Feature } from '../features.ts'
+
+export function hasBucket(features: ReadonlySet<Feature>): boolean {
+  return features.has('tiering') || features.has('bucket restore')
+}
+
+export function drawBucketSettings(random: Random): Record<string, string> {
+  return drawEach(random, {
+    'remote.storage.url': [BUCKET_URL],
+    'remote.storage.timeout.ms': [500, 2_000],
+    'remote.upload.interval.ms': [500, 1_000, 3_000],
+    'remote.backup.retention.ms': [0, 0, 4_000, FOREVER]
+  })
+}
+
+/** No local limit exceeds a limit that `drawTopic` chooses for both tiers. */
+export function drawTierSettings(random: Random): Record<string, string> {
+  return drawEach(random, {
+    'remote.storage.enable': [true],
+    'local.retention.ms': [0, 500, 2_000, -2],
+    'local.retention.bytes': [0, 1_500, -2, -2],
+    'remote.copy.lag.ms': [0, 0, 0, 1_000]
+  })
+}
+
+function drawEach(random: Random, choices: Readonly<Record<string, readonly unknown[]>>): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(choices).map(([key, values]) => [key, String(values[random.below(values.length)])])
+  )
+}

@@ -1,0 +1,160 @@
+// Adds a faulty bucket to a swarm simulation, and checks every change to it. At the end, the cluster may be destroyed
+// and restored from the objects that the bucket had at a random moment.
+
+import { parseMarkerKey, sequenceOfBackupKey } from '../../../../../src/archive/backup/keys.ts'
+import { archiveIdOf, parseTierKey } from '../../../../../src/archive/keys.ts'
+import { FOREVER } from '../../../../../src/config/key.ts'
+import { currentArchive, tierHeadOf } from '../../../../../src/metadata/remote.ts'
+import type { Random } from '../../../../../src/ports.ts'
+import { BUCKET_URL } from '../../bucket-scenario.ts'
+import type { SimObjectStore, StoreRequest } from '../../sim-object-store.ts'
+import { pick } from '../swarm-plan.ts'
+import type { Swarm } from '../swarm.ts'
+import { BucketContents, keyOf } from './bucket-contents.ts'
+import { runDeadBranch } from './dead-branch.ts'
+import { PointObserver, type CheckedPoint } from './point-observer.ts'
+import { RESTORED_PREFIX, RestoreRun } from './restore-run.ts'
+import { runStoreFault, STORE_DELAY_MS_MAX } from './store-faults.ts'
+import { TierObserver } from './tier-observer.ts'
+
+const CAUGHT_UP_WITHIN_MS = 40_000
+const SWEPT_WITHIN_MS = 120_000
+
+export class BucketRun {
+  readonly #swarm: Swarm
+  readonly #store: SimObjectStore
+  readonly #random: Random
+  readonly #tiers: TierObserver
+  readonly #points: PointObserver
+  #snapshot: { readonly objects: ReadonlyMap<string, Uint8Array>; readonly point: CheckedPoint } | undefined
+
+  constructor(swarm: Swarm) {
+    const { cluster, plan, world } = swarm
+    this.#swarm = swarm
+    this.#store = cluster.network.objectStore
+    this.#random = plan.script.randomFor('bucket run')
+    this.#tiers = new TierObserver(swarm)
+    this.#points = new PointObserver(swarm)
+    this.#store.latencyMs = pick(this.#random, [2, 10, 40])
+    this.#store.onChange.add((change) => this.#checkChange(change))
+    const check = world.onSettled!
+    world.onSettled = (name) => {
+      check(name)
+      const node = cluster.machines.get(name)
+      if (node === undefined || swarm.isExempt) return
+      this.#tiers.observe(node)
+      if (node.kind === 'controller') this.#points.followMetadata()
+    }
+  }
+
+  start(): void {
+    const swarm = this.#swarm
+    swarm.start('bucket-faults', () =>
+      swarm.repeat('bucket-faults', 2_500, (random) => runStoreFault(swarm.cluster, random))
+    )
+    void swarm.world.sleep(this.#random.below(3 * swarm.plan.faultsMs)).then(() => this.#takeSnapshot())
+  }
+
+  /** The clients must be closed, and the faults healed. */
+  async checkAtRest(): Promise<void> {
+    const swarm = this.#swarm
+    await swarm.expectNo('O10: the bucket has caught up', CAUGHT_UP_WITHIN_MS, () => this.#findLag())
+    await swarm.expectNo('O10: the bucket is swept', SWEPT_WITHIN_MS, () => this.#findGarbage())
+  }
+
+  /** Runs the phases that lose records or destroy the cluster, after all other checks. */
+  async finish(): Promise<void> {
+    const swarm = this.#swarm
+    const { script } = swarm.plan
+    this.#takeSnapshot()
+    if (swarm.has('tiering') && script.randomFor('has branch').below(3) === 0 && script.take('branch 0')) {
+      await runDeadBranch(swarm, script.randomFor('branch'))
+    }
+    if (!swarm.has('bucket restore') || !script.take('disaster 0')) return
+    for (const node of swarm.cluster.nodes) swarm.cluster.retire(node)
+    await swarm.world.sleep(STORE_DELAY_MS_MAX)
+    const { objects, point } = this.#snapshot!
+    this.#store.objects.clear()
+    for (const [url, bytes] of objects) this.#store.objects.set(url, bytes)
+    await new RestoreRun(swarm, point, script.randomFor('disaster')).run()
+  }
+
+  get #published(): readonly CheckedPoint[] {
+    return this.#points.retained.filter(({ markerKey }) => this.#store.objects.has(`${BUCKET_URL}/${markerKey}`))
+  }
+
+  #takeSnapshot(): void {
+    const points = this.#published
+    if (points.length === 0) return
+    this.#snapshot ??= {
+      objects: new Map(this.#store.objects),
+      point: pick(this.#random, [points.at(-1)!, pick(this.#random, points)])
+    }
+  }
+
+  #checkChange({ host, operation, url }: StoreRequest): void {
+    const { cluster, plan, world } = this.#swarm
+    const key = keyOf(url)
+    const fail = (why: string) => world.fail('bucket', `O9: ${host} sends a ${operation} for ${why}: ${key}`)
+    if (host.startsWith(RESTORED_PREFIX)) {
+      if (url.startsWith(BUCKET_URL) && cluster.image!.remote.archives.has(archiveIdOf(key)))
+        fail('an object of the old cluster')
+    } else if (operation === 'put') void this.#points.stored(key)
+    else if (parseMarkerKey(key) !== undefined) {
+      const { sequence } = parseMarkerKey(key)!
+      const others = this.#published.filter((one) => one.markerKey !== key && one.archiveId === archiveIdOf(key))
+      const expires = Number(plan.brokerConfig['remote.backup.retention.ms']) < FOREVER
+      if (!others.some((one) => one.sequence === sequence || (expires && one.sequence > sequence)))
+        fail('a point that has not expired')
+    } else if (this.#tiers.needs(key)) fail('an object of a committed tier')
+    else if (this.#published.some(({ keys }) => keys.has(key))) fail('an object of a retained restore point')
+    else world.coverage.reached(`bucket: ${parseTierKey(key) ? 'a tier' : 'a backup'} object is swept`)
+  }
+
+  #findLag(): string | undefined {
+    const { cluster, recorder } = this.#swarm
+    const points = this.#published.filter(({ archiveId }) => archiveId === currentArchive(cluster.image!)?.id)
+    for (const log of recorder.liveLogs) {
+      const { partition, topicId } = log.identity
+      const leader = cluster.machines
+        .get(`b${this.#swarm.stateOf(log)!.leader}`)
+        ?.broker?.replicas.partition(topicId, partition)
+      if (leader === undefined) return `${log.name} has no leader`
+      const { config } = leader
+      if (config['remote.backup.enable'] && !points.some(({ cuts }) => cuts.get(log)?.endOffset === log.endOffset)) {
+        return `no restore point has ${log.name} up to ${log.endOffset}`
+      }
+      const { endOffset, root } = tierHeadOf(cluster.image!, topicId, partition)
+      if (!config['remote.storage.enable'] && root !== undefined) return `${log.name} still has a tier`
+      const isDue =
+        config['remote.storage.enable'] && !config['remote.log.copy.disable'] && config['remote.copy.lag.ms'] === 0
+      const sealedEnd = leader.log.segments.all.at(-1)!.baseOffset
+      if (isDue && Math.max(endOffset, log.startOffset) < sealedEnd)
+        return `${log.name} is tiered up to ${endOffset} of ${sealedEnd}`
+    }
+    return undefined
+  }
+
+  /** Returns an object from before the oldest retained point that this point does not reach. */
+  #findGarbage(): string | undefined {
+    const { archiveId, floor } = this.#swarm.cluster.image!.backup!
+    const oldest = this.#points.retained.find((one) => one.archiveId === archiveId && one.sequence === floor?.sequence)
+    if (oldest === undefined) return 'the oldest retained point is not published'
+    const { heads, purgedTiers } = oldest.image.remote
+    const tiers = new BucketContents(this.#store)
+    for (const ofTopic of heads.values()) for (const { root } of ofTopic.values()) tiers.segments(root)
+    return this.#store
+      .urls(`${BUCKET_URL}/${archiveId}/`)
+      .map(keyOf)
+      .find((key) => {
+        const tier = parseTierKey(key)
+        if (oldest.keys.has(key) || tiers.keys.has(key)) return false
+        if (tier === undefined)
+          return (sequenceOfBackupKey(key) ?? parseMarkerKey(key)?.sequence ?? Infinity) < oldest.sequence
+        return (
+          purgedTiers.has(tier.topicId) ||
+          tier.sequence <= tierHeadOf(oldest.image, tier.topicId, tier.partition).sequence
+        )
+      })
+  }
+}

@@ -1,0 +1,100 @@
+// Checks every committed tier against the history of its partition, and every local deletion against the tier.
+
+import { changedHeads, isTieringEnabled, NO_REMOTE, type TierHead } from '../../../../../src/metadata/remote.ts'
+import { baseOffset, lastOffset, producerId } from '../../../../../src/records/batch.ts'
+import type { CommittedLog } from '../../checkers/committed-log.ts'
+import type { SimNode } from '../../sim-node.ts'
+import type { Swarm } from '../swarm.ts'
+import { BucketContents, type RemoteSegment } from './bucket-contents.ts'
+
+export class TierObserver {
+  readonly #swarm: Swarm
+  /** The objects that the latest head of each partition reaches, and the highest end of any of its heads. */
+  readonly #tiers = new Map<CommittedLog, { readonly keys: ReadonlySet<string>; readonly endOffset: number }>()
+  readonly #checkedSegments = new Set<string>()
+  #remote = NO_REMOTE
+
+  constructor(swarm: Swarm) {
+    this.#swarm = swarm
+  }
+
+  needs(key: string): boolean {
+    const { deletedTopics, topics } = this.#swarm.cluster.image!
+    return [...this.#tiers].some(
+      ([{ identity }, { keys }]) =>
+        keys.has(key) && (topics.has(identity.topicId) || deletedTopics.has(identity.topicId))
+    )
+  }
+
+  /** Must be called after every event on `node`, after the recorder. */
+  observe(node: SimNode): void {
+    if (node.kind === 'controller') return this.#followMetadata()
+    for (const { index, log: replica, topicId } of node.broker?.replicas.partitions() ?? []) {
+      const { localLogStartOffset: localStart, logStartOffset, offline } = replica
+      const log =
+        localStart > logStartOffset && !offline ? this.#swarm.recorder.logOf({ topicId, partition: index }) : undefined
+      if (log === undefined || localStart <= (this.#tiers.get(log)?.endOffset ?? 0)) continue
+      this.#fail(
+        `O3: ${node.name} has deleted ${log.name} up to ${localStart}, but no committed tier reaches that offset`
+      )
+    }
+  }
+
+  #followMetadata(): void {
+    const { cluster, recorder } = this.#swarm
+    const { image } = cluster
+    if (image === undefined) return
+    for (const { head, ...id } of changedHeads(this.#remote, image.remote)) {
+      const log = recorder.logOf(id)
+      if (log !== undefined) this.#checkHead(log, head)
+    }
+    this.#remote = image.remote
+    // Turning tiering off deletes what was uploaded.
+    for (const [log, { endOffset }] of this.#tiers) {
+      if (!log.isDeleted && !isTieringEnabled(image.configs.topics.get(log.identity.topicId)))
+        recorder.logStarts.allowTrim(log.name, endOffset)
+    }
+  }
+
+  #checkHead(log: CommittedLog, { endOffset, root, sequence, startOffset }: TierHead): void {
+    const { cluster, world } = this.#swarm
+    world.trace.keep(
+      world.nowMs,
+      'quorum',
+      log.name,
+      `tier ${sequence}: ${root ? `${startOffset} to ${endOffset}` : 'empty'}`
+    )
+    const contents = new BucketContents(cluster.network.objectStore)
+    this.#tiers.set(log, { keys: contents.keys, endOffset: Math.max(endOffset, this.#tiers.get(log)?.endOffset ?? 0) })
+    try {
+      const segments = contents.segments(root)
+      if (root !== undefined && Math.max(startOffset, segments[0]!.startOffset) > log.startOffset) {
+        throw new Error(`it starts after the log start offset ${log.startOffset}`)
+      }
+      for (const segment of segments) if (!this.#checkedSegments.has(segment.key)) this.#checkSegment(log, segment)
+    } catch (error) {
+      this.#fail(`O2: head ${sequence} of ${log.name} is invalid: ${String(error)}`)
+    }
+  }
+
+  #checkSegment(log: CommittedLog, { aborted, batches, key }: RemoteSegment): void {
+    this.#checkedSegments.add(key)
+    for (const batch of batches.filter((one) => lastOffset(one) >= log.startOffset)) {
+      const offset = baseOffset(batch)
+      const committed = this.#swarm.recorder.batchAt(log, offset)
+      if (committed === undefined || Buffer.compare(committed, batch) !== 0)
+        throw new Error(`the batch at ${offset} was not committed`)
+      const outcome = log.records.get(offset)?.transaction?.outcome ?? 'COMMIT'
+      const isListed = aborted.some(
+        (one) => one.producerId === producerId(batch) && one.firstOffset <= lastOffset(batch) && offset < one.lastOffset
+      )
+      if (outcome !== (isListed ? 'ABORT' : 'COMMIT')) {
+        throw new Error(`the transaction at ${offset} is ${outcome}, but is ${isListed ? '' : 'not '}listed as aborted`)
+      }
+    }
+  }
+
+  #fail(what: string): void {
+    this.#swarm.world.fail('bucket', what)
+  }
+}
