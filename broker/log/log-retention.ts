@@ -15,6 +15,7 @@ import {
   type RetentionLimits
 } from './retention.ts'
 import type { LogTier } from './tier/log-tier.ts'
+import { predictExpiry, type Expiry } from './tier/tiered-expiry.ts'
 
 export class LogRetention {
   readonly holds: CleanupHolds
@@ -83,6 +84,13 @@ export class LogRetention {
   /** Returns what `apply` would delete now with `limits`, and keeps with the current limits. */
   preview(limits: RetentionLimits): Deletion {
     return additionalDeletion(this.#inputAt(this.#core.deps.clock.wallMs()), limits)
+  }
+
+  /** See `predictExpiry`. `limits` override the configured ones. */
+  predict(limits: Partial<RetentionLimits> = {}): Promise<Expiry> {
+    const { input } = this
+    const { retentionBytes = input.retentionBytes, retentionMs = input.retentionMs } = limits
+    return predictExpiry(this.#core, { ...input, retentionBytes, retentionMs })
   }
 
   /** The local segments, and the limits of the whole log. */

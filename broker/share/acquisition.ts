@@ -79,7 +79,7 @@ export class AcquisitionBuilder<Holder> {
       const wanted =
         (isAlone ? 1 : Math.min(this.#limits.maxRecords - this.count, this.#rules.unfinishedMax)) * reader.recordBytes
       const maxBytes = Math.min(Math.ceil(wanted) + READ_BYTES_MIN, READ_BYTES_MAX)
-      const read = await reader.read(next.first, maxBytes, extractsRecords)
+      const read = await reader.read(next.first, maxBytes, extractsRecords, true)
       this.fault = read.fault
       if (read.nextOffset === next.first || !this.#source.isActive()) return
       this.#position = next.first

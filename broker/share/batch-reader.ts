@@ -17,8 +17,8 @@ export interface BatchSource {
   isInLog(offset: number): boolean
   /** True if `read` may return records that compaction has removed from their batches. */
   hasRedriven(): boolean
-  /** Reads at least one batch. Resolves with undefined once the share partition is closed. */
-  read(offset: number, maxBytes: number): Promise<FetchOutcome | undefined>
+  /** Reads at least one batch. Resolves with undefined if the share partition is closed or the read is deferred. */
+  read(offset: number, maxBytes: number, defersDownload: boolean): Promise<FetchOutcome | undefined>
 }
 
 export interface BatchRead {
@@ -76,14 +76,17 @@ export class BatchReader {
     this.#source = source
   }
 
-  /** Reads from the batch that contains `offset`. Only with `usesCache` can the result contain a decoded batch. */
-  async read(offset: number, maxBytes: number, usesCache: boolean): Promise<BatchRead> {
+  /**
+   * Reads from the batch that contains `offset`. Only with `usesCache` can the result contain a decoded batch. With
+   * `defersDownload`, it is empty until the batch has arrived from the bucket, so that other partitions need not wait.
+   */
+  async read(offset: number, maxBytes: number, usesCache: boolean, defersDownload = false): Promise<BatchRead> {
     const isolation = this.#source.isolation()
     if (isolation !== this.#isolation) this.#clear()
     this.#isolation = isolation
     const cached = usesCache ? this.#find(offset) : undefined
     if (cached !== undefined) return { batches: [cached], nextOffset: cached.last + 1 }
-    const outcome = await this.#source.read(offset, maxBytes)
+    const outcome = await this.#source.read(offset, maxBytes, defersDownload)
     if (outcome === undefined || outcome.bytes === 0) return { batches: [], nextOffset: offset, fault: outcome?.fault }
     const { aborted, bytes, nextOffset, parts } = outcome
     this.recordBytes = bytes / (nextOffset - baseOffset(parts[0]!))

@@ -93,7 +93,9 @@ export class SharePartition {
   #closedBy: Fault | undefined
   #closedAtMs = Infinity
 
-  /** This broker must lead `partition`. `protocol` selects where a group without a stored position starts. */
+  /** This broker must lead `partition`. `protocol` selects where a group without a stored position starts. */ /** The latest download from the bucket that a read has not waited for. */
+  #download: Promise<void> | undefined
+
   constructor(deps: SharePartitionDependencies, groupId: string, partition: Partition, protocol: Holder['protocol']) {
     const { index, leaderEpoch, topic, topicId } = partition
     const context = { group: groupId, topic, partition: index }
@@ -143,7 +145,7 @@ export class SharePartition {
       isolation: () => this.#settings.isolation,
       hasRedriven: () => this.#dead.jobs.redriven.size > 0,
       isInLog: (offset) => offset >= partition.log.logStartOffset,
-      read: (offset, maxBytes) => this.#read(offset, maxBytes, this.#settings.isolation)
+      read: (offset, maxBytes, defers) => this.#read(offset, maxBytes, this.#settings.isolation, defers)
     })
     const scheduled: ScheduledPartition = {
       partition,
@@ -521,16 +523,33 @@ export class SharePartition {
   async #read(
     offset: number,
     maxBytes: number,
-    isolation: ShareGroupSettings['isolation']
+    isolation: ShareGroupSettings['isolation'],
+    defersDownload = false
   ): Promise<FetchOutcome | undefined> {
     const { jobs } = this.#dead
     let outcome = await readPartition(
       this.#deps,
       { topic: this.#partition.topic, leaderEpoch: this.#leaderEpoch, offset, ...this.id },
-      { reader: NODE, scope: 'leader', isolation, maxBytes, atLeastOneBatch: true, borrows: false }
+      { reader: NODE, scope: 'leader', isolation, maxBytes, atLeastOneBatch: true, borrows: false, defersDownload }
     )
+    if (outcome.download !== undefined) {
+      this.#resumeAfter(outcome.download)
+      return undefined
+    }
     if (jobs.redriven.size > 0) outcome = await restoreRead(this.#deps.letters, jobs, offset, outcome)
     return this.isClosed ? undefined : outcome
+  }
+
+  #resumeAfter(download: Promise<void>): void {
+    if (download === this.#download) return
+    this.#download = download
+    this.#boundary.spawn(
+      download.then(async () => {
+        if (this.isClosed) return
+        this.#notify()
+        await this.#schedule.resume()
+      })
+    )
   }
 
   #warn(message: string, fields: LogFields): void {

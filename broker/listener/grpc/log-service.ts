@@ -75,7 +75,7 @@ export function logService(deps: LogServiceDependencies): readonly Handler[] {
     unary(methods.data.describeReplicas, (request, { principal }) => describeReplicas(deps, principal, request)),
     unary(methods.data.describeLogDir, (_request, { principal }) => describeLogDir(deps, principal)),
     unary(methods.data.previewRetention, (request, { principal }) =>
-      Promise.resolve().then(() => ({ replicas: previewRetention(deps, principal, request) }))
+      previewRetention(deps, principal, request).then((replicas) => ({ replicas }))
     ),
     unary(methods.data.describeStaticConfig, (_request, { principal }) => {
       const denied = deps.access.authorize(principal, 'describeClusterConfigs')

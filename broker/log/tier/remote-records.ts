@@ -10,6 +10,9 @@ export interface RemoteRead extends SegmentRead {
   readonly aborted: readonly AbortedTransaction[]
 }
 
+/** A remote segment, or a run of them. */
+type RemoteRange = Readonly<Record<'startOffset' | 'endOffset' | 'bytes' | 'newestMs', number>>
+
 /** The log reports any error as a `RemoteReadError`. A download never rejects; the next read throws instead. */
 export interface RemoteRecords {
   /** Returns cached batches of one remote segment. Otherwise starts a download, after which the caller reads again. */
@@ -18,6 +21,10 @@ export interface RemoteRecords {
   offsetForTimestamp(timestamp: number, from: number, end: number): Promise<TimestampOffset | undefined>
   /** Resolves with the largest timestamp in the offsets [from, end), or -1. */
   largestTimestamp(from: number, end: number): Promise<number>
+  /** Finds the first segment that matches. A run must match if one of its segments does. */
+  findSegment(
+    matches: (range: RemoteRange, bytesBefore: number) => boolean
+  ): Promise<(RemoteRange & { readonly bytesBefore: number }) | undefined>
 }
 
 /** Opens the tier whose current root is `root()`. */

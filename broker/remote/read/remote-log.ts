@@ -1,7 +1,13 @@
 // Reads one partition's remote tier through the broker's caches, and downloads ahead of sequential readers. A download
 // belongs to no request: it finishes into the cache even if it takes longer than the fetch that started it.
 
-import { segmentAt, segmentsOf } from '../../../src/archive/manifest.ts'
+import {
+  firstSegment,
+  segmentAt,
+  segmentsOf,
+  type EntryFilter,
+  type FoundSegment
+} from '../../../src/archive/manifest.ts'
 import type { ObjectRef, ObjectSource } from '../../../src/archive/object-ref.ts'
 import { noop } from '../../../src/base/async.ts'
 import { ObjectStoreError, type Ports } from '../../../src/ports.ts'
@@ -84,6 +90,11 @@ export class RemoteLog {
   /** Returns the largest timestamp from `fromOffset` on, or -1. Rejects with ObjectStoreError. */
   async largestTimestamp(fromOffset: number, endOffset = Infinity): Promise<number> {
     return (await this.#search(fromOffset, endOffset, largestTimestamp)) ?? -1
+  }
+
+  /** See `firstSegment`. */
+  findSegment(matches: EntryFilter): Promise<FoundSegment | undefined> {
+    return this.#search(0, Infinity, ({ metadata, root }) => firstSegment(metadata.loadNode, root, matches))
   }
 
   async #search<T>(fromOffset: number, endOffset: number, run: (search: TimeSearch) => Promise<T>) {

@@ -1,16 +1,15 @@
 // Computes consumer lag for one partition: the number of unread records and the timestamp of the oldest one.
 
-import { withTimeout, yieldToEventLoop } from '../../../src/base/async.ts'
+import { yieldToEventLoop } from '../../../src/base/async.ts'
 import { err, ok, WeirError, type Result } from '../../../src/base/error-code.ts'
 import type { Timers } from '../../../src/ports.ts'
 import { walkRecordsIn } from '../../../src/records/record.ts'
-import { RemoteReadError } from '../../log/tier/remote-records.ts'
 import type { Partition } from '../partition.ts'
 import { checkNotAborted } from '../fetch/read-pacer.ts'
+import { unlessBucketFails } from './optional-read.ts'
 
 /** The read size for skipping control batches. One read covers about 200 transaction markers. */
 const SKIP_BYTES = 16 * 1024
-const BUCKET_TIMEOUT_MS = 1_000
 
 export interface PartitionLag {
   readonly logStartOffset: number
@@ -83,12 +82,4 @@ async function firstRecord(timers: Timers, { log }: Partition, from: number, end
     next = nextOffset
   }
   return undefined
-}
-
-/** The lag matters most while a failing bucket stalls the consumer, so it must not depend on the bucket. */
-function unlessBucketFails<T>(timers: Timers, read: Promise<T>): Promise<T | undefined> {
-  return withTimeout(timers, read, BUCKET_TIMEOUT_MS, () => new RemoteReadError()).catch((error: unknown) => {
-    if (error instanceof RemoteReadError) return undefined
-    throw error
-  })
 }

@@ -1,6 +1,9 @@
 // Predicts which records retention will delete soon.
 
+import type { Timers } from '../../../src/ports.ts'
+import type { PartitionLog } from '../../log/partition-log.ts'
 import { segmentsToDelete, type RetentionInput } from '../../log/retention.ts'
+import { unlessBucketFails } from './optional-read.ts'
 
 /** Records count as expiring once they would be deleted under this fraction of a retention limit. */
 const WARNING_FRACTION = 0.8
@@ -14,7 +17,6 @@ export interface RetentionForecast {
 /** Returns undefined if no record is expiring. */
 export function forecastRetention(input: RetentionInput): RetentionForecast | undefined {
   const { logStartOffset, segments } = input
-  const lowered = (limit: number) => (limit < 0 ? limit : limit * WARNING_FRACTION)
   const retentionMs = lowered(input.retentionMs)
   const count = segmentsToDelete({ ...input, retentionMs, retentionBytes: lowered(input.retentionBytes) })
   if (count === 0) return undefined
@@ -22,4 +24,21 @@ export function forecastRetention(input: RetentionInput): RetentionForecast | un
   if (offset <= logStartOffset) return undefined
   const byTime = segmentsToDelete({ ...input, retentionMs, retentionBytes: -1 })
   return { offset, setting: byTime === count ? 'retention.ms' : 'retention.bytes' }
+}
+
+/** Like `forecastRetention`, but over both tiers. Nothing expires while the bucket fails. */
+export async function forecastLog(timers: Timers, log: PartitionLog): Promise<RetentionForecast | undefined> {
+  const { localLogStartOffset, logStartOffset, retention } = log
+  const { input } = retention
+  if (logStartOffset === localLogStartOffset) return forecastRetention(input)
+  const predict = (retentionBytes: number) =>
+    retention.predict({ retentionMs: lowered(input.retentionMs), retentionBytes })
+  const found = await unlessBucketFails(timers, Promise.all([predict(lowered(input.retentionBytes)), predict(-1)]))
+  if (found === undefined || found[0].offset <= logStartOffset) return undefined
+  const [{ offset }, byTime] = found
+  return { offset, setting: byTime.offset === offset ? 'retention.ms' : 'retention.bytes' }
+}
+
+function lowered(limit: number): number {
+  return limit < 0 ? limit : limit * WARNING_FRACTION
 }

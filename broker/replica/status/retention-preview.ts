@@ -1,6 +1,7 @@
 // Computes what this broker would delete after a configuration change that shortens the retention.
 
 import { authorizeConfigs } from '../../../src/access/config-access.ts'
+import { Semaphore } from '../../../src/base/async.ts'
 import { throwIf, WeirError, weirError } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { ADMIN_KEYS, normalizeValue } from '../../../src/config/admin-keys.ts'
@@ -11,8 +12,11 @@ import { MetadataDelta } from '../../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { checkItemCount } from '../../../src/metadata/item-limit.ts'
 import type { PreviewRetentionRequest, ReplicaRetention } from '../../../src/rpc/messages.ts'
-import { isShorter } from '../../log/retention.ts'
+import { isShorter, type Deletion, type RetentionLimits } from '../../log/retention.ts'
+import { readFault } from '../fetch/corruption-fault.ts'
+import { CONCURRENT_LOOKUPS_MAX } from '../fetch/read-pacer.ts'
 import type { LookupDependencies } from '../lookup.ts'
+import type { Partition } from '../partition.ts'
 import { TopicConfigs } from '../topic-configs.ts'
 
 export interface RetentionPreviewDependencies extends LookupDependencies {
@@ -21,12 +25,12 @@ export interface RetentionPreviewDependencies extends LookupDependencies {
   readonly staticConfig: ReadonlyMap<string, string>
 }
 
-/** Throws a WeirError if the principal is not authorized, or if a setting is unknown or has an invalid value. */
-export function previewRetention(
+/** Rejects with WeirError if the principal is not authorized, a setting is invalid, or the bucket fails. */
+export async function previewRetention(
   deps: RetentionPreviewDependencies,
   principal: Principal,
   request: PreviewRetentionRequest
-): ReplicaRetention[] {
+): Promise<ReplicaRetention[]> {
   const { access, config, replicas } = deps
   const brokerId = config['node.id']
   const resource: AdminResource =
@@ -41,10 +45,29 @@ export function previewRetention(
     return (topic: string) => configs.of(version.topicIdByName.get(topic) ?? '', version).log
   }
   const [current, next] = [retentionIn(image), retentionIn(withChange(image, resource, request))]
-  return replicas
+  const slots = new Semaphore(CONCURRENT_LOOKUPS_MAX)
+  const previews = replicas
     .partitions()
     .filter(({ topic }) => (request.topic === '' || topic === request.topic) && isShorter(next(topic), current(topic)))
-    .map(({ topic, index, log }) => ({ topic, partition: index, ...log.retention.preview(next(topic)) }))
+    .map(async (partition) => {
+      const { index, log, topic } = partition
+      const deletion = log.retention.isTiered
+        ? await slots.run(() => previewTiered(partition, next(topic)))
+        : log.retention.preview(next(topic))
+      return { topic, partition: index, ...deletion }
+    })
+  return Promise.all(previews)
+}
+
+async function previewTiered({ index, log, topic }: Partition, limits: RetentionLimits): Promise<Deletion> {
+  try {
+    const [before, after] = await Promise.all([log.retention.predict(), log.retention.predict(limits)])
+    if (after.offset <= before.offset) return { records: 0, sizeBytes: 0 }
+    return { records: after.offset - before.offset, sizeBytes: Math.max(before.retainedBytes - after.retainedBytes, 0) }
+  } catch (error) {
+    throwIf(readFault(topic, index, error))
+    throw error
+  }
 }
 
 function withChange(image: MetadataImage, resource: AdminResource, request: PreviewRetentionRequest): MetadataImage {

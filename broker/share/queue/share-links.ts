@@ -13,7 +13,7 @@ import { authorizeAndFindLeader } from '../../replica/lookup.ts'
 import { readPartition, type ReadDependencies } from '../../replica/fetch/partition-read.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { readPacer } from '../../replica/fetch/read-pacer.ts'
-import { forecastRetention } from '../../replica/status/retention-forecast.ts'
+import { forecastLog } from '../../replica/status/retention-forecast.ts'
 import { mustWait } from '../dead/dead-jobs.ts'
 import { measureBacklog } from '../jobs/backlog.ts'
 import { describeShareJob, listShareJobs } from '../jobs/job-list.ts'
@@ -116,8 +116,8 @@ async function inspect(
   const partition = findLeader(deps, share)
   const id = { topicId: partition.topicId, partition: partition.index }
   if (share.resume) deps.shares.resume(share.group, id)
+  const forecast = await forecastLog(deps.timers, partition.log)
   const status = isCurrent ? deps.shares.statusOf(share.group, id) : undefined
-  const forecast = forecastRetention(partition.log.retention.input)
   const view = status && deps.shares.viewOf(share.group, id)
   const { highWatermark, lastStableOffset } = partition.log
   const behindTransaction = view?.settings.isolation === 'committed' ? highWatermark - lastStableOffset : 0

@@ -1,7 +1,9 @@
 // Limits how much of a log retention and compaction spare for the sake of jobs.
 
+import type { Timers } from '../../../src/ports.ts'
 import type { Cleanup } from '../../log/cleanup-holds.ts'
 import type { Partition } from '../../replica/partition.ts'
+import { unlessBucketFails } from '../../replica/status/optional-read.ts'
 
 export type LogRetention = Partition['log']['retention']
 
@@ -26,4 +28,11 @@ export function firstKeptOffset(log: LogRetention, cleanup: Cleanup, end: number
     bytes -= sizeBytes
   }
   return end
+}
+
+/** Replaces `firstKeptOffset` for a tiered log. Records in the bucket cannot fill a disk, so only their age counts. */
+export async function firstKeptTieredOffset(timers: Timers, log: LogRetention, end: number): Promise<number> {
+  const retentionMs = Math.max(log.retentionMs, 0) + KEPT_MS_MAX
+  const expiry = await unlessBucketFails(timers, log.predict({ retentionMs, retentionBytes: -1 }))
+  return Math.min(expiry?.offset ?? 0, end)
 }

@@ -14,6 +14,8 @@ import { STEP_RECORDS } from './parking.ts'
 
 export interface ScanRules {
   readonly readsKeys: boolean
+  /** See `BatchReader.read`. */
+  readonly defersDownload?: boolean
   /** Undefined if due times are ignored. */
   readonly delay: { readonly topic: string; readonly maxMs: number; readonly nowMs: number } | undefined
 }
@@ -33,7 +35,12 @@ const MALFORMED = `the ${DUE_TIME_HEADER} header is malformed: expected millisec
 
 /** Scans a bounded number of records, none of which is in a batch after the one that contains `last`. */
 export async function scan(reader: BatchReader, from: number, last: number, rules: ScanRules): Promise<Scan> {
-  const { batches, fault, nextOffset } = await reader.read(from, from === last ? 1 : READ_BYTES, true)
+  const { batches, fault, nextOffset } = await reader.read(
+    from,
+    from === last ? 1 : READ_BYTES,
+    true,
+    rules.defersDownload
+  )
   const [records, finished]: [ScannedRecord[], DecodedBatch[]] = [[], []]
   let bytes = 0
   for (const read of batches) {

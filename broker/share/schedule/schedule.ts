@@ -225,6 +225,13 @@ export class Schedule<Holder> {
     return true
   }
 
+  /** Continues the background work after records have arrived from the bucket. */
+  async resume(): Promise<void> {
+    await this.#work
+    this.#isBackingOff = false
+    this.wake()
+  }
+
   /** Sets the timer for the next due record, and for background work. */
   wake(now = this.#now()): void {
     const { boundary } = this.#owner
@@ -302,7 +309,7 @@ export class Schedule<Holder> {
     const [from, readsKeys] = [states.endOffset, parking.isOrdered]
     const { log, topic } = owner.partition
     const delay = { topic, maxMs: maxDelayMs(log.retention), nowMs: this.#deps.clock.wallMs() }
-    const rules = { readsKeys, delay: owner.settings().isDelayEnabled ? delay : undefined }
+    const rules = { readsKeys, defersDownload: true, delay: owner.settings().isDelayEnabled ? delay : undefined }
     const { fault: error, finished, nextOffset, records } = await scan(owner.reader, from, Infinity, rules)
     if (this.#isClosed || !this.#checkRead(error)) return false
     if (states.endOffset !== from || parking.isOrdered !== readsKeys || parking.isIndexing) return true
@@ -326,7 +333,11 @@ export class Schedule<Holder> {
     let index = 0
     if (offsets.length > 0) {
       const first = offsets[0]!
-      const read = await scan(owner.reader, first, offsets.at(-1)!, { readsKeys: true, delay: undefined })
+      const read = await scan(owner.reader, first, offsets.at(-1)!, {
+        readsKeys: true,
+        defersDownload: true,
+        delay: undefined
+      })
       if (this.#isClosed || !this.#checkRead(read.fault)) return false
       const keys = new Map(read.records.map(({ keyHash, offset }) => [offset, keyHash]))
       const end = read.fault === undefined ? read.nextOffset : owner.partition.log.logStartOffset

@@ -67,7 +67,7 @@ export class UncheckedRecords {
     this.#searches[cleanup].set(log, search)
     search.offset = Math.max(search.offset, start)
     search.end = Math.min(end, uncheckedEnd)
-    this.#skipExcess(hosted, cleanup, end, search)
+    if (!log.retention.isTiered) this.#skipExcess(hosted, cleanup, end, search)
     search.running ??= this.#run(hosted, search)
       .catch((error: unknown) => this.#boundary.fail(error))
       .finally(() => (search.running = undefined))

@@ -9,7 +9,7 @@ import type { Cleanup } from '../../log/cleanup-holds.ts'
 import { readPartition, type ReadDependencies } from '../../replica/fetch/partition-read.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { BatchCache, BatchReader } from '../batch-reader.ts'
-import { firstKeptOffset, keptLimits } from './kept-segments.ts'
+import { firstKeptOffset, firstKeptTieredOffset, keptLimits } from './kept-segments.ts'
 import { scan } from './scanner.ts'
 
 export interface UncopiedJobsDependencies
@@ -59,7 +59,8 @@ export class UncopiedJobs {
     const { health, retention } = this.#partition.log
     const bytesMax = this.#deps.keptBytesMax()
     const needsSpace = health.isDiskFull && this.#cleanup === 'retention'
-    const keptFrom = needsSpace ? end : firstKeptOffset(retention, this.#cleanup, end, bytesMax)
+    let keptFrom = needsSpace ? end : firstKeptOffset(retention, this.#cleanup, end, bytesMax)
+    if (retention.isTiered && !needsSpace) keptFrom = await firstKeptTieredOffset(this.#deps.timers, retention, end)
     if (this.#offset >= end || (this.isHolding && this.#offset >= keptFrom)) return
     const jobs = await this.#search(keptFrom, end)
     const fields = { topic: this.#partition.topic, partition: this.#partition.index, cleanup: this.#cleanup }
