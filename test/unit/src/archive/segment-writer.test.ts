@@ -1,0 +1,65 @@
+// Tests the objects of a remote segment, and the envelope of its index.
+
+import { expect } from 'chai'
+
+import { decodeObject, encodeObject } from '../../../../src/archive/envelope.ts'
+import { partKey } from '../../../../src/archive/keys.ts'
+import { MANIFEST_NODE } from '../../../../src/archive/manifest-node.ts'
+import { readSegmentIndex, SEGMENT_INDEX } from '../../../../src/archive/segment-index.ts'
+import { deferred, type Deferred } from '../../../../src/base/async.ts'
+import { ObjectStoreError } from '../../../../src/ports.ts'
+import { crc32c } from '../../../../src/records/crc32c.ts'
+import { batch, concat, emptyBatch } from '../../broker/log/samples.ts'
+import { STATE, TierFixture } from './tier-fixture.ts'
+
+describe('remote segment writer', () => {
+  it('splits batches into bounded parts and blocks, and releases each buffer after its upload', async () => {
+    const tier = new TierFixture()
+    const batches = Array.from({ length: 40 }, (_, at) => batch(at, { valueBytes: at === 20 ? 2_000 : 10 + at }))
+    const appended = [[0, 1], [1, 30], [30, 40]].map((range) => concat(...batches.slice(...range)))
+    const release = (bytes: Uint8Array) => void bytes.fill(0)
+    const { ref } = await tier.addSegment(appended, { partBytesMax: 700, blockBytesMax: 300, release })
+    const parts = tier.keys('.part').map((key) => tier.objects.get(key)!)
+    expect(concat(...parts)).to.deep.equal(concat(...batches))
+    expect(parts.filter(({ length }) => length > 700)).to.deep.equal([concat(batches[20]!)])
+    expect(concat(...appended).every((byte) => byte === 0)).to.equal(true)
+    const { blocks } = await readSegmentIndex(tier.bucket, ref)
+    expect(blocks.filter(({ bytes }) => bytes > 300)).to.have.length(1)
+    for (const { bytes, crc, part, position } of blocks) {
+      expect(crc32c(tier.objects.get(partKey(ref.key, part))!.subarray(position, position + bytes))).to.equal(crc)
+    }
+  })
+
+  it('stores only the epochs before its end, and a retention time for records without timestamps', async () => {
+    const epochs = [0, 1, 3].map((startOffset) => ({ epoch: startOffset + 5, startOffset }))
+    const segment = await new TierFixture().addSegment([batch(0, { timestamp: -1 }), emptyBatch(1, 2)], { epochs })
+    expect(segment).to.include({ endOffset: 3, lastEpoch: 6, maxTimestamp: -1, newestMs: 77 })
+  })
+
+  it('limits concurrent uploads, and writes no index if a part fails', async () => {
+    const tier = new TierFixture()
+    const puts: Deferred<void>[] = []
+    const writer = tier.writer({ partBytesMax: 1, sink: { put: () => puts[puts.push(deferred()) - 1]!.promise } })
+    await writer.append(concat(batch(0), batch(1), batch(2)))
+    const outcome = writer.finish(STATE, 0).catch(String)
+    puts[1]!.reject(new Error('down'))
+    await tier.time.settle()
+    expect(puts).to.have.length(2)
+    puts[0]!.resolve()
+    expect(await outcome).to.equal('Error: down')
+    expect(puts).to.have.length(3)
+  })
+
+  it('has an index that rejects any changed byte, truncation, another kind and a newer version', async () => {
+    const tier = new TierFixture()
+    const bytes = tier.objects.get((await tier.addSegment([batch(0)])).ref.key)!
+    for (const [at, byte] of bytes.entries()) {
+      for (const bad of [bytes.with(at, byte ^ 1), bytes.subarray(0, at)]) {
+        expect(() => decodeObject(SEGMENT_INDEX, bad)).to.throw(ObjectStoreError)
+      }
+    }
+    expect(() => decodeObject(MANIFEST_NODE, bytes)).to.throw('of kind manifest-node')
+    const newer = encodeObject({ ...SEGMENT_INDEX, version: 2 }, decodeObject(SEGMENT_INDEX, bytes))
+    expect(() => decodeObject(SEGMENT_INDEX, newer)).to.throw('format version 2')
+  })
+})
