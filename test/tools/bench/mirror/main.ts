@@ -9,7 +9,7 @@ import { LocalCluster } from '../../../../src/cli/local/local-cluster.ts'
 import { table } from '../../../../src/cli/output/table.ts'
 import { connect } from '../../../../src/client/index.ts'
 import { repoPath } from '../../../support/paths.ts'
-import { findJars } from '../../../system/interop/jars.ts'
+import { classpathOf, KAFKA_POM } from '../peers/kafka/classpath.ts'
 import { KafkaClients } from '../peers/kafka/clients.ts'
 import { KafkaCluster } from '../peers/kafka/kafka-cluster.ts'
 import { IS_SMOKE, reduced, selectBenchmarks } from '../peers/kafka/options.ts'
@@ -28,12 +28,6 @@ const BACKLOGS = {
 }
 
 type SourceSide = Pick<MirrorBench, 'dir' | 'source' | 'clients'>
-
-async function classpathOf(pom: string): Promise<string> {
-  const found = await findJars(pom)
-  if ('missing' in found) throw new Error(`cannot install ${pom}: ${found.missing}`)
-  return found.classpath
-}
 
 async function withWeir<T>(side: SourceSide, title: string, use: (bench: MirrorBench) => Promise<T>): Promise<T> {
   const cluster = await LocalCluster.start({
@@ -118,7 +112,7 @@ async function manyTopics(side: SourceSide): Promise<string[][]> {
 async function main(): Promise<void> {
   const parts = ['plain', 'events', 'topics'] as const
   const selected = selectBenchmarks(new Map(parts.map((part) => [part, {}])), process.env['ONLY'] ?? '*', 1)
-  const classpath = await classpathOf('test/tools/bench/peers/kafka/pom.xml')
+  const classpath = await classpathOf(KAFKA_POM)
   // Exiting through process.exit runs the exit handlers that kill all nodes.
   process.on('SIGINT', () => process.exit(130))
   rmSync(DIR, { recursive: true, force: true })

@@ -1,0 +1,31 @@
+// Compares the startup time and idle memory of a cluster without a bucket with those of another build.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+
+import { median } from '../../../support/numbers.ts'
+import { repoPath } from '../../../support/paths.ts'
+import { reduced, shortened } from '../peers/kafka/options.ts'
+import { rssMib } from '../process-usage.ts'
+import { withCluster, type Row } from './sides.ts'
+
+const LABELS = ['startup without a bucket, ms', 'RSS of an idle broker, MiB', 'RSS of an idle controller, MiB']
+
+function startOnce(release: string): Promise<number[]> {
+  return withCluster({ release }, async ({ brokers, controllers, readyMs }) => {
+    await sleep(shortened(2) * 1_000)
+    return [readyMs, ...[...brokers, ...controllers].map(({ pid }) => rssMib(pid) ?? NaN)]
+  })
+}
+
+export async function withoutBucket(baseline: string | undefined): Promise<Row[]> {
+  const ours: number[][] = []
+  const theirs: number[][] = []
+  for (let round = 0; round < reduced(7); round++) {
+    ours.push(await startOnce(repoPath('.')))
+    theirs.push(baseline === undefined ? [] : await startOnce(baseline))
+  }
+  return LABELS.map((label, at) => {
+    const of = (rounds: number[][]) => median(rounds.map((values) => values[at] ?? NaN))
+    return { label, value: of(ours), against: ['BASELINE', of(theirs)], goal: '≤ 1.05' }
+  })
+}
