@@ -56,7 +56,7 @@ export const ROUND_FORMAT: ObjectFormat<Round> = {
   })
 }
 
-const METADATA_FORMAT: ObjectFormat<readonly MetadataRecord[]> = {
+export const METADATA_FORMAT: ObjectFormat<readonly MetadataRecord[]> = {
   kind: 'backup-metadata',
   version: 1,
   write: (writer, records) => writeList(writer, encodeRecords(records), (record) => writeBlob(writer, record)),

@@ -5,13 +5,14 @@
 // RUNS=conversations, SEED=first seed (1), SIZES=small, SHRINK=seconds per finding (20), LONG_KEYS=1, FORMAT=json.
 
 import { startProgress } from '../../../src/cli/output/progress-bar.ts'
+import { fuzzBucket } from './bucket-objects.ts'
 import { longKeyConversations } from './conversation.ts'
 import { Fuzzer, type FuzzFinding, type ListenerReport } from './fuzzer.ts'
 import { LISTENERS, type FuzzListener } from './listeners.ts'
 import { fuzzSource } from './source-responses.ts'
 
-/** The name under which LISTENER selects the responses of a mirror's source. */
-const SOURCE = 'source'
+/** LISTENER also selects the responses of a mirror's source, and the objects in a bucket. */
+const IN_PROCESS = { source: fuzzSource, bucket: fuzzBucket }
 const useLongKeys = process.env.LONG_KEYS === '1'
 
 function setting(name: string, byDefault: number): number {
@@ -22,7 +23,7 @@ function setting(name: string, byDefault: number): number {
 }
 
 function selectedNames(): readonly string[] {
-  const known = [...LISTENERS.map(({ name }) => name), SOURCE]
+  const known = [...LISTENERS.map(({ name }) => name), ...Object.keys(IN_PROCESS)]
   const names = process.env.LISTENER?.split(',') ?? known
   const unknown = names.find((name) => !known.includes(name))
   if (unknown !== undefined) throw new Error(`invalid LISTENER=${unknown}: expected one of ${known.join(', ')}`)
@@ -95,11 +96,12 @@ async function main(): Promise<void> {
     await fuzzer.close()
   }
   const reports = [...fuzzer.reports]
-  if (names.includes(SOURCE) && !useLongKeys) {
+  for (const [name, run] of Object.entries(IN_PROCESS)) {
+    if (!names.includes(name) || useLongKeys) continue
     const runs = setting('RUNS', Infinity)
-    const report = await fuzzSource(setting('SEED', 1), runs, setting('DURATION', runs === Infinity ? 60 : Infinity))
+    const report = await run(setting('SEED', 1), runs, setting('DURATION', runs === Infinity ? 60 : Infinity))
     for (const finding of report.findings) console.error(describeFinding(finding))
-    reports.push([SOURCE, report])
+    reports.push([name, report])
   }
   console.log(
     process.env.FORMAT === 'json'

@@ -2,7 +2,7 @@
 // fetched batches. The client runs in this process on virtual time and opens no socket, so addresses may be corrupted too.
 
 import { WeirError } from '../../../src/base/error-code.ts'
-import { seededRandom, type SeededRandom } from '../../../src/base/seeded-random.ts'
+import type { SeededRandom } from '../../../src/base/seeded-random.ts'
 import { compareBatches, scanBatches } from '../../../broker/mirror/fetch/fetched-batches.ts'
 import { isReadOnly } from '../../../src/kafka-client/broker-connection.ts'
 import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
@@ -16,57 +16,19 @@ import { FakeKafka, PLAIN_SOURCE } from '../../support/fake-kafka.ts'
 import { FakeTime } from '../../support/fake-time.ts'
 import { APIS } from '../../unit/src/kafka/apis.ts'
 import { sampleStruct, SHORT } from '../../unit/src/kafka/samples.ts'
-import { corrupt, withLength } from './corruption.ts'
-import type { ListenerReport, Outcomes } from './fuzzer.ts'
+import { withLength } from './corruption.ts'
+import type { Outcomes } from './fuzzer.ts'
+import { inProcessFuzzer, mutate, oneOf } from './in-process.ts'
 
 const HANDSHAKE_APIS: readonly Api[] = [apiVersions, saslHandshake, saslAuthenticate, metadata]
 const FUZZED_APIS: readonly Api[] = [...HANDSHAKE_APIS, ...APIS.filter(isReadOnly), fetch, fetch, fetch]
-const PATCHES = ['00', '01', '7f', '80', 'ff', 'ffff', '7fff', '7fffffff', '80000000', 'ffffffff', 'ffffffff0f']
 const SECRET = 'never-printed'
 const DEADLINE_MS = 3_600_000
-const RSS_MIB_MAX = 1_024
 const BATCH = buildBatch(
   ['a', 'b', 'c'].map((text) => ({ key: Buffer.from(text), value: Buffer.from(text), headers: [], timestamp: 1 }))
 )
 
-const oneOf = <T>(values: readonly T[], random: SeededRandom) => values[random.below(values.length)]!
-
-/** Runs one conversation for each seed from `firstSeed`, until either limit is reached. */
-export async function fuzzSource(firstSeed: number, runs: number, seconds = Infinity): Promise<ListenerReport> {
-  const report: ListenerReport = {
-    conversations: 0,
-    requests: 0,
-    outcomes: {},
-    longestTurnMs: 0,
-    peakRssMib: 0,
-    findings: []
-  }
-  const endMs = performance.now() + 1_000 * seconds
-  const initialRssMib = process.memoryUsage.rss() / 2 ** 20
-  for (let seed = firstSeed; seed < firstSeed + runs && performance.now() < endMs; seed++) {
-    const random = seededRandom(seed)
-    const api = oneOf(FUZZED_APIS, random)
-    const conversation: string[] = []
-    const startMs = performance.now()
-    try {
-      const outcome = await converse(api, random, conversation)
-      const outcomes = (report.outcomes[api.name] ??= { accepted: 0, rejected: 0, closed: 0, unanswered: 0 })
-      outcomes[outcome]++
-      report.peakRssMib = Math.max(report.peakRssMib, process.memoryUsage.rss() / 2 ** 20)
-      if (report.peakRssMib > initialRssMib + RSS_MIB_MAX) throw new Error(`RSS grew by more than ${RSS_MIB_MAX} MiB`)
-    } catch (error) {
-      const { message: cause, stack: detail = '' } = error as Error
-      const known = report.findings.find((finding) => finding.cause === cause)
-      const found = { property: 'internal error', listener: 'source', seed, cause, detail, conversation } as const
-      if (known === undefined) report.findings.push({ ...found, count: 1 })
-      else known.count++
-    }
-    report.conversations++
-    report.requests += conversation.length
-    report.longestTurnMs = Math.max(report.longestTurnMs, performance.now() - startMs)
-  }
-  return report
-}
+export const fuzzSource = inProcessFuzzer('source', FUZZED_APIS, converse)
 
 /** Throws unless the call ends in time with a result or a WeirError, and leaves no timer or connection behind. */
 async function converse(api: Api, random: SeededRandom, conversation: string[]): Promise<keyof Outcomes> {
@@ -140,13 +102,4 @@ function corruptBatch(random: SeededRandom): Uint8Array {
   batch.writeInt32BE(batch.length - 12, 8)
   seal(batch, 0)
   return batch
-}
-
-function mutate(bytes: Uint8Array, random: SeededRandom): Buffer {
-  const corruptions = Array.from({ length: random.below(3) }, () => ({
-    how: oneOf(['overwrite', 'overwrite', 'overwrite', 'insert', 'remove', 'truncate'] as const, random),
-    at: random.uint32(),
-    hex: oneOf(PATCHES, random)
-  }))
-  return corrupt(bytes, corruptions)
 }

@@ -5,15 +5,22 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { median } from '../../../support/numbers.ts'
 import { repoPath } from '../../../support/paths.ts'
 import { reduced, shortened } from '../peers/kafka/options.ts'
-import { rssMib } from '../process-usage.ts'
+import { cpuSeconds, rssMib } from '../process-usage.ts'
 import { withCluster, type Row } from './sides.ts'
 
-const LABELS = ['startup without a bucket, ms', 'RSS of an idle broker, MiB', 'RSS of an idle controller, MiB']
+const LABELS = [
+  'startup without a bucket, ms',
+  'CPU time of that startup, s',
+  'RSS of an idle broker, MiB',
+  'RSS of an idle controller, MiB'
+]
 
 function startOnce(release: string): Promise<number[]> {
   return withCluster({ release }, async ({ brokers, controllers, readyMs }) => {
+    const nodes = [...brokers, ...controllers]
+    const cpu = nodes.reduce((sum, { pid }) => sum + (cpuSeconds(pid) ?? NaN), 0)
     await sleep(shortened(2) * 1_000)
-    return [readyMs, ...[...brokers, ...controllers].map(({ pid }) => rssMib(pid) ?? NaN)]
+    return [readyMs, cpu, ...nodes.map(({ pid }) => rssMib(pid) ?? NaN)]
   })
 }
 

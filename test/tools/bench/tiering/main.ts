@@ -31,7 +31,11 @@ function cellsOf({ against: [name, other], goal = '', label, value }: Row): stri
 }
 
 async function main(): Promise<void> {
-  const selected = selectBenchmarks(new Map(Object.keys(PARTS).map((name) => [name, {}])), process.env['ONLY'] ?? '*', 1)
+  const selected = selectBenchmarks(
+    new Map(Object.keys(PARTS).map((name) => [name, {}])),
+    process.env['ONLY'] ?? '*',
+    1
+  )
   // Exiting through process.exit runs the exit handlers that kill all nodes.
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(130))
   rmSync(DIR, { recursive: true, force: true })

@@ -36,7 +36,9 @@ async function generate(sink: Bucket, terabytes: number): Promise<Generated> {
     let entry = append.at(-1)!
     if (append.length >= (offsets.length * count) / LOOKUPS) {
       const writer = new SegmentWriter({ sink, random, target, startOffset, blockBytesMax: 1 })
-      await writer.append(concat(...Array.from({ length: BLOCKS }, (_, at) => batch(startOffset + at, { timestamp: startOffset + at }))))
+      await writer.append(
+        concat(...Array.from({ length: BLOCKS }, (_, at) => batch(startOffset + at, { timestamp: startOffset + at })))
+      )
       entry = await writer.finish(STATE, 0)
       offsets.push(startOffset + random.below(BLOCKS))
     }
@@ -78,7 +80,11 @@ async function measure(bucket: Bucket, { offsets, root }: Generated) {
   }
   const heap = heapMib() - before
   reader.close()
-  return { 'cold lookup, ms': median(times), 'requests per lookup': requests / times.length, "reader's heap, MiB": heap }
+  return {
+    'cold lookup, ms': median(times),
+    'requests per lookup': requests / times.length,
+    "reader's heap, MiB": heap
+  }
 }
 
 export function largeManifests(): Promise<Row[]> {

@@ -7,7 +7,21 @@ import { free } from '../../../../src/base/free.ts'
 import { TcpProxy } from '../../../support/tcp-proxy.ts'
 import type { KafkaClients } from '../peers/kafka/clients.ts'
 import { shortened } from '../peers/kafka/options.ts'
-import { createTopic, DIR, duringLoad, fillBacklog, MIB, openBucket, sampleRate, SEGMENT_BYTES, withBucket, withKafka, withWeir, type Row, type Side } from './sides.ts'
+import {
+  createTopic,
+  DIR,
+  duringLoad,
+  fillBacklog,
+  MIB,
+  openBucket,
+  sampleRate,
+  SEGMENT_BYTES,
+  withBucket,
+  withKafka,
+  withWeir,
+  type Row,
+  type Side
+} from './sides.ts'
 
 const PARTITIONS = 2
 const SECONDS = 8
@@ -47,7 +61,12 @@ export async function coldReads(clients: KafkaClients): Promise<Row[]> {
     )
     return [
       { label: 'cold read from a directory, MiB/s', value: weir.rate, against: ['Kafka', kafka.rate], goal: '≥ 1' },
-      { label: 'produce p99 during a cold replay, ms', value: weir.p99, against: ['no replay', weir.quietP99], goal: '≤ 2' },
+      {
+        label: 'produce p99 during a cold replay, ms',
+        value: weir.p99,
+        against: ['no replay', weir.quietP99],
+        goal: '≤ 2'
+      },
       { label: 'the same on Kafka, ms', value: kafka.p99, against: ['no replay', kafka.quietP99] }
     ]
   } finally {
@@ -57,20 +76,30 @@ export async function coldReads(clients: KafkaClients): Promise<Row[]> {
 
 export function distantReads(clients: KafkaClients): Promise<Row[]> {
   return withBucket('minio', async (server) => {
-    const proxy = await TcpProxy.listen()
+    const proxy = await TcpProxy.start()
     proxy.target = new URL(server.endpoint).host
     const endpoint = `http://${proxy.address}`
     const bucket = openBucket(server.url, endpoint)
     try {
-      const value = await withWeir(clients, 1, { ...server.brokerConfig, 'remote.storage.endpoint': endpoint }, async (side) => {
-        await fillColdTopic(side)
-        proxy.latencyMs = ROUND_TRIP_MS / 2
-        return duringReplay(side, () => sampleRate(side, SECONDS))
-      })
+      const value = await withWeir(
+        clients,
+        1,
+        { ...server.brokerConfig, 'remote.storage.endpoint': endpoint },
+        async (side) => {
+          await fillColdTopic(side)
+          proxy.latencyMs = ROUND_TRIP_MS / 2
+          return duringReplay(side, () => sampleRate(side, SECONDS))
+        }
+      )
       const label = `cold read from MinIO at ${ROUND_TRIP_MS} ms, MiB/s`
       return [
         { label, value, against: ['download, 1 request', await downloadRate(bucket, 1)] },
-        { label, value, against: [`download, ${PLAIN_REQUESTS} requests`, await downloadRate(bucket, PLAIN_REQUESTS)], goal: '≥ 0.7' }
+        {
+          label,
+          value,
+          against: [`download, ${PLAIN_REQUESTS} requests`, await downloadRate(bucket, PLAIN_REQUESTS)],
+          goal: '≥ 0.7'
+        }
       ]
     } finally {
       bucket.close()
@@ -90,7 +119,8 @@ async function downloadRate(bucket: Bucket, requests: number): Promise<number> {
     free(bytes)
   }
   const download = async () => {
-    while (performance.now() < startMs + shortened(SECONDS) * 1_000) await bucket.get(keys[next++ % keys.length]!, discard)
+    while (performance.now() < startMs + shortened(SECONDS) * 1_000)
+      await bucket.get(keys[next++ % keys.length]!, discard)
   }
   await Promise.all(Array.from({ length: requests }, download))
   return total / MIB / ((performance.now() - startMs) / 1_000)

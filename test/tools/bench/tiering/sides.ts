@@ -53,13 +53,27 @@ export async function withBucket<T>(kind: ObjectServerKind, use: (server: Object
 }
 
 export function openBucket(url: string, endpoint: string): Bucket {
-  const config = { 'remote.storage.endpoint': endpoint, 'remote.storage.region': '', 'remote.storage.timeout.ms': 60_000 }
+  const config = {
+    'remote.storage.endpoint': endpoint,
+    'remote.storage.region': '',
+    'remote.storage.timeout.ms': 60_000
+  }
   return new Bucket({ ...PORTS, openObjectStore }, config, url)
 }
 
-export async function withCluster<T>(options: Partial<LocalClusterOptions>, use: (cluster: LocalCluster) => Promise<T>): Promise<T> {
+export async function withCluster<T>(
+  options: Partial<LocalClusterOptions>,
+  use: (cluster: LocalCluster) => Promise<T>
+): Promise<T> {
   await flushPageCache()
-  const cluster = await LocalCluster.start({ controllers: 1, brokers: 1, port: 'free', logLevel: 'warn', temporaryRoot: DIR, ...options })
+  const cluster = await LocalCluster.start({
+    controllers: 1,
+    brokers: 1,
+    port: 'free',
+    logLevel: 'warn',
+    temporaryRoot: DIR,
+    ...options
+  })
   try {
     return await use(cluster)
   } catch (error) {
@@ -126,13 +140,20 @@ export async function createTopic(
 }
 
 /** Writes a backlog, and waits until at most `localBytesMax` of it are left on the first broker. */
-export async function fillBacklog({ bootstrap, clients, dataDir }: Side, topic: string, localBytesMax: number): Promise<void> {
+export async function fillBacklog(
+  { bootstrap, clients, dataDir }: Side,
+  topic: string,
+  localBytesMax: number
+): Promise<void> {
   await clients.client('fill', bootstrap, topic, String(BACKLOG_RECORDS), ...RECORDS_OF_1_KIB)
-  await until(async () => {
-    await sleep(20)
-    const bytes = localBytesOf(dataDir, topic)
-    return bytes <= localBytesMax ? undefined : `${bytes} bytes of ${topic} are still local`
-  }, IS_SMOKE ? 30_000 : 120_000)
+  await until(
+    async () => {
+      await sleep(20)
+      const bytes = localBytesOf(dataDir, topic)
+      return bytes <= localBytesMax ? undefined : `${bytes} bytes of ${topic} are still local`
+    },
+    IS_SMOKE ? 30_000 : 120_000
+  )
   await flushPageCache()
 }
 
@@ -149,7 +170,12 @@ export function bytesUnder(dir: string, suffix: string): number {
 }
 
 /** Runs a load of Load.java, which verifies its records. `use` is called after the warm-up. */
-export async function duringLoad<T>({ bootstrap, clients }: Side, topic: string, load: readonly string[], use: () => Promise<T>): Promise<T> {
+export async function duringLoad<T>(
+  { bootstrap, clients }: Side,
+  topic: string,
+  load: readonly string[],
+  use: () => Promise<T>
+): Promise<T> {
   await clients.client('start', bootstrap, topic, ...load)
   await sleep(shortened(8) * 1_000)
   const result = await use()

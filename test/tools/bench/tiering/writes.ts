@@ -7,7 +7,22 @@ import type { Weir } from '../../../../src/client/types.ts'
 import { until } from '../../../support/ledger.ts'
 import type { KafkaClients } from '../peers/kafka/clients.ts'
 import { shortened } from '../peers/kafka/options.ts'
-import { BACKLOG_BYTES, bytesUnder, createTopic, duringLoad, fillBacklog, MIB, RECORDS_OF_1_KIB, sampleRate, SEGMENT_BYTES, topicSettings, withBucket, withWeir, type Row, type Side } from './sides.ts'
+import {
+  BACKLOG_BYTES,
+  bytesUnder,
+  createTopic,
+  duringLoad,
+  fillBacklog,
+  MIB,
+  RECORDS_OF_1_KIB,
+  sampleRate,
+  SEGMENT_BYTES,
+  topicSettings,
+  withBucket,
+  withWeir,
+  type Row,
+  type Side
+} from './sides.ts'
 
 const SECONDS = 15
 const LOCAL_SHARE = 0.1

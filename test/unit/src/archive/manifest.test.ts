@@ -34,7 +34,8 @@ async function expectContent({ load, objects, root }: TierFixture, model: readon
   const recent = (entry: ManifestEntry) => entry.newestMs >= 900
   expect(await firstSegment(cached, root!.ref, recent)).to.deep.equal(found.find(recent))
   const needed = [...nodes.keys(), ...model.flatMap(({ ref }) => [ref.key, ref.key.replace('.index', '.0.part')])]
-  for (const key of [...objects.keys()]) if (!(await isReachable(cached, root!.ref, parseTierKey(key)!))) objects.delete(key)
+  for (const key of [...objects.keys()])
+    if (!(await isReachable(cached, root!.ref, parseTierKey(key)!))) objects.delete(key)
   expect([...objects.keys()].sort()).to.deep.equal(needed.sort())
 }
 

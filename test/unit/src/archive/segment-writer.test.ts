@@ -16,7 +16,11 @@ describe('remote segment writer', () => {
   it('splits batches into bounded parts and blocks, and releases each buffer after its upload', async () => {
     const tier = new TierFixture()
     const batches = Array.from({ length: 40 }, (_, at) => batch(at, { valueBytes: at === 20 ? 2_000 : 10 + at }))
-    const appended = [[0, 1], [1, 30], [30, 40]].map((range) => concat(...batches.slice(...range)))
+    const appended = [
+      [0, 1],
+      [1, 30],
+      [30, 40]
+    ].map((range) => concat(...batches.slice(...range)))
     const release = (bytes: Uint8Array) => void bytes.fill(0)
     const { ref } = await tier.addSegment(appended, { partBytesMax: 700, blockBytesMax: 300, release })
     const parts = tier.keys('.part').map((key) => tier.objects.get(key)!)

@@ -14,7 +14,11 @@ import { failOnInternalError, FakeLogger, noMetrics } from '../../../support/fak
 import { FakeTime } from '../../../support/fake-time.ts'
 
 const CONFIG = { 'remote.storage.endpoint': '', 'remote.storage.region': '', 'remote.storage.timeout.ms': 30_000 }
-export const STATE: SegmentState = { aborted: [], epochs: [{ epoch: 0, startOffset: 0 }], producers: encodeProducers([]) }
+export const STATE: SegmentState = {
+  aborted: [],
+  epochs: [{ epoch: 0, startOffset: 0 }],
+  producers: encodeProducers([])
+}
 
 export class TierFixture {
   readonly time = new FakeTime()

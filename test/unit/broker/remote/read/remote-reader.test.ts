@@ -57,14 +57,29 @@ describe('remote reader', () => {
     const { log, tier } = setUp()
     await tier.addSegment(singles(0, 5))
     const size = batch(0).length
-    const cases = [{ endOffset: 3 }, { maxBytes: 3 * size }, { maxBytes: size - 1, atLeastOneBatch: false }, { admit: () => false }]
+    const cases = [
+      { endOffset: 3 },
+      { maxBytes: 3 * size },
+      { maxBytes: size - 1, atLeastOneBatch: false },
+      { admit: () => false }
+    ]
     const reads = await Promise.all(cases.map((limits) => read(log, 1, limits)))
-    expect(reads.map(({ bytes, nextOffset }) => [bytes.length / size, nextOffset])).to.deep.equal([[2, 3], [3, 4], [0, 1], [0, 1]])
+    expect(reads.map(({ bytes, nextOffset }) => [bytes.length / size, nextOffset])).to.deep.equal([
+      [2, 3],
+      [3, 4],
+      [0, 1],
+      [0, 1]
+    ])
   })
 
   it('returns the overlapping aborted transactions, also those whose markers are not in the bucket', async () => {
     const { log, tier } = setUp()
-    const abort = (firstOffset: number, lastOffset: number) => ({ producerId: firstOffset, firstOffset, lastOffset, lastStableOffset: 0 })
+    const abort = (firstOffset: number, lastOffset: number) => ({
+      producerId: firstOffset,
+      firstOffset,
+      lastOffset,
+      lastStableOffset: 0
+    })
     await tier.addSegment(singles(0, 9), { ...SMALL, aborted: [abort(0, 2), abort(5, 6), abort(4, 7), abort(1, 50)] })
     expect((await read(log, 3, { endOffset: 5 })).aborted).to.deep.equal([abort(4, 7), abort(1, 50)])
   })
