@@ -145,17 +145,14 @@ export class RemoteLog {
 
   async #load(offset: number): Promise<void> {
     const root = this.#root()
+    // After a failed read-ahead, the next read downloads a single block, because the corrupt block may be a later one.
+    const started = this.#slotAt(offset)
+    if (started !== undefined) return started.download.catch(noop)
     try {
-      // A failed read-ahead is repeated for a single block, because the corrupt block may be a later one.
-      await this.#slotAt(offset)?.download.catch(noop)
-      if (this.#slotAt(offset) === undefined) {
-        const segment = await this.#segmentAt(offset)
-        if (segment === undefined) throw new ObjectStoreError('unavailable', `offset ${offset} is not in the bucket`)
-        if (this.#slotAt(offset) === undefined && this.#deps.chunks.hasRoom('read')) {
-          this.#download(segment, offset, 0, WINDOW_BYTES_MIN)
-        }
-      }
-      await this.#slotAt(offset)?.download
+      const segment = await this.#segmentAt(offset)
+      if (segment === undefined) throw new ObjectStoreError('unavailable', `offset ${offset} is not in the bucket`)
+      if (this.#slotAt(offset) !== undefined || !this.#deps.chunks.hasRoom('read')) return
+      await this.#download(segment, offset, 0, WINDOW_BYTES_MIN).download
     } catch (error) {
       // The objects of an outdated manifest may have been swept.
       if (error instanceof ObjectStoreError && error.code === 'missing' && this.#root()?.key !== root?.key) return
