@@ -105,6 +105,18 @@ external:
   # Allows external access without tls.enabled.
   allowPlaintext: false
 
+# The bucket for continuous backups and tiered storage. Only the brokers access it.
+bucket:
+  # s3://BUCKET/PREFIX. An empty value disables both.
+  url: ''
+  # The address of an S3-compatible server. Default: AWS.
+  endpoint: ''
+  region: ''
+  # An existing Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  credentialsSecret: ''
+  # An existing ServiceAccount for the brokers, whose IAM role replaces the Secret.
+  serviceAccountName: ''
+
 # Scheduled backups of the metadata.
 backup:
   # An existing PersistentVolumeClaim for the files. An empty value disables backups.

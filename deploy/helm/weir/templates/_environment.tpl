@@ -23,6 +23,9 @@
   {{- $_ := set $settings "kafka.listen" "0.0.0.0:9092" -}}
   {{- $_ := set $settings "kafka.advertised" (printf "%s:9092" $host) -}}
   {{- $_ := set $settings "min.insync.replicas" 2 -}}
+  {{- range $key, $value := pick ($values.bucket | default dict) "url" "endpoint" "region" -}}
+    {{- if $value }}{{ $_ := set $fixed (print "remote.storage." $key) $value }}{{ end -}}
+  {{- end -}}
   {{- with ($values.external).host -}}
     {{- $_ := set $fixed "kafka.listen" "INTERNAL://0.0.0.0:9092,EXTERNAL://0.0.0.0:9094" -}}
     {{- $_ := set $fixed "kafka.advertised" (printf "INTERNAL://%s:9092,EXTERNAL://%s:%v" $host . ($values.external.port | default 9094)) -}}
@@ -66,6 +69,13 @@
   valueFrom:
     fieldRef:
       fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+{{- if and (eq .role "broker") ($values.bucket).credentialsSecret }}
+{{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}
+- name: {{ . }}
+  valueFrom:
+    secretKeyRef: { name: {{ quote $values.bucket.credentialsSecret }}, key: {{ . }} }
+{{- end }}
+{{- end }}
 {{- with $node.extraEnv }}
 {{ toYaml . }}
 {{- end }}

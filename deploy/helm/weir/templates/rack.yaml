@@ -21,5 +21,5 @@ metadata:
   name: {{ $global }}
   labels: {{- include "weir.labels" $of | nindent 4 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $global }} }
-subjects: [{ kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace | quote }} }]
+subjects: [{ kind: ServiceAccount, name: {{ (.Values.bucket).serviceAccountName | default $name | quote }}, namespace: {{ .Release.Namespace | quote }} }]
 {{- end }}

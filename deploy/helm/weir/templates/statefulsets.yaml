@@ -71,7 +71,7 @@ spec:
             {{- end }}
       {{- if eq $role "broker" }}
       # If this field were removed, the API server would restore it from its deprecated copy, serviceAccount.
-      serviceAccountName: {{ if $node.rackLabel }}{{ include "weir.name" $ }}-rack{{ else }}default{{ end }}
+      serviceAccountName: {{ if ($.Values.bucket).serviceAccountName }}{{ quote $.Values.bucket.serviceAccountName }}{{ else if $node.rackLabel }}{{ include "weir.name" $ }}-rack{{ else }}default{{ end }}
       {{- end }}
       {{- with $node.rackLabel }}
       initContainers:
