@@ -29,6 +29,8 @@ export interface TopicSummary extends TopicCondition {
   readonly internal: boolean
   readonly partitions: number
   readonly replicationFactor: number
+  /** The size of the records in the bucket. Absent unless the topic is tiered. */
+  readonly remoteBytes?: number | undefined
   readonly mirror?: TopicDescription['mirror']
 }
 

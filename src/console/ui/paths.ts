@@ -43,6 +43,8 @@ export const paths = {
   moves: `${BASE}/moves`,
   mirrors: `${BASE}/mirrors`,
   mirror: (name: string, tab?: string) => tabPath(`${BASE}/mirrors/${toSegment(name)}`, tab),
+  backup: `${BASE}/backup`,
+  deletedTopics: `${BASE}/backup/deleted`,
   access: `${BASE}/access`,
   history: `${BASE}/history`
 }

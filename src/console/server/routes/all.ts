@@ -4,6 +4,7 @@ import type { Hono } from 'hono'
 
 import type { ConsoleEnv } from '../context.ts'
 import { accessRoutes } from './access.ts'
+import { backupRoutes } from './backup.ts'
 import { clusterRoutes } from './cluster.ts'
 import { diagnosisRoutes } from './diagnosis.ts'
 import { groupRoutes } from './groups.ts'
@@ -20,6 +21,7 @@ import { transactionRoutes } from './transactions.ts'
 
 export const AREAS: readonly Hono<ConsoleEnv>[] = [
   accessRoutes,
+  backupRoutes,
   clusterRoutes,
   diagnosisRoutes,
   groupRoutes,

@@ -69,8 +69,10 @@ export const topicRoutes = new Hono<ConsoleEnv>()
     // During a move, the replicas include the new ones, which do not count toward the replication factor.
     const listed = partitions.every(isFullyInSync) ? [] : await admin.listTopics()
     const [records] = await recentRecordCounts(c, [topic])
+    const tier = topic.configs['remote.storage.enable'] === 'true' ? await admin.describeTier(name) : []
     return c.json({
       topicId,
+      remoteBytes: tier.length < partitions.length ? undefined : tier.reduce((sum, one) => sum + one.remoteBytes, 0),
       records,
       internal,
       mirror,

@@ -5,6 +5,7 @@ import type { ComponentChildren } from 'preact'
 import type { IconName } from '../components/icon.tsx'
 import { paths } from '../paths.ts'
 import { AccessPage } from './access/access-page.tsx'
+import { BackupPage } from './backup/backup-page.tsx'
 import { BrokerPage } from './broker/broker-page.tsx'
 import { GroupsPage } from './groups/group-list.tsx'
 import { GroupPage } from './groups/group-page.tsx'
@@ -43,6 +44,7 @@ export const PAGES: readonly PageRoute[] = [
   { path: '/moves/:tab?', component: MovesPage },
   { path: '/mirrors', component: MirrorsPage },
   { path: '/mirrors/:name/:tab?', component: MirrorPage },
+  { path: '/backup/:tab?', component: BackupPage },
   { path: '/access/:tab?', component: AccessPage }
 ]
 
@@ -54,6 +56,7 @@ export const NAVIGATION: readonly { readonly label: string; readonly href: strin
   { label: 'Transactions', href: paths.transactions, icon: 'transaction' },
   { label: 'Moves', href: paths.moves, icon: 'move' },
   { label: 'Mirrors', href: paths.mirrors, icon: 'copy' },
+  { label: 'Backup', href: paths.backup, icon: 'bucket' },
   { label: 'Access', href: paths.access, icon: 'lock' },
   { label: 'History', href: paths.history, icon: 'history' }
 ]

@@ -41,7 +41,7 @@ export function TopicPage({ name, tab = '' }: { readonly name: string; readonly 
       return (
         <Card>
           <Empty icon="search" title="This topic does not exist" action={history}>
-            It may have been deleted.
+            It may be among the <a href={paths.deletedTopics}>deleted topics</a>.
           </Empty>
         </Card>
       )
@@ -62,6 +62,7 @@ export function TopicPage({ name, tab = '' }: { readonly name: string; readonly 
         topic && (
           <>
             <Badge {...topicStatus(topic)} />
+            {topic.remoteBytes !== undefined && <Badge>{formatBytes(topic.remoteBytes)} in the bucket</Badge>}
             {topic.internal && <Badge>Internal</Badge>}
           </>
         )

@@ -126,9 +126,9 @@ export function DeleteTopicDialog({ name, topic, onClose }: Props) {
       onClose={onClose}
     >
       <p>
-        This permanently deletes <strong>{name}</strong>, with all records in its{' '}
-        {formatCount(topic.partitions, 'partition')}
-        {topic.sizeBytes !== undefined && ` (${formatBytes(topic.sizeBytes)})`}. It cannot be undone.
+        This deletes <strong>{name}</strong>, with all records in its {formatCount(topic.partitions, 'partition')}
+        {topic.sizeBytes !== undefined && ` (${formatBytes(topic.sizeBytes)})`}. Undeleting it needs feature level 3,
+        and works only within <code>delete.topic.grace.ms</code> (one day by default) while the disks have room.
       </p>
     </ConfirmDialog>
   )

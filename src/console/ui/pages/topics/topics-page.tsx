@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks'
 
 import type { TopicCondition, TopicFilter, TopicList, TopicRow } from '../../../api/topics.ts'
 import { Status, type Tone } from '../../components/badge.tsx'
-import { Button } from '../../components/button.tsx'
+import { Button, LinkButton } from '../../components/button.tsx'
 import { Segmented } from '../../components/form.tsx'
 import { Card, Page } from '../../components/page.tsx'
 import { Empty } from '../../components/states.tsx'
@@ -87,7 +87,15 @@ export function TopicsPage() {
     </Button>
   )
   return (
-    <Page title="Topics" actions={create}>
+    <Page
+      title="Topics"
+      actions={
+        <>
+          <LinkButton href={paths.deletedTopics}>Undelete</LinkButton>
+          {create}
+        </>
+      }
+    >
       <Card flush>
         <ListTable
           label="Topics"
