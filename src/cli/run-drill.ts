@@ -15,9 +15,11 @@ import { BrokerProxies } from './local/broker-proxies.ts'
 import { startDrillMember, startTwoQueueWorker } from './drill-member/start.ts'
 import { withDrillCluster } from './drill-cluster.ts'
 import type { LocalCluster } from './local/local-cluster.ts'
+import type { BucketOptions } from './parse-bucket.ts'
 import { UsageError } from './parse.ts'
 import { diskFaultText, runDiskFaultDrill } from './run-disk-fault-drill.ts'
 import { mirrorDrillText, runMirrorDrill } from './run-mirror-drill.ts'
+import { restoreDrillText, runRestoreDrill } from './run-restore-drill.ts'
 import { olderRelease, runSeparateTrials, upgradableNodes, UPGRADE_CONTROLLER_CONFIG } from './run-upgrade-drill.ts'
 import { startProgress } from './output/progress-bar.ts'
 import { EXIT, type ExitCode, type CommandRun } from './command-run.ts'
@@ -30,7 +32,7 @@ const VOLUME_CANDIDATES = [
   { dir: tmpdir(), marginBytes: 256 * MIB }
 ]
 
-export interface DrillCommandOptions {
+export interface DrillCommandOptions extends BucketOptions {
   readonly trials: number
   /** False if `trials` is the default. */
   readonly hasTrials: boolean
@@ -55,6 +57,9 @@ export async function drill(run: CommandRun, name: string, options: DrillCommand
   if (options.from !== undefined && script.upgrades !== true) {
     throw new UsageError(`--from does not apply to ${script.name}`, 'use it only with the rolling-upgrade drill')
   }
+  if (script.restores === true) return conclude(run, await runRestoreDrill(run, script, options), restoreDrillText)
+  if ((options.bucket ?? options.endpoint) !== undefined)
+    throw new UsageError(`--bucket and --endpoint do not apply to ${script.name}`, 'use them with the restore drill')
   if (script.mirrors === true) return conclude(run, await runMirrorDrill(run, script, options), mirrorDrillText)
   if (script.changesFiles !== true) return conclude(run, await runScript(run, script, options), reportText)
   const trials = options.hasTrials ? options.trials : undefined

@@ -1,7 +1,7 @@
 // The consume-transform-produce workers of the `transactions` drill. They copy the drill topic to another topic and
 // commit the consumed offsets in the same transaction.
 
-import { sleep } from '../base/async.ts'
+import { noop, sleep } from '../base/async.ts'
 import { weirError, WeirError } from '../base/error-code.ts'
 import type { Weir } from '../client/types.ts'
 import type { Clock, Timers } from '../ports.ts'
@@ -43,6 +43,8 @@ export class Copiers {
   constructor(deps: CopierDependencies) {
     this.#deps = deps
     this.#running = Array.from({ length: COPIERS }, (_unset, index) => this.#copy(`copier-${index}`))
+    // `stop` reports a failure.
+    for (const running of this.#running) running.catch(noop)
   }
 
   async #copy(transactionalId: string): Promise<void> {

@@ -55,6 +55,8 @@ export interface DrillScript {
   readonly upgrades?: true
   /** Mirrors to a second cluster, and measures the time from the loss of the source until the standby accepts writes. */
   readonly mirrors?: true
+  /** Destroys the cluster, and measures the time to restore it from its bucket. */
+  readonly restores?: true
   /** The number of additional brokers that each trial adds to the cluster and then decommissions. */
   readonly spareBrokers?: number
   faults(roles: ClusterRoles): readonly FaultAction[]
@@ -192,6 +194,13 @@ export const DRILLS: readonly DrillScript[] = [
     about: 'mirror to a standby cluster with kills on both sides, then kill -9 the source and force the promotion',
     limitMs: 5_000,
     mirrors: true,
+    faults: () => []
+  },
+  {
+    name: 'restore',
+    about: 'destroy every node and disk during transactions, then restore a new cluster from the bucket',
+    limitMs: 30_000,
+    restores: true,
     faults: () => []
   }
 ]
